@@ -31,6 +31,16 @@ Result<> DryRun::check_folder_of_original(const Options& component, std::string_
   return std::unexpected(Error::from_errno("making a folder in " + folder));
 }
 
+void DryRun::note_readers(const std::vector<std::string>& keys) {
+  const MutexLock lock(mutex_);
+  readers_.insert(keys.begin(), keys.end());
+}
+
+std::set<std::string> DryRun::take_readers() {
+  const MutexLock lock(mutex_);
+  return std::exchange(readers_, {});
+}
+
 Result<> DryRun::take_failure() {
   const MutexLock lock(mutex_);
   if (!failure_) return {};

@@ -6,8 +6,10 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/mutex.h"
 #include "component/component.h"
@@ -29,13 +31,18 @@ class DryRun {
   // Fails if the running component has this folder, but can't make new ones in it.
   static Result<> check_folder_of_original(const Options& component, std::string_view name);
 
-  // Fails with what has been noted since the last call.
+  // A queue names its readers, so that a plan can tell what becomes of the present backlogs.
+  void note_readers(const std::vector<std::string>& keys);
+
+  // These two return what has been noted since their last call.
   Result<> take_failure();
+  std::set<std::string> take_readers();
 
  private:
   const std::string storage_path_;
   Mutex mutex_;
   std::optional<Error> failure_ GUARDED_BY(mutex_);
+  std::set<std::string> readers_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy

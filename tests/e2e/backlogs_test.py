@@ -16,7 +16,7 @@ BATCH, SAMPLER = "otelcol.processor.batch", "otelcol.processor.tail_sampling"
 ATTRIBUTES = "otelcol.processor.attributes"
 PROMETHEUS, LOKI = "prometheus.remote_write", "loki.write"
 ITEMS = 10
-# A queue may always have 64 MiB, and otherwise half of its disk.
+# A queue may have half of a disk of this size.
 DISK_MEBIBYTES = 200
 LARGE_BYTES = 64 << 10
 

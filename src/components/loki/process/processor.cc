@@ -47,6 +47,17 @@ void Processor::configure(std::unique_ptr<Pipeline> pipeline,
   });
 }
 
+bool Processor::send_held() {
+  bool had_lines = false;
+  deferred_.run([&] {
+    const std::lock_guard lock(mutex_);
+    had_lines = installed_ != nullptr && !is_closed() && installed_->pipeline->deadline();
+    if (auto refused = had_lines ? flush_all(*installed_) : nullptr) remember(std::move(refused));
+    if (had_lines) announced_flush_.reset();
+  });
+  return had_lines;
+}
+
 std::unique_ptr<Run> Processor::take_run(Installed& installed) {
   if (installed.free.empty()) return std::make_unique<Run>(store_, clock_);
   auto run = std::move(installed.free.back());

@@ -31,6 +31,8 @@ class Processor final : public LogsRelay {
     deferred_.run([&] { result = release_due(); });
     return result;
   }
+  // Passes on all lines that the stages hold. Returns whether there were any.
+  bool send_held();
   // Returns the time at which flush() has something to do, or none before more lines have come.
   std::optional<SteadyTime> next_flush();
   // Called, under a lock, when there is something to flush that wasn't there before.

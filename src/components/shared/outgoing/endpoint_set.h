@@ -104,7 +104,7 @@ class EndpointSet {
   // These are the endpoints from now on.
   Result<> update(std::vector<Plan> plans) {
     TRY(DryRun::check_folder_of_original(component_, place_.inner));
-    const MutexLock lock(changing_);
+    MutexLock lock(changing_);
     const bool is_first = store() == nullptr;
     TRY(queue_.open(place_));
     std::vector<DurableQueue::Output> outputs;
@@ -116,6 +116,9 @@ class EndpointSet {
       // Endpoints that work aren't given up for a queue in memory. At first, that is all there is.
       if (!is_first) TRY(store()->prepare(outputs.back().encoding));
     }
+    lock.unlock();
+    queue_.announce_outputs(outputs);
+    lock.lock();
     outboxes_.change([&](const auto& present) { return replace(present, outputs, plans); });
     for (const auto& endpoint : endpoints_) {
       owner_.observe(*endpoint);
@@ -145,6 +148,8 @@ class EndpointSet {
       if (co_await changed_.wait(stop, tidy_interval) == Wake::elapsed) {
         queue_.tidy();
         owner_.housekeep();
+        const MutexLock lock(changing_);
+        queue_.finish_moves();
       }
       run_outboxes(tasks);
     }

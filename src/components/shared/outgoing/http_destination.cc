@@ -23,13 +23,14 @@ std::string first_line(std::string_view body) {
 Answer answer_for_status(int status) {
   const bool is_about_tenant = status == 401 || status == 403 || status == 404 || status == 429;
   const bool may_pass = is_about_tenant || status == 407 || status / 100 == 5;
-  // Firewalls answer 403 for what they find in a request, and servers 500 if it makes them fail.
+  // Firewalls answer 403 for what they find in a request. If it makes a server fail, that
+  // answers 500, and a proxy in front of it 502, 503 or 504.
   return {.verdict = may_pass ? Verdict::try_again : Verdict::refused,
           .is_limited = status == 429,
           .status = status,
           .is_too_large = status == 413,
           .is_about_tenant = is_about_tenant,
-          .may_be_about_request = status == 403 || status == 500};
+          .may_be_about_request = status == 403 || status / 100 == 5};
 }
 
 Result<> check_not_diverted(const net::Response& response) {

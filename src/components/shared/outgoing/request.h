@@ -41,7 +41,7 @@ class Request {
   std::vector<queue::Record> later_parts;  // The next one is the last.
   bool is_changed = false;                 // It was halved, or the transport has rewritten it.
   bool is_loaded = true;
-  queue::Counts unqueued_counts = {};     // Those of the whole, if it is in no log.
+  queue::Counts counts = {};              // Those of the whole.
   std::shared_ptr<const CrashNote> note;  // Null if it isn't watched.
   std::string tenant;
   bool is_ordered = false;

@@ -86,6 +86,8 @@ void Schedule::add(RequestPointer request) {
   request->number = ++last_number_;
   Line& line = line_of(*request);
   ++line.size;
+  request->counts = request->record.header.info.total();
+  line.counts = line.counts + request->counts;
   if (!request->source) return void(line.ready.emplace(request->number, request));
   if (line.is_down() || line.spacing > 0s) request->unload();
   line.parked.push_back(std::move(request));
@@ -257,6 +259,7 @@ void Schedule::finish(Request& request) {
   let_pass(request);
   Line& line = line_of(request);
   if (request.is_probe_) line.is_probing = false;
+  line.counts = line.counts - request.counts;
   if (--line.size == 0 && request.source) lines_.erase(request.tenant);
 }
 
@@ -285,6 +288,17 @@ bool Schedule::has_given_up(SteadyTime now) const {
 bool Schedule::is_down(const std::string& tenant) const {
   const auto line = lines_.find(tenant);
   return line != lines_.end() && line->second.is_down();
+}
+
+queue::ReaderStats Schedule::held_up_beside(const std::string& tenant) const {
+  queue::ReaderStats sum;
+  for (const auto& [name, line] : lines_) {
+    if (!line.is_down() && line.spacing == 0s) continue;
+    if (name == tenant) return {};
+    sum.pending = sum.pending + line.counts;
+    sum.records_pending += line.size;
+  }
+  return sum;
 }
 
 bool Schedule::has_failed_request() const {

@@ -58,6 +58,8 @@ class Schedule {
   // Tells whether nothing that it has will begin any more.
   bool has_given_up(SteadyTime now) const;
   bool is_down(const std::string& tenant) const;
+  // Returns what waits for the tenants that are down, or nothing if this one is among them.
+  queue::ReaderStats held_up_beside(const std::string& tenant) const;
   bool has_failed_request() const;
   // Returns the waiting requests that are in no log.
   std::vector<RequestPointer> unqueued() const;
@@ -65,7 +67,8 @@ class Schedule {
  private:
   using Requests = std::map<uint64_t, RequestPointer>;  // The key is the number.
   struct Line {
-    size_t size = 0;  // Also counts the requests under way.
+    size_t size = 0;            // Also counts the requests under way.
+    queue::Counts counts = {};  // Those of the same requests.
     std::deque<RequestPointer> parked;
     RequestOrder order;
     Requests ready;   // It is their turn, and they haven't been tried.

@@ -115,13 +115,14 @@ TEST_CASE("the order survives an outage of 500s, after whichever request it ends
 }
 
 TEST_CASE_FIXTURE(ScheduleFixture, "a request that the endpoint can't digest is given up alone") {
-  for (const bool is_ordered : {true, false}) {
+  for (const auto& [is_ordered, status] : {std::pair(true, 500), {false, 500}, {true, 502}}) {
     CAPTURE(is_ordered);
+    CAPTURE(status);
     const uint64_t poison = added;
     for (int second = 0; second < 600; ++second) {
       add(1, "", is_ordered);
       run_for(1s, [&](uint64_t place, const std::string&) {
-        return place == poison ? answer_for_status(500) : taken();
+        return place == poison ? answer_for_status(status) : taken();
       });
     }
     CHECK(std::exchange(given_up, {}) == std::vector{poison});

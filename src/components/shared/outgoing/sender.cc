@@ -71,8 +71,7 @@ void Sender::send_unqueued(queue::Record record) {
   watch(*request);
   const MutexLock lock(mutex_);
   ++unqueued_stats_.records_pending;
-  request->unqueued_counts = request->record.header.info.total();
-  unqueued_stats_.pending = unqueued_stats_.pending + request->unqueued_counts;
+  unqueued_stats_.pending = unqueued_stats_.pending + request->record.header.info.total();
   ++in_schedule_;
   schedule_.add(std::move(request));
   changed_->notify();
@@ -94,6 +93,11 @@ queue::ReaderStats Sender::stats() const {
   const MutexLock lock(mutex_);
   return {.pending = in_logs.pending + unqueued_stats_.pending,
           .records_pending = in_logs.records_pending + unqueued_stats_.records_pending};
+}
+
+queue::ReaderStats Sender::held_up_beside(const std::string& tenant) const {
+  const MutexLock lock(mutex_);
+  return schedule_.held_up_beside(tenant);
 }
 
 size_t Sender::requests_allowed() const {

@@ -72,6 +72,8 @@ class Sender final {
   queue::ReaderStats queued() const;
   // The same with the records that are in no log.
   queue::ReaderStats stats() const;
+  // See Schedule::held_up_beside().
+  queue::ReaderStats held_up_beside(const std::string& tenant) const;
   uint64_t records_pending() const { return stats().records_pending; }
   // Tells whether data has waited for some seconds and the endpoint has taken nothing.
   bool is_stalled() const { return health_.is_stalled(); }

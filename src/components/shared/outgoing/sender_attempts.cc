@@ -112,7 +112,7 @@ Task<> Sender::deliver(RequestPointer request, Room room, StopToken stop) {
       --request->source->requests;
     } else {
       --unqueued_stats_.records_pending;
-      unqueued_stats_.pending = unqueued_stats_.pending - request->unqueued_counts;
+      unqueued_stats_.pending = unqueued_stats_.pending - request->counts;
     }
   }
   --under_way_;

@@ -3,6 +3,7 @@
 #include "component/dry_run.h"
 #include "components/otelcol/exporter/file/telemetry_files.h"
 #include "components/otelcol/shared/exporting/exporter_metrics.h"
+#include "components/shared/outgoing/storage/stored_data.h"
 
 namespace alloy::otelcol::exporter_file {
 namespace {
@@ -73,6 +74,11 @@ class FileExporter final : public ComponentWith<Arguments, ConsumerExports> {
       : ComponentWith(std::move(options)), input_(std::make_shared<Input>(this->options())) {}
 
   Result<> update(Arguments arguments) override {
+    // An exporter with a new label goes on with the file of the former one.
+    auto* const stored = options().services.find<outgoing::StoredData>();
+    if (stored != nullptr && arguments.path != arguments_.path)
+      continues_file_ = !stored->begin_file(arguments.path);
+    arguments.append |= continues_file_;
     // As in Grafana Alloy, a file that can't be opened isn't a configuration error. run() reports
     // it and ends.
     if (DryRun::includes(options())) {
@@ -113,6 +119,7 @@ class FileExporter final : public ComponentWith<Arguments, ConsumerExports> {
 
   const std::shared_ptr<Input> input_;
   Arguments arguments_;
+  bool continues_file_ = false;
   bool is_running_ = false;
 };
 

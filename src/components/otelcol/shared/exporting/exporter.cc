@@ -42,6 +42,11 @@ ExporterInput::ExporterInput(const Options& options, std::string_view type,
   }
 }
 
+void ExporterInput::announce(outgoing::DestinationIdentity next) const {
+  next.name = id_;
+  for (const auto& queue : queues_) queue->announce(next);
+}
+
 void ExporterInput::configure(SignalQueue::Settings settings) {
   settings.destination.name = id_;
   for (const auto& queue : queues_) queue->configure(settings);

@@ -35,7 +35,8 @@ class ExporterInput final : public ExportedReceiver<otlp::Batch>,
   const std::shared_ptr<outgoing::Outages>& outages() const { return outages_; }
 
   ExporterMetrics& metrics() { return metrics_; }
-  // The destination gets the component's name.
+  // In these two, the destination gets the component's name.
+  void announce(outgoing::DestinationIdentity next) const;
   void configure(SignalQueue::Settings settings);
   // Refuses all others from now on, and has no metrics of their queues; at first all are taken.
   void take_only(std::initializer_list<otlp::Signal> signals);
@@ -84,6 +85,7 @@ class ExporterComponent : public ComponentWith<Arguments, ConsumerExports> {
           settings.endpoint = shown_url(arguments.client.endpoint);
       }
       identify(arguments, settings.destination);
+      input_->announce(settings.destination);
       input_->configure(std::move(settings));
     }
     this->set_exports({.input = input_});

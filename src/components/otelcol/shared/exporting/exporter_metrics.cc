@@ -81,6 +81,25 @@ void ExporterMetrics::count_sent(otlp::Signal signal, size_t items) {
 }
 
 void ExporterMetrics::failed(otlp::Signal signal, size_t items, const Refusal& refusal) {
+  count_failed(signal, items, refusal);
+  count_lost(signal, items, "refused");
+}
+
+void ExporterMetrics::dropped(otlp::Signal signal, size_t items, std::string_view reason) {
+  count_failed(signal, items, {.code = StatusCode::data_loss, .is_permanent = true});
+  count_lost(signal, items, reason);
+}
+
+// Grafana Alloy's counter has no label for the reason.
+void ExporterMetrics::count_lost(otlp::Signal signal, size_t items, std::string_view reason) {
+  registry_
+      .counter(fmt::format("alloy_exporter_lost_{}_total", otlp::items_name_of(signal)),
+               "Items that won't reach their backend.", flow::lost(flow_signal_of(signal)),
+               {{"reason", std::string(reason)}})
+      .add(static_cast<double>(items));
+}
+
+void ExporterMetrics::count_failed(otlp::Signal signal, size_t items, const Refusal& refusal) {
   const MutexLock lock(mutex_);
   count_sent(signal, 0);
   MetricLabels labels = labels_of(signal);
@@ -90,15 +109,14 @@ void ExporterMetrics::failed(otlp::Signal signal, size_t items, const Refusal& r
   const std::string name =
       fmt::format("otelcol_exporter_send_failed_{}_total", otlp::items_name_of(signal));
   of_server_[static_cast<size_t>(signal)].emplace(name, labels);
-  const FlowMeaning lost = flow::lost(flow_signal_of(signal), "refused");
   registry_
-      .counter(name, "Items that could not be sent and were given up.",
-               is_backend() ? FlowMeaning() : lost, std::move(labels))
+      .counter(name, "Items that could not be sent and were given up.", FlowMeaning(),
+               std::move(labels))
       .add(static_cast<double>(items));
   if (!is_backend()) return;
   registry_
       .counter(fmt::format("alloy_balancer_failed_{}_total", otlp::items_name_of(signal)),
-               "Items that were given up for any backend.", lost)
+               "Items that were given up for any backend.", FlowMeaning())
       .add(static_cast<double>(items));
 }
 

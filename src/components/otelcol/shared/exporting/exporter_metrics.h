@@ -38,6 +38,7 @@ class ExporterMetrics final : public SendingObserver {
   void accepted(otlp::Signal signal, size_t items) override;
   void sent(otlp::Signal signal, size_t items) override;
   void failed(otlp::Signal signal, size_t items, const Refusal& refusal) override;
+  void dropped(otlp::Signal signal, size_t items, std::string_view reason) override;
   void not_queued(otlp::Signal signal, size_t items) override;
   void sending(otlp::Signal signal, size_t items, size_t bytes) override;
   void watch_queue(otlp::Signal signal, QueueReadings readings) override;
@@ -45,6 +46,8 @@ class ExporterMetrics final : public SendingObserver {
  private:
   MetricLabels labels_of(otlp::Signal signal) const REQUIRES(mutex_);
   void count_sent(otlp::Signal signal, size_t items) REQUIRES(mutex_);
+  void count_failed(otlp::Signal signal, size_t items, const Refusal& refusal);
+  void count_lost(otlp::Signal signal, size_t items, std::string_view reason);
   bool is_backend() const { return role_ == Role::backend || role_ == Role::removed_backend; }
   MetricLabels queue_labels_of(otlp::Signal signal) const;
 

@@ -107,7 +107,8 @@ Task<outgoing::Answer> RequestTransport::send(Attempt attempt, StopToken stop) c
       .error = std::move(refusal->message),
       .is_too_large = refusal->is_too_large,
       .is_about_tenant = is_about_tenant(code) || code == StatusCode::resource_exhausted,
-      .may_be_about_request = is_server_error(code) || code == StatusCode::permission_denied};
+      .may_be_about_request = is_server_error(code) || code == StatusCode::permission_denied ||
+                              (code == StatusCode::unavailable && options_.is_exporter)};
 }
 
 outgoing::RetryPolicy RequestTransport::policy_for(const queue::Record& record) const {
@@ -120,9 +121,12 @@ outgoing::RetryPolicy RequestTransport::policy_for(const queue::Record& record) 
 }
 
 // The identity of a client may have its credentials.
-std::string RequestTransport::tenant(const queue::Record& record) const {
-  const std::string_view client = decode_queue_record(record).client;
+std::string tenant_of(std::string_view client) {
   return client.empty() ? "" : fmt::format("{:016x}", queue::checksum(client));
+}
+
+std::string RequestTransport::tenant(const queue::Record& record) const {
+  return tenant_of(decode_queue_record(record).client);
 }
 
 std::string RequestTransport::example(const queue::Record& record) const {

@@ -74,4 +74,7 @@ class RequestTransport final : public outgoing::Transport, private outgoing::Sen
   outgoing::SendObserver& listener_ = *this;
 };
 
+// Returns the name under which a sender knows the client from otlp::encode_client().
+std::string tenant_of(std::string_view client);
+
 }  // namespace alloy::otelcol

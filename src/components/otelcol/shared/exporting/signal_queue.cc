@@ -322,6 +322,8 @@ Task<> SignalQueue::close_batches(StopToken stop) {
 void SignalQueue::tidy(bool is_thorough) {
   follow_destinations();
   const MutexLock lock(mutex_);
+  queue_.finish_moves();
+  if (!log_ && !outlets_.empty() && !queue_.store()->logs().empty()) open_log();
   if (!log_) return;
   // Requests that wait in memory are offered to the disk.
   if (is_thorough || log_->bytes_in_memory() > 0 || !log_->check_folder()) queue_.tidy();

@@ -63,6 +63,10 @@ class SignalQueue final : private RecordResults {
 
   // Adds the size of the queue to the metrics, as the constructor does.
   void show_size();
+  // See DurableQueue::announce_outputs().
+  void announce(const outgoing::DestinationIdentity& next) const {
+    queue_.announce_outputs({{.identity = {next}}});
+  }
   void configure(Settings settings);
   bool replaces_tenant(const Settings& settings) const;
   void follow_replacement();

@@ -33,6 +33,15 @@ Waiter waiter_for(const otlp::Batch& batch) {
                                                                     : Waiter::client;
 }
 
+// The two are measured one after the other, so the part may be the larger one.
+queue::ReaderStats without(queue::ReaderStats all, const queue::ReaderStats& part) {
+  all.records_pending -=
+      std::min(all.records_pending, part.records_pending + part.pending[record_joined_count]);
+  for (size_t i = 0; i < all.pending.size(); ++i)
+    all.pending[i] -= std::min(all.pending[i], part.pending[i]);
+  return all;
+}
+
 }  // namespace
 
 Result<> SignalQueue::take(const otlp::Batch& batch) {
@@ -91,7 +100,13 @@ Result<> SignalQueue::check_room(const otlp::Batch& batch) {
   const bool is_beyond_size = batch.delivery && batch.delivery->admit() == Admit::beyond_size;
   if (!is_first_in_line && !is_beyond_size) return fail("sending queue is full", ErrorKind::full);
   TRY(check_memory(*log_, batch.encoded.size()));
-  if (!is_beyond_size) TRY(check_size(settings_.queue, measure(), batch));
+  if (!is_beyond_size && !check_size(settings_.queue, measure(), batch)) {
+    // Tenants that are down mustn't use up the size for the others.
+    queue::ReaderStats of_others;
+    if (outlets_.size() == 1)
+      of_others = outlets_.front().sender->held_up_beside(tenant_of(client_of(batch)));
+    TRY(check_size(settings_.queue, without(measure(), of_others), batch));
+  }
   TRY(queue_.admit(batch.delivery.get(), Source::can_wait));
   if (queue_.is_synced() != is_synced_) {
     batcher_->close_all();

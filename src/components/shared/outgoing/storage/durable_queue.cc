@@ -40,12 +40,12 @@ std::map<std::string, std::vector<std::string>> former_keys_of(
   return keys;
 }
 
-// A new token is no renewal if it has come along with the destination of a component that is gone.
+// A new token is no renewal if another component has given it up, or is gone.
 bool is_token_of_another(const QueueContext& context, const QueuePlace& place,
                          const std::string& former, const std::string& heir) {
   const DestinationIdentity next = destination_of_reader(heir);
   if (!next.account.empty() || next.secret == destination_of_reader(former).secret) return false;
-  bool is_found = false;
+  bool is_found = context.stored->has_former_owner(place, heir);
   for (std::string& relative : context.stored->relatives_of(place.component)) {
     if (relative.starts_with(place.component + std::string(removed_output_mark))) continue;
     const std::string folder = QueuePlace{std::move(relative), place.inner}.own();
@@ -82,7 +82,8 @@ QueueContext QueueContext::of(const alloy::Options& component, AnyExecutor execu
           .grace = component.services.find<GracePeriod>(),
           .memory = component.services.find<MemoryBudget>(),
           .stored = component.services.find<StoredData>(),
-          .cost = component.services.find<cost::Meter>()};
+          .cost = component.services.find<cost::Meter>(),
+          .dry_run = component.services.find<DryRun>()};
 }
 
 DurableQueue::DurableQueue(Options options)
@@ -120,7 +121,13 @@ void DurableQueue::release_folder() {
   MutexLock lock(mutex_);
   const auto claim = std::exchange(claim_, nullptr);
   lock.unlock();
-  if (claim) claim->end();
+  if (!claim) return;
+  const bool has_backlog = std::ranges::any_of(store_->reader_keys(), [&](const std::string& key) {
+    return store_->waiting_for(key).records_pending > 0;
+  });
+  claim->end();
+  if (has_backlog) context_.stored->note_orphan();
+  context_.stored->refused().write_waiting();
 }
 
 void DurableQueue::discard() {
@@ -153,6 +160,7 @@ void DurableQueue::take_over_from_relatives() {
   std::vector<NextOutput> next;
   for (const Outlet& outlet : outlets()) next.push_back({outlet.key, {}});
   if (context_.stored == nullptr || context_.stored->sends_by_command() || next.empty()) return;
+  orphans_seen_ = context_.stored->orphans();
   std::vector<std::string> relatives = context_.stored->relatives_of(place_.component);
   // What this queue has set aside itself is found even if the storage folder can't be listed.
   for (const NextOutput& output : next)
@@ -186,6 +194,7 @@ void DurableQueue::take_over(const std::string& folder, const std::vector<NextOu
   }
   store_->pass_on(former_keys_of(former, next, heirs));
   if (!moved) {
+    if (is_disk_full()) orphans_seen_.reset();
     context_.logger.warn("can't take over the data that waits for the same destination",
                          {{"folder", folder}, {"err", moved.error()}});
   } else if (other->reader_keys().empty()) {
@@ -197,6 +206,7 @@ bool DurableQueue::move_out(const std::string& key) {
   const auto moved = store_->move_reader(key, *make_store(place_.for_removed(key).path()));
   if (context_.stored != nullptr) context_.stored->note_new_folder();
   if (moved) return true;
+  if (is_disk_full() && !contains(unmoved_keys_, key)) unmoved_keys_.push_back(key);
   context_.logger.error(
       "can't set aside the data of a destination that is gone; it stays in the queue's folder",
       {{"destination", describe_reader(key)}, {"err", moved.error()}});
@@ -248,6 +258,29 @@ void DurableQueue::settle(Settling step) {
   lock.unlock();
   if (is_running) take_over_from_relatives();
   give_logs_to_senders();
+}
+
+void DurableQueue::finish_moves() {
+  if (!store_ || context_.stored == nullptr || context_.stored->is_loading()) return;
+  context_.stored->refused().write_waiting();
+  const bool has_moves = !unmoved_keys_.empty() || orphans_seen_ != context_.stored->orphans();
+  if (!has_moves || awaits_end_of_load_ || outlets().empty() || is_disk_full()) return;
+  for (const std::string& key : std::exchange(unmoved_keys_, {})) {
+    if (contains(keys_in(outlets()), key)) continue;
+    keep_without_owner(key);
+    context_.stored->note_orphan();
+  }
+  take_over_from_relatives();
+  give_logs_to_senders();
+}
+
+void DurableQueue::announce_outputs(const std::vector<Output>& outputs) const {
+  if (context_.stored == nullptr || !options_.flush) return;
+  const std::vector<NextOutput> next = next_outputs_of(outputs);
+  const Heirs heirs = find_heirs(keys_in(outlets()), next, Inheritance::same_owner);
+  const auto going_on = std::ranges::count(heirs, false, &std::vector<size_t>::empty);
+  if (going_on < std::ssize(heirs) && going_on < std::ssize(next))
+    context_.stored->send_held_lines();
 }
 
 bool DurableQueue::keeps_destinations(const std::vector<Output>& outputs) const {
@@ -317,6 +350,7 @@ std::vector<DurableQueue::Outlet> DurableQueue::set_outputs(const std::vector<Ou
                                                             Gathering gathering) {
   const std::vector<NextOutput> next = next_outputs_of(outputs);
   const std::vector<std::string> present = keys_in(outlets());
+  if (context_.dry_run != nullptr) context_.dry_run->note_readers(keys_in(next));
   if (present != keys_in(next)) decide_backlogs();
   StoredData::Keys keys{.former = store_->reader_keys(), .next = keys_in(next)};
   std::vector<std::string>& former = keys.former;

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "base/mutex.h"
+#include "component/dry_run.h"
 #include "components/shared/outgoing/sender.h"
 #include "components/shared/outgoing/storage/destination.h"
 #include "components/shared/outgoing/storage/queue_place.h"
@@ -42,10 +43,8 @@ struct QueueContext {
   StoredData* stored = nullptr;
   queue::FileSystem* files = &queue::real_file_system();
   cost::Meter* cost = nullptr;
+  DryRun* dry_run = nullptr;
 };
-
-// Returns the size that a queue may have: half of what its disk could give, within bounds.
-uint64_t queue_bytes_max(uint64_t free_bytes, uint64_t own_bytes);
 
 // From any thread, but only one at a time may change the outputs.
 class DurableQueue {
@@ -88,6 +87,9 @@ class DurableQueue {
   enum class Gathering : unsigned char { nothing, a_batch };
   std::vector<Outlet> set_outputs(const std::vector<Output>& outputs,
                                   Gathering gathering = Gathering::nothing);
+  // Lets stages pass on the lines that they hold, if another tenant or account is about to take
+  // the place of one. The owner must be able to take lines during this call.
+  void announce_outputs(const std::vector<Output>& outputs) const;
   // Tells whether these outputs have all the present destinations.
   bool keeps_destinations(const std::vector<Output>& outputs) const;
   bool has_undecided_backlog() const { return !undecided_.empty(); }
@@ -95,6 +97,9 @@ class DurableQueue {
   bool is_settled() const { return is_settled_; }
   // An owner that stops during a load takes the last step itself, before end_run().
   void settle(Settling step);
+  // Moves the backlogs that a full disk has held up, and takes over those of components that have
+  // ended. The owner calls it now and then, while nobody changes the outputs.
+  void finish_moves();
   // Returns for each outlet the log that gets its new records, and makes these logs if necessary.
   std::vector<std::shared_ptr<queue::Log>> open_logs();
   void start_senders();
@@ -148,6 +153,7 @@ class DurableQueue {
   void follow_sync_setting();
   void sync();
   Result<> make_room(const Delivery* delivery, Source source);
+  bool is_disk_full() const;
   bool is_beyond_share(uint64_t bytes) REQUIRES(mutex_);
   bool note_stalled() REQUIRES(mutex_);
 
@@ -158,10 +164,12 @@ class DurableQueue {
   // Only open() sets these two.
   QueuePlace place_;
   std::shared_ptr<QueueStore> store_;
-  // Only who may change the outputs uses these three.
+  // Only who may change the outputs uses these five.
   std::vector<Undecided> undecided_;
   bool awaits_end_of_load_ = false;
   bool is_settled_ = false;
+  std::vector<std::string> unmoved_keys_;  // These backlogs have no heir, but are still here.
+  std::optional<uint64_t> orphans_seen_;   // See StoredData. It is empty while the disk is full.
   TaskGroup tasks_;
   const std::shared_ptr<std::atomic<bool>> is_stalled_ = std::make_shared<std::atomic<bool>>(false);
   std::atomic<bool> wants_sync_ = false;
@@ -173,6 +181,7 @@ class DurableQueue {
   std::optional<Duration> age_max_ GUARDED_BY(mutex_);
   uint64_t share_bytes_ GUARDED_BY(mutex_) = 0;  // See queue_bytes_max().
   std::optional<SteadyTime> share_measured_at_ GUARDED_BY(mutex_);
+  uint64_t share_measured_bytes_ GUARDED_BY(mutex_) = 0;  // The size of the queue at that time.
   // The size at which it first had to make room. It stays there, even if its share shrinks further.
   std::optional<uint64_t> ceiling_bytes_ GUARDED_BY(mutex_);
 };

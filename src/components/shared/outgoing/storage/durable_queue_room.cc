@@ -1,5 +1,6 @@
 // Decides how much a queue may store, what it deletes, and when it waits for the disk.
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include "components/shared/outgoing/storage/durable_queue.h"
@@ -7,14 +8,30 @@
 namespace alloy::outgoing {
 namespace {
 
-constexpr uint64_t share_bytes_min = uint64_t{64} << 20;
+// A queue whose backend keeps up stays below this size.
+constexpr uint64_t share_bytes_min = uint64_t{8} << 20;
+constexpr uint64_t share_bytes_usual = uint64_t{64} << 20;
 constexpr uint64_t share_bytes_max = uint64_t{16} << 30;
+// Queues leave this much of a small disk to positions and to the queues whose backends work.
+constexpr uint64_t reserve_bytes = uint64_t{32} << 20;
 constexpr Duration share_interval = 1s;
+constexpr uint64_t share_step_bytes = 1 << 20;
+
+// Returns the size that a queue may have: half of what its disk could give, within bounds.
+uint64_t queue_bytes_max(uint64_t free_bytes, uint64_t own_bytes) {
+  const uint64_t all = std::min(free_bytes, 2 * share_bytes_max) + own_bytes;
+  const uint64_t least = std::min(share_bytes_usual, all - std::min(all, reserve_bytes));
+  return std::clamp(all / 2, std::max(least, share_bytes_min), share_bytes_max);
+}
 
 }  // namespace
 
-uint64_t queue_bytes_max(uint64_t free_bytes, uint64_t own_bytes) {
-  return std::clamp(free_bytes / 2 + own_bytes / 2, share_bytes_min, share_bytes_max);
+// A component that has stored nothing yet has no folder.
+bool DurableQueue::is_disk_full() const {
+  std::filesystem::path folder = std::filesystem::path(".") / store_->folder();
+  while (folder.has_relative_path() && context_.files->is_missing(folder))
+    folder = folder.parent_path();
+  return context_.files->free_bytes(folder).value_or(share_step_bytes) < share_step_bytes;
 }
 
 Result<> DurableQueue::admit(Delivery* delivery, Source source) {
@@ -38,7 +55,9 @@ bool DurableQueue::note_stalled() {
 bool DurableQueue::is_beyond_share(uint64_t bytes) {
   if (bytes <= share_bytes_min) return false;
   const SteadyTime now = context_.clock.steady();
-  if (!share_measured_at_ || now - *share_measured_at_ >= share_interval) {
+  if (!share_measured_at_ || now - *share_measured_at_ >= share_interval ||
+      bytes >= share_measured_bytes_ + share_step_bytes) {
+    share_measured_bytes_ = bytes;
     share_measured_at_ = now;
     const auto free = context_.files->free_bytes(store_->folder());
     share_bytes_ = queue_bytes_max(free.value_or(2 * share_bytes_max), bytes);

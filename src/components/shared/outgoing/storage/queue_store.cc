@@ -153,6 +153,9 @@ Result<> QueueStore::move_reader(const std::string& key, QueueStore& target) {
       TRY(target.receive(*entry.log, entry.number, key));
     entry.log->remove_reader(key);
   }
+  lock.lock();
+  // Before the first set_current(), a log without readers may still get one.
+  if (!current_.empty()) remove_unread();
   return {};
 }
 

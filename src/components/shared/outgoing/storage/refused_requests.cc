@@ -12,6 +12,7 @@ namespace {
 constexpr const char* refused_reader = "refused";
 // Refused requests leave nearly all of a small disk to the queues.
 constexpr uint64_t free_bytes_per_refused_byte = 16;
+constexpr size_t waiting_refused_bytes_max = 8 << 20;
 
 // A record is a protobuf message with these texts, numbered from 1, and the status.
 constexpr std::array refused_texts = {&RefusedRequest::queue,   &RefusedRequest::reader_key,
@@ -56,15 +57,33 @@ Result<queue::Log*> RefusedRequests::log_of(const std::string& component_id) {
 }
 
 Result<> RefusedRequests::add(const std::string& component_id, const RefusedRequest& request) {
-  const std::string payload = encode_refused(request);
+  Encoded encoded{component_id, request.info, encode_refused(request)};
   const MutexLock lock(mutex_);
+  Result<> written = write(encoded);
+  if (written || waiting_bytes_ + encoded.payload.size() > waiting_refused_bytes_max)
+    return written;
+  waiting_bytes_ += encoded.payload.size();
+  waiting_.push_back(std::move(encoded));
+  return fail(written.error().message() + "; it waits in memory until the disk takes it");
+}
+
+void RefusedRequests::write_waiting() {
+  const MutexLock lock(mutex_);
+  for (; !waiting_.empty() && write(waiting_.front()); waiting_.pop_front())
+    waiting_bytes_ -= waiting_.front().payload.size();
+  // One that never fits mustn't keep the others from the disk.
+  if (!waiting_.empty()) std::ranges::rotate(waiting_, waiting_.begin() + 1);
+}
+
+Result<> RefusedRequests::write(const Encoded& request) {
+  const auto& [component_id, info, payload] = request;
   TRY(queue::Log* const log, log_of(component_id));
   TRY(const uint64_t free, queue::real_file_system().free_bytes(log->folder()));
   const uint64_t room = std::min(bytes_max, free / free_bytes_per_refused_byte);
   if (payload.size() > room) return fail("it is larger than the room for refused requests");
   while (log->stats().bytes + payload.size() > room && !log->readers_of_oldest_segment().empty())
     log->drop_oldest_segment();
-  if (log->has(log->append(request.info, payload))) return {};
+  if (log->has(log->append(info, payload))) return {};
   logs_.erase(component_id);
   return fail("the disk doesn't take it");
 }

@@ -4,6 +4,7 @@
 // <storage>/refused/<id of the component>/ is a log that nobody reads by itself.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -41,7 +42,9 @@ class RefusedRequests {
   RefusedRequests(std::string storage_path, Clock& clock)
       : folder_(std::move(storage_path) + "/" + std::string(refused_folder)), clock_(clock) {}
 
+  // While the disk is full, up to 8 MiB of requests wait in memory for write_waiting().
   Result<> add(const std::string& component_id, const RefusedRequest& request);
+  void write_waiting();
   // Returns when the requests of a component survive a loss of power.
   Result<> sync(const std::string& component_id);
   // Deletes the requests of a component that are too old, and the folder if none is left.
@@ -52,12 +55,21 @@ class RefusedRequests {
                            const std::function<void(RefusedRequest)>& take);
 
  private:
+  struct Encoded {
+    std::string component_id;
+    queue::RecordInfo info;
+    std::string payload;
+  };
+
+  Result<> write(const Encoded& request) REQUIRES(mutex_);
   Result<queue::Log*> log_of(const std::string& component_id) REQUIRES(mutex_);
 
   const std::string folder_;
   Clock& clock_;
   Mutex mutex_;
   std::map<std::string, std::shared_ptr<queue::Log>> logs_ GUARDED_BY(mutex_);
+  std::deque<Encoded> waiting_ GUARDED_BY(mutex_);
+  size_t waiting_bytes_ GUARDED_BY(mutex_) = 0;
 };
 
 // The payload of a record in such a log. The time and the info are in the record's header.

@@ -152,4 +152,52 @@ bool StoredData::has_new_owner(const QueuePlace& place, const std::string& key) 
   return !std::ranges::includes(former, present);
 }
 
+bool StoredData::has_former_owner(const QueuePlace& place, const std::string& key) const {
+  const std::string family = family_of(place.component);
+  const MutexLock lock(mutex_);
+  return std::ranges::any_of(claims_ | std::views::values, [&](const auto& claim) {
+    const std::string& other = claim->place_.component;
+    return other != place.component && claim->keys_before_load_ && family_of(other) == family &&
+           is_served_by(key, *claim->keys_before_load_) && !is_served_by(key, claim->keys_);
+  });
+}
+
+std::set<std::string> StoredData::reader_keys_in(std::string_view component_id) const {
+  const std::string folder = std::filesystem::path(options_.path) / component_id / "";
+  std::set<std::string> keys;
+  const MutexLock lock(mutex_);
+  for (auto at = claims_.lower_bound(folder); at != claims_.end() && at->first.starts_with(folder);
+       ++at)
+    if (!at->second->has_ended_) keys.insert(at->second->keys_.begin(), at->second->keys_.end());
+  return keys;
+}
+
+std::shared_ptr<void> StoredData::hold_lines(std::function<bool()> send) {
+  auto holder = std::make_shared<std::function<bool()>>(std::move(send));
+  const MutexLock lock(mutex_);
+  if (line_holders_.size() == line_holders_.capacity())
+    std::erase_if(line_holders_, [](const auto& each) { return each.expired(); });
+  line_holders_.push_back(holder);
+  return holder;
+}
+
+void StoredData::send_held_lines() {
+  MutexLock lock(mutex_);
+  const auto holders = line_holders_;
+  lock.unlock();
+  // What one passes on may be held by the next. Sources go on meanwhile, so this needs an end.
+  constexpr size_t rounds_max = 4;
+  bool had_lines = true;
+  for (size_t round = 0; had_lines && round < std::min(holders.size(), rounds_max); ++round) {
+    had_lines = false;
+    for (const auto& holder : holders)
+      if (const auto send = holder.lock()) had_lines |= (*send)();
+  }
+}
+
+bool StoredData::begin_file(const std::string& path) {
+  const MutexLock lock(mutex_);
+  return begun_files_.insert(path).second;
+}
+
 }  // namespace alloy::outgoing

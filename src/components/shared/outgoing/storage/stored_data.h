@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -83,6 +84,21 @@ class StoredData final : public LoadObserver {
   void note_outputs(Claim& claim, const QueuePlace& place, Keys keys);
   // Tells whether the present load has given the destinations of a reader to another component.
   bool has_new_owner(const QueuePlace& place, const std::string& key) const;
+  // Tells whether the present load has taken them away from another component that stays.
+  bool has_former_owner(const QueuePlace& place, const std::string& key) const;
+  // Returns the names of the readers in a component's queues.
+  std::set<std::string> reader_keys_in(std::string_view component_id) const;
+  // A queue calls this when it ends with a backlog, so that the running ones look for it.
+  void note_orphan() { ++orphans_; }
+  uint64_t orphans() const { return orphans_; }
+
+  // Lines that a stage holds belong to the tenant for which they were taken. So `send` is called
+  // before a writer changes its tenant or account, as long as the result lives. It returns whether
+  // it had any lines.
+  [[nodiscard]] std::shared_ptr<void> hold_lines(std::function<bool()> send);
+  void send_held_lines();
+  // Returns false if a component of this process has written to the path before.
+  bool begin_file(const std::string& path);
 
   // Processors and exporters call this when their data leads to other destinations than before.
   void note_new_destinations() { ++destinations_version_; }
@@ -104,12 +120,15 @@ class StoredData final : public LoadObserver {
   RefusedRequests refused_;
   std::atomic<int> sync_demands_ = 0;
   std::atomic<uint64_t> destinations_version_ = 0;
+  std::atomic<uint64_t> orphans_ = 0;
   Mutex loads_mutex_;  // Is held while a load begins or ends.
   std::atomic<int> loads_ = 0;
   mutable Mutex mutex_;
   // The folders of each family. It is empty when they have to be listed again.
   mutable std::map<std::string, std::vector<std::string>> folders_ GUARDED_BY(mutex_);
   mutable std::multimap<std::string, std::shared_ptr<Claim>> claims_ GUARDED_BY(mutex_);
+  std::vector<std::weak_ptr<std::function<bool()>>> line_holders_ GUARDED_BY(mutex_);
+  std::set<std::string> begun_files_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::outgoing
