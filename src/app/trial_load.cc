@@ -10,6 +10,7 @@
 #include "app/testing/tested_config.h"
 #include "base/contains.h"
 #include "component/registry.h"
+#include "runtime/graph/model.h"
 #include "runtime/testing/test_files.h"
 #include "syntax/parser.h"
 #include "values/evaluate.h"
@@ -91,31 +92,27 @@ class TrialJudge {
   struct Block {
     const syntax::BlockStatement* statement = nullptr;
     size_t text = 0;
+    std::vector<Reference> references;  // Those of the blocks in its module aren't among them.
   };
 
   void add_text(const syntax::SourcePointer& source, const std::optional<syntax::Range>& import) {
     auto file = syntax::parse_file(source);
     if (!file) return;
     texts_.push_back({*file, import});
-    add_blocks((*file)->body(), texts_.size() - 1);
-  }
-
-  void add_blocks(syntax::Body body, size_t text) {
-    for (const syntax::Statement* statement : body) {
-      const auto* block = syntax::as<syntax::BlockStatement>(*statement);
-      if (block == nullptr) continue;
-      const bool is_import = block->name.starts_with("import.");
-      if (block->name != "template") blocks_.push_back({block, text});
-      if (is_import || block->name == "declare") own_names_.emplace(block->label);
-      if (block->name == "foreach") own_names_.insert(text_of(*block, "var").value_or(""));
-      if (has_blocks_of_module(*block)) add_blocks(block->body, text);
-      if (is_import) add_import(*block, text);
-    }
+    const size_t text = texts_.size() - 1;
+    const auto model = runtime::Model::of(runtime::statements_of((*file)->body(), *file));
+    model->for_each_block([&](const auto&, const runtime::ModelBlock& block) {
+      if (block.kind != runtime::BlockKind::local) blocks_.push_back({block.statement, text, {}});
+      std::ranges::move(block.references(), std::back_inserter(blocks_.back().references));
+      own_names_.insert(block.defined_name());
+      if (block.kind == runtime::BlockKind::import) add_import(block, text);
+    });
   }
 
   // A trial has no network, and the files of modules may be elsewhere when the program runs.
-  void add_import(const syntax::BlockStatement& block, size_t text) {
-    auto content = block.name == "import.string" ? text_of(block, "content") : std::nullopt;
+  void add_import(const runtime::ModelBlock& import, size_t text) {
+    const syntax::BlockStatement& block = *import.statement;
+    auto content = text_of(import.imported_text());
     if (!content) {
       has_outside_import_ = true;
       are_modules_known_ = false;
@@ -126,23 +123,14 @@ class TrialJudge {
              texts_[text].import.value_or(here));
   }
 
-  static bool has_blocks_of_module(const syntax::BlockStatement& block) {
-    return block.name == "declare" || block.name == "foreach" || block.name == "template";
-  }
-
-  // Returns the value of an attribute if it is a string that refers to nothing.
-  static std::optional<std::string> text_of(const syntax::BlockStatement& block,
-                                            std::string_view name) {
-    for (const syntax::Statement* statement : block.body) {
-      const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement);
-      if (attribute == nullptr || attribute->name.name != name) continue;
-      if (!references(*attribute->value).empty()) break;
-      const Variables none;
-      EvaluationBudget budget;
-      const auto value = evaluate(*attribute->value, {none, "", budget});
-      if (value && value->is_string()) return value->as_string();
-    }
-    return std::nullopt;
+  // Returns the value if it is a string that refers to nothing.
+  static std::optional<std::string> text_of(const syntax::Expression* expression) {
+    if (expression == nullptr || !references(*expression).empty()) return std::nullopt;
+    const Variables none;
+    EvaluationBudget budget;
+    const auto value = evaluate(*expression, {none, "", budget});
+    if (!value || !value->is_string()) return std::nullopt;
+    return value->as_string();
   }
 
   bool is_component(const Block& block) const {
@@ -183,12 +171,8 @@ class TrialJudge {
 
   Dependence dependence_of(const Block& block, Lists lists) const {
     Dependence most = is_component(block) ? Dependence::text : Dependence::modules;
-    for (const syntax::Statement* const& statement : block.statement->body) {
-      const bool is_block = syntax::as<syntax::BlockStatement>(*statement) != nullptr;
-      if (is_block && has_blocks_of_module(*block.statement)) continue;
-      for (const Reference& reference : references(syntax::Body(&statement, 1)))
-        most = std::max(most, dependence_of(reference, lists));
-    }
+    for (const Reference& reference : block.references)
+      most = std::max(most, dependence_of(reference, lists));
     return most;
   }
 

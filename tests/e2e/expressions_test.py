@@ -9,6 +9,14 @@ from peers import ALLOY, Alloy, Story, http
 REMOTE = 'loki.write "w" {\nendpoint {\nurl = "http://127.0.0.1:1"\n%s\n}\n}\n'
 
 
+class MisspeltNames(Story):
+    def test_a_load_warns_of_those_that_try_hides(self):
+        alloy = self.enter(Alloy(self.folder, 'discovery.relabel "r" { targets = [] }\n'
+                                 'locals { a = try(discovery.relabel.r.outptu, encoding.from_jsno("1"), 1) }'))
+        for name in ("discovery.relabel.r.outptu", "encoding.from_jsno"):
+            self.assertRegex(alloy.log(), f"no such export or function.*{name}")
+
+
 class Language(Story):
 
     def validate(self, flag, text):

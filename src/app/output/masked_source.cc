@@ -7,6 +7,7 @@
 
 #include "base/ascii.h"
 #include "base/formats/url_credentials.h"
+#include "runtime/graph/model.h"
 #include "schema/hidden.h"
 #include "syntax/parser.h"
 #include "syntax/parts.h"
@@ -65,18 +66,12 @@ class Masker {
  public:
   explicit Masker(const FindSchema& find_schema) : find_schema_(find_schema) {}
 
-  void walk_top(syntax::Body body) {
-    for (const auto* statement : body) {
-      const auto* block = syntax::as<BlockStatement>(*statement);
-      if (block == nullptr) continue;
-      if (block->name == "declare" || block->name == "template") {
-        walk_top(block->body);
-      } else if (block->name == "foreach") {
-        walk_foreach(block->body);
-      } else {
-        walk(block->body, find_schema_(block->name));
-      }
-    }
+  void add(const runtime::ModelBlock& block) {
+    using enum runtime::BlockKind;
+    const BlockStatement& text = *block.statement;
+    if (block.kind == foreach) return walk_foreach(text.body);
+    if (block.kind != declare && block.kind != local)
+      walk(text.body, block.kind == custom ? nullptr : find_schema_(text.name));
   }
 
   std::string apply(std::string text, LineBreaks lines) {
@@ -101,11 +96,12 @@ class Masker {
 
  private:
   void walk_foreach(syntax::Body body) {
+    const BlockStatement* const in_model = runtime::template_in(body);
     for (const auto* statement : body) {
       if (const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement)) {
         if (attribute->name.name == "collection") mask(*attribute->value);
       } else if (const auto* block = syntax::as<BlockStatement>(*statement)) {
-        walk_top(block->body);
+        if (block != in_model) walk(block->body, nullptr);
       }
     }
   }
@@ -189,7 +185,8 @@ std::optional<std::string> mask(const syntax::SourcePointer& source, const FindS
   const auto file = syntax::parse_file(source->name, without_comments(**commented, lines));
   if (!file) return std::nullopt;
   Masker masker(find_schema);
-  masker.walk_top((*file)->body());
+  runtime::Model::of(runtime::statements_of((*file)->body(), *file))
+      ->for_each_block([&](const auto&, const runtime::ModelBlock& block) { masker.add(block); });
   return masker.apply((*file)->source()->text, lines);
 }
 

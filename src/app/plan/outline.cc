@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include "app/plan/terms.h"
+#include "base/contains.h"
 #include "base/formats/url_credentials.h"
 #include "runtime/graph/blocks.h"
-#include "runtime/graph/structure.h"
-#include "runtime/lifecycle.h"
+#include "runtime/graph/model.h"
 #include "schema/decode.h"
 #include "schema/encode.h"
 #include "schema/find_field.h"
@@ -18,7 +18,9 @@
 namespace alloy::app::plan {
 namespace {
 
-using runtime::SourcedStatement;
+using runtime::BlockKind;
+using runtime::Model;
+using runtime::ModelBlock;
 using syntax::AttributeStatement;
 using syntax::BlockStatement;
 
@@ -147,139 +149,96 @@ class Flattener {
   EvaluationBudget& budget_;
 };
 
-// A module as its text shows it.
-struct WrittenModule {
+// One use of a module's text.
+struct Instance {
+  const Model* model = nullptr;
   std::string prefix;  // Of the ids: empty, or it ends with a slash.
   Names* names = nullptr;
-  const WrittenModule* outer = nullptr;  // Its declares and imports are visible too.
+  const Instance* outer = nullptr;  // It is an instance of the model around this one.
   int depth = 0;
-  std::map<std::string_view, SourcedStatement> declares = {};
-  std::map<std::string_view, std::string> imports = {};  // Their ids by their labels.
 };
-
-const BlockStatement& block_of(const SourcedStatement& statement) {
-  return static_cast<const BlockStatement&>(*statement.statement);
-}
 
 class Outliner {
  public:
   Outliner(const FindSchema& find_schema, EvaluationBudget& budget)
       : find_schema_(find_schema), budget_(budget) {}
 
-  Result<Outline> outline(std::vector<SourcedStatement> statements) {
+  Result<Outline> outline(const Model& root) {
     Names names(budget_, nullptr);
-    add_module(std::move(statements), {.names = &names});
+    add_module({.model = &root, .names = &names});
     if (budget_.is_spent()) return too_much_work(budget_.refusal());
     if (is_too_deep_) return too_much_work("its modules are nested too deeply");
     return std::move(outline_);
   }
 
  private:
-  void add_module(std::vector<SourcedStatement> statements, WrittenModule module) {
+  void add_module(const Instance& module) {
+    using enum BlockKind;
+    const std::vector<ModelBlock>& blocks = module.model->blocks;
     is_too_deep_ = is_too_deep_ || module.depth > module_depth_max;
-    if (is_too_deep_ || !budget_.take_steps(steps_per_statement * (statements.size() + 1))) return;
-    std::erase_if(statements, [&](const SourcedStatement& statement) {
-      return statement.statement->kind != syntax::StatementKind::block ||
-             add_definitions(statement, module);
-    });
+    if (is_too_deep_ || !budget_.take_steps(steps_per_statement * (blocks.size() + 1))) return;
+    for (const ModelBlock& block : blocks)
+      if (block.kind == local) module.names->define(block.id, *block.local->value, *block.file);
     // The users of an import look at its settings.
-    std::ranges::partition(statements, [](const SourcedStatement& statement) {
-      return block_of(statement).name.starts_with("import.");
-    });
-    for (const SourcedStatement& statement : statements) add_block(statement, module);
+    for (const ModelBlock& block : blocks)
+      if (block.kind == import) add_block(block, module);
+    // The effects of a block that only defines names show where these are used.
+    constexpr std::array done = {import, declare, argument, locals, local};
+    for (const ModelBlock& block : blocks)
+      if (!contains(done, block.kind)) add_block(block, module);
   }
 
-  // Returns whether the block only defines names. Its effects then show where they are used.
-  static bool add_definitions(const SourcedStatement& statement, WrittenModule& module) {
-    const BlockStatement& block = block_of(statement);
-    if (block.name.starts_with("import."))
-      module.imports.emplace(block.label, module.prefix + runtime::block_id(block));
-    if (block.name == "declare") module.declares.emplace(block.label, statement);
-    if (block.name != runtime::locals_name)
-      return block.name == "declare" || block.name == "argument";
-    for (const syntax::Statement* inner : block.body) {
-      if (const auto* local = syntax::as<AttributeStatement>(*inner))
-        module.names->define(fmt::format("locals.{}", local->name.name), *local->value,
-                             *statement.file);
-    }
-    return true;
-  }
-
-  void add_block(const SourcedStatement& statement, const WrittenModule& module) {
-    const BlockStatement& block = block_of(statement);
+  void add_block(const ModelBlock& block, const Instance& module) {
     std::optional<Setting> condition;
-    for (const syntax::Statement* inner : block.body) {
-      if (!runtime::is_lifecycle(inner)) continue;
+    for (const syntax::Statement* inner : block.lifecycle) {
       const auto* enabled =
           runtime::find_attribute(static_cast<const BlockStatement*>(inner)->body, "enabled");
       if (enabled == nullptr) continue;
-      const Term term = module.names->term_of(*enabled, *statement.file);
+      const Term term = module.names->term_of(*enabled, *block.file);
       if (!term.value) condition = Setting{term.meaning, term.masked};
       if (term.value && equal(*term.value, Value::boolean(false))) return;
     }
-    const std::string id = module.prefix + runtime::block_id(block);
+    const std::string id = module.prefix + block.id;
     if (!budget_.take_steps(id.size())) return;
     OutlinedBlock& outlined = outline_[id];
-    outlined.name = block.name;
-    Flattener flattener(outlined, *statement.file, budget_);
+    outlined.name = block.statement->name;
+    Flattener flattener(outlined, *block.file, budget_);
     flattener.add("lifecycle.enabled", std::move(condition));
-    std::vector<const syntax::Statement*> body = runtime::without_lifecycle(block.body);
-    const Schema* schema = find_schema_(block.name);
-    const std::string_view space = block.name.substr(0, block.name.find('.'));
-    for (const WrittenModule* around = &module; around != nullptr; around = around->outer) {
-      if (const auto declare = around->declares.find(block.name); declare != around->declares.end())
-        return add_instance(statement, module, declare->second, *around);
-      const auto import = around->imports.find(space);
-      if (import == around->imports.end() || space == block.name) continue;
-      schema = nullptr;
-      outlined.has_hidden_components = true;
-      flattener.add("(its module)", Setting{meaning_of(import->second), import->second});
-      break;
+    const bool is_custom = block.kind == BlockKind::custom;
+    if (is_custom) {
+      const Model::Found definition = *module.model->definition_of(outlined.name);
+      const Instance* around = &module;
+      while (around->model != definition.module) around = around->outer;
+      if (const auto& declared = definition.block->module)
+        return add_instance(block, module, *declared, *around);
+      const std::string import = around->prefix + definition.block->id;
+      flattener.add("(its module)", Setting{meaning_of(import), import});
     }
-    if (block.name == "foreach") {
-      outlined.has_hidden_components = true;
-      std::erase_if(body, [&](const syntax::Statement* inner) {
-        const auto* templated = syntax::as<BlockStatement>(*inner);
-        if (templated != nullptr) add_template(statement, *templated, module);
-        return templated != nullptr;
-      });
+    outlined.has_hidden_components = is_custom || block.kind == BlockKind::foreach;
+    if (block.module != nullptr) {
+      Names names(budget_, module.names);
+      names.set(block.defined_name(), {});
+      add_module({block.module.get(), id + "/*/", &names, &module, module.depth + 1});
     }
-    flattener.add_body(body, {.schema = schema, .names = module.names});
+    flattener.add_body(block.body, {.schema = is_custom ? nullptr : find_schema_(outlined.name),
+                                    .names = module.names});
   }
 
-  void add_instance(const SourcedStatement& caller, const WrittenModule& of_caller,
-                    const SourcedStatement& declare, const WrittenModule& of_declare) {
+  void add_instance(const ModelBlock& caller, const Instance& of_caller, const Model& declared,
+                    const Instance& around) {
     Names names(budget_, nullptr);
-    for (const syntax::Statement* statement : block_of(declare).body) {
-      const auto* argument = syntax::as<BlockStatement>(*statement);
-      if (argument == nullptr || argument->name != "argument") continue;
-      std::string name = fmt::format("argument.{}.value", argument->label);
-      if (const auto* given = runtime::find_attribute(block_of(caller).body, argument->label))
+    for (const ModelBlock& argument : declared.blocks) {
+      if (argument.kind != BlockKind::argument) continue;
+      std::string name = argument.id + ".value";
+      if (const auto* given = runtime::find_attribute(caller.body, argument.statement->label))
         names.set(std::move(name), of_caller.names->term_of(*given, *caller.file));
-      else if (const auto* standard = runtime::find_attribute(argument->body, "default"))
-        names.define(std::move(name), *standard, *declare.file);
+      else if (const auto* standard = runtime::find_attribute(argument.body, "default"))
+        names.define(std::move(name), *standard, *argument.file);
       else
         names.set(std::move(name), Term::of(Value()));
     }
-    add_module(runtime::statements_of(block_of(declare).body, declare.file),
-               {.prefix = of_caller.prefix + runtime::block_id(block_of(caller)) + "/",
-                .names = &names,
-                .outer = &of_declare,
-                .depth = of_caller.depth + 1});
-  }
-
-  void add_template(const SourcedStatement& foreach, const BlockStatement& templated,
-                    const WrittenModule& module) {
-    Names names(budget_, module.names);
-    if (const auto* variable = runtime::find_attribute(block_of(foreach).body, "var")) {
-      const Term name = module.names->term_of(*variable, *foreach.file);
-      if (name.value && name.value->is_string()) names.set(name.value->as_string(), {});
-    }
-    add_module(runtime::statements_of(templated.body, foreach.file),
-               {.prefix = module.prefix + runtime::block_id(block_of(foreach)) + "/*/",
-                .names = &names,
-                .outer = &module,
-                .depth = module.depth + 1});
+    add_module(
+        {&declared, of_caller.prefix + caller.id + "/", &names, &around, of_caller.depth + 1});
   }
 
   std::string meaning_of(const std::string& id) {
@@ -303,16 +262,13 @@ std::unexpected<Error> too_much_work(std::string_view reason) {
 
 Result<Outline> make_outline(const std::vector<syntax::SourcePointer>& sources,
                              const FindSchema& find_schema, EvaluationBudget& budget) {
-  std::vector<SourcedStatement> statements;
   std::vector<syntax::FilePointer> files;  // Names point into them.
   for (const syntax::SourcePointer& source : sources) {
     const auto file = syntax::parse_file(source);
     if (!file) return std::unexpected(file.error().to_error());
     files.push_back(*file);
-    for (const syntax::Statement* statement : (*file)->body())
-      statements.push_back({statement, *file});
   }
-  return Outliner(find_schema, budget).outline(std::move(statements));
+  return Outliner(find_schema, budget).outline(*Model::of(runtime::statements_of(files)));
 }
 
 }  // namespace alloy::app::plan

@@ -1,31 +1,10 @@
 #include "runtime/graph/blocks.h"
 
 #include <algorithm>
-#include <array>
 
 #include <fmt/ranges.h>
 
 namespace alloy::runtime {
-namespace {
-
-struct ConfigBlock {
-  std::string_view name;
-  const Schema& (*schema)();
-};
-
-constexpr std::array config_blocks = {
-    ConfigBlock{"logging", logging_block_schema},
-    ConfigBlock{"tracing", tracing_block_schema},
-    ConfigBlock{"argument", argument_block_schema},
-    ConfigBlock{"export", export_block_schema},
-    ConfigBlock{"foreach", foreach_block_schema},
-    ConfigBlock{"import.string", import_string_schema},
-    ConfigBlock{"import.file", import_file_schema},
-    ConfigBlock{"import.http", import_http_schema},
-    ConfigBlock{"import.git", import_git_schema},
-};
-
-}  // namespace
 
 std::string block_id(const syntax::BlockStatement& block) {
   return block.label.empty() ? std::string(block.name)
@@ -84,13 +63,6 @@ std::string describe_way_round(std::span<const std::string_view> ids) {
   if (ids.size() <= shown_max) return fmt::format("cycle: {}", fmt::join(ids, " -> "));
   return fmt::format("cycle: {} -> ({} more) -> {}", fmt::join(ids.first(shown_max - 2), " -> "),
                      ids.size() - shown_max + 1, ids.back());
-}
-
-bool is_config_block(std::string_view name) { return config_block_schema(name) != nullptr; }
-
-const Schema* config_block_schema(std::string_view name) {
-  const auto found = std::ranges::find(config_blocks, name, &ConfigBlock::name);
-  return found == config_blocks.end() ? nullptr : &found->schema();
 }
 
 Result<> check_component(const ComponentType* type, std::string_view name,

@@ -41,9 +41,6 @@ syntax::Diagnostics check_locals_block(const syntax::BlockStatement& block, std:
 // Returns "cycle: a -> b -> a" for these ids, with few of them if they are many.
 std::string describe_way_round(std::span<const std::string_view> ids);
 
-// Tells whether the block belongs to the configuration itself: logging, tracing, argument, export,
-// foreach, import.*. (declare is handled separately.)
-bool is_config_block(std::string_view name);
 // Returns the schema of a config block without the template of foreach, or null for other names.
 const Schema* config_block_schema(std::string_view name);
 

@@ -11,6 +11,7 @@
 #include "runtime/environment.h"
 #include "runtime/graph/declares.h"
 #include "runtime/graph/graph.h"
+#include "runtime/graph/model.h"
 #include "runtime/nodes/node.h"
 #include "runtime/nodes/node_scope.h"
 #include "syntax/ast.h"
@@ -26,11 +27,6 @@ enum class ModuleKind : unsigned char {
   imported,  // The content of an import: only declares and further imports.
 };
 
-struct SourcedStatement {
-  const syntax::Statement* statement;
-  syntax::FilePointer file;
-};
-
 // A text for a module, and what it can see of its surroundings.
 struct ModuleContent {
   std::vector<SourcedStatement> statements;  // Empty once the structure is built.
@@ -41,9 +37,6 @@ struct ModuleContent {
   Occasion occasion = Occasion::load;  // The reason for loading it. Later evaluations are changes.
   SingletonContext singleton = {};
 };
-
-// The statements of a body.
-std::vector<SourcedStatement> statements_of(syntax::Body body, const syntax::FilePointer& file);
 
 struct Member {
   NodePointer node;

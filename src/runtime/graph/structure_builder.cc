@@ -5,35 +5,15 @@
 
 #include "base/text.h"
 #include "runtime/graph/blocks.h"
-#include "runtime/lifecycle.h"
+#include "runtime/nodes/component_node.h"
+#include "schema/find_field.h"
 #include "values/stdlib.h"
 
 namespace alloy::runtime {
 namespace {
 
-using syntax::BlockStatement;
-
 syntax::Range range_of(const syntax::FilePointer& file, syntax::Span span) {
   return {.file = file->name(), .start = span.start, .end = span.end};
-}
-
-// The names of all blocks below that may be custom components declared outside of the body.
-void collect_component_names(syntax::Body body, std::vector<std::string_view>& names) {
-  std::vector<std::string_view> declared;
-  std::vector<std::string_view> used;
-  for (const auto* statement : body) {
-    const auto* block = syntax::as<BlockStatement>(*statement);
-    if (block == nullptr) continue;
-    if (block->name == "declare") {
-      declared.push_back(block->label);
-      collect_component_names(block->body, used);
-    } else if (block->name == "foreach" || block->name == "template") {
-      collect_component_names(block->body, used);
-    }
-    used.push_back(block->name);
-  }
-  for (const std::string_view name : used)
-    if (std::ranges::find(declared, name) == declared.end()) names.push_back(name);
 }
 
 std::vector<std::string_view> path_of(const Reference& reference) {
@@ -44,13 +24,6 @@ std::vector<std::string_view> path_of(const Reference& reference) {
 }
 
 }  // namespace
-
-std::vector<SourcedStatement> statements_of(syntax::Body body, const syntax::FilePointer& file) {
-  std::vector<SourcedStatement> statements;
-  statements.reserve(body.size());
-  for (const auto* statement : body) statements.push_back({statement, file});
-  return statements;
-}
 
 std::expected<StructurePointer, syntax::Diagnostics> build_structure(const NodeFactory& factory,
                                                                      ModuleKind kind,
@@ -66,11 +39,11 @@ StructureBuilder::StructureBuilder(const NodeFactory& factory, ModuleKind kind,
 std::expected<StructurePointer, syntax::Diagnostics> StructureBuilder::build() {
   declares_ = std::make_shared<DeclareScope>(content_.outer_declares, content_.module_path,
                                              content_.variables);
-  if (!classify()) return std::unexpected(std::move(diagnostics_));
+  if (!read_model()) return std::unexpected(std::move(diagnostics_));
   add_services();
   add_declares();
   add_config_blocks();
-  add_components();
+  for (const Block& block : model_->blocks) add_component(block);
   connect();
   check_cycles();
   if (diagnostics_.has_errors()) return std::unexpected(std::move(diagnostics_));
@@ -96,79 +69,69 @@ void StructureBuilder::warn(std::string_view message, StructureWarning::Fields f
   warnings_.push_back({message, std::move(fields)});
 }
 
-// Sorts the blocks; false: the module isn't made of blocks that may be there.
-bool StructureBuilder::classify() {
-  for (const auto& [statement, file] : content_.statements) {
-    const auto* block = syntax::as<BlockStatement>(*statement);
-    if (block == nullptr) {
-      const auto& attribute = static_cast<const syntax::AttributeStatement&>(*statement);
-      diagnostics_.add(stray_attribute_error(attribute, file->name()));
-      return false;
-    }
-    const Block entry{block, file};
-    const std::string_view id = block->label.empty() ? block->name : "";  // Services have none.
-    const auto is_service = [&](const ConfiguredService* service) {
-      return service->block_name() == id;
-    };
-    if (kind_ == ModuleKind::imported && block->name != "declare" &&
-        !block->name.starts_with("import.")) {
-      error(entry, fmt::format("only declare and import blocks are allowed in a module, got {}",
-                               block->name));
-    } else if (block->name == "declare") {
-      declare_blocks_.push_back(entry);
-    } else if (is_config_block(block->name)) {
-      config_blocks_.push_back(entry);
-    } else if (std::ranges::any_of(options().configured_services, is_service) ||
-               std::ranges::count(options().services_elsewhere, id) > 0) {
-      service_blocks_.push_back(entry);
-    } else {
-      component_blocks_.push_back(entry);
-    }
+// Returns false if the module isn't made of blocks that may be there.
+bool StructureBuilder::read_model() {
+  const auto is_service = [&](std::string_view name) {
+    return std::ranges::count(options().configured_services, name, &ConfiguredService::block_name) +
+               std::ranges::count(options().services_elsewhere, name) >
+           0;
+  };
+  const auto is_custom = [&](std::string_view name) { return declares_->is_custom_prefix(name); };
+  model_ = Model::of(content_.statements, {is_service, is_custom});
+  if (!model_->stray_attributes.empty()) {
+    const auto& [statement, file] = model_->stray_attributes.front();
+    diagnostics_.add(
+        stray_attribute_error(*syntax::as<syntax::AttributeStatement>(*statement), file->name()));
+  } else if (kind_ == ModuleKind::imported) {
+    model_->for_each_block([&](const Model& module, const Block& block) {
+      if (&module != model_.get() || block.kind == BlockKind::declare ||
+          block.kind == BlockKind::import || block.kind == BlockKind::local)
+        return;
+      error(block, fmt::format("only declare and import blocks are allowed in a module, got {}",
+                               block.statement->name));
+    });
   }
-  return true;
+  return diagnostics_.empty();
 }
 
-bool StructureBuilder::is_new(const Block& block, std::string_view id) {
-  const auto found = by_id_.find(id);
+bool StructureBuilder::is_new(const Block& block) {
+  const auto found = by_id_.find(block.id);
   if (found == by_id_.end()) return true;
-  const Block& other = drafts_[found->second].block;
-  diagnostics_.add_error(
-      range_of(block.file,
-               block.local != nullptr ? block.local->span() : id_span(*block.statement)),
-      fmt::format("{}{} already declared at {}", block.local != nullptr ? "" : "block ", id,
-                  other.statement == nullptr
-                      ? "-"
-                      : syntax::to_string(other.file->name(), other.text().start)));
+  const Block* const other = drafts_[found->second].block;
+  diagnostics_.add(repetition_error(block, other));
   return false;
 }
 
-void StructureBuilder::add(NodePointer node, const Block& block) {
+void StructureBuilder::add(NodePointer node, const Block* block) {
   by_id_.emplace(node->id(), static_cast<uint32_t>(drafts_.size()));
   const auto names = static_cast<size_t>(std::ranges::count(node->id(), '.')) + 1;
   id_sizes_.set(std::min(names, id_sizes_.size() - 1));
   auto binding = std::make_shared<Binding>();
-  if (block.statement != nullptr) binding->text = BlockText(block.text(), block.file);
+  if (block != nullptr) binding->text = BlockText(block->text(), block->file);
   drafts_.push_back({std::move(node), std::move(binding), block});
 }
 
 // Services and logging come first and are always there, so that whatever follows finds them
 // configured, if only with defaults.
 void StructureBuilder::add_services() {
+  auto blocks = model_->blocks | std::views::filter([](const Block& block) {
+                  return block.kind == BlockKind::service;
+                });
   if (kind_ != ModuleKind::root) {
-    for (const auto& block : service_blocks_)
+    for (const auto& block : blocks)
       error(block, fmt::format("service blocks not allowed inside a module: \"{}\"",
                                block.statement->name));
     return;
   }
   for (ConfiguredService* service : options().configured_services) {
-    Block block{};
-    for (const auto& candidate : service_blocks_) {
+    const Block* block = nullptr;
+    for (const auto& candidate : blocks) {
       if (candidate.statement->name != service->block_name()) continue;
-      if (block.statement != nullptr) {
+      if (block != nullptr) {
         error(candidate, fmt::format("duplicate definition of \"{}\"", service->block_name()));
         continue;
       }
-      block = candidate;
+      block = &candidate;
       const auto allowed = check_stability(fmt::format("block \"{}\"", service->block_name()),
                                            service->stability(), options().stability_min);
       if (!allowed) error(candidate, allowed.error().message());
@@ -178,69 +141,61 @@ void StructureBuilder::add_services() {
 }
 
 void StructureBuilder::add_declares() {
-  for (const auto& block : declare_blocks_) {
+  for (const auto& block : model_->blocks) {
+    if (block.kind != BlockKind::declare) break;
     const std::string label(block.statement->label);
-    if (label == "declare") {
+    if (kind_of(label) == BlockKind::declare) {
       error(block, "'declare' is not a valid label for a declare block");
       continue;
     }
     // The first of several wins in an import: its author is not the one who reads this.
-    if (kind_ == ModuleKind::imported && by_id_.contains(block_id(*block.statement))) {
+    if (kind_ == ModuleKind::imported && block.repeats != nullptr) {
       warn("declare block redefined", {{"name", label}});
       continue;
     }
-    if (!is_new(block, block_id(*block.statement))) continue;
+    if (!is_new(block)) continue;
     declares_->add_declare(*block.statement, block.file);
-    add(factory_.declare(previous_, label), block);
+    add(factory_.declare(previous_, label), &block);
     declare_nodes_.emplace(block.statement->label, static_cast<uint32_t>(drafts_.size() - 1));
   }
 }
 
 void StructureBuilder::add_config_blocks() {
-  for (const auto& block : config_blocks_) {
+  for (const auto& block : model_->blocks) {
     const size_t errors = diagnostics_.size();
-    add_config_block(block);
+    if (block.is_config()) add_config_block(block);
     if (diagnostics_.size() > errors) break;
   }
   if (kind_ == ModuleKind::root && !by_id_.contains("logging"))
-    add(factory_.logging(previous_), {});
+    add(factory_.logging(previous_), nullptr);
   check_arguments();
 }
 
 void StructureBuilder::add_config_block(const Block& block) {
-  const BlockStatement& statement = *block.statement;
-  const std::string label(statement.label);
-  const std::string id = block_id(statement);
-  if (statement.name == "logging" || statement.name == "tracing") {
-    if (kind_ != ModuleKind::root)
-      return error(block, fmt::format("{} block not allowed inside a module", statement.name));
-    if (!is_new(block, id)) return;
-    const bool is_logging = statement.name == "logging";
-    return add(is_logging ? factory_.logging(previous_) : factory_.tracing(previous_), block);
-  }
-  if (statement.name == "argument" || statement.name == "export") {
-    if (!in_module())
-      return error(block, fmt::format("{} blocks only allowed inside a module", statement.name));
-    if (!is_new(block, id)) return;
-    const bool is_argument = statement.name == "argument";
-    return add(
-        is_argument ? factory_.argument(previous_, label) : factory_.export_(previous_, label),
-        block);
-  }
-  if (statement.name == "foreach") {
+  using enum BlockKind;
+  const std::string name(block.statement->name);
+  const std::string label(block.statement->label);
+  const BlockKind kind = block.kind;
+  if ((kind == logging || kind == tracing) && kind_ != ModuleKind::root)
+    return error(block, fmt::format("{} block not allowed inside a module", name));
+  if ((kind == argument || kind == export_) && !in_module())
+    return error(block, fmt::format("{} blocks only allowed inside a module", name));
+  if (kind == foreach) {
     const auto allowed = check_stability("config block \"foreach\"", Stability::experimental,
                                          options().stability_min);
     if (!allowed) return error(block, allowed.error().message());
-    if (!is_new(block, id)) return;
-    return add(factory_.foreach (previous_, label), block);
   }
-  auto node = factory_.import(previous_, std::string(statement.name), label);
-  if (node == nullptr)
-    return error(block, fmt::format("{} blocks are not supported yet", statement.name));
-  if (!is_new(block, id)) return;
-  import_nodes_.emplace(statement.label, static_cast<uint32_t>(drafts_.size()));
+  if (!is_new(block)) return;
+  if (kind == logging) return add(factory_.logging(previous_), &block);
+  if (kind == tracing) return add(factory_.tracing(previous_), &block);
+  if (kind == argument) return add(factory_.argument(previous_, label), &block);
+  if (kind == export_) return add(factory_.export_(previous_, label), &block);
+  if (kind == foreach) return add(factory_.foreach (previous_, label), &block);
+  auto node = factory_.import(previous_, name, label);
+  if (node == nullptr) return error(block, fmt::format("{} blocks are not supported yet", name));
+  import_nodes_.emplace(block.statement->label, static_cast<uint32_t>(drafts_.size()));
   declares_->add_import(label, node->import_slot());
-  add(std::move(node), block);
+  add(std::move(node), &block);
 }
 
 // Every argument that the module gets must have an argument block.
@@ -253,44 +208,28 @@ void StructureBuilder::check_arguments() {
   }
 }
 
-void StructureBuilder::add_components() {
-  for (const auto& block : component_blocks_) add_component(block);
-}
-
 void StructureBuilder::add_component(const Block& block) {
   const std::string name(block.statement->name);
   const std::string label(block.statement->label);
-  const std::string id = block_id(*block.statement);
-  const auto name_error = [&](std::string message) {
-    diagnostics_.add_error(range_of(block.file, block.statement->name_span()), std::move(message));
-  };
-  const auto [space, rest] = split_namespace(name);
-  const bool is_custom = declares_->is_custom_prefix(space.empty() ? rest : space);
-  if (!is_custom && name == locals_name) return add_locals(block);
-  const auto type = factory_.environment().components.find(name);
-  if (!is_custom) {
-    const auto* found = type == factory_.environment().components.end() ? nullptr : type->second;
-    const ComponentGate gate{options().components_left_out, options().stability_min,
-                             options().community_enabled};
-    if (const auto allowed = check_component(found, name, gate); !allowed)
-      return name_error(allowed.error().message());
-    // A custom one may go without.
-    if (label.empty()) return name_error(fmt::format("component \"{}\" must have a label", name));
-  }
-  if (!is_new(block, id)) return;
-  add(is_custom ? factory_.custom_component(previous_, name, label)
-                : factory_.component(previous_, *type->second, label),
-      block);
-}
-
-void StructureBuilder::add_locals(const Block& block) {
-  diagnostics_.merge(check_locals_block(*block.statement, block.file->name()));
-  for (const auto* statement : block.statement->body) {
-    const Block part{block.statement, block.file,
-                     syntax::as<syntax::AttributeStatement>(*statement)};
-    if (part.local == nullptr) continue;
-    NodePointer node = factory_.local(previous_, part.local->name.name);
-    if (is_new(part, node->id())) add(std::move(node), part);
+  if (block.kind == BlockKind::locals)
+    diagnostics_.merge(check_locals_block(*block.statement, block.file->name()));
+  if (block.kind == BlockKind::local && is_new(block))
+    add(factory_.local(previous_, block.local->name.name), &block);
+  if (block.kind == BlockKind::custom && is_new(block))
+    add(factory_.custom_component(previous_, name, label), &block);
+  if (block.kind != BlockKind::component) return;
+  const auto found = factory_.environment().components.find(name);
+  const auto* type = found == factory_.environment().components.end() ? nullptr : found->second;
+  const ComponentGate gate{options().components_left_out, options().stability_min,
+                           options().community_enabled};
+  Result<> allowed = check_component(type, name, gate);
+  if (allowed && label.empty())
+    allowed = fail(fmt::format("component \"{}\" must have a label", name));
+  if (!allowed) {
+    diagnostics_.add_error(range_of(block.file, block.statement->name_span()),
+                           allowed.error().message());
+  } else if (is_new(block)) {
+    add(factory_.component(previous_, *type, label), &block);
   }
 }
 
@@ -318,15 +257,18 @@ void StructureBuilder::follow_locals() {
 void StructureBuilder::connect() {
   structure_ = std::make_unique<Structure>(drafts_.size());
   for (uint32_t i = 0; i < drafts_.size(); ++i) {
-    const auto* block = drafts_[i].block.statement;
+    const Block* const block = drafts_[i].block;
     if (block == nullptr) continue;
-    std::vector<std::string_view> names;
-    if (block->name == "declare" || block->name == "foreach")
-      collect_component_names(block->body, names);
-    else if (drafts_[i].node->is_component())
-      names.push_back(block->name);
-    for (const auto name : names) connect_declares(i, name);
-    if (block->name != "declare") connect_references(i);
+    const auto connect_user = [&](const Model& module, const Block& user) {
+      const std::string_view name = user.statement->name;
+      // A declare further inside hides one of this module.
+      for (const Model* at = &module; at != model_.get(); at = at->outer)
+        if (at->declares.contains(name)) return;
+      if (user.kind == BlockKind::custom) connect_declares(i, name);
+    };
+    connect_user(*model_, *block);
+    if (block->module != nullptr) block->module->for_each_block(connect_user);
+    connect_references(i);
     std::ranges::sort(drafts_[i].binding->references, {}, &Node::id);
   }
 }
@@ -342,25 +284,12 @@ void StructureBuilder::connect_declares(uint32_t from, std::string_view componen
 }
 
 void StructureBuilder::connect_references(uint32_t from) {
-  const auto& block = *drafts_[from].block.statement;
-  if (block.name != "foreach") {
-    const auto* local = drafts_[from].block.local;
-    for (const auto& reference :
-         local != nullptr ? references(*local->value) : references(block.body))
-      connect_reference(from, reference, true);
-    return;
-  }
+  const Block& block = *drafts_[from].block;
+  for (const Reference& reference : block.references()) connect_reference(from, reference, true);
+  if (block.kind != BlockKind::foreach || block.module == nullptr) return;
   // A template can also refer to nodes inside it, which each child checks.
-  for (const auto* statement : block.body) {
-    if (const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement)) {
-      for (const auto& reference : references(*attribute->value))
-        connect_reference(from, reference, true);
-    } else {
-      const auto& inner = static_cast<const BlockStatement&>(*statement);
-      for (const auto& reference : references(inner.body))
-        connect_reference(from, reference, is_lifecycle(statement));
-    }
-  }
+  for (const Reference& reference : references(template_in(block.statement->body)->body))
+    connect_reference(from, reference, false);
 }
 
 void StructureBuilder::connect_reference(uint32_t from, const Reference& reference,
@@ -385,6 +314,10 @@ void StructureBuilder::connect_reference(uint32_t from, const Reference& referen
     if (!node->is_visible()) return;  // The missing value is reported when the node is evaluated.
     if (is_new) binding.references.push_back(node);
     binding.uses.push_back({node.get(), names < path.size() ? path[names] : std::string_view()});
+    const auto* const component = dynamic_cast<const ComponentNode*>(node.get());
+    if (const Schema* exports = component != nullptr ? component->type().exports : nullptr;
+        exports != nullptr && names < path.size() && !find_field(*exports, nullptr, path[names]))
+      warn_of_unknown_name(reference);
     if (warns_of_shadowing(path.front()))
       warn("a component is shadowing an existing stdlib name",
            {{"component", node->id()}, {"stdlib_name", std::string(path.front())}});
@@ -393,9 +326,10 @@ void StructureBuilder::connect_reference(uint32_t from, const Reference& referen
   if (!must_exist) return;
   if (path.front() == "argument" && connect_arguments(from)) return;
   if (content_.variables != nullptr && content_.variables->knows(path)) return;
-  if (find_standard(path.front()) != nullptr) return check_standard(drafts_[from].block, reference);
+  if (find_standard(path.front()) != nullptr)
+    return check_standard(*drafts_[from].block, reference);
   diagnostics_.add_error(
-      range_of(drafts_[from].block.file, reference.span()),
+      range_of(drafts_[from].block->file, reference.span()),
       fmt::format("component {} does not exist or is out of scope", quote(reference.to_string())));
 }
 
@@ -412,7 +346,16 @@ bool StructureBuilder::connect_arguments(uint32_t from) {
   return true;
 }
 
+// Inside `try`, or in a branch that isn't taken, nothing else would tell of it.
+void StructureBuilder::warn_of_unknown_name(const Reference& reference) {
+  warn("there is no such export or function", {{"name", reference.to_string()}});
+}
+
 void StructureBuilder::check_standard(const Block& block, const Reference& reference) {
+  const Value& space = *find_standard(reference.names.front().name);
+  if (space.is_object() && reference.names.size() > 1 &&
+      space.as_object()->find(reference.names[1].name) == nullptr)
+    warn_of_unknown_name(reference);
   if (const auto first = reference.names.front().name; is_deprecated_standard(first)) {
     return warn(
         "this stdlib function is deprecated; please refer to the documentation for updated usage "
@@ -430,13 +373,13 @@ void StructureBuilder::check_cycles() {
   constexpr size_t members_shown = 10;
   for (const auto& cycle : structure_->graph.cycles()) {
     auto locals = cycle | std::views::filter([&](uint32_t index) {
-                    return drafts_[index].block.local != nullptr;
+                    return drafts_[index].node->kind() == Node::Kind::local;
                   });
     if (const auto local = std::ranges::min_element(locals); local != locals.end()) {
       std::vector<std::string_view> ids;
       for (const uint32_t step : structure_->graph.way_round(*local))
         ids.push_back(drafts_[step].node->id());
-      error(drafts_[*local].block, describe_way_round(ids));
+      error(*drafts_[*local].block, describe_way_round(ids));
       continue;
     }
     std::string message = cycle.size() == 1 ? "self reference: " : "cycle: ";

@@ -21,34 +21,24 @@ class StructureBuilder {
   std::expected<StructurePointer, syntax::Diagnostics> build();
 
  private:
-  struct Block {
-    const syntax::BlockStatement* statement;
-    syntax::FilePointer file;
-    const syntax::AttributeStatement* local = nullptr;  // The part of a locals block that is meant.
-
-    const syntax::Statement& text() const {
-      return local != nullptr ? static_cast<const syntax::Statement&>(*local) : *statement;
-    }
-  };
+  using Block = ModelBlock;
   // A node that is to become a member.
   struct Draft {
     NodePointer node;
     std::shared_ptr<Binding> binding;
-    Block block;
+    const Block* block;  // It is null if the node runs with defaults.
   };
 
-  bool classify();
+  bool read_model();
   void add_services();
   void add_declares();
   void add_config_blocks();
   void add_config_block(const Block& block);
   void check_arguments();
-  void add_components();
   void add_component(const Block& block);
-  void add_locals(const Block& block);
   // False, with a diagnostic, if there is a block of that id already.
-  bool is_new(const Block& block, std::string_view id);
-  void add(NodePointer node, const Block& block);
+  bool is_new(const Block& block);
+  void add(NodePointer node, const Block* block);
 
   void connect();
   void connect_references(uint32_t from);
@@ -56,6 +46,7 @@ class StructureBuilder {
   bool connect_arguments(uint32_t from);
   void connect_declares(uint32_t from, std::string_view component_name);
   void check_standard(const Block& block, const Reference& reference);
+  void warn_of_unknown_name(const Reference& reference);
   void check_cycles();
   void follow_locals();
 
@@ -70,10 +61,7 @@ class StructureBuilder {
   ModuleContent content_;
   syntax::Diagnostics diagnostics_;
   std::vector<StructureWarning> warnings_;
-  std::vector<Block> service_blocks_;
-  std::vector<Block> declare_blocks_;
-  std::vector<Block> config_blocks_;
-  std::vector<Block> component_blocks_;
+  std::unique_ptr<const Model> model_;
   std::shared_ptr<DeclareScope> declares_;
   std::vector<Draft> drafts_;
   std::unordered_map<std::string_view, uint32_t> by_id_;

@@ -17,7 +17,7 @@ Evaluated<ObjectPointer> with_declared_types(const Object& arguments, syntax::Bo
   std::vector<Object::Member> members(arguments.members().begin(), arguments.members().end());
   for (const auto* statement : declared) {
     const auto* block = syntax::as<syntax::BlockStatement>(*statement);
-    if (block == nullptr || block->name != "argument") continue;
+    if (block == nullptr || kind_of(block->name) != BlockKind::argument) continue;
     const auto given = std::ranges::find(members, block->label, &Object::Member::key);
     if (given == members.end()) continue;
     auto accepted = ArgumentType::written_in(*block).accept(

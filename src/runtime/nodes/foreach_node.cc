@@ -56,15 +56,8 @@ ForeachNode::ForeachNode(Environment& environment, std::string_view label, std::
       health_(foreach_words, environment.options.clock.wall()) {}
 
 Task<Outcome> ForeachNode::evaluate(BlockContext context) {
-  std::vector<const syntax::Statement*> statements;
-  const syntax::BlockStatement* block = nullptr;
-  for (const auto* statement : context.block->body) {
-    const auto* inner = syntax::as<syntax::BlockStatement>(*statement);
-    if (inner != nullptr && inner->name == "template")
-      block = inner;  // If there are several, the last one counts.
-    else
-      statements.push_back(statement);
-  }
+  const auto statements = without_templates(context.block->body);
+  const syntax::BlockStatement* const block = template_in(context.block->body);
   if (block == nullptr) co_return failed("the block template is missing in the foreach block");
   auto decoded =
       decode(schema_of<ForeachArguments>, syntax::Body(statements), context.evaluation());

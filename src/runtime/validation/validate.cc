@@ -10,13 +10,14 @@
 #include "base/formats/closest_name.h"
 #include "base/formats/url_credentials.h"
 #include "base/text.h"
+#include "runtime/graph/argument_type.h"
 #include "runtime/graph/blocks.h"
 #include "runtime/graph/graph.h"
 #include "runtime/lifecycle.h"
 #include "runtime/testing/test_files.h"
+#include "runtime/validation/block_checks.h"
 #include "runtime/validation/diagnostics_budget.h"
 #include "runtime/validation/validate_strict.h"
-#include "runtime/validation/validated_module.h"
 #include "schema/check.h"
 #include "schema/check_expression.h"
 #include "schema/describe.h"
@@ -30,11 +31,11 @@ namespace {
 using syntax::BlockStatement;
 using syntax::Diagnostics;
 
-// The blocks of all files, or what can't be read as a configuration.
-std::expected<std::vector<FileBlock>, Diagnostics> parse(const ConfigSource& source,
-                                                         const ValidateOptions& options,
-                                                         EvaluationBudget& budget) {
-  std::vector<FileBlock> blocks;
+// The trees of all files, or what can't be read as a configuration.
+std::expected<std::vector<syntax::FilePointer>, Diagnostics> parse(const ConfigSource& source,
+                                                                   const ValidateOptions& options,
+                                                                   EvaluationBudget& budget) {
+  std::vector<syntax::FilePointer> files;
   Diagnostics found;
   for (const syntax::SourcePointer& text : source.files) {
     if (options.check_test_file != nullptr && is_test_file(*text)) {
@@ -51,12 +52,10 @@ std::expected<std::vector<FileBlock>, Diagnostics> parse(const ConfigSource& sou
       found.add(stray_attribute_error(*attribute, text->name));
       continue;
     }
-    for (const auto* statement : (*file)->body()) {
-      blocks.push_back({static_cast<const BlockStatement*>(statement), *file});
-    }
+    files.push_back(*file);
   }
   if (!found.empty()) return std::unexpected(std::move(found));
-  return blocks;
+  return files;
 }
 
 // Comparisons of unknown names with all others in one check: enough for some hundred in an ordinary
@@ -67,13 +66,14 @@ constexpr uint64_t steps_per_block = 20;
 constexpr size_t members_shown = 10;
 
 // The reference with the id of a component that there is in place of the one there isn't.
-std::string did_you_mean_node(const ValidatedModule& module, const std::string& reference,
+std::string did_you_mean_node(const Model& module, const std::string& reference,
                               size_t& comparisons) {
   if (comparisons >= comparisons_max) return "";
   std::vector<std::string_view> ids;
-  for (const ValidatedModule* m = &module; m != nullptr;
-       m = m->kind == ValidatedModule::Kind::foreach ? m->outer : nullptr) {
-    for (const ValidatedNode& node : m->nodes) ids.push_back(node.id);
+  for (const Model* m = &module; m != nullptr;
+       m = m->kind == Model::Kind::foreach ? m->outer : nullptr) {
+    for (const ModelBlock& node : m->blocks)
+      if (node.kind != BlockKind::locals) ids.push_back(node.id);
   }
   // The reference goes on behind the id: try as many of its names as make an id.
   for (size_t end = reference.size(); end != std::string::npos && end > 0;
@@ -86,60 +86,86 @@ std::string did_you_mean_node(const ValidatedModule& module, const std::string& 
   return "";
 }
 
+struct CustomArgument {
+  std::string_view name;
+  bool is_optional = false;
+  ArgumentType type = {};
+};
+
 class Validator {
  public:
   Validator(const ValidateOptions& options, EvaluationBudget& budget)
       : options_(options), budget_(budget) {}
 
-  Diagnostics run(const std::vector<FileBlock>& blocks) {
-    const auto root = ModuleBuilder(options_, variables_).build_root(blocks);
+  Diagnostics run(const std::vector<syntax::FilePointer>& files) {
+    const auto is_service = [&](std::string_view name) {
+      return std::ranges::count(options_.services, name, &ServiceBlock::name) > 0;
+    };
+    const auto root = Model::of(statements_of(files), {.is_service = is_service});
+    root->for_each_block(std::bind_front(&Validator::learn_names, this));
     check(*root);
     if (options_.is_strict) validate_strictly(*root, options_, variables_, budget_, found_);
     return std::move(found_);
   }
 
  private:
-  void check(ValidatedModule& module);
-  void check_component_block(const ValidatedModule& module, ValidatedNode& node);
-  void check_schema(const Schema& schema, const ValidatedNode& node, syntax::Body body);
+  void learn_names(const Model& module, const ModelBlock& node);
+  void check(const Model& module);
+  void check_component_block(const Model& module, const ModelBlock& node);
+  void check_schema(const Schema& schema, const ModelBlock& node, syntax::Body body);
   void check_argument(const CustomArgument& argument, const syntax::Expression& given,
-                      const ValidatedNode& node);
-  void check_custom(const std::vector<CustomArgument>& arguments, const ValidatedNode& node);
-  void check_reference(const ValidatedModule& module, size_t from, const Reference& reference,
-                       Graph& graph);
-  void check_standard(const ValidatedNode& node, const Reference& reference);
-  void check_cycles(const ValidatedModule& module, const Graph& graph);
-  std::vector<std::string_view> names_of_components(const ValidatedModule& module) const;
-  void error(const ValidatedNode& node, syntax::Span span, std::string message,
+                      const ModelBlock& node);
+  void check_custom(const std::vector<CustomArgument>& arguments, const ModelBlock& node);
+  void check_reference(const Model& module, size_t from, const Reference& reference, Graph& graph);
+  void check_standard(const ModelBlock& node, const Reference& reference);
+  void check_cycles(const Model& module, const Graph& graph);
+  std::vector<std::string_view> names_of_components(const Model& module) const;
+  void error(const ModelBlock& node, syntax::Span span, std::string message,
              std::string note = "") {
-    syntax::Diagnostic diagnostic{.range = {node.block.file->name(), span.start, span.end},
+    syntax::Diagnostic diagnostic{.range = {node.file->name(), span.start, span.end},
                                   .message = std::move(message)};
     if (!note.empty()) diagnostic.notes.push_back(std::move(note));
     if (found_budget_.has_room()) found_.add(std::move(diagnostic));
   }
-  void warning(const ValidatedNode& node, syntax::Span span, std::string message) {
-    found_.add_warning({node.block.file->name(), span.start, span.end}, std::move(message));
+  void warning(const ModelBlock& node, syntax::Span span, std::string message) {
+    found_.add_warning({node.file->name(), span.start, span.end}, std::move(message));
   }
 
   const ValidateOptions& options_;
   EvaluationBudget& budget_;
   VariableNames variables_ = {"module_path"};
+  std::map<const Model*, std::vector<CustomArgument>> arguments_;
   Diagnostics found_;
   DiagnosticsBudget found_budget_{found_, budget_};
   size_t comparisons_ = 0;
 };
 
-void Validator::check(ValidatedModule& module) {
-  Graph graph(module.nodes.size());
-  for (size_t i = 0; i < module.nodes.size(); ++i) {
-    ValidatedNode& node = module.nodes[i];
+void Validator::learn_names(const Model& module, const ModelBlock& node) {
+  const BlockStatement& block = *node.statement;
+  if (node.kind == BlockKind::foreach && node.module) variables_.insert(node.defined_name());
+  if (block.label.empty()) return;
+  if (node.kind == BlockKind::declare) variables_.insert("argument");
+  if (node.kind != BlockKind::argument || node.repeats != nullptr) return;
+  const auto* optional = literal_of(block, "optional", syntax::TokenKind::boolean);
+  arguments_[&module].push_back({block.label, optional != nullptr && optional->text == "true",
+                                 ArgumentType::written_in(block)});
+}
+
+void Validator::check(const Model& module) {
+  Graph graph(module.blocks.size());
+  for (size_t i = 0; i < module.blocks.size(); ++i) {
+    const ModelBlock& node = module.blocks[i];
     if (!budget_.take_steps(steps_per_block) || !found_budget_.has_room()) return;
     const uint64_t bytes_before = budget_.bytes();
-    if (node.is_component) {
+    found_.merge(check_form(module, node, options_));
+    if (node.kind == BlockKind::component) {
       check_component_block(module, node);
-    } else {
-      found_.merge(std::move(node.diagnostics));
-      if (node.schema != nullptr) check_schema(*node.schema, node, node.body);
+    } else if (node.kind == BlockKind::custom) {
+      // Of an imported component, only the name is known.
+      const auto& declared = module.definition_of(node.statement->name)->block->module;
+      if (declared != nullptr) check_custom(arguments_[declared.get()], node);
+    } else if (const Schema* schema = arguments_of(node, options_)) {
+      check_schema(*schema, node, node.body);
     }
     if (!node.lifecycle.empty()) check_schema(lifecycle_holder_schema(), node, node.lifecycle);
     if (node.module != nullptr) check(*node.module);
@@ -150,21 +176,12 @@ void Validator::check(ValidatedModule& module) {
   check_cycles(module, graph);
 }
 
-void Validator::check_component_block(const ValidatedModule& module, ValidatedNode& node) {
-  const BlockStatement& block = *node.block.statement;
-  const std::string_view prefix = block.name.substr(0, block.name.find('.'));
-  if (const CustomComponent* custom = module.find_custom(prefix)) {
-    found_.merge(std::move(node.diagnostics));
-    if (custom->arguments) check_custom(*custom->arguments, node);
-    return;
-  }
-  const auto type = std::ranges::find_if(
-      options_.components, [&](const ComponentType* known) { return known->name == block.name; });
-  const ComponentType* found = type == options_.components.end() ? nullptr : *type;
+void Validator::check_component_block(const Model& module, const ModelBlock& node) {
+  const BlockStatement& block = *node.statement;
+  const ComponentType* found = node.type_among(options_.components);
   const ComponentGate gate{options_.components_left_out, options_.stability_min,
                            options_.community_enabled};
   const auto allowed = check_component(found, block.name, gate);
-  found_.merge(std::move(node.diagnostics));
   if (!allowed) {
     std::string note;
     if (allowed.error().kind() == ErrorKind::not_found && comparisons_ < comparisons_max) {
@@ -177,28 +194,29 @@ void Validator::check_component_block(const ValidatedModule& module, ValidatedNo
   check_schema(*found->arguments, node, node.body);
 }
 
-std::vector<std::string_view> Validator::names_of_components(const ValidatedModule& module) const {
+std::vector<std::string_view> Validator::names_of_components(const Model& module) const {
   std::vector<std::string_view> names;
   for (const ComponentType* type : options_.components) names.push_back(type->name);
-  for (const ValidatedModule* m = &module; m != nullptr; m = m->outer) {
-    for (const auto& [name, custom] : m->custom) names.push_back(name);
+  for (const Model* m = &module; m != nullptr; m = m->outer) {
+    for (const auto& [name, block] : m->declares) names.push_back(name);
+    for (const auto& [name, block] : m->imports) names.push_back(name);
   }
   return names;
 }
 
-void Validator::check_schema(const Schema& schema, const ValidatedNode& node, syntax::Body body) {
-  BlockStatement block = *node.block.statement;
+void Validator::check_schema(const Schema& schema, const ModelBlock& node, syntax::Body body) {
+  BlockStatement block = *node.statement;
   block.body = body;
-  found_.merge(check_block(schema, block, node.block.file->name()));
+  found_.merge(check_block(schema, block, node.file->name()));
 }
 
 // Only a value that refers to nothing is known here.
 void Validator::check_argument(const CustomArgument& argument, const syntax::Expression& given,
-                               const ValidatedNode& node) {
-  check_expression(member_type<Value>, given, node.block.file->name(), found_);
+                               const ModelBlock& node) {
+  check_expression(member_type<Value>, given, node.file->name(), found_);
   if (!references(given).empty()) return;
   const Variables none;
-  const Evaluation evaluation{none, node.block.file->name(), budget_};
+  const Evaluation evaluation{none, node.file->name(), budget_};
   const auto value = evaluate(given, evaluation);
   if (!value) return;
   const auto accepted = argument.type.accept(given, *value, evaluation);
@@ -206,8 +224,7 @@ void Validator::check_argument(const CustomArgument& argument, const syntax::Exp
 }
 
 // Checks the arguments of a declare, for which there is no schema.
-void Validator::check_custom(const std::vector<CustomArgument>& arguments,
-                             const ValidatedNode& node) {
+void Validator::check_custom(const std::vector<CustomArgument>& arguments, const ModelBlock& node) {
   constexpr uint64_t comparisons_per_step = 32;
   if (!budget_.take_steps(arguments.size() * (node.body.size() + 1) / comparisons_per_step)) return;
   std::set<std::string_view> seen;
@@ -233,33 +250,28 @@ void Validator::check_custom(const std::vector<CustomArgument>& arguments,
   }
   for (const CustomArgument& argument : arguments) {
     if (argument.is_optional || seen.contains(argument.name)) continue;
-    error(node, node.block.statement->span(),
+    error(node, node.statement->span(),
           fmt::format("missing required attribute \"{}\"", argument.name));
   }
 }
 
-void Validator::check_reference(const ValidatedModule& module, size_t from,
-                                const Reference& reference, Graph& graph) {
-  const ValidatedNode& node = module.nodes[from];
+void Validator::check_reference(const Model& module, size_t from, const Reference& reference,
+                                Graph& graph) {
+  const ModelBlock& node = module.blocks[from];
   const syntax::Identifier& first = reference.names.front();
-  std::string id;
-  for (const syntax::Identifier& name : reference.names) {
-    if (!id.empty()) id += '.';
-    id += name.name;
-    const auto target = module.find_node(id);
-    if (!target) continue;
+  if (const auto target = module.find(reference)) {
     if (warns_of_shadowing(first.name)) {
       warning(node, {first.position, first.end()},
               "a component is shadowing an existing stdlib name");
     }
-    if (target->is_here) {
-      graph.add_edge(static_cast<uint32_t>(from), static_cast<uint32_t>(target->index));
+    if (target->module == &module) {
+      graph.add_edge(static_cast<uint32_t>(from),
+                     static_cast<uint32_t>(target->block - module.blocks.data()));
       // It is only a note, because it works without a cluster. A declare may be used as a
       // singleton.
-      if (options_.finds_notes && module.kind == ValidatedModule::Kind::root &&
-          may_be_singleton(module.nodes[target->index].lifecycle) &&
-          !may_be_singleton(node.lifecycle))
-        warning(node, reference.span(), describe_use_of_singleton(id));
+      if (options_.finds_notes && module.kind == Model::Kind::root &&
+          may_be_singleton(target->block->lifecycle) && !may_be_singleton(node.lifecycle))
+        warning(node, reference.span(), describe_use_of_singleton(target->block->id));
     }
     return;
   }
@@ -272,7 +284,7 @@ void Validator::check_reference(const ValidatedModule& module, size_t from,
   check_standard(node, reference);
 }
 
-void Validator::check_standard(const ValidatedNode& node, const Reference& reference) {
+void Validator::check_standard(const ModelBlock& node, const Reference& reference) {
   if (is_deprecated_standard(reference.names.front().name)) {
     return warning(node, reference.span(),
                    "this stdlib function is deprecated; please refer to the documentation for "
@@ -284,15 +296,16 @@ void Validator::check_standard(const ValidatedNode& node, const Reference& refer
   if (!allowed) error(node, reference.span(), allowed.error().message());
 }
 
-void Validator::check_cycles(const ValidatedModule& module, const Graph& graph) {
+void Validator::check_cycles(const Model& module, const Graph& graph) {
   std::vector<size_t> selfish;
   for (const auto& cycle : graph.cycles()) {
-    auto locals =
-        cycle | std::views::filter([&](uint32_t index) { return module.nodes[index].is_local; });
+    auto locals = cycle | std::views::filter([&](uint32_t index) {
+                    return module.blocks[index].local != nullptr;
+                  });
     if (const auto local = std::ranges::min_element(locals); local != locals.end()) {
       std::vector<std::string_view> ids;
-      for (const uint32_t step : graph.way_round(*local)) ids.push_back(module.nodes[step].id);
-      const ValidatedNode& node = module.nodes[*local];
+      for (const uint32_t step : graph.way_round(*local)) ids.push_back(module.blocks[step].id);
+      const ModelBlock& node = module.blocks[*local];
       error(node, node.body.front()->span(), describe_way_round(ids));
       continue;
     }
@@ -301,7 +314,7 @@ void Validator::check_cycles(const ValidatedModule& module, const Graph& graph) 
       continue;
     }
     std::vector<std::pair<std::string_view, size_t>> members;
-    for (const uint32_t index : cycle) members.emplace_back(module.nodes[index].id, index);
+    for (const uint32_t index : cycle) members.emplace_back(module.blocks[index].id, index);
     std::ranges::sort(members);
     const size_t shown = std::min(members.size(), members_shown);
     std::string message =
@@ -309,13 +322,13 @@ void Validator::check_cycles(const ValidatedModule& module, const Graph& graph) 
                     fmt::join(members | std::views::keys | std::views::take(shown), ", "));
     if (shown < members.size()) message += fmt::format(" and {} more", members.size() - shown);
     for (const size_t index : members | std::views::values | std::views::take(shown)) {
-      const ValidatedNode& node = module.nodes[index];
-      error(node, node.block.statement->header_span(), message);
+      const ModelBlock& node = module.blocks[index];
+      error(node, node.statement->header_span(), message);
     }
   }
   for (const size_t index : selfish) {
-    const ValidatedNode& node = module.nodes[index];
-    error(node, node.block.statement->header_span(), "cannot reference self");
+    const ModelBlock& node = module.blocks[index];
+    error(node, node.statement->header_span(), "cannot reference self");
   }
 }
 
@@ -325,9 +338,9 @@ Diagnostics validate(const ConfigSource& source, const ValidateOptions& options,
                      EvaluationBudget& budget) {
   budget.allow_for_input(source.size());
   const ThreadBudget charged(&budget);
-  const auto blocks = parse(source, options, budget);
-  if (!blocks) return blocks.error();
-  Diagnostics found = Validator(options, budget).run(*blocks);
+  const auto files = parse(source, options, budget);
+  if (!files) return files.error();
+  Diagnostics found = Validator(options, budget).run(*files);
   for (syntax::Diagnostic& each : found)
     each.message = hide_url_credentials(std::move(each.message));
   const auto names_limit = [&](const auto& one) { return one.message.contains(budget.refusal()); };

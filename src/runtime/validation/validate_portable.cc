@@ -3,6 +3,7 @@
 #include <set>
 
 #include "runtime/graph/blocks.h"
+#include "runtime/graph/model.h"
 #include "runtime/lifecycle.h"
 #include "runtime/testing/test_files.h"
 #include "schema/find_field.h"
@@ -39,51 +40,33 @@ class UnportableFinder {
  public:
   explicit UnportableFinder(std::span<const ComponentType* const> types) : types_(types) {}
 
-  // The names that the files define hide the functions and blocks that we have added.
-  void learn_names(syntax::Body body) {
-    for (const syntax::Statement* statement : body) {
-      const auto* block = syntax::as<syntax::BlockStatement>(*statement);
-      if (block == nullptr) continue;
-      if (block->name == "declare" || block->name.starts_with("import."))
-        defined_.emplace(block->label);
-      if (const auto* name = literal_of(*block, "var", syntax::TokenKind::string);
-          name != nullptr && block->name == "foreach")
-        defined_.insert(syntax::unquote(name->text).value_or(""));
-      learn_names(block->body);
-    }
-  }
-
-  syntax::Diagnostics find_in(const syntax::File& file) {
-    file_ = file.name();
-    visit_module(file.body());
-    return std::exchange(found_, {});
+  syntax::Diagnostics find_in(std::span<const syntax::FilePointer> files) {
+    const auto model = Model::of(statements_of(files));
+    // The names that the files define hide the functions that we have added.
+    model->for_each_block(
+        [&](const Model&, const ModelBlock& block) { defined_.insert(block.defined_name()); });
+    model->for_each_block([&](const Model&, const ModelBlock& block) { visit_block(block); });
+    return std::move(found_);
   }
 
  private:
-  void visit_module(syntax::Body body) {
-    for (const syntax::Statement* statement : body) {
-      const auto* block = syntax::as<syntax::BlockStatement>(*statement);
-      if (block == nullptr) continue;
-      if (block->name == "declare") {
-        visit_module(block->body);
-        continue;
-      }
-      const bool is_custom = defined_.contains(block->name.substr(0, block->name.find('.'))) &&
-                             !is_config_block(block->name);
-      const ComponentType* const type = is_custom ? nullptr : find_type(block->name);
-      if ((!is_custom && block->name == locals_name) || (type != nullptr && type->is_ours))
-        add(block->name_span(), block->name);
-      if (block->name == "import.string") visit_imported(*block);
-      const Schema* const schema =
-          type != nullptr ? type->arguments : config_block_schema(block->name);
-      visit_settings(block->body, is_custom ? "" : std::string(block->name), schema);
-      if (block->name != "foreach") visit_references(block->body);
+  void visit_block(const ModelBlock& block) {
+    file_ = block.file->name();
+    const std::string name(block.statement->name);
+    const ComponentType* const type = block.type_among(types_);
+    if (block.kind == BlockKind::locals || (type != nullptr && type->is_ours))
+      add(block.statement->name_span(), name);
+    if (const auto* text = block.imported_text()) visit_imported(*block.statement, *text);
+    std::vector<const syntax::Statement*> settings;
+    const auto offset = [](const syntax::Statement* each) { return each->start.offset; };
+    std::ranges::merge(block.body, block.lifecycle, std::back_inserter(settings), {}, offset,
+                       offset);
+    visit_settings(settings, name, type != nullptr ? type->arguments : config_block_schema(name));
+    for (const Reference& reference : block.references()) {
+      const std::string_view first = reference.names.front().name;
+      if (is_added_standard(first) && !defined_.contains(first))
+        add(reference.span(), "function " + reference.to_string());
     }
-  }
-
-  const ComponentType* find_type(std::string_view name) const {
-    const auto found = std::ranges::find(types_, name, &ComponentType::name);
-    return found == types_.end() ? nullptr : *found;
   }
 
   // The schema is null if it isn't known.
@@ -93,13 +76,8 @@ class UnportableFinder {
           schema == nullptr ? FoundField() : find_field(*schema, nullptr, name);
       return found.alternative != nullptr ? found.alternative : found.field;
     };
-    for (const syntax::Statement* const& statement : body) {
+    for (const syntax::Statement* statement : body) {
       const auto* block = syntax::as<syntax::BlockStatement>(*statement);
-      if (path == "foreach" && block != nullptr && block->name == "template") {
-        visit_module(block->body);
-        continue;
-      }
-      if (path == "foreach") visit_references({&statement, 1});
       if (const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement)) {
         if (const Field* field = field_of(attribute->name.name); field != nullptr && field->is_ours)
           add({attribute->name.position, attribute->name.end()},
@@ -115,25 +93,15 @@ class UnportableFinder {
     }
   }
 
-  void visit_imported(const syntax::BlockStatement& import) {
-    const auto* content = literal_of(import, "content", syntax::TokenKind::string);
-    if (content == nullptr) return;
+  void visit_imported(const syntax::BlockStatement& import, const syntax::Expression& text) {
+    const auto* content = syntax::as<syntax::LiteralExpression>(text);
+    if (content == nullptr || content->literal_kind != syntax::TokenKind::string) return;
     const auto file =
         syntax::parse_file(std::string(import.label), syntax::unquote(content->text).value_or(""));
     if (!file) return;
-    UnportableFinder inside(types_);
-    inside.learn_names((*file)->body());
-    for (const syntax::Diagnostic& found : inside.find_in(**file))
+    for (const syntax::Diagnostic& found : UnportableFinder(types_).find_in({&*file, 1}))
       found_.add_error({file_, import.start, import.left_curly},
                        "in the imported text, " + found.to_string());
-  }
-
-  void visit_references(syntax::Body body) {
-    for (const Reference& reference : references(body)) {
-      const std::string_view first = reference.names.front().name;
-      if (is_added_standard(first) && !defined_.contains(first))
-        add(reference.span(), "function " + reference.to_string());
-    }
   }
 
   void visit(const syntax::Expression& expression) {
@@ -163,7 +131,6 @@ class UnportableFinder {
 
 syntax::Diagnostics find_unportable(const ConfigSource& source,
                                     std::span<const ComponentType* const> types) {
-  UnportableFinder finder(types);
   std::vector<syntax::FilePointer> files;
   syntax::Diagnostics found;
   for (const syntax::SourcePointer& text : source.files) {
@@ -171,10 +138,10 @@ syntax::Diagnostics find_unportable(const ConfigSource& source,
       found.add_error({text->name, {}, {}},
                       "Grafana Alloy would load this test file as a configuration");
     } else if (const auto file = syntax::parse_file(text)) {
-      finder.learn_names(files.emplace_back(*file)->body());
+      files.push_back(*file);
     }
   }
-  for (const syntax::FilePointer& file : files) found.merge(finder.find_in(*file));
+  found.merge(UnportableFinder(types).find_in(files));
   return found;
 }
 

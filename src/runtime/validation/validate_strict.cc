@@ -20,96 +20,60 @@ bool depends_on_machine(std::string_view name) {
   return name == "sys" || name == "env" || name == "file";
 }
 
-// Tells whether a component of the user hides the standard name.
-bool is_node(const ValidatedModule& module, const Reference& reference) {
-  std::string id;
-  for (const syntax::Identifier& name : reference.names) {
-    if (!id.empty()) id += '.';
-    id += name.name;
-    if (module.find_node(id)) return true;
-  }
-  return false;
-}
-
 class StrictValidator {
  public:
   StrictValidator(const ValidateOptions& options, const VariableNames& variables,
                   EvaluationBudget& budget, syntax::Diagnostics& found)
       : options_(options), variables_(variables), budget_(budget), found_(found) {}
 
-  void check(const ValidatedModule& module);
-  void mark_used(const ValidatedModule& module);
-  void warn_of_unused(const ValidatedModule& module);
+  void check(const Model& module);
+  void mark_used(const Model& module);
+  void warn_of_unused(const Model& module);
 
  private:
-  void check_node(const ValidatedModule& module, const ValidatedNode& node);
-  void mark_used(const ValidatedModule& module, const ValidatedNode& from,
-                 const Reference& reference);
-  StrictChecker::Referent referent_of(const ValidatedModule& module,
-                                      const Reference& reference) const;
-  void check_export(const ValidatedModule& module, const ValidatedNode& target,
-                    const ValidatedNode& from, const Reference& reference, size_t names);
-  void check_standard(const ValidatedNode& from, const Reference& reference);
-  void add_error(const ValidatedNode& node, syntax::Span span, std::string message,
-                 std::string note);
-  const ComponentType* find_type(const ValidatedModule& module, const ValidatedNode& node) const;
+  void check_node(const Model& module, const ModelBlock& node);
+  StrictChecker::Referent referent_of(const Model& module, const Reference& reference) const;
+  void check_export(const ModelBlock& target, const ModelBlock& from, const Reference& reference,
+                    size_t names);
+  void check_standard(const ModelBlock& from, const Reference& reference);
+  void add_error(const ModelBlock& node, syntax::Span span, std::string message, std::string note);
 
   const ValidateOptions& options_;
   const VariableNames& variables_;
   EvaluationBudget& budget_;
   syntax::Diagnostics& found_;
   DiagnosticsBudget found_budget_{found_, budget_};
-  std::set<const ValidatedNode*> used_;
+  std::set<const ModelBlock*> used_;
 };
 
-// The node's own type; null for custom components, and those that don't exist.
-const ComponentType* StrictValidator::find_type(const ValidatedModule& module,
-                                                const ValidatedNode& node) const {
-  const std::string_view name = node.block.statement->name;
-  if (!node.is_component || module.find_custom(name.substr(0, name.find('.')))) return nullptr;
-  const auto type = std::ranges::find_if(
-      options_.components, [&](const ComponentType* known) { return known->name == name; });
-  return type == options_.components.end() ? nullptr : *type;
-}
-
 // Describes the component or the export that the reference names, if it names no more than that.
-StrictChecker::Referent StrictValidator::referent_of(const ValidatedModule& module,
+StrictChecker::Referent StrictValidator::referent_of(const Model& module,
                                                      const Reference& reference) const {
-  std::string id;
-  for (size_t names = 1; names <= reference.names.size(); ++names) {
-    if (!id.empty()) id += '.';
-    id += reference.names[names - 1].name;
-    const auto target = module.find_node(id);
-    if (!target) continue;
-    if (!target->is_here) return referent_of(*module.outer, reference);
-    const ComponentType* type = find_type(module, module.nodes[target->index]);
-    if (type == nullptr || type->exports == nullptr) return {};
-    if (names == reference.names.size()) return {.exports = type->exports};
-    if (names + 1 != reference.names.size()) return {};
-    const FoundField found = find_field(*type->exports, nullptr, reference.names[names].name);
-    return {.type = found ? found.field->type : nullptr};
-  }
-  return {};
+  const auto target = module.find(reference);
+  const ComponentType* type = target ? target->block->type_among(options_.components) : nullptr;
+  if (type == nullptr || type->exports == nullptr) return {};
+  if (target->names == reference.names.size()) return {.exports = type->exports};
+  if (target->names + 1 != reference.names.size()) return {};
+  const FoundField found = find_field(*type->exports, nullptr, reference.names.back().name);
+  return {.type = found ? found.field->type : nullptr};
 }
 
-void StrictValidator::check_node(const ValidatedModule& module, const ValidatedNode& node) {
+void StrictValidator::check_node(const Model& module, const ModelBlock& node) {
   const auto is_known = [&](const Reference& reference) {
     const std::string_view first = reference.names.front().name;
     if (variables_.contains(first) || depends_on_machine(first)) return false;
     if (options_.hides_machine && is_standard_of_machine(first)) return false;
-    return find_standard(first) != nullptr && !is_node(module, reference);
+    return find_standard(first) != nullptr && !module.find(reference);
   };
   const auto type_of = [&](const Reference& reference) { return referent_of(module, reference); };
-  StrictChecker checker(node.block.file->name(), is_known, type_of, budget_, found_);
-  syntax::BlockStatement block = *node.block.statement;
+  StrictChecker checker(node.file->name(), is_known, type_of, budget_, found_);
+  syntax::BlockStatement block = *node.statement;
   block.body = node.lifecycle;
   if (!node.lifecycle.empty()) checker.check(lifecycle_holder_schema(), block);
   block.body = node.body;
-  const ComponentType* type = find_type(module, node);
-  if (const Schema* schema = type != nullptr ? type->arguments : node.schema) {
+  if (const Schema* schema = arguments_of(node, options_)) {
     checker.check(*schema, block);
-    if (options_.finds_notes)
-      found_.merge(find_warnings(*schema, block.body, node.block.file->name()));
+    if (options_.finds_notes) found_.merge(find_warnings(*schema, block.body, node.file->name()));
     return;
   }
   for (const syntax::Statement* statement : node.body) {
@@ -118,8 +82,8 @@ void StrictValidator::check_node(const ValidatedModule& module, const ValidatedN
   }
 }
 
-void StrictValidator::check(const ValidatedModule& module) {
-  for (const ValidatedNode& node : module.nodes) {
+void StrictValidator::check(const Model& module) {
+  for (const ModelBlock& node : module.blocks) {
     if (!found_budget_.has_room()) return;
     const uint64_t bytes_before = budget_.bytes();
     check_node(module, node);
@@ -128,19 +92,18 @@ void StrictValidator::check(const ValidatedModule& module) {
   }
 }
 
-void StrictValidator::add_error(const ValidatedNode& node, syntax::Span span, std::string message,
+void StrictValidator::add_error(const ModelBlock& node, syntax::Span span, std::string message,
                                 std::string note) {
-  syntax::Diagnostic diagnostic{.range = {node.block.file->name(), span.start, span.end},
+  syntax::Diagnostic diagnostic{.range = {node.file->name(), span.start, span.end},
                                 .message = std::move(message)};
   if (!note.empty()) diagnostic.notes.push_back(std::move(note));
   if (found_budget_.has_room()) found_.add(std::move(diagnostic));
 }
 
 // Checks whether the target exports the name that follows its id.
-void StrictValidator::check_export(const ValidatedModule& module, const ValidatedNode& target,
-                                   const ValidatedNode& from, const Reference& reference,
-                                   size_t names) {
-  const ComponentType* type = find_type(module, target);
+void StrictValidator::check_export(const ModelBlock& target, const ModelBlock& from,
+                                   const Reference& reference, size_t names) {
+  const ComponentType* type = target.type_among(options_.components);
   if (type == nullptr || reference.names.size() == names) return;
   const syntax::Identifier& name = reference.names[names];
   std::vector<std::string_view> known;
@@ -155,7 +118,7 @@ void StrictValidator::check_export(const ValidatedModule& module, const Validate
 }
 
 // Checks whether the namespace contains the name.
-void StrictValidator::check_standard(const ValidatedNode& from, const Reference& reference) {
+void StrictValidator::check_standard(const ModelBlock& from, const Reference& reference) {
   const std::string_view space = reference.names.front().name;
   const Value* standard = find_standard(space);
   if (standard == nullptr || !standard->is_object() || reference.names.size() < 2) return;
@@ -169,51 +132,38 @@ void StrictValidator::check_standard(const ValidatedNode& from, const Reference&
             did_you_mean(name.name, known));
 }
 
-// From within a template, nodes around it can be meant.
-void StrictValidator::mark_used(const ValidatedModule& module, const ValidatedNode& from,
-                                const Reference& reference) {
-  std::string id;
-  for (size_t names = 1; names <= reference.names.size(); ++names) {
-    if (!id.empty()) id += '.';
-    id += reference.names[names - 1].name;
-    for (const ValidatedModule* m = &module; m->find_node(id); m = m->outer) {
-      const auto target = m->find_node(id);
-      if (!target->is_here) continue;
-      const ValidatedNode& node = m->nodes[target->index];
-      used_.insert(&node);
-      return check_export(*m, node, from, reference, names);
-    }
-  }
-  check_standard(from, reference);
-}
-
-void StrictValidator::mark_used(const ValidatedModule& module) {
-  for (const ValidatedNode& node : module.nodes) {
+void StrictValidator::mark_used(const Model& module) {
+  for (const ModelBlock& node : module.blocks) {
     for (const Reference& reference : node.references()) {
-      mark_used(module, node, reference);
+      if (const auto target = module.find(reference)) {
+        used_.insert(target->block);
+        check_export(*target->block, node, reference, target->names);
+      } else {
+        check_standard(node, reference);
+      }
     }
     if (node.module != nullptr) mark_used(*node.module);
   }
 }
 
-void StrictValidator::warn_of_unused(const ValidatedModule& module) {
-  for (const ValidatedNode& node : module.nodes) {
+void StrictValidator::warn_of_unused(const Model& module) {
+  for (const ModelBlock& node : module.blocks) {
     if (node.module != nullptr) warn_of_unused(*node.module);
-    const ComponentType* type = find_type(module, node);
+    const ComponentType* type = node.type_among(options_.components);
     if (type == nullptr || type->exports == nullptr || used_.contains(&node)) continue;
     std::vector<std::string_view> names;
     for (const Field& field : type->exports->fields) names.push_back(field.name);
     if (names.empty()) continue;
-    const syntax::Span header = node.block.statement->header_span();
+    const syntax::Span header = node.statement->header_span();
     found_.add_warning(
-        {node.block.file->name(), header.start, header.end},
+        {node.file->name(), header.start, header.end},
         fmt::format("nothing uses what {} exports: {}", node.id, fmt::join(names, ", ")));
   }
 }
 
 }  // namespace
 
-void validate_strictly(const ValidatedModule& root, const ValidateOptions& options,
+void validate_strictly(const Model& root, const ValidateOptions& options,
                        const VariableNames& variables, EvaluationBudget& budget,
                        syntax::Diagnostics& found) {
   StrictValidator validator(options, variables, budget, found);

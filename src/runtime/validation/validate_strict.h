@@ -7,13 +7,18 @@
 // is never evaluated.
 #pragma once
 
-#include "runtime/validation/validated_module.h"
+#include <set>
+
+#include "runtime/validation/block_checks.h"
 #include "syntax/diagnostics.h"
 
 namespace alloy::runtime {
 
+// These names stand for a value somewhere: arguments, and the items of a foreach.
+using VariableNames = std::set<std::string, std::less<>>;
+
 // Adds to `found`, which holds what was found without being strict.
-void validate_strictly(const ValidatedModule& root, const ValidateOptions& options,
+void validate_strictly(const Model& root, const ValidateOptions& options,
                        const VariableNames& variables, EvaluationBudget& budget,
                        syntax::Diagnostics& found);
 
