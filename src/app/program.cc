@@ -21,7 +21,7 @@
 #include "app/pages/refused_api.h"
 #include "app/pages/trial_api.h"
 #include "app/peer_list.h"
-#include "app/plan/eval_api.h"
+#include "app/plan/plan_api.h"
 #include "app/process_setup.h"
 #include "app/remotecfg/service.h"
 #include "app/seed.h"
@@ -231,10 +231,9 @@ class Program {
              cost::add_routes(router, api, cost_meter_, cluster_costs_, clients_);
              add_trial_routes(router, api, series_, clients_);
              add_refused_route(router, api, options_.storage_path, executor_.blocking());
-             const plan::PlanContext context{controller_,           schema_of_block, validation_,
-                                             options_.storage_path, executor_,       references_};
-             plan::add_plan_route(router, context, clients_);
-             plan::add_eval_route(router, context, clients_);
+             plan::add_routes(router, clients_,
+                              {controller_, schema_of_block, validation_, options_.storage_path,
+                               executor_, stored_data_, references_});
            }}};
   ServiceBlocks blocks_{http_, live_debugging_, logger_};
   runtime::ModuleLock module_lock_;

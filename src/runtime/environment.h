@@ -16,7 +16,9 @@
 
 namespace alloy::runtime {
 
+class Node;
 struct Preparation;
+using PreparedNodes = std::map<std::string, std::shared_ptr<Node>>;  // The key is the global id.
 using ModuleContents = std::map<std::string, ConfigSource>;  // The key is the import's global id.
 
 struct Environment {
@@ -32,6 +34,7 @@ struct Environment {
   Event module_offered;
   // While a prepared load is committed, the imports use what their copies have used.
   Current<ModuleContents> prepared_modules;
+  Current<PreparedNodes> prepared_nodes;  // These then take the place of running ones.
 
   explicit Environment(ControllerOptions o) : options(std::move(o)) {
     for (const ComponentType* type : options.components) components.emplace(type->name, type);

@@ -158,10 +158,10 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Occas
   metrics_.evaluating.set(1);
   logger.info("starting complete graph evaluation");
   std::map<uint32_t, syntax::Diagnostics> failures;  // They are reported in the usual order.
-  const auto places =
-      this->structure() ? values_before_pipelines(*structure) : std::vector<uint32_t>();
-  for (uint32_t step = 0; step < structure->order.size(); ++step) {
-    const uint32_t place = places.empty() ? step : places[step];
+  const UpdateOrder order = order_updates(this->structure().get(), *structure);
+  for (size_t step = 0; step < order.places.size(); ++step) {
+    if (step == order.stop_at) co_await stop_leaving_sources(&order);
+    const uint32_t place = order.places[step];
     const uint32_t index = structure->order[place];
     const Member& member = structure->members[index];
     const SteadyTime node_began = environment_.options.clock.steady();

@@ -21,6 +21,7 @@
 
 #include "base/task.h"
 #include "component/directory.h"
+#include "net/socket/kept_ports.h"
 #include "runtime/async_lock.h"
 #include "runtime/environment.h"
 #include "runtime/graph/structure.h"
@@ -34,6 +35,7 @@ struct TraceContext;
 namespace alloy::runtime {
 
 class SingletonElection;
+struct UpdateOrder;
 
 struct ModuleOptions {
   std::string id;  // Joined by "/" from those of the modules around it; empty at the root.
@@ -119,6 +121,8 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
 
   // Running.
   Task<> run_instead(StructurePointer previous, StructurePointer next);
+  Task<> stop_leaving_sources(const UpdateOrder* order);
+  Task<> stop_and_discard(StructurePointer structure, std::vector<uint32_t> indices);
   Task<> close_if_half_moved(StructurePointer structure, uint32_t index);
   void discard_if_ended(Node& node);
   void start_nodes(const Structure& structure);
@@ -130,6 +134,7 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   Environment& environment_;
   ModuleOptions options_;
   ModuleRoom room_{environment_.blocks_in_modules};  // Only loads use it.
+  std::unique_ptr<net::KeptPorts> kept_ports_;       // The same. Rebuilt sources get these.
   std::optional<NodeFactory> factory_;               // Set once the module can be pointed to.
   Logger logger_;
   ModuleMetrics metrics_;

@@ -3,17 +3,20 @@ import concurrent.futures
 import contextlib
 import signal
 import socket
+import subprocess
 import threading
 import unittest
 
 from entrance_test import TIMEOUT, post
 from http_targets import Quiet, Server
 from log_sink import LogSink
-from peers import Alloy, Certificate, Story, eventually, free_port, http
+from peers import ALLOY, Alloy, Certificate, Story, eventually, free_port, http
 from safe_changes_test import KEEP, QUICK, api, is_open, writer
 from sender_shapes_test import SYSLOG, is_listening
 
 PASSWORD = 'http {\nauth {\nbasic {\nusername = "a"\npassword = "b"\n}\n}\n}\n'
+# This holds a commit up once the first writer has changed.
+AFTER_WRITER = 'declare "pause" {\nargument "after" { }\nSLOW}\npause "a" { after = loki.write.out.receiver }\n'
 
 
 def push(port, line):
@@ -23,6 +26,10 @@ def push(port, line):
 def syslog(port, label="in"):
     return (f'loki.source.syslog "{label}" {{\nlistener {{\naddress = "127.0.0.1:{port}"\nprotocol = "udp"\n}}\n'
             "forward_to = [loki.write.out.receiver]\n}\n")
+
+
+def fetcher(server, more=""):
+    return f'remote.http "slow" {{\nurl = "http://127.0.0.1:{server.port}"\npoll_timeout = "10m"\npoll_frequency = "1h"\n{more}\n}}\n'
 
 
 class Stall(Server):
@@ -63,7 +70,7 @@ class ChangingHands(Story):
     def committing(self, config):
         """Holds a reload in the middle of its commit. The slow block stands where the text has SLOW."""
         stall = self.enter(Stall(1, 200))
-        slow = f'remote.http "slow" {{\nurl = "http://127.0.0.1:{stall.port}"\npoll_timeout = "10m"\npoll_frequency = "1h"\n}}\n'
+        slow = fetcher(stall, "lifecycle { singleton = true }")  # A singleton asks its server again at the commit.
         with concurrent.futures.ThreadPoolExecutor() as pool:
             reloaded = pool.submit(self.alloy.reload, config.replace("SLOW", slow))
             try:
@@ -95,6 +102,48 @@ class ChangingHands(Story):
             self.assertEqual(push(self.port, "own"), 204)
             eventually(lambda: not self.sink.missing(["own"]))
         self.assertFalse(other.lines)
+
+    def test_no_line_meets_writers_that_have_half_swapped_their_labels(self):
+        other = self.enter(LogSink())
+        self.start(self.out + writer([other.url], "other") + api(self.port) + syslog(self.port) + api(free_port(), "second", "other"))
+        eventually(lambda: is_listening("udp", self.port))
+        sources = (api(self.port) + syslog(self.port)).replace(".out.", ".other.")
+        with self.committing(writer([other.url]) + AFTER_WRITER + writer([self.sink.url], "other") + api(free_port(), "second") + sources):
+            client = self.connect(self.port, "POST /loki/api/v1/raw HTTP/1.0\r\nContent-Length: 6\r\n\r\npushed")
+            self.enter(socket.socket(type=socket.SOCK_DGRAM)).sendto((SYSLOG % b"-").strip(), ("127.0.0.1", self.port))
+        self.assertIn(b" 204 ", client.recv(100))
+        eventually(lambda: not self.sink.missing(["pushed", "t"]))
+        self.assertFalse(other.lines)
+
+    def test_a_source_leaves_a_writer_before_that_changes(self):
+        other = self.enter(LogSink())
+        self.start(self.out + api(self.port))
+        with self.committing(writer([other.url]) + AFTER_WRITER + writer([self.sink.url], "new") + api(self.port, to="new")):
+            self.assertEqual(push(self.port, "own"), 204)
+        eventually(lambda: not self.sink.missing(["own"]))
+        self.assertFalse(other.lines)
+
+    def test_nobody_can_take_a_new_port_before_the_commit(self):
+        self.start(self.out)
+        with self.committing("SLOW" + self.out + api(self.port)), self.assertRaises(OSError):
+            socket.create_server(("127.0.0.1", self.port)).close()
+        self.assertEqual(push(self.port, "own"), 204)
+
+    def test_the_commit_uses_the_texts_that_were_tried_and_follows_them(self):
+        self.start("")
+        for name in ("added", "changed"):
+            stall, path = self.enter(Stall(1, 200)), self.folder / name
+            path.write_text("tried")
+            user = 'discovery.relabel "r" { targets = [{a = convert.nonsensitive(local.file.f.content)}] }\n'
+            self.assertEqual(self.alloy.reload(fetcher(stall) + f'local.file "f" {{ filename = "{path}" }}\n' + user)[0], 200)
+            self.assertFalse(stall.reached.is_set())
+            eventually(lambda: path.write_text(name) and name in str(self.alloy.component("discovery.relabel.r")["exports"]))
+
+    def test_a_plan_warns_that_only_keep_hands_a_port_over(self):
+        self.start(self.out + api(self.port), [])
+        (self.folder / "next").write_text(self.out + api(self.port, "next"))
+        plan = subprocess.check_output([ALLOY, "plan", f"--endpoint={self.alloy.url('')}", self.folder / "next"], text=True)
+        self.assertIn("add loki.source.api.next: another component has its port", plan)
 
     def test_a_listener_that_cannot_move_does_not_serve_without_its_key(self):
         config = 'loki.source.awsfirehose "a" {\nhttp {\nlisten_address = "127.0.0.1"\nlisten_port = %d\n}\nforward_to = []\n%s\n}'

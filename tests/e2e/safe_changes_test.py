@@ -403,7 +403,9 @@ class Plan(WithWaitingLines):
             self.assertIn(line, text)
         text = self.plan((self.source + self.both).replace('"out"', '"new"').replace(".out.", ".new."))[1]
         self.assertIn("~ forward_to = [loki.write.out.receiver] -> [loki.write.new.receiver]", text)
-        self.assertIn("Data waits in loki.write.out (50 items): it loses its owner", text)
+        self.assertNotIn("Data waits", text)
+        for config in ("", self.source + self.both.replace(QUICK, QUICK + '\ntenant_id = "other"')):
+            self.assertIn("Data waits in loki.write.out (50 items): it loses its owner.", self.plan(config)[1])
         status, text = self.plan('loki.write "a" {\nnonsense = 1\n}\n')
         self.assertEqual(status, 1)
         self.assertIn("next:2:1", text)

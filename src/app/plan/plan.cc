@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "component/registry.h"
 #include "component/role.h"
+#include "components/shared/outgoing/storage/served_by.h"
 
 namespace alloy::app::plan {
 namespace {
@@ -15,6 +16,11 @@ using Changes = std::map<std::string, Change>;
 
 constexpr std::string_view loses_owner =
     "it loses its owner, unless a new component has the same destination";
+constexpr std::string_view endpoint_loses_owner =
+    "what waits for a removed endpoint loses its owner";
+constexpr std::string_view misses_port =
+    "another component has its port, so the reload may fail unless the program runs with "
+    "--config.on-failure=keep";
 
 std::vector<ChangedArgument> changed_arguments(const OutlinedBlock& before,
                                                const OutlinedBlock& after) {
@@ -34,6 +40,11 @@ std::vector<ChangedArgument> changed_arguments(const OutlinedBlock& before,
 
 std::string_view first_name_of(std::string_view path) {
   return path.substr(0, path.find_first_of(".["));
+}
+
+std::string_view name_in(std::string_view global_id) {
+  const std::string_view id = global_id.substr(global_id.rfind('/') + 1);
+  return id.substr(0, id.rfind('.'));
 }
 
 const ComponentType* type_named(std::string_view name) {
@@ -84,8 +95,7 @@ std::string_view fate_of(const std::string& id, const Outline& before, const Out
     if (was == before.end()) break;
     const auto is = after.find(block);
     if (is == after.end()) return loses_owner;
-    if (count_endpoints(is->second) < count_endpoints(was->second))
-      return "what waits for a removed endpoint loses its owner";
+    if (count_endpoints(is->second) < count_endpoints(was->second)) return endpoint_loses_owner;
     for (const ChangedArgument& argument : changed_arguments(was->second, is->second)) {
       if (was->second.has_hidden_components || argument.path == "lifecycle.enabled" ||
           argument.path.ends_with(".for_each"))
@@ -95,6 +105,32 @@ std::string_view fate_of(const std::string& id, const Outline& before, const Out
     }
   }
   return fate;
+}
+
+// Asks the rules by which the queues themselves decide. Returns nothing if the component has no
+// backend of its own, since the copy of a processor only sees the present exporters.
+std::optional<std::string_view> prepared_fate_of(const std::string& id, const Running& running,
+                                                 const runtime::ReloadEffects& effects) {
+  const ComponentType* const type = type_named(name_in(id));
+  const std::vector<std::string> former(running.at(id).reader_keys.begin(),
+                                        running.at(id).reader_keys.end());
+  if (type == nullptr || role_of(*type) != Role::destination || former.empty()) return std::nullopt;
+  std::vector<outgoing::NextOutput> own;
+  std::vector<std::string> of_family;
+  for (const auto& [other, effect] : effects) {
+    if (name_in(other) != type->name) continue;
+    const bool is_kept = effect.action == Action::keep && running.contains(other);
+    for (const std::string& key : is_kept ? running.at(other).reader_keys : effect.reader_keys) {
+      of_family.push_back(key);
+      if (other == id) own.push_back({key, {}});
+    }
+  }
+  const auto heirs = outgoing::find_heirs(former, own, outgoing::Inheritance::same_owner);
+  size_t orphans = 0;
+  for (size_t i = 0; i < former.size(); ++i)
+    if (heirs[i].empty() && !outgoing::is_served_by(former[i], of_family)) ++orphans;
+  if (orphans == 0) return "";
+  return orphans < former.size() ? endpoint_loses_owner : "it loses its owner";
 }
 
 Changes changes_of_texts(const Outline& before, const Outline& after) {
@@ -145,6 +181,7 @@ Changes changes_of_effects(const runtime::ReloadEffects& effects, const Changes&
     } else if (effect.action == Action::unknown && written != nullptr) {
       changes[id] = {written->action, id, written->arguments, written->reason};
     }
+    if (effect.may_miss_port && changes.contains(id)) changes[id].reason = misses_port;
   }
   return changes;
 }
@@ -162,7 +199,8 @@ Plan make_plan(const Outline& before, const Outline& after, const Running& runni
   for (const auto& [id, component] : running) {
     const bool stays = !is_removed(id) && std::ranges::none_of(blocks_above(id), is_removed);
     if (component.waiting_items > 0 && (!plan.is_prepared || changes.contains(id))) {
-      const std::string_view fate = stays ? fate_of(id, before, after) : loses_owner;
+      std::string_view fate = stays ? fate_of(id, before, after) : loses_owner;
+      if (plan.is_prepared) fate = prepared_fate_of(id, running, *effects).value_or(fate);
       if (!fate.empty()) plan.data_at_risk.push_back({id, component.waiting_items, fate});
     }
     if (component.has_ended && stays) {

@@ -15,6 +15,7 @@ namespace alloy::app::plan {
 struct RunningComponent {
   bool has_ended = false;
   uint64_t waiting_items = 0;
+  std::set<std::string> reader_keys;  // They name the destinations of its queues.
 };
 using Running = std::map<std::string, RunningComponent>;  // By global id.
 
@@ -28,7 +29,7 @@ struct Change {
   std::string_view action;  // "add", "change", "restart" or "remove".
   std::string id;
   std::vector<ChangedArgument> arguments = {};
-  std::string_view reason = {};  // Only of a restart.
+  std::string_view reason = {};  // It explains a restart, or warns.
 };
 
 struct DataAtRisk {

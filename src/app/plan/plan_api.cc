@@ -1,6 +1,7 @@
 #include "app/plan/plan_api.h"
 
 #include "app/output/masked_source.h"
+#include "app/plan/eval_api.h"
 #include "app/plan/owner_proof.h"
 #include "app/plan/plan.h"
 #include "runtime/nodes/node_health.h"
@@ -23,9 +24,11 @@ void add_running(const runtime::Controller& controller, const std::string& modul
   }
 }
 
-Running find_running(const runtime::Controller& controller) {
+Running find_running(const PlanContext& context) {
+  const runtime::Controller& controller = *context.controller;
   Running running;
   add_running(controller, "", running);
+  for (auto& [id, component] : running) component.reader_keys = context.stored.reader_keys_in(id);
   pages::FlowSink sink;
   controller.collect_component_metrics(sink);
   for (const auto& [id, flows] : sink.take()) {
@@ -101,11 +104,11 @@ Result<net::ServerResponse> plan_for(pages::ClientEvaluations::Text text, Asker 
   TRY(const Outline before, make_outline(in_force, context.find_schema, budget));
   TRY(const Outline after, make_outline(next.files, context.find_schema, budget));
   if (asker != Asker::owner)
-    return json_of(make_plan(before, after, find_running(controller), nullptr));
+    return json_of(make_plan(before, after, find_running(context), nullptr));
   Result<runtime::ReloadEffects> prepared;
   context.executor.run(prepare_into(&controller, std::move(next), text.stop, &prepared));
   TRY(const runtime::ReloadEffects effects, std::move(prepared));
-  return json_of(make_plan(before, after, find_running(controller), &effects));
+  return json_of(make_plan(before, after, find_running(context), &effects));
 }
 
 }  // namespace
@@ -129,8 +132,9 @@ net::Handler owner_handler(const PlanContext& context, const pages::ClientEvalua
   return evaluations.handler(plan_rules, answer);
 }
 
-void add_plan_route(HttpRouter& router, const PlanContext& context,
-                    const pages::ClientEvaluations& evaluations) {
+void add_routes(HttpRouter& router, const pages::ClientEvaluations& evaluations,
+                const PlanContext& context) {
+  add_eval_route(router, context, evaluations);
   add_proof_route(router, context.storage_path);
   router.add(std::string(plan_path), owner_handler(context, evaluations, plan_for), {"POST"});
 }

@@ -4,6 +4,7 @@
 
 #include "app/output/masked_source.h"
 #include "app/reference_mask.h"
+#include "components/shared/outgoing/storage/stored_data.h"
 #include "runtime/controller.h"
 #include "runtime/validation/validate.h"
 #include "services/http/http_router.h"
@@ -25,6 +26,7 @@ struct PlanContext {
   runtime::ValidateOptions validation;
   std::string storage_path;
   Executor& executor;
+  const outgoing::StoredData& stored;
   const ReferenceMask* references = nullptr;
 };
 
@@ -36,7 +38,8 @@ using OwnerWork = Result<net::ServerResponse> (*)(pages::ClientEvaluations::Text
 net::Handler owner_handler(const PlanContext& context, const pages::ClientEvaluations& evaluations,
                            OwnerWork work);
 
-void add_plan_route(HttpRouter& router, const PlanContext& context,
-                    const pages::ClientEvaluations& evaluations);
+// Adds those of `alloy plan` and `alloy eval`.
+void add_routes(HttpRouter& router, const pages::ClientEvaluations& evaluations,
+                const PlanContext& context);
 
 }  // namespace alloy::app::plan

@@ -8,9 +8,11 @@
 
 #include <boost/asio/execution_context.hpp>
 
+#include "base/contains.h"
 #include "base/error.h"
 #include "base/mutex.h"
 #include "base/task.h"
+#include "net/socket/kept_ports.h"
 
 namespace alloy::net {
 
@@ -44,7 +46,15 @@ class DryRunPorts final : public boost::asio::execution_context::service {
     const MutexLock lock(mutex_);
     refused_.push_back(std::move(refused));
   }
-  // Returns what has been noted since the last call.
+  void note_bound(BoundPort where) {
+    const MutexLock lock(mutex_);
+    if (!contains(bound_, where)) bound_.push_back(std::move(where));
+  }
+  // These two return what has been noted since their last call.
+  std::vector<BoundPort> take_bound() {
+    const MutexLock lock(mutex_);
+    return std::exchange(bound_, {});
+  }
   std::vector<RefusedBind> take() {
     const MutexLock lock(mutex_);
     return std::exchange(refused_, {});
@@ -58,6 +68,7 @@ class DryRunPorts final : public boost::asio::execution_context::service {
 
   Mutex mutex_;
   std::vector<RefusedBind> refused_ GUARDED_BY(mutex_);
+  std::vector<BoundPort> bound_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::net

@@ -1,9 +1,9 @@
 #include "net/socket/kept_ports.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <fcntl.h>
-#include <filesystem>
+#include <map>
+#include <optional>
 #include <unistd.h>
 #include <vector>
 
@@ -20,11 +20,14 @@ struct KeptSocket {
   const KeptPorts* keeper = nullptr;
   BoundPort where;
   int descriptor = -1;
+  int original = -1;  // Nobody gets the socket while its server has this descriptor open.
 };
 
 struct KeptSockets {
   Mutex mutex;
   std::vector<KeptSocket> all GUARDED_BY(mutex);
+  // The key is a descriptor that a server has got. It may have been closed since.
+  std::map<int, BoundPort> given GUARDED_BY(mutex);
 };
 
 KeptSockets& kept_sockets() {
@@ -38,15 +41,25 @@ int socket_option(int descriptor, int name) {
   return ::getsockopt(descriptor, SOL_SOCKET, name, &value, &size) == 0 ? value : 0;
 }
 
-bool listens_at(int descriptor, const BoundPort& where) {
+std::optional<BoundPort> listening_port_of(int descriptor) {
   const int protocol = socket_option(descriptor, SO_PROTOCOL);
   const bool is_tcp = protocol == IPPROTO_TCP && socket_option(descriptor, SO_ACCEPTCONN) != 0;
-  if (!is_tcp && protocol != IPPROTO_UDP) return false;
+  if (!is_tcp && protocol != IPPROTO_UDP) return std::nullopt;
   boost::asio::ip::tcp::endpoint own;
   auto size = static_cast<socklen_t>(own.capacity());
-  if (::getsockname(descriptor, own.data(), &size) != 0) return false;
-  return where == BoundPort{fmt::format("{} {}", is_tcp ? "tcp" : "udp", own.port()),
-                            own.address().is_unspecified() ? "" : own.address().to_string()};
+  if (::getsockname(descriptor, own.data(), &size) != 0) return std::nullopt;
+  return BoundPort{fmt::format("{} {}", is_tcp ? "tcp" : "udp", own.port()),
+                   own.address().is_unspecified() ? "" : own.address().to_string()};
+}
+
+// Returns a new descriptor of the socket, or -1 if its server has closed it.
+int duplicate_if_open(int descriptor, const BoundPort& where) {
+  if (listening_port_of(descriptor) != where) return -1;
+  return ::fcntl(descriptor, F_DUPFD_CLOEXEC, 0);
+}
+
+bool is_still_served(const KeptSocket& kept) {
+  return listening_port_of(kept.original) == kept.where;
 }
 
 }  // namespace
@@ -60,19 +73,40 @@ KeptPorts::~KeptPorts() {
   });
 }
 
+void KeptPorts::note_given(int descriptor, BoundPort where) {
+  KeptSockets& kept = kept_sockets();
+  const MutexLock lock(kept.mutex);
+  kept.given[descriptor] = std::move(where);
+}
+
 void KeptPorts::keep(const BoundPort& where) {
-  std::error_code problem;
-  for (std::filesystem::directory_iterator entry("/proc/self/fd", problem), end;
-       !problem && entry != end; entry.increment(problem)) {
-    const auto descriptor =
-        static_cast<int>(std::strtol(entry->path().filename().c_str(), nullptr, 10));
-    if (!listens_at(descriptor, where)) continue;
-    const int copy = ::fcntl(descriptor, F_DUPFD_CLOEXEC, 0);
-    KeptSockets& kept = kept_sockets();
-    const MutexLock lock(kept.mutex);
-    if (copy >= 0) kept.all.push_back({this, where, copy});
+  KeptSockets& kept = kept_sockets();
+  const MutexLock lock(kept.mutex);
+  for (const auto& [descriptor, its_port] : kept.given) {
+    const int copy = its_port == where ? duplicate_if_open(descriptor, where) : -1;
+    if (copy < 0) continue;
+    kept.all.push_back({this, where, copy});
     return;
   }
+}
+
+Task<> KeptPorts::keep_closed_by(Task<> closing) {
+  KeptSockets& kept = kept_sockets();
+  {
+    const MutexLock lock(kept.mutex);
+    std::erase_if(kept.given,
+                  [](const auto& each) { return listening_port_of(each.first) != each.second; });
+    for (const auto& [descriptor, where] : kept.given)
+      if (const int copy = duplicate_if_open(descriptor, where); copy >= 0)
+        kept.all.push_back({this, where, copy, descriptor});
+  }
+  co_await std::move(closing);
+  const MutexLock lock(kept.mutex);
+  std::erase_if(kept.all, [this](const KeptSocket& each) {
+    const bool is_needless = each.keeper == this && is_still_served(each);
+    if (is_needless) ::close(each.descriptor);
+    return is_needless;
+  });
 }
 
 Task<> KeptPorts::wait_until_taken(StopToken stop) const {
@@ -91,12 +125,12 @@ int KeptPorts::take(const BoundPort& wanted) {
   KeptSockets& kept = kept_sockets();
   const MutexLock lock(kept.mutex);
   std::erase_if(kept.all, [&](const KeptSocket& each) {
+    if (each.where.port != wanted.port || is_still_served(each)) return false;
     if (each.where == wanted && found < 0) {
       found = each.descriptor;
       return true;
     }
-    const bool is_in_the_way =
-        each.where.port == wanted.port && (each.where.host.empty() || wanted.host.empty());
+    const bool is_in_the_way = each.where.host.empty() || wanted.host.empty();
     if (is_in_the_way) ::close(each.descriptor);
     return is_in_the_way;
   });

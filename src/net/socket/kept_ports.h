@@ -24,11 +24,15 @@ class KeptPorts {
 
   // Keeps the socket of the process that listens there open after its server has closed it.
   void keep(const BoundPort& where);
+  // Keeps all listening sockets that are closed by the end of this task.
+  Task<> keep_closed_by(Task<> closing);
   // Some components only listen once they run. This waits for them, but only for a few seconds.
   Task<> wait_until_taken(StopToken stop) const;
 
   // Returns the kept descriptor for this address, or -1. It closes those that are in its way.
   static int take(const BoundPort& wanted);
+  // Every socket that is bound for a server is noted here.
+  static void note_given(int descriptor, BoundPort where);
 };
 
 }  // namespace alloy::net

@@ -111,20 +111,25 @@ BoundPort bound_port_of(const typename Protocol::endpoint& endpoint) {
 template <class Protocol, class Socket>
 Result<Socket> open(const AnyExecutor& executor, const std::string& address) {
   TRY(const auto endpoints, endpoints_of<Protocol>(executor, address));
-  const bool is_meant = DryRunPorts::of(executor) == nullptr;
-  if (const int kept = is_meant ? KeptPorts::take(bound_port_of<Protocol>(endpoints.front())) : -1;
-      kept >= 0) {
+  const BoundPort where = bound_port_of<Protocol>(endpoints.front());
+  DryRunPorts* const dry_run = DryRunPorts::of(executor);
+  const auto give = [&](Socket socket) {
+    KeptPorts::note_given(socket.native_handle(), where);
+    if (dry_run != nullptr) dry_run->note_bound(where);
+    return socket;
+  };
+  if (const int kept = dry_run == nullptr ? KeptPorts::take(where) : -1; kept >= 0) {
     Socket socket(executor);
     error_code error;
     socket.assign(endpoints.front().protocol(), kept, error);
-    if (!error) return socket;
+    if (!error) return give(std::move(socket));
     ::close(kept);
   }
   Result<> bound;
   for (const auto& endpoint : endpoints) {
     Socket socket(executor);
     bound = bind_to<Protocol>(socket, endpoint, address);
-    if (bound) return socket;
+    if (bound) return give(std::move(socket));
     // IPv6 clients must not be left out only because somebody else had the port for a moment.
     if (is_address_in_use(bound.error())) break;
   }

@@ -29,6 +29,12 @@ Outcome outcome_of(std::string_view doing, const Result<>& result) {
       Failure{.message = fmt::format("{} component: {}", doing, reason), .may_pass = true});
 }
 
+// Tells whether all that the component does is to export a text from a file or a server.
+bool only_reads_text(const ComponentType& type) {
+  return type.exports != nullptr && type.exports->fields.size() == 1 &&
+         type.exports->fields.front().type->kind == MemberKind::optional_secret;
+}
+
 // Returns the JSON of a struct, or of the error if there is none.
 std::string json_of(const Schema* schema, const void* object, syntax::Body written = {}) {
   std::string json;
@@ -74,7 +80,7 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
   is_singleton_ = context.singleton.is_inside;
   if (environment_.preparation != nullptr)
-    co_return co_await prepare(*std::move(decoded), borrowed);
+    co_return co_await prepare(std::move(context), *std::move(decoded), borrowed);
   std::shared_ptr<Instance> instance;
   Arguments running;
   {
@@ -112,16 +118,34 @@ void ComponentNode::warn_of_removed_guards(const void* before, const void* after
 ComponentNode::Arguments ComponentNode::borrow_from_running() {
   const auto* const running =
       environment_.preparation->find_running<ComponentNode>(join_path(module_id_, id()));
-  if (running == nullptr) return nullptr;
-  const std::scoped_lock locks(mutex_, running->mutex_);
-  instance_ = running->instance_;
-  exports_ = running->exports_;
-  exports_value_ = running->exports_value_;
-  return running->arguments_;
+  return running != nullptr ? borrow_from(*running) : nullptr;
+}
+
+ComponentNode::Arguments ComponentNode::borrow_from(const ComponentNode& other) {
+  const std::scoped_lock locks(mutex_, other.mutex_);
+  instance_ = other.instance_;
+  exports_ = other.exports_;
+  exports_value_ = other.exports_value_;
+  return other.arguments_;
+}
+
+// Builds the node that the commit will use, so that the text is only read once. A second attempt
+// could fail, or bring another text than the one that the users were tried with.
+Task<Outcome> ComponentNode::prepare_reader(BlockContext context) {
+  Preparation& preparation = *environment_.preparation;
+  const auto reader = std::make_shared<ComponentNode>(*preparation.committing, type_, label(),
+                                                      module_id_, std::weak_ptr<NodeOwner>());
+  const Outcome outcome = co_await boost::asio::co_spawn(
+      reader->strand_, reader->evaluate(std::move(context)), boost::asio::use_awaitable);
+  if (!outcome) co_return outcome;
+  borrow_from(*reader);
+  preparation.readers[join_path(module_id_, id())] = reader;
+  co_return outcome;
 }
 
 // Builds a copy if the arguments differ from those of the running node.
-Task<Outcome> ComponentNode::prepare(Arguments arguments, Arguments running_arguments) {
+Task<Outcome> ComponentNode::prepare(BlockContext context, Arguments arguments,
+                                     Arguments running_arguments) {
   Preparation& preparation = *environment_.preparation;
   const std::string global_id = join_path(module_id_, id());
   std::shared_ptr<const void> running_exports;
@@ -132,6 +156,8 @@ Task<Outcome> ComponentNode::prepare(Arguments arguments, Arguments running_argu
   if (running_arguments &&
       !preparation.compare(global_id, type_, running_arguments.get(), arguments.get()))
     co_return Outcome();
+  if (preparation.committing != nullptr && only_reads_text(type_) && !is_singleton_)
+    co_return co_await prepare_reader(std::move(context));
   Result<> accepted = check_guards(*type_.arguments, arguments.get());
   if (accepted && type_.check_start != nullptr)
     accepted = type_.check_start(arguments.get(), environment_.options.stability_min);

@@ -60,7 +60,9 @@ class ComponentNode final : public Node, private SingletonHost {
 
   void warn_of_removed_guards(const void* before, const void* after);
   Arguments borrow_from_running();
-  Task<Outcome> prepare(Arguments arguments, Arguments running_arguments);
+  Arguments borrow_from(const ComponentNode& other);
+  Task<Outcome> prepare_reader(BlockContext context);
+  Task<Outcome> prepare(BlockContext context, Arguments arguments, Arguments running_arguments);
   Task<Result<>> apply_to(Instance* instance, Arguments arguments);
   Task<Result<>> build_instance(Arguments arguments);
   Task<Outcome> update(std::shared_ptr<Instance> instance, Arguments arguments);

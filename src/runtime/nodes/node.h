@@ -110,6 +110,10 @@ class Node : public std::enable_shared_from_this<Node> {
   // The names of the id, by which expressions find it.
   std::vector<std::string_view> path() const;
 
+  // A node that was made without a module gets it before it runs.
+  void join(std::weak_ptr<NodeOwner> owner) {
+    if (owner_.expired()) owner_ = std::move(owner);
+  }
   // Brings the node up to date with its block. Never side by side with itself.
   virtual Task<Outcome> evaluate(BlockContext context) = 0;
   // Returns the value for expressions. If there is none, not even the name exists. Thread-safe.

@@ -58,6 +58,7 @@ Task<std::vector<net::DryRunPorts::RefusedBind>> ports_of(Environment* copies, s
   const auto* component = preparation.find_running<ComponentNode>(id);
   if (component != nullptr && !preparation.keeps(id) && listens(component->type()))
     co_await component->build_copy(copies);
+  preparation.ports.take_bound();
   co_return preparation.ports.take();
 }
 
@@ -75,8 +76,10 @@ Task<Loaded> settle_ports(Environment* copies) {
     if (std::ranges::count_if(wishes, overlaps) > 1 || std::ranges::none_of(held, overlaps))
       co_return refused(wish.component, wish.bind.error.message());
     for (const Preparation::PortWish& holder : held)
-      if (overlaps(holder) && holder.component != wish.component)
+      if (overlaps(holder) && holder.component != wish.component) {
         preparation.yielding.insert(holder.component);
+        preparation.effects[wish.component].may_miss_port = !preparation.excuses_old_failures;
+      }
   }
   for (const Preparation::PortWish& holder : held) {
     const auto wants = [&](const auto& wish) { return wish.bind.overlaps(holder.bind); };
@@ -107,6 +110,9 @@ Task<Loaded> load_copies(Environment* copies, ModuleContent next) {
     copies->preparation->note_added_and_removed(nodes);
     prepared = find_new_waiting(nodes, *copies->preparation);
   }
+  // No other process may take a new port before the commit.
+  for (const net::BoundPort& port : copies->preparation->ports.take_bound())
+    copies->preparation->kept_ports->keep(port);
   co_await graph->stop();
   graph.reset();
   if (prepared) prepared = co_await settle_ports(copies);
@@ -167,7 +173,8 @@ Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_once(std::shared_ptr<Module> root
                       .ports = net::DryRunPorts::add_to(executor_->any()),
                       .has_new_lock = next.new_lock != nullptr,
                       .refused_modules = refused_modules,
-                      .excuses_old_failures = options.keeps_on_failure});
+                      .excuses_old_failures = options.keeps_on_failure,
+                      .committing = next.stop ? nullptr : &environment_});
   Environment copies(options_for_copies(options, *executor_, preparation->services->services(),
                                         next.new_lock.get()));
   copies.preparation = preparation.get();
@@ -190,27 +197,30 @@ Task<LoadOrKeep::Prepared> LoadOrKeep::prepare(std::shared_ptr<Module> root, Nex
 Task<std::expected<void, Refusal>> LoadOrKeep::load(std::shared_ptr<Module> root, Next next) {
   const ControllerOptions& options = environment_.options;
   std::set<std::string> failed_before;
-  net::KeptPorts kept_ports;
+  std::unique_ptr<net::KeptPorts> kept_ports;
   {
     Prepared prepared = co_await prepare(root, next);
     if (!prepared) co_return std::unexpected(Refusal{std::move(prepared).error()});
-    const Preparation& preparation = **prepared;
+    Preparation& preparation = **prepared;
     Loaded configured = co_await configure_services(&options, &preparation);
     if (!configured) co_return std::unexpected(Refusal{std::move(configured).error()});
 
     failed_before = with_their_modules(failed_ids_of(preparation.running));
-    for (const auto& bind : preparation.handed_over) kept_ports.keep({bind.port, bind.host});
+    kept_ports = std::move(preparation.kept_ports);
+    for (const auto& bind : preparation.handed_over) kept_ports->keep({bind.port, bind.host});
     for (const std::string& id : preparation.yielding) {
       const RunningNode& holder = preparation.running.at(id);
       co_await holder.module->stop_for_rebuilding(holder.member.node);
     }
     environment_.prepared_modules.set(std::make_shared<const ModuleContents>(preparation.modules));
+    environment_.prepared_nodes.set(std::make_shared<const PreparedNodes>(preparation.readers));
   }
   if (next.new_lock != nullptr)
     options.module_lock->enforce(next.new_lock->entries(), options.lock_file);
   Loaded loaded = co_await root->load(std::move(next.content));
   environment_.prepared_modules.set(nullptr);
-  co_await kept_ports.wait_until_taken(options.stop);
+  environment_.prepared_nodes.set(nullptr);
+  co_await kept_ports->wait_until_taken(options.stop);
   if (loaded) co_return std::expected<void, Refusal>();
   const std::set<std::string> failed_now = failed_ids_of(nodes_of(root));
   if (!failed_now.empty() && std::ranges::includes(failed_before, failed_now))

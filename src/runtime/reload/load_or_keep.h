@@ -31,7 +31,7 @@ class LoadOrKeep {
     // It is null unless the lock file has changed, and takes effect with the configuration.
     std::shared_ptr<ModuleLock> new_lock;
     bool is_text_new = true;
-    std::optional<StopToken> stop = {};  // It takes the place of the program's stop.
+    std::optional<StopToken> stop = {};  // Only a plan has one, in place of the program's.
   };
   Task<std::expected<void, Refusal>> load(std::shared_ptr<Module> root, Next next);
 

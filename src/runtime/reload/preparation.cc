@@ -103,6 +103,8 @@ bool Preparation::keeps(const std::string& global_id) const {
 
 Result<> Preparation::review_copy(const std::string& global_id) {
   Result<> built = services->dry_run().take_failure();
+  effects.try_emplace(global_id, Action::add).first->second.reader_keys =
+      services->dry_run().take_readers();
   for (net::DryRunPorts::RefusedBind& bind : ports.take()) {
     if (!bind.port.empty()) {
       port_wishes.push_back({global_id, std::move(bind)});

@@ -46,7 +46,10 @@ struct Preparation {
   const bool has_new_lock = false;  // Modules that were fetched may no longer be allowed.
   const RefusedModules refused_modules = RefusedModules::tried_again;
   const bool excuses_old_failures = true;
+  Environment* const committing = nullptr;  // It is that of the running graph, or null in a plan.
 
+  std::unique_ptr<net::KeptPorts> kept_ports = std::make_unique<net::KeptPorts>();
+  PreparedNodes readers = {};  // See ComponentNode::prepare_reader().
   ReloadEffects effects = {};
   std::set<std::string> excused = {};
   ModuleContents modules = {};

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,6 +23,9 @@ struct ReloadEffect {
   // Only a change has these. The schema owns the names of the arguments and blocks that differ.
   const ComponentType* type = nullptr;
   std::vector<std::string_view> arguments = {};
+  // An added or changed component has these. They name the destinations of its queues.
+  std::set<std::string> reader_keys = {};
+  bool may_miss_port = false;  // Another component has its port, and only `keep` hands ports over.
 };
 
 using ReloadEffects = std::map<std::string, ReloadEffect>;  // The key is the global id.

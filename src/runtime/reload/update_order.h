@@ -1,4 +1,5 @@
-// Orders the evaluations of a graph that runs.
+// Orders the updates of a graph that runs. Telemetry flows meanwhile, and must not take a way that
+// neither the former nor the next text has.
 #pragma once
 
 #include <cstdint>
@@ -8,8 +9,17 @@
 
 namespace alloy::runtime {
 
-// Returns the places in `structure.order`. Nodes that provide values come first, because they may
-// wait for a server, and telemetry would flow through a half-changed pipeline meanwhile.
-std::vector<uint32_t> values_before_pipelines(const Structure& structure);
+// Nodes that provide values come first, because they may wait for a server. A component that
+// changes comes after the sources that no longer lead to it. If that is impossible, as at a swap of
+// labels, these sources are stopped before it changes, and built anew.
+struct UpdateOrder {
+  std::vector<uint32_t> places;  // These are places in the next structure's `order`.
+  size_t stop_at = 0;            // The sources stop before this element of `places`.
+  // These are indices in the previous structure.
+  std::vector<uint32_t> removed_sources;
+  std::vector<uint32_t> rebuilt_sources;
+};
+// `previous` is null at the first load.
+UpdateOrder order_updates(const Structure* previous, const Structure& next);
 
 }  // namespace alloy::runtime
