@@ -80,7 +80,12 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
   is_singleton_ = context.singleton.is_inside;
   if (environment_.preparation != nullptr)
-    co_return co_await prepare(std::move(context), *std::move(decoded), borrowed);
+    co_return co_await prepare(*std::move(decoded), borrowed);
+  const auto warn = [&] {
+    log_warnings(*type_.arguments, context.block->body, context.file->name(), *context.scope,
+                 make_logger());
+  };
+  if (std::exchange(owes_warnings_, false)) warn();
   std::shared_ptr<Instance> instance;
   Arguments running;
   {
@@ -93,9 +98,7 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
         equal(*type_.arguments, arguments_.get(), decoded->get()))
       co_return Outcome();
   }
-  if (instance == nullptr || context.occasion == Occasion::load)
-    log_warnings(*type_.arguments, context.block->body, context.file->name(), *context.scope,
-                 make_logger());
+  if (instance == nullptr || context.occasion == Occasion::load) warn();
   warn_of_removed_guards(running.get(), decoded->get());
   if (instance == nullptr)
     co_return outcome_of("building", co_await build_instance(*std::move(decoded)));
@@ -131,21 +134,23 @@ ComponentNode::Arguments ComponentNode::borrow_from(const ComponentNode& other) 
 
 // Builds the node that the commit will use, so that the text is only read once. A second attempt
 // could fail, or bring another text than the one that the users were tried with.
-Task<Outcome> ComponentNode::prepare_reader(BlockContext context) {
+Task<Result<>> ComponentNode::prepare_reader(Arguments arguments) {
   Preparation& preparation = *environment_.preparation;
   const auto reader = std::make_shared<ComponentNode>(*preparation.committing, type_, label(),
                                                       module_id_, std::weak_ptr<NodeOwner>());
-  const Outcome outcome = co_await boost::asio::co_spawn(
-      reader->strand_, reader->evaluate(std::move(context)), boost::asio::use_awaitable);
-  if (!outcome) co_return outcome;
+  CO_TRY(co_await boost::asio::co_spawn(
+      reader->strand_, reader->build_instance(std::move(arguments)), boost::asio::use_awaitable));
+  // Without a text, it mustn't replace a component that goes on exporting its former one.
+  if (reader->health_state() == HealthState::unhealthy && instance() != nullptr)
+    co_return Result<>();
+  reader->owes_warnings_ = true;
   borrow_from(*reader);
   preparation.readers[join_path(module_id_, id())] = reader;
-  co_return outcome;
+  co_return Result<>();
 }
 
 // Builds a copy if the arguments differ from those of the running node.
-Task<Outcome> ComponentNode::prepare(BlockContext context, Arguments arguments,
-                                     Arguments running_arguments) {
+Task<Outcome> ComponentNode::prepare(Arguments arguments, Arguments running_arguments) {
   Preparation& preparation = *environment_.preparation;
   const std::string global_id = join_path(module_id_, id());
   std::shared_ptr<const void> running_exports;
@@ -156,12 +161,13 @@ Task<Outcome> ComponentNode::prepare(BlockContext context, Arguments arguments,
   if (running_arguments &&
       !preparation.compare(global_id, type_, running_arguments.get(), arguments.get()))
     co_return Outcome();
-  if (preparation.committing != nullptr && only_reads_text(type_) && !is_singleton_)
-    co_return co_await prepare_reader(std::move(context));
   Result<> accepted = check_guards(*type_.arguments, arguments.get());
   if (accepted && type_.check_start != nullptr)
     accepted = type_.check_start(arguments.get(), environment_.options.stability_min);
-  if (accepted) accepted = co_await build_instance(std::move(arguments));
+  const bool is_reader =
+      preparation.committing != nullptr && only_reads_text(type_) && !is_singleton_;
+  if (accepted)
+    accepted = co_await (is_reader ? prepare_reader(arguments) : build_instance(arguments));
   // A copy stops if trying would use up credentials. Users of a new one then wait, and aren't
   // tried.
   if (!accepted && accepted.error().kind() == ErrorKind::stopped) accepted = {};

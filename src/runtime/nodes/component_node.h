@@ -61,8 +61,8 @@ class ComponentNode final : public Node, private SingletonHost {
   void warn_of_removed_guards(const void* before, const void* after);
   Arguments borrow_from_running();
   Arguments borrow_from(const ComponentNode& other);
-  Task<Outcome> prepare_reader(BlockContext context);
-  Task<Outcome> prepare(BlockContext context, Arguments arguments, Arguments running_arguments);
+  Task<Result<>> prepare_reader(Arguments arguments);
+  Task<Outcome> prepare(Arguments arguments, Arguments running_arguments);
   Task<Result<>> apply_to(Instance* instance, Arguments arguments);
   Task<Result<>> build_instance(Arguments arguments);
   Task<Outcome> update(std::shared_ptr<Instance> instance, Arguments arguments);
@@ -86,6 +86,7 @@ class ComponentNode final : public Node, private SingletonHost {
   std::atomic<bool> is_running_ = false;
   std::atomic<bool> is_singleton_ = false;
   std::atomic<bool> is_half_moved_ = false;
+  bool owes_warnings_ = false;  // It was built while a reload was prepared, which logs nothing.
 
   mutable std::mutex mutex_;  // Guards everything below.
   std::shared_ptr<Instance> instance_;

@@ -53,6 +53,7 @@ class S3 final : public AwaitingComponentWith<Arguments, Exports> {
   Counter& errors_;
   Gauge& accessed_;
   std::shared_ptr<const Setup> setup_;
+  bool is_running_ = false;
   StopSource updated_;  // Asked when there is another setup.
 };
 
@@ -82,7 +83,8 @@ Task<> S3::poll(std::shared_ptr<const Setup> setup, StopToken stop) {
   if (!content) {
     errors_.add(1);
     report_unhealthy(content.error().message());
-    logger().error("failed to get the object", {{"err", content.error()}});
+    // The first update may be part of a reload that is refused. If it isn't, run() asks again.
+    if (is_running_) logger().error("failed to get the object", {{"err", content.error()}});
     co_return;
   }
   set_exports({.content = {*std::move(content), setup->arguments.is_secret}});
@@ -91,6 +93,7 @@ Task<> S3::poll(std::shared_ptr<const Setup> setup, StopToken stop) {
 }
 
 Task<> S3::run(StopToken stop) {
+  is_running_ = true;
   bool is_due = true;
   while (!stop.stop_requested()) {
     if (is_due) co_await poll(setup_, stop);
