@@ -163,6 +163,9 @@ class Log : public std::enable_shared_from_this<Log> {
   // Returns the readers that haven't finished the oldest segment.
   std::vector<std::string> readers_of_oldest_segment() const;
   void drop_oldest_segment();
+  // A record that waits keeps all later segments, also if their records are finished. This frees
+  // the payloads of those in one segment. Returns false if no segment is worth it.
+  bool compact_segment();
   // Lets a reader pass over the segments whose records are all older than this time.
   void expire(const std::string& key, WallTime before);
 
@@ -185,6 +188,7 @@ class Log : public std::enable_shared_from_this<Log> {
  private:
   friend class Reader;
 
+  using RecordOffsets = std::map<uint64_t, uint64_t>;  // The key is the sequence.
   struct Segment {
     std::string path;
     uint64_t first_sequence = 0;
@@ -195,6 +199,8 @@ class Log : public std::enable_shared_from_this<Log> {
     uint64_t bytes = 0;
     bool follows_disk_hole = false;  // The disk refused what came before, in this life.
     bool is_reusable = false;        // No other log has this file.
+    // Once it is compacted, this says where the unfinished records have moved.
+    std::shared_ptr<const RecordOffsets> moved = nullptr;
   };
   struct UnwrittenRecord {
     Record record;  // If it is borrowed, `shared` has no `memory`.
@@ -266,6 +272,8 @@ class Log : public std::enable_shared_from_this<Log> {
   void drop_before(ReaderState& reader, const Boundary& boundary, DropReason reason)
       REQUIRES(mutex_);
   void count_dropped(ReaderState& reader, const Cursor& lost, DropReason reason) REQUIRES(mutex_);
+  bool is_worth_compacting(const Segment& segment) const REQUIRES(mutex_);
+  Result<> compact(Segment& segment) REQUIRES(mutex_);
   bool keep_as_spare(const Segment& segment) REQUIRES(mutex_);
   void remove_spare() REQUIRES(mutex_);
   Result<std::unique_ptr<File>> create_segment_file(const std::string& path,

@@ -236,6 +236,68 @@ void Log::drop_oldest_segment() {
   remove_passed();
 }
 
+bool Log::compact_segment() {
+  const MutexLock lock(mutex_);
+  for (Segment& segment : segments_) {
+    // A reader that is still inside of a segment relies on its offsets.
+    for (const auto& [key, reader] : readers_)
+      if (reader->progress.next().sequence < segment.end_sequence) return false;
+    if (!is_worth_compacting(segment)) continue;
+    remove_spare();
+    if (compact(segment)) return true;
+    (void)options_.files->remove(path_of(spare_file_name));
+    break;
+  }
+  return false;
+}
+
+bool Log::is_worth_compacting(const Segment& segment) const {
+  if (segment.moved || readers_.empty() || !lost_cursors_.empty()) return false;
+  const uint64_t records = segment.end_sequence - segment.first_sequence;
+  uint64_t finished = 0;
+  for (uint64_t i = 0; i < records && 4 * finished < records; ++i)
+    if (is_finished_locked(segment.first_sequence + i)) ++finished;
+  return finished > 0 && 4 * finished >= records;
+}
+
+// The headers stay, because a hole would count as a loss. The copy has the name of the spare file,
+// which the next start deletes if this is interrupted.
+Result<> Log::compact(Segment& segment) {
+  FileSystem& files = *options_.files;
+  TRY(const auto file, files.open(segment.path, OpenMode::read_only));
+  const auto front =
+      encode_segment_header({segment.first_sequence, segment.created_at, segment.counted_before});
+  const std::string_view front_parts[] = {{front.data(), front.size()}};
+  TRY(const auto copy, create_segment_file(path_of(spare_file_name), front_parts));
+  RecordOffsets moved;
+  uint64_t size = segment_header_bytes;
+  for (uint64_t offset = segment_header_bytes;;) {
+    TRY(const auto found, find_record(*file, offset, segment.bytes));
+    if (!found) break;
+    offset = found->end();
+    RecordHeader header = found->header;
+    std::optional<std::string> payload = "";
+    if (is_finished_locked(header.sequence)) {
+      header.payload_bytes = 0;
+      header.payload_checksum = checksum(*payload);
+    } else {
+      TRY(payload, read_payload(*file, *found));
+      moved[header.sequence] = size;
+    }
+    if (!payload) continue;  // Its reader counts it as damaged.
+    const auto bytes = encode_record_header(header);
+    const std::string_view parts[] = {{bytes.data(), bytes.size()}, *payload};
+    TRY(copy->write_at(size, parts));
+    size += bytes.size() + payload->size();
+  }
+  TRY(copy->sync());
+  TRY(files.rename(path_of(spare_file_name), segment.path));
+  if (&segment == &segments_.back()) current_.reset();
+  bytes_ -= std::exchange(segment.bytes, size) - size;
+  segment.moved = std::make_shared<const RecordOffsets>(std::move(moved));
+  return {};
+}
+
 void Log::expire(const std::string& key, WallTime before) {
   const Releaser releaser(*this);
   const MutexLock lock(mutex_);

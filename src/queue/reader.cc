@@ -108,12 +108,15 @@ Result<std::optional<Record>> Reader::read_again(uint64_t sequence, uint64_t off
       std::ranges::upper_bound(log_->segments_, sequence, {}, &Log::Segment::first_sequence);
   if (after == log_->segments_.begin()) return nothing;
   const Log::Segment segment = *std::prev(after);
-  if (const auto [last, last_offset] = last_sequence_and_offset_; offset == 0) {
+  if (segment.moved) {
+    offset = segment.moved->contains(sequence) ? segment.moved->at(sequence) : segment_header_bytes;
+  } else if (const auto [last, last_offset] = last_sequence_and_offset_; offset == 0) {
     const bool is_near = segment.first_sequence <= last && last <= sequence;
     offset = is_near ? last_offset : segment_header_bytes;
   }
-  lock.unlock();
+  // The file is opened under the lock, or it could be compacted in between.
   auto file = log_->options_.files->open(segment.path, OpenMode::read_only);
+  lock.unlock();
   if (!file && file.error().kind() == ErrorKind::not_found) return nothing;
   if (!file) return std::unexpected(std::move(file).error());
   std::optional<FoundRecord> found;

@@ -74,6 +74,10 @@ Result<> DurableQueue::make_room(const Delivery* delivery, Source source) {
     ceiling_bytes_.reset();
     return {};
   }
+  // What other tenants have delivered lies between the requests of one that is down.
+  const bool has_failures =
+      std::ranges::any_of(outlets_, [](const Outlet& each) { return each.sender->is_failing(); });
+  if (has_failures && std::ranges::any_of(store_->logs(), &queue::Log::compact_segment)) return {};
   const bool others_would_wait =
       !note_stalled() || (delivery != nullptr && delivery->admit() == Admit::beyond_size &&
                           delivery->has_moving_queue());
