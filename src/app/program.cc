@@ -167,7 +167,8 @@ class Program {
   outgoing::GracePeriod grace_period_;
   outgoing::StoredData stored_data_{{.path = options_.storage_path,
                                      .is_synced = options_.storage_is_synced,
-                                     .sends_by_command = one_shot_run_ != nullptr},
+                                     .sends_by_command = one_shot_run_ != nullptr,
+                                     .mask = masking_lines(references_)},
                                     real_clock()};
   file_tail::FileTable file_table_;
   ScrapeThread scrape_thread_{executor_};

@@ -1,8 +1,9 @@
 """Tests who gets stored and held data when writers change, also on a full disk, and that one tenant leaves room to others."""
+import subprocess
 import unittest
 
-from backlogs_test import ITEMS, LARGE_BYTES, LOKI, file_source, noise, write_lines
-from peers import Alloy, eventually
+from backlogs_test import BATCH, ITEMS, LARGE_BYTES, LOKI, file_source, noise, write_lines
+from peers import ALLOY, Alloy, eventually
 from simulated_disk import Disk
 from simulated_graph import block
 from stores import EXPORTER, FLAGS, Client, StoreStory, endpoint, exporter
@@ -46,6 +47,21 @@ class Changes(Writers):
         client.send(ITEMS)
         self.reload(pipeline + self.writer("out", 'tenant_id = "b"'))
         self.restart(self.writer("out", 'tenant_id = "b"') + self.writer("former", 'tenant_id = "a"'))
+        self.check_arrivals({"hosted/a": client.acknowledged})
+
+    def test_an_open_batch_stays_with_its_tenant_as_the_plan_says(self):
+        client = Client("spans")
+        config = lambda tenant: (
+            client.receiver(f"{BATCH}.all") + block(BATCH, "all", f'timeout = "1h"\noutput {{ traces = [{EXPORTER}.out.input] }}')
+            + exporter("out", self.backend.url("hosted")).replace("client {", f'client {{\nheaders = {{"X-Scope-OrgID" = "{tenant}"}}'))
+        self.backend.status = 200
+        self.start(config("a"))
+        client.send(ITEMS)
+        (self.folder / "next").write_text(config("b"))
+        plan = subprocess.check_output([ALLOY, "plan", f"--endpoint={self.alloy.url('')}", self.folder / "next"], text=True)
+        self.assertIn(f"Data waits in {BATCH}.all ({ITEMS} items): it loses its owner.", plan)
+        self.reload(config("b"))
+        self.restart(config("a"))
         self.check_arrivals({"hosted/a": client.acknowledged})
 
     def test_a_renamed_file_exporter_goes_on_with_its_file(self):
@@ -117,6 +133,19 @@ class SmallDisk(Writers):
         self.disk.free()
         eventually(lambda: self.flow("lost_total", "output_removed") == ITEMS)
         self.assertEqual(sum(self.listed().values()), ITEMS)
+
+    def test_delivered_lines_take_no_room_behind_those_of_a_tenant_that_is_locked_out(self):
+        client, path = Client("api"), self.folder / "app.log"
+        self.backend.own_status = {"hosted/a": 401, "hosted/b": 200}
+        config = client.receiver(f"{LOKI}.out") + self.writer("out", 'tenant_id = "a"')
+        self.start(config)
+        client.send(ITEMS)
+        lines = write_lines(path, (80 << 20) // LARGE_BYTES, noise)
+        self.reload(config + file_source(path, "out").replace(LOKI, "loki.process")
+                    + block("loki.process", "out", f'stage.tenant {{ value = "b" }}\nforward_to = [{LOKI}.out.receiver]'))
+        eventually(lambda: lines[-1] in self.backend.taken["hosted/b"], 60, "the last line")
+        self.backend.own_status = {}
+        self.assertEqual(self.check_arrivals({"hosted/a": client.acknowledged, "hosted/b": lines}), 0)
 
     def test_dead_backends_leave_room_for_a_working_one(self):
         path, names = self.folder / "app.log", ("a", "b", "c", "working")

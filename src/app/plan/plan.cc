@@ -107,18 +107,20 @@ std::string_view fate_of(const std::string& id, const Outline& before, const Out
   return fate;
 }
 
-// Asks the rules by which the queues themselves decide. Returns nothing if the component has no
-// backend of its own, since the copy of a processor only sees the present exporters.
-std::optional<std::string_view> prepared_fate_of(const std::string& id, const Running& running,
-                                                 const runtime::ReloadEffects& effects) {
+bool has_own_backends(const std::string& id) {
   const ComponentType* const type = type_named(name_in(id));
-  const std::vector<std::string> former(running.at(id).reader_keys.begin(),
-                                        running.at(id).reader_keys.end());
-  if (type == nullptr || role_of(*type) != Role::destination || former.empty()) return std::nullopt;
+  return type != nullptr && role_of(*type) == Role::destination;
+}
+
+// Returns the readers of a writer or an exporter that get no heir, by the rules of the queues.
+std::vector<std::string> orphans_of(const std::string& id, const Running& running,
+                                    const runtime::ReloadEffects& effects) {
+  const std::set<std::string>& keys = running.at(id).reader_keys;
+  const std::vector<std::string> former(keys.begin(), keys.end());
   std::vector<outgoing::NextOutput> own;
   std::vector<std::string> of_family;
   for (const auto& [other, effect] : effects) {
-    if (name_in(other) != type->name) continue;
+    if (name_in(other) != name_in(id)) continue;
     const bool is_kept = effect.action == Action::keep && running.contains(other);
     for (const std::string& key : is_kept ? running.at(other).reader_keys : effect.reader_keys) {
       of_family.push_back(key);
@@ -126,11 +128,21 @@ std::optional<std::string_view> prepared_fate_of(const std::string& id, const Ru
     }
   }
   const auto heirs = outgoing::find_heirs(former, own, outgoing::Inheritance::same_owner);
-  size_t orphans = 0;
+  std::vector<std::string> orphans;
   for (size_t i = 0; i < former.size(); ++i)
-    if (heirs[i].empty() && !outgoing::is_served_by(former[i], of_family)) ++orphans;
-  if (orphans == 0) return "";
-  return orphans < former.size() ? endpoint_loses_owner : "it loses its owner";
+    if (heirs[i].empty() && !outgoing::is_served_by(former[i], of_family))
+      orphans.push_back(former[i]);
+  return orphans;
+}
+
+// The backlog of a processor belongs to the destinations of the exporters behind it.
+std::string_view fate_among(const std::vector<std::string>& orphans,
+                            const RunningComponent& component) {
+  const auto lost = std::ranges::count_if(component.reader_keys, [&](const std::string& key) {
+    return outgoing::is_served_by(key, orphans);
+  });
+  if (lost == 0) return "";
+  return lost < std::ssize(component.reader_keys) ? endpoint_loses_owner : "it loses its owner";
 }
 
 Changes changes_of_texts(const Outline& before, const Outline& after) {
@@ -196,11 +208,18 @@ Plan make_plan(const Outline& before, const Outline& after, const Running& runni
   const auto is_removed = [&](const std::string& id) {
     return changes.contains(id) && changes.at(id).action == "remove";
   };
+  std::vector<std::string> orphans;
+  for (const auto& [id, component] : running)
+    if (plan.is_prepared && changes.contains(id) && !component.reader_keys.empty() &&
+        has_own_backends(id))
+      std::ranges::move(orphans_of(id, running, *effects), std::back_inserter(orphans));
   for (const auto& [id, component] : running) {
     const bool stays = !is_removed(id) && std::ranges::none_of(blocks_above(id), is_removed);
-    if (component.waiting_items > 0 && (!plan.is_prepared || changes.contains(id))) {
-      std::string_view fate = stays ? fate_of(id, before, after) : loses_owner;
-      if (plan.is_prepared) fate = prepared_fate_of(id, running, *effects).value_or(fate);
+    if (component.waiting_items > 0) {
+      std::string_view fate = fate_among(orphans, component);
+      // The copy of a processor only sees the present exporters, so its text has to tell.
+      if (fate.empty() && (!plan.is_prepared || (changes.contains(id) && !has_own_backends(id))))
+        fate = stays ? fate_of(id, before, after) : loses_owner;
       if (!fate.empty()) plan.data_at_risk.push_back({id, component.waiting_items, fate});
     }
     if (component.has_ended && stays) {

@@ -28,7 +28,10 @@ std::string make_folder_for_copies(const ControllerOptions& running) {
                                         running.id.empty() ? "" : "-", running.id);
   std::error_code problem;
   std::filesystem::remove_all(usual, problem);
-  if (std::filesystem::create_directory(usual, problem)) return usual;
+  constexpr uintmax_t room_bytes_min = 4 << 20;
+  if (std::filesystem::space(running.storage_path, problem).available >= room_bytes_min &&
+      std::filesystem::create_directory(usual, problem))
+    return usual;
   std::string other = std::filesystem::temp_directory_path(problem) / "alloy-preparing-XXXXXX";
   return !problem && ::mkdtemp(other.data()) != nullptr ? other : usual;
 }

@@ -191,6 +191,8 @@ std::vector<outgoing::DurableQueue::Output> SignalQueue::outputs_of(
 void SignalQueue::set_outputs(const std::vector<outgoing::DurableQueue::Output>& outputs) {
   const SendingQueueArguments& queue = settings_.queue;
   using enum outgoing::DurableQueue::Gathering;
+  // An open batch goes to new outputs too, but not to one that replaces its tenant.
+  if (batcher_ && is_replacement(settings_)) batcher_->close_all();
   destinations_ = destinations_in(outputs);
   outlets_ = queue_.set_outputs(outputs, batcher_ && batcher_->has_open() ? a_batch : nothing);
   for (size_t i = 0; i < outlets_.size(); ++i) {

@@ -304,6 +304,8 @@ std::shared_ptr<Sender> DurableQueue::make_sender(const Output& output,
                           const queue::Record& record, const Answer& answer,
                           const Transport& transport, const std::string& reader) {
     RefusedRequest request = refused_request_of(record, answer, transport);
+    for (std::string* shown : {&request.url, &request.tenant, &request.answer})
+      *shown = context.stored->masked(*shown);
     request.queue = inner;
     request.reader_key = reader;
     RefusedRequests& refused = context.stored->refused();

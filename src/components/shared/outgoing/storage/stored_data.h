@@ -29,6 +29,7 @@ class StoredData final : public LoadObserver {
     bool is_synced = false;  // --storage.fsync
     // `alloy tools storage send` runs the program, so a backlog goes where the user has said.
     bool sends_by_command = false;
+    std::function<std::string(std::string)> mask = nullptr;
   };
   StoredData(Options options, Clock& clock)
       : options_(std::move(options)), refused_(options_.path, clock) {}
@@ -107,6 +108,10 @@ class StoredData final : public LoadObserver {
   bool sends_by_command() const { return options_.sends_by_command; }
   // Senders note there which requests have ended the program.
   std::string crash_folder() const { return options_.path + "/crashes"; }
+  // Puts references back in place of their values, which a later run may no longer know.
+  std::string masked(const std::string& text) const {
+    return options_.mask ? options_.mask(text) : text;
+  }
   RefusedRequests& refused() { return refused_; }
 
  private:
