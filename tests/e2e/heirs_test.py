@@ -1,12 +1,14 @@
 """Tests who gets stored and held data when writers change, also on a full disk, and that one tenant leaves room to others."""
+import json
 import subprocess
 import unittest
 
 from backlogs_test import BATCH, ITEMS, LARGE_BYTES, LOKI, file_source, noise, write_lines
+from collector_test import CollectorStory
 from peers import ALLOY, Alloy, eventually
 from simulated_disk import Disk
 from simulated_graph import block
-from stores import EXPORTER, FLAGS, Client, StoreStory, endpoint, exporter
+from stores import EXPORTER, FLAGS, Backend, Client, StoreStory, endpoint, exporter
 
 
 class Writers(StoreStory):
@@ -91,6 +93,24 @@ class Changes(Writers):
         eventually(lambda: offer("b"))
         self.assertFalse(offer("a"))
         self.check_arrivals({"hosted/b": client.acknowledged[3:]})
+
+
+class References(CollectorStory):
+    def test_a_later_run_finds_no_value_of_a_reference_among_the_refused_requests(self):
+        backend, client = self.enter(Backend()), Client("spans")
+        backend.status = 400
+        self.write("key", "hunter2hunter2")
+        self.run_collector(json.dumps({
+            "receivers": {"otlp": {"protocols": {"http": {"endpoint": f"127.0.0.1:{client.port}"}}}},
+            "exporters": {"otlphttp": {"endpoint": backend.url(f"${{file:{self.folder}/key}}")}},
+            "service": {"pipelines": {"traces": {"receivers": ["otlp"], "exporters": ["otlphttp"]}}}}))
+        client.offer()
+        eventually(lambda: "Dropping data" in self.collector.log())
+        storage = self.folder / "data"
+        [folder] = storage.glob("refused/*")
+        shown = subprocess.check_output([ALLOY, "tools", "storage", "show", f"--storage.path={storage}", f"refused/{folder.name}"], text=True)
+        self.assertIn("${file:", shown)
+        self.assertNotIn("hunter2", shown)
 
 
 class SmallDisk(Writers):
