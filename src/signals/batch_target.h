@@ -34,6 +34,8 @@ struct BatchFacts {
   // The samples are results of prometheus.aggregate. They needn't have a job or an instance, and a
   // series may have several of them.
   bool is_aggregated = false;
+  // Other parts of its classic histograms may be in other batches, as from a sender with shards.
+  bool may_be_partial = false;
 };
 
 // While this exists, the batches that this thread passes on are from the target. Both

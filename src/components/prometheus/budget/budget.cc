@@ -143,6 +143,7 @@ class Limiter final : public MetricsRelay, public CountTolerance {
   void release_idle(SteadyTime last_seen_before) {
     const MutexLock lock(mutex_);
     ledger_.release_idle(last_seen_before);
+    dropped_.add(static_cast<double>(ledger_.take_dropped()));
   }
   bool restore(std::string_view places) {
     const MutexLock lock(mutex_);
@@ -180,21 +181,26 @@ Result<> Limiter::take(const MetricBatch& batch) {
   const bool all_fit = note_all(batch);
   using enum Ledger::Histograms;
   // A series that gets a place ends in the overflow, or it would count twice.
-  const std::vector<Sample> markers = ledger_.admit_noted(
-      clock_.steady(), current_batch_facts().reports.empty() ? may_arrive_apart : arrive_whole);
+  auto [markers, kept] = ledger_.admit_noted(
+      clock_.steady(), current_batch_facts().may_be_partial ? may_arrive_apart : arrive_whole);
   if (all_fit || !is_enforced_) {
     lock.unlock();
     return fanout().receive(batch);
   }
   BatchSide within;
   BatchSide over;
+  size_t samples =
+      batch.samples.size() + batch.histograms.size() + kept.size() + ledger_.take_dropped();
+  within.samples = std::move(kept);
   within.add(batch, std::not_fn(std::bind_front(&Ledger::is_refused, &ledger_)));
-  if (overflow_.has_receivers()) over.add(batch, std::bind_front(&Ledger::is_refused, &ledger_));
+  if (overflow_.has_receivers()) {
+    over.add(batch, std::bind_front(&Ledger::is_refused, &ledger_));
+  } else {
+    for (const Sample& sample : batch.samples) samples -= ledger_.keep(sample) ? 1U : 0U;
+  }
   lock.unlock();
-  const size_t overflowed =
-      overflow_.has_receivers() ? pass_overflow(over.in_place_of(batch), markers) : 0;
-  dropped_.add(static_cast<double>(batch.samples.size() + batch.histograms.size() - within.size() -
-                                   overflowed));
+  if (overflow_.has_receivers()) samples -= pass_overflow(over.in_place_of(batch), markers);
+  dropped_.add(static_cast<double>(samples - within.size()));
   return fanout().receive(within.in_place_of(batch));
 }
 

@@ -8,8 +8,14 @@
 namespace alloy::prometheus::budget {
 namespace {
 
-// The parts of a histogram arrive within this time of each other.
-constexpr Duration admission_memory = 1min;
+// The shards of Prometheus send what they have after five seconds.
+constexpr Duration parts_apart_max = 10s;
+// A histogram of unknown size is promised this many places beyond the parts that have come.
+constexpr int64_t parts_guessed = 64;
+constexpr Duration promise_time_max = 5min;
+constexpr size_t waiting_bytes_max = 128 << 20;
+constexpr size_t bytes_per_part = 128;
+constexpr size_t bytes_per_sample = 24;
 
 void append_text(std::string& out, std::string_view text) {
   protobuf::append_varint(out, text.size());
@@ -56,6 +62,7 @@ void Ledger::set_limits(Limits limits) {
   for (auto& [value, account] : accounts_) account.series_max = limit_of(value);
   if (!has_other_label) return;
   ++version_;
+  while (!applicants_.empty()) dismiss(applicants_.begin());
   for (auto& [hash, reserved] : reserved_)
     if (Account* account = std::exchange(reserved.account, nullptr)) --account->series;
   for (Entry& entry : entries_) {
@@ -77,11 +84,12 @@ void Ledger::exempt(const Series& series, SteadyTime now) {
 
 bool Ledger::note_sample(const Series& series, int64_t time_ms, SteadyTime now) {
   Entry& entry = entry_of(series);
-  const bool is_new = entry.standing == Standing::unknown || entry.standing == Standing::ended;
+  const bool is_new = entry.standing == Standing::unknown || entry.standing >= Standing::waiting;
   if (is_new && !claim_reserved(entry, series)) enter(entry, series);
   entry.seen = now;
   if (entry.standing != Standing::over) return true;
-  if ((is_new || has_room(entry, time_ms)) && !std::exchange(entry.is_candidate, true))
+  const bool may_fit = entry.account->unused() > 0 || applicants_.contains(entry.hash);
+  if ((is_new || may_fit) && !std::exchange(entry.is_candidate, true))
     candidates_.push_back({&series, time_ms, is_new});
   return false;
 }
@@ -94,52 +102,135 @@ bool Ledger::note_marker(const Series& series, SteadyTime now) {
   return !is_refused(series);
 }
 
-// A histogram with missing buckets gives wrong quantiles, so its parts are decided together.
-std::vector<Sample> Ledger::admit_noted(SteadyTime now, Histograms histograms) {
-  const int64_t parts_over = histograms == Histograms::arrive_whole ? 0 : parts_over_max;
-  std::vector<Sample> markers;
-  struct Whole {
-    int64_t parts = 0;
-    std::optional<bool> fits;
-  };
-  std::unordered_map<uint64_t, Whole> wholes;
+Ledger::Admitted Ledger::admit_noted(SteadyTime now, Histograms histograms) {
+  std::unordered_map<uint64_t, int64_t> parts;
   for (const Candidate& candidate : candidates_)
-    if (const uint64_t hash = entries_[candidate.series->slot()].hash) ++wholes[hash].parts;
-  for (const auto& [series, time_ms, is_new] : std::exchange(candidates_, {})) {
-    Entry& entry = entries_[series->slot()];
+    if (const uint64_t hash = entries_[candidate.series->slot()].hash) ++parts[hash];
+  Admitted admitted;
+  for (const Candidate& candidate : std::exchange(candidates_, {})) {
+    Entry& entry = entries_[candidate.series->slot()];
     Account& account = *entry.account;
     entry.is_candidate = false;
-    bool fits = has_room(entry, time_ms);
-    if (entry.hash != 0) {
-      Whole& whole = wholes[entry.hash];
-      if (!whole.fits)
-        whole.fits = fits && account.series + whole.parts - parts_over <= account.series_max;
-      fits = *whole.fits;
-      if (fits) admissions_[entry.hash] = {time_ms, now};
-    }
-    if (fits) {
+    const Share share = entry.hash == 0
+                            ? Share()
+                            : Share{parts[entry.hash], histograms == Histograms::arrive_whole};
+    entry.standing = apply(candidate, share, now, admitted);
+    if (entry.standing == Standing::admitted) admit(entry, *candidate.series);
+    if (entry.standing != Standing::over) {
       --account.series_over;
-      admit(entry, *series);
-      if (!is_new || account.offender.lead > 0)
-        markers.push_back({series, time_ms - 1, stale_marker()});
-    } else if (is_new) {
-      account.offender.note(*series, store_);
+    } else if (candidate.is_new) {
+      account.offender.note(*candidate.series, store_);
     }
   }
-  return markers;
+  return admitted;
 }
 
-bool Ledger::has_room(const Entry& entry, int64_t time_ms) const {
-  if (entry.account->series < entry.account->series_max) return true;
-  const auto admission = entry.hash != 0 ? admissions_.find(entry.hash) : admissions_.end();
-  return admission != admissions_.end() && admission->second.time_ms == time_ms;
+Ledger::Standing Ledger::apply(const Candidate& candidate, Share share, SteadyTime now,
+                               Admitted& admitted) {
+  const Series& series = *candidate.series;
+  Entry& entry = entries_[series.slot()];
+  Account& account = *entry.account;
+  if (account.applicants == 0 && share.parts > account.unused()) return Standing::over;
+  const uint64_t part = hash_of(series);
+  const uint64_t key = entry.hash != 0 ? entry.hash : part;
+  const auto [found, is_new] =
+      applicants_.try_emplace(key, Applicant{.account = &account, .seen = now});
+  Applicant& applicant = found->second;
+  if (is_new) ++account.applicants;
+  // Guesses take at most half of the unused places, so that they seldom hold up other series.
+  if (const int64_t guess = share.parts + parts_guessed;
+      is_new && !share.is_whole && 2 * (account.promised + guess) <= account.unused()) {
+    applicant.guessed_at = series.slot();
+    account.promised += applicant.promised = guess;
+  }
+  const bool has_waited = applicant.parts.contains(part);
+  const Standing standing =
+      applicant.promised > 0 ? Standing::admitted : judge(applicant, part, share, now);
+  if (standing != Standing::admitted) {
+    const bool is_hopeless =
+        is_new && (standing == Standing::over || account.applicants > account.series_max);
+    if (is_hopeless || (!has_waited && waiting_bytes_ > waiting_bytes_max)) {
+      dismiss(found);
+      return Standing::over;
+    }
+    if (standing == Standing::waiting) entry.hash = key;
+    return standing;
+  }
+  if (has_waited) {
+    for (const auto& [time_ms, value] : std::exchange(applicant.parts[part], {})) {
+      if (time_ms < candidate.time_ms) admitted.kept.push_back({&series, time_ms, value});
+      waiting_bytes_ -= bytes_per_sample;
+    }
+  }
+  if (has_waited || !candidate.is_new || account.offender.lead > 0)
+    admitted.markers.push_back({&series, candidate.time_ms - 1, stale_marker()});
+  --applicant.account->promised;
+  if (--applicant.promised == 0) dismiss(found);
+  return standing;
+}
+
+Ledger::Standing Ledger::judge(Applicant& applicant, uint64_t part, Share share, SteadyTime now) {
+  Account& account = *applicant.account;
+  const auto [kept, is_new] = applicant.parts.try_emplace(part);
+  if (is_new) waiting_bytes_ += bytes_per_part;
+  if (!is_new && !applicant.repeated) applicant.repeated = now;
+  const int64_t size =
+      share.is_whole ? share.parts : std::max(share.parts, std::ssize(applicant.parts));
+  // One that is too large is forgotten in time, since it may have lost parts by then.
+  if (size > account.unused()) {
+    drop_kept(kept->second);
+    return Standing::over;
+  }
+  applicant.seen = now;
+  if (size > account.room() || !(share.is_whole || applicant.is_known(now)))
+    return Standing::waiting;
+  account.promised += applicant.promised = size;
+  return Standing::admitted;
+}
+
+// Some parts of the first scrape may have come before anybody watched, so it takes the second one.
+bool Ledger::Applicant::is_known(SteadyTime now) const {
+  return repeated && now >= *repeated + parts_apart_max;
+}
+
+bool Ledger::keep(const Sample& sample) {
+  const Entry& entry = entries_[sample.series->slot()];
+  if (entry.standing != Standing::waiting || waiting_bytes_ > waiting_bytes_max / 2) return false;
+  const auto applicant = applicants_.find(entry.hash);
+  if (applicant == applicants_.end()) return false;
+  const auto part = applicant->second.parts.find(hash_of(*sample.series));
+  if (part == applicant->second.parts.end()) return false;
+  // A sender may repeat a request.
+  if (!part->second.empty() && sample.timestamp_ms <= part->second.back().first) return true;
+  part->second.emplace_back(sample.timestamp_ms, sample.value);
+  waiting_bytes_ += bytes_per_sample;
+  return true;
+}
+
+void Ledger::drop_kept(Applicant::Kept& kept) {
+  dropped_ += kept.size();
+  waiting_bytes_ -= bytes_per_sample * kept.size();
+  kept = Applicant::Kept();
+}
+
+Ledger::Applicants::iterator Ledger::dismiss(Applicants::iterator applicant) {
+  Account& account = *applicant->second.account;
+  for (auto& [part, kept] : applicant->second.parts) drop_kept(kept);
+  waiting_bytes_ -= bytes_per_part * applicant->second.parts.size();
+  account.promised -= applicant->second.promised;
+  --account.applicants;
+  return applicants_.erase(applicant);
+}
+
+uint64_t Ledger::hash_of(const Series& series) {
+  store_.labels_of(series, labels_);
+  return stable_hash(labels_);
 }
 
 bool Ledger::is_refused(const Series& series) const {
   if (series.slot() >= entries_.size()) return false;
   const Entry& entry = entries_[series.slot()];
-  return entry.generation == series.generation() &&
-         (entry.standing == Standing::over || entry.standing == Standing::ended);
+  return entry.generation == series.generation() && entry.standing >= Standing::over;
 }
 
 void Ledger::release_idle(SteadyTime last_seen_before) {
@@ -154,11 +245,16 @@ void Ledger::release_idle(SteadyTime last_seen_before) {
     ++version_;
     return true;
   });
-  std::erase_if(admissions_, [&](const auto& pair) {
-    return pair.second.when < last_seen_before || pair.second.when + admission_memory < newest;
-  });
+  for (auto each = applicants_.begin(); each != applicants_.end();) {
+    Applicant& one = each->second;
+    if (one.guessed_at && !one.repeated && entries_[*one.guessed_at].seen > one.seen)
+      one.repeated = entries_[*one.guessed_at].seen;
+    const bool is_done = one.seen < last_seen_before || (one.guessed_at && one.is_known(newest)) ||
+                         (one.promised > 0 && one.seen + promise_time_max < newest);
+    each = is_done ? dismiss(each) : std::next(each);
+  }
   std::erase_if(accounts_, [](const auto& pair) {
-    return pair.second.series == 0 && pair.second.series_over == 0;
+    return pair.second.series == 0 && pair.second.series_over == 0 && pair.second.applicants == 0;
   });
 }
 
@@ -217,7 +313,10 @@ void Ledger::enter(Entry& entry, const Series& series) {
   entry.standing = Standing::over;
   entry.account = &account_of(value_of(labels_, limits_.label));
   ++entry.account->series_over;
-  if (is_histogram_part(labels_)) entry.hash = histogram_hash(labels_);
+  // A budget for each `__name__` has the parts of a histogram in several accounts.
+  entry.hash = is_histogram_part(labels_)
+                   ? histogram_hash(labels_) ^ std::hash<std::string>()(entry.account->value)
+                   : 0;
 }
 
 bool Ledger::claim_reserved(Entry& entry, const Series& series) {
@@ -233,8 +332,7 @@ bool Ledger::claim_reserved(Entry& entry, const Series& series) {
 }
 
 void Ledger::admit(Entry& entry, const Series& series) {
-  store_.labels_of(series, labels_);
-  entry.hash = stable_hash(labels_);
+  entry.hash = hash_of(series);
   entry.standing = Standing::admitted;
   entry.series = store_.number_of(*store_.share(series).detach());
   ++entry.account->series;

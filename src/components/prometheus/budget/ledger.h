@@ -1,7 +1,11 @@
 // Decides which series fit into the budget of their label value.
+//
+// A histogram with missing buckets gives wrong quantiles, so its first part passes only once places
+// are promised to all of them. If that can't be decided yet, its samples wait.
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -10,10 +14,6 @@
 #include "signals/metrics/metric_batch.h"
 
 namespace alloy::prometheus::budget {
-
-// A pushed classic histogram or summary may exceed a budget by this many series, since its parts
-// can arrive apart and it must stay whole.
-inline constexpr int64_t parts_over_max = 64;
 
 struct Limits {
   std::string label;
@@ -39,7 +39,12 @@ struct Account {
   int64_t series_max = 0;
   int64_t series = 0;       // The series that are admitted.
   int64_t series_over = 0;  // The series that have come and found no room.
+  int64_t promised = 0;     // The places that are kept for parts that are still to come.
+  int64_t applicants = 0;
   Offender offender = {};
+
+  int64_t unused() const { return series_max - series; }
+  int64_t room() const { return unused() - promised; }
 };
 
 // Not thread-safe.
@@ -58,11 +63,18 @@ class Ledger {
   // These return false if the series isn't admitted so far. A marker never takes a new place.
   bool note_sample(const Series& series, int64_t time_ms, SteadyTime now);
   bool note_marker(const Series& series, SteadyTime now);
-  // Returns a marker for each admitted series that may have been refused before. It is dated just
-  // before the sample, so that the two never collide.
+  struct Admitted {
+    // Each series that may have been refused before has one. It is dated just before the sample, so
+    // that the two never collide.
+    std::vector<Sample> markers;
+    std::vector<Sample> kept;  // These have waited, and go in front of the batch.
+  };
   enum class Histograms : uint8_t { arrive_whole, may_arrive_apart };
-  std::vector<Sample> admit_noted(SteadyTime now,
-                                  Histograms histograms = Histograms::may_arrive_apart);
+  Admitted admit_noted(SteadyTime now, Histograms histograms = Histograms::arrive_whole);
+  // Keeps a sample of this batch if its series waits for a decision. Otherwise it returns false.
+  bool keep(const Sample& sample);
+  // Returns how many kept samples have been dropped since the last call.
+  size_t take_dropped() { return std::exchange(dropped_, 0); }
   // Tells whether a series is known to have no place.
   bool is_refused(const Series& series) const;
 
@@ -79,12 +91,12 @@ class Ledger {
   const std::map<std::string, Account, std::less<>>& accounts() const { return accounts_; }
 
  private:
-  // A series that has only had a staleness marker is `ended`.
-  enum class Standing : uint8_t { unknown, exempt, admitted, over, ended };
+  // A series that has only had a staleness marker is `ended`. From `over` on, it has no place.
+  enum class Standing : uint8_t { unknown, exempt, admitted, over, waiting, ended };
   struct Entry {
-    Account* account = nullptr;  // Null unless the series is admitted or over.
+    Account* account = nullptr;  // It is valid only if the series is admitted or over.
     // The stable hash of an admitted series. For one that is over, that of the classic histogram
-    // that it is a part of, or 0.
+    // that it is a part of, or 0. For one that waits, the key of its applicant.
     uint64_t hash = 0;
     SteadyTime seen;
     uint32_t generation = 0;
@@ -103,16 +115,35 @@ class Ledger {
     int64_t time_ms = 0;
     bool is_new = false;
   };
-  // Says with which sample a histogram was admitted. Its other parts may be in other requests.
-  struct Admission {
-    int64_t time_ms = 0;
-    SteadyTime when;
+  // A histogram, or a single series, that doesn't have all its places yet.
+  struct Applicant {
+    using Kept = std::vector<std::pair<int64_t, double>>;
+
+    Account* account = nullptr;
+    int64_t promised = 0;
+    std::optional<uint32_t> guessed_at =
+        {};           // The slot of its first part, if its size was guessed.
+    SteadyTime seen;  // It stands still once places are promised.
+    std::optional<SteadyTime> repeated = {};  // When one of its parts first came again.
+    std::map<uint64_t, Kept> parts = {};      // The key is the series' hash.
+
+    bool is_known(SteadyTime now) const;
+  };
+  using Applicants = std::unordered_map<uint64_t, Applicant>;
+  // The new parts that a histogram has in the current batch.
+  struct Share {
+    int64_t parts = 1;
+    bool is_whole = true;
   };
 
   Entry& entry_of(const Series& series);
   void enter(Entry& entry, const Series& series);
   bool claim_reserved(Entry& entry, const Series& series);
-  bool has_room(const Entry& entry, int64_t time_ms) const;
+  Standing apply(const Candidate& candidate, Share share, SteadyTime now, Admitted& admitted);
+  Standing judge(Applicant& applicant, uint64_t part, Share share, SteadyTime now);
+  void drop_kept(Applicant::Kept& kept);
+  Applicants::iterator dismiss(Applicants::iterator applicant);
+  uint64_t hash_of(const Series& series);
   void admit(Entry& entry, const Series& series);
   void remove(Entry& entry);
   Account& account_of(std::string_view value);
@@ -122,9 +153,11 @@ class Ledger {
   Limits limits_;
   std::vector<Entry> entries_;  // The index is the slot.
   std::map<std::string, Account, std::less<>> accounts_;
-  std::unordered_map<uint64_t, Reserved> reserved_;     // The key is the series' hash.
-  std::unordered_map<uint64_t, Admission> admissions_;  // The key is the histogram's hash.
-  std::vector<Candidate> candidates_;                   // The series belong to the current batch.
+  std::unordered_map<uint64_t, Reserved> reserved_;  // The key is the series' hash.
+  Applicants applicants_;  // The key is the hash of the histogram or series.
+  size_t waiting_bytes_ = 0;
+  size_t dropped_ = 0;
+  std::vector<Candidate> candidates_;  // The series belong to the current batch.
   uint64_t version_ = 0;
   std::vector<Label> labels_;
 };

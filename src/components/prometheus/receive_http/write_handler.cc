@@ -225,7 +225,7 @@ net::ServerResponse WriteHandler::write(RemoteWriteProtocol protocol, const std:
   }
   DeclaredTypes types = wire::declared_types(parsed, message, protocol);
   const auto earlier = is_v2 ? nullptr : types_.add(types);
-  const BatchTargetScope scope(nullptr, earlier ? earlier.get() : &types);
+  const BatchTargetScope scope(nullptr, earlier ? earlier.get() : &types, {.may_be_partial = true});
   return store(parsed, protocol, std::move(delivery));
 }
 
