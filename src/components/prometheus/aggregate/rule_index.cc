@@ -1,8 +1,25 @@
 #include "components/prometheus/aggregate/rule_index.h"
 
 #include <algorithm>
+#include <set>
+
+#include "base/text.h"
 
 namespace alloy::prometheus::aggregate {
+namespace {
+
+// Returns texts of which each accepted value contains one: those behind a leading `.*` or `.+`.
+std::vector<std::string> middles_of(const LogSelector::Matcher& matcher) {
+  LogSelector::Matcher rest{matcher.label, matcher.operation, "", std::nullopt};
+  for (std::string_view choice : split(matcher.value, '|')) {
+    if (choice.starts_with(".*") || choice.starts_with(".+")) choice.remove_prefix(2);
+    rest.value.append(choice).append("|");
+  }
+  if (!rest.value.empty()) rest.value.pop_back();
+  return beginnings_of(rest);
+}
+
+}  // namespace
 
 RuleIndex::RuleIndex(std::vector<RulePointer> rules) : rules_(std::move(rules)) {
   for (size_t position = 0; position < rules_.size(); ++position) {
@@ -17,8 +34,11 @@ void RuleIndex::add(size_t position) {
   Beginnings* best = nullptr;
   std::vector<std::string> best_texts;
   size_t best_size = SIZE_MAX;
+  bool is_best_anywhere = false;
   for (const LogSelector::Matcher& matcher : rules_[position]->selector.matchers()) {
     std::vector<std::string> texts = beginnings_of(matcher);
+    const bool is_anywhere = texts.empty();
+    if (is_anywhere) texts = middles_of(matcher);
     if (texts.empty()) continue;
     Beginnings& listed = by_label_[matcher.label];
     size_t size = 0;
@@ -27,10 +47,11 @@ void RuleIndex::add(size_t position) {
     best = &listed;
     best_texts = std::move(texts);
     best_size = size;
+    is_best_anywhere = is_anywhere;
   }
   if (best == nullptr) return unlisted_.push_back(position);
   for (const std::string& text : best_texts) {
-    best->lengths.insert(text.size());
+    best->lengths[text.size()] |= is_best_anywhere;
     best->rules[text].push_back(position);
   }
 }
@@ -57,18 +78,20 @@ std::vector<size_t> RuleIndex::unlisted_for(std::string_view name) const {
 
 std::vector<size_t> RuleIndex::candidates(std::span<const Label> labels) const {
   std::vector<size_t> positions = unlisted_for(value_of(labels, metric_name_label));
-  const size_t unlisted = positions.size();
+  std::set<const std::vector<size_t>*> lists;
   for (const Label& label : labels) {
     const auto listed = by_label_.find(label.name);
     if (listed == by_label_.end()) continue;
-    for (const size_t length : listed->second.lengths) {
+    for (const auto [length, is_anywhere] : listed->second.lengths) {
       if (length > label.value.size()) break;
-      const auto found = listed->second.rules.find(label.value.substr(0, length));
-      if (found != listed->second.rules.end())
-        positions.insert(positions.end(), found->second.begin(), found->second.end());
+      for (size_t place = 0; place <= (is_anywhere ? label.value.size() - length : 0); ++place) {
+        const auto found = listed->second.rules.find(label.value.substr(place, length));
+        if (found != listed->second.rules.end()) lists.insert(&found->second);
+      }
     }
   }
-  if (positions.size() > unlisted) std::ranges::sort(positions);
+  for (const auto* list : lists) positions.insert(positions.end(), list->begin(), list->end());
+  if (!lists.empty()) std::ranges::sort(positions);
   return positions;
 }
 

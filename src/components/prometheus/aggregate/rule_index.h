@@ -2,7 +2,6 @@
 #pragma once
 
 #include <map>
-#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -11,7 +10,8 @@
 
 namespace alloy::prometheus::aggregate {
 
-// Each rule is listed under the texts that one of its labels must begin with. Not thread-safe.
+// Each rule is listed under the texts that one of its labels must begin with, or else contain. Not
+// thread-safe.
 class RuleIndex {
  public:
   RuleIndex() = default;
@@ -26,7 +26,7 @@ class RuleIndex {
 
  private:
   struct Beginnings {
-    std::set<size_t> lengths;
+    std::map<size_t, bool> lengths;  // The value says whether such a text may stand anywhere.
     std::map<std::string, std::vector<size_t>, std::less<>> rules;
   };
 

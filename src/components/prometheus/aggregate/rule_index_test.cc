@@ -16,8 +16,9 @@ RulePointer rule_matching(std::string match) {
 
 TEST_CASE("the index of rules misses no series that a pattern matches") {
   for (const char* pattern :
-       {"ab", "ab?", "ab*c", "ab{0}", "ab+", "ab|b", "(ab|b)", "(ab)?", "(a)|(b)", "a(b|c)",
-        "a(b)|c", "a[(]|c", "a\\\\(|c", "(?i)AB", "(?:a|b)", "a.", "ab|"}) {
+       {"ab",      "ab?",    "ab*c",   "ab{0}",  "ab+",      "ab|b",   "(ab|b)",  "(ab)?",
+        "(a)|(b)", "a(b|c)", "a(b)|c", "a[(]|c", "a\\\\(|c", "(?i)AB", "(?:a|b)", "a.",
+        "ab|",     ".*b",    ".+b.*",  ".*bc?",  ".*?b",     "a|.*c",  ".*|b",    ".*(b|c)"}) {
     const RulePointer rule = rule_matching(fmt::format(R"({{job=~"{}"}})", pattern));
     const RuleIndex index({rule_matching(R"({job="z"})"), rule, rule_matching(R"({job!="z"})")});
     for (const std::string_view job : {"", "a", "b", "c", "ab", "ac", "abb", "abc", "a("}) {
@@ -34,12 +35,13 @@ TEST_CASE("a series tries only a few of many rules") {
     rules.push_back(rule_matching(fmt::format("m{}_total", i)));
     rules.push_back(rule_matching(fmt::format(R"({{__name__=~"n{0}_.*|o{0}_.*"}})", i)));
     rules.push_back(rule_matching(fmt::format(R"(shared{{job="j{}"}})", i)));
+    rules.push_back(rule_matching(fmt::format(R"({{pod=~".*p{}-.*"}})", i)));
   }
   const RuleIndex index(rules);
   for (const auto& [name, position] :
-       {std::pair{"m777_total", 0U}, {"o777_x", 1U}, {"shared", 2U}}) {
-    const std::vector<Label> labels = {{"__name__", name}, {"job", "j777"}};
-    CHECK(index.first_match(labels) == rules[3 * 777 + position]);
+       {std::pair{"m777_total", 0U}, {"o777_x", 1U}, {"shared", 2U}, {"other", 3U}}) {
+    const std::vector<Label> labels = {{"__name__", name}, {"job", "j777"}, {"pod", "a-p777-b"}};
+    CHECK(index.first_match(labels) == rules[4 * 777 + position]);
     CHECK(index.candidates(labels).size() <= 5);
   }
 }
@@ -47,7 +49,7 @@ TEST_CASE("a series tries only a few of many rules") {
 TEST_CASE("rules without a literal beginning are sorted out by the name of the metric") {
   std::vector<RulePointer> rules(30'000);
   for (size_t i = 0; i < rules.size(); ++i)
-    rules[i] = rule_matching(fmt::format(R"({{__name__=~".*_x{}"}})", i));
+    rules[i] = rule_matching(fmt::format(R"({{__name__=~"._x{}"}})", i));
   const RuleIndex index(rules);
   for (const char* pod : {"a", "b"}) {
     const std::vector<Label> labels = {{"__name__", "m_x29000"}, {"pod", pod}};
