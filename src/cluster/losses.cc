@@ -37,9 +37,11 @@ bool Losses::is_outweighed() const {
   Names silent;
   for (const auto& [name, loss] : lost_)
     if (!loss.has_ended) silent.insert(name);
-  // Of two equal halves, the one with the first name goes on.
-  return silent.size() == participants_.size() ? silent < participants_
-                                               : silent.size() > participants_.size();
+  return outweighs(silent, participants_);
+}
+
+bool outweighs(const Losses::Names& side, const Losses::Names& other) {
+  return side.size() == other.size() ? side < other : side.size() > other.size();
 }
 
 }  // namespace alloy::cluster

@@ -34,4 +34,8 @@ class Losses {
   std::map<std::string, SteadyTime> refusals_;
 };
 
+// Tells whether one side of a split goes on instead of the other. Of equal halves, the one with the
+// first name does.
+bool outweighs(const Losses::Names& side, const Losses::Names& other);
+
 }  // namespace alloy::cluster

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "component/singleton_host.h"
+#include "services/cluster/cluster_service.h"
 
 namespace alloy::prometheus::aggregate {
 namespace {
@@ -196,10 +197,11 @@ Task<bool> Sharing::deposit(std::string state, StopToken stop) {
       return_from_absence();
     notice_pause();
     if (mode_ != Mode::off) workers_.follow(*cluster_.view(), component_.clock);
+    const Duration waited = component_.clock.steady() - began;
+    if (waited > round_interval && has_lost_sources()) forget_totals();
     if (life_ != deposit.head.life || workers_.is_cut_off() != cut_off_since_.has_value())
       co_return false;
     const std::vector<std::string>& workers = workers_.ring().names();
-    const Duration waited = component_.clock.steady() - began;
     // The others take no copies from a node that has said goodbye, but get its totals.
     const bool has_left = mode_ == Mode::clustered && waited < pause_max &&
                           !std::ranges::binary_search(workers, deposit.head.owner);
@@ -207,10 +209,12 @@ Task<bool> Sharing::deposit(std::string state, StopToken stop) {
       return !std::ranges::binary_search(workers, entry.first) || has_left ||
              now_ms() >= unsure_until_ms_[entry.first];
     });
-    // If a split leaves equal halves, only the half with the first name sends.
-    const bool lacks_first = !workers.empty() && deposit.unsent.contains(workers.front());
-    may_be_replaced = mode_ == Mode::singleton && waited > pause_max &&
-                      2 * deposit.unsent.size() + (lacks_first ? 1U : 0U) > workers.size();
+    cluster::Losses::Names silent;
+    cluster::Losses::Names present;
+    for (const std::string& node : workers)
+      (deposit.unsent.contains(node) ? silent : present).insert(node);
+    may_be_replaced =
+        mode_ == Mode::singleton && waited > pause_max && cluster::outweighs(silent, present);
     if (waited > healthy_wait_max)
       component_.host.set_outage("the results wait for a node that doesn't answer" + last_error_);
     if (!deposit.unsent.empty() &&
