@@ -63,8 +63,7 @@ class History:
         self.unsure += [(begin, end) for begin, end in steps if end - begin > 0.9 or (begin in passed) != (end in passed)]
         upsets = [span for _, span in trial.upsets]
         self.late = []
-        self.waits = pod.arrivals or steps
-        for begin, end in self.waits:
+        for begin, end in pod.arrivals or steps:
             if end - begin > MAX_DELAY - 2 and not touches(upsets, begin, begin):
                 self.late.append((begin, end + 4 * (end - begin + 1)))
             self.late += [(begin, last + 4 * max(last - begin, 1)) for first, last in trial.stops if begin <= last and first <= end]

@@ -25,7 +25,7 @@ SEED = int(os.environ.get("ALLOY_TOTALS_SEED", 1))
 ROUNDS = int(os.environ.get("ALLOY_TOTALS_ROUNDS", 0))
 JOBS = [f"job{number}" for number in range(6)]
 BOUNDS = [2, 4, 8, 16]
-Outcome = collections.namedtuple("Outcome", "verdicts faults diary was_starved")
+Outcome = collections.namedtuple("Outcome", "verdicts faults diary")
 
 SCRAPE = """
 prometheus.scrape "pods" {
@@ -275,8 +275,6 @@ class Trial(contextlib.ExitStack):
             self.start()
             for _ in range(ROUNDS or 1):
                 for event in self.chance.sample(self.events, len(self.events)) if ROUNDS else self.events:
-                    if self.starved_since(self.pushed[-1].arrivals) < math.inf:
-                        break
                     self.settle(3 * RANGE if ROUNDS else 3)
                     self.diary.append(f"second {time.time() - began:.0f}: {event.__name__}")
                     event(self)
@@ -286,17 +284,10 @@ class Trial(contextlib.ExitStack):
             eventually(lambda: all(self.has_raw(pod, steps[-1] + 1) for pod in self.scraped), 60, "the raw samples")
             self.is_over.set()
             self.pusher.join()
-            histories = self.write_raw()
-            end = min(self.starved_since(history.waits) for history in histories)
-            oracle = Oracle(self.server, histories, self.upsets, [step for step in steps if step < end - 1] or steps[:1])
+            oracle = Oracle(self.server, self.write_raw(), self.upsets, steps)
             oracle.judge()
             oracle.check_replaced(self.mixed_since)
-            return Outcome(oracle.verdicts, oracle.faults, self.diary, end < math.inf)
-
-    @staticmethod
-    def starved_since(waits):
-        """The short form holds no sample back for nearly max_delay, so only a machine without time for it does."""
-        return min((begin for begin, end in waits if end - begin > MAX_DELAY - 2 and not ROUNDS), default=math.inf)
+            return Outcome(oracle.verdicts, oracle.faults, self.diary)
 
     def has_raw(self, pod, since):
         with self.sink.lock:
@@ -331,11 +322,9 @@ class EveryStep(Story):
             runs = {name: pool.submit(run_trial, self.folder / name, *plan) for name, plan in trials.items()}
         for name, run in runs.items():
             with self.subTest(name):
-                verdicts, faults, diary, was_starved = run.result()
+                verdicts, faults, diary = run.result()
                 print(f"seed {SEED}, {name}: {dict(verdicts)}", file=sys.stderr)
                 self.assertEqual(len(faults), 0, "\n".join(["", *diary, *faults[::1 + len(faults) // 20]]))
-                if was_starved:
-                    self.skipTest("the machine was too busy to deliver the raw samples in time; the steps until then agree")
                 self.assertGreater(verdicts["equal to raw"], max(100, 500 * ROUNDS))
                 self.assertLess(verdicts["late"], verdicts.total() / 10)
 
