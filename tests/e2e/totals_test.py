@@ -1,6 +1,7 @@
 """Tests that the totals of prometheus.aggregate and the places of prometheus.budget stay right through
 restarts and upgrades, and that types and start times reach the aggregation from each source."""
 import json
+import os
 import pathlib
 import selectors
 import shutil
@@ -8,6 +9,7 @@ import socket
 import threading
 import time
 import unittest
+import unittest.mock
 import urllib.request
 
 from browser import MISSING, Browser
@@ -196,7 +198,7 @@ class Sources(Story):
 
     def test_remote_write_brings_types(self):
         port = free_port()
-        alloy = self.start(RECEIVE % port)
+        alloy = self.start(RECEIVE % port, 'max_delay = "2s"')
         url = f"http://127.0.0.1:{port}/api/v1/metrics/write"
 
         def sums(name, gauges=(), job="shop"):
@@ -210,6 +212,20 @@ class Sources(Story):
         alloy.stop()
         alloy.start()
         self.assertEqual(set(eventually(lambda: sums("busy_count", job="new"), 120, "a sum by the stored type")), {2})
+
+    def test_the_pod_of_a_deployment_waits_for_its_predecessor(self):
+        pod = {"KUBERNETES_SERVICE_HOST": "127.0.0.1", "HOSTNAME": "alloy-7c9d8f6b54-x2kqp"}
+        port, began = free_port(), time.time_ns() // 10**6
+        with unittest.mock.patch.dict(os.environ, pod):
+            alloy = self.start(RECEIVE % port + AGGREGATE.replace('"a"', '"default"') % "", 'max_overlap = "2s"')
+
+        def totals():
+            write(f"http://127.0.0.1:{port}/api/v1/metrics/write", [({"__name__": "c_total", "pod": "a"}, [(time.time_ns() // 10**6, 2)])])
+            return self.sink.values("c_total")
+        eventually(totals, 120, "the total")
+        with self.sink.lock:
+            self.assertGreaterEqual(min(at for samples in self.sink.series.values() for at, _ in samples), began + 2000)
+        self.assertEqual(alloy.log().count("the results begin after max_overlap"), 2)
 
     def test_sums_across_instances_leave_as_otlp(self):
         metrics = {}

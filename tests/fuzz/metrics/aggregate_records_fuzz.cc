@@ -19,12 +19,13 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   table.set_rules({rule});
   (void)read_records(text, [&](const Record& record, std::string_view) {
     if (record.progress) table.adopt(record, now_ms, SIZE_MAX);
-    for (const auto& [id, sample, histogram] : record.inputs) {
+    for (const auto& [id, sample, histogram, gathering_id] : record.inputs) {
       InputNumber input = table.find_input(id);
       if (input == IdTable::none)
         input = table.add_input(id, table.find_or_add_group(record.labels), 0);
       table.offer_rule(table.group_of(input), record);
       if (!table.group_of(input).rule) table.match_rule(table.group_of(input), rule);
+      table.gathering().set_id(input, gathering_id);
       table.count(input, sample, histogram ? &*histogram : nullptr, record.replica);
     }
   });

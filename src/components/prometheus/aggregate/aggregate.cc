@@ -1,4 +1,5 @@
 // prometheus.aggregate replaces many series by their sums, or other results, before they are sent.
+#include <cstdlib>
 #include <set>
 
 #include <fmt/format.h>
@@ -47,7 +48,8 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
  private:
   Sharing::Mode mode() const;
   std::string find_doubts(std::span<const std::string> about_results);
-  Task<> restore(Duration interval);
+  Duration overlap(const Arguments& arguments) const;
+  Task<> restore(Duration interval, Duration overlap);
   Task<> send(Aggregator::Closed closed, StopToken stop);
   Task<Result<>> save(std::string records);
 
@@ -91,7 +93,7 @@ Task<Result<>> Aggregate::update(Arguments arguments) {
   }
   aggregator_->configure(std::move(rules), arguments);
   is_clustered_ = arguments.clustering.enabled;
-  if (!std::exchange(is_restored_, true)) co_await restore(arguments.interval);
+  if (!std::exchange(is_restored_, true)) co_await restore(arguments.interval, overlap(arguments));
   if (sharing_) sharing_->configure(arguments, rules_key);
   if (sharing_) sharing_->set_mode(mode());
   set_exports({.receiver = aggregator_});
@@ -105,19 +107,33 @@ Sharing::Mode Aggregate::mode() const {
                                                                         : Sharing::Mode::off;
 }
 
+// A Deployment stops its old pod only when the new one is ready. In a cluster, the two agree on who
+// writes; otherwise the new one can only wait.
+Duration Aggregate::overlap(const Arguments& arguments) const {
+  if (sharing_ && mode() != Sharing::Mode::off) return {};
+  const char* const host = std::getenv("HOSTNAME");
+  const bool is_in_deployment = options().services.find<LoadStop>() != nullptr &&
+                                std::getenv("KUBERNETES_SERVICE_HOST") != nullptr &&
+                                host != nullptr && is_named_by_deployment(host);
+  return arguments.max_overlap.value_or(is_in_deployment ? 30s : 0s);
+}
+
 // Another node may have gone on with a result meanwhile. The backend would take a return to the
 // stored total for an increase of that size, whereas a zero is only a reset.
-Task<> Aggregate::restore(Duration interval) {
+Task<> Aggregate::restore(Duration interval, Duration overlap) {
   const auto [was_shared, state] = co_await run_blocking(options().executor.blocking(), [this] {
     saved_names_ = read_misleading_names(options().data_path);
     return std::pair(is_state_shared(options().data_path), read_state(options().data_path));
   });
   aggregator_->restore_misleading_names(saved_names_);
+  const std::string_view records = state && !was_shared ? *state : std::string_view();
+  aggregator_->restore(records, overlap);
+  if (records.empty() && overlap > 0s)
+    logger().info("the results begin after max_overlap, because no totals are stored");
   if (was_shared) {
     logger().info("the totals come from the other nodes, or begin at zero again");
     if (sharing_ && mode() != Sharing::Mode::off) sharing_->remember(Workers::Past::with_peers);
   } else if (state) {
-    aggregator_->restore(*state);
     // Otherwise, a program that always runs briefly would never send anything.
     if (!state->empty()) relies_on_disk_from_ = clock().steady() + interval;
     if (sharing_ && !state->empty()) sharing_->remember(Workers::Past::alone);

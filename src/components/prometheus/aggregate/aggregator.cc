@@ -127,8 +127,8 @@ size_t Aggregator::room() {
   return inputs_max_ - std::min(inputs_max_, table_.inputs_count());
 }
 
-// The last batch that finds room may exceed the limit, so that its histograms stay whole.
-bool Aggregator::admits_input() {
+// The last histograms that find room may exceed the limit, so that they stay whole.
+bool Aggregator::admits_input(uint64_t gathering_id) {
   constexpr size_t surplus_inputs_max = 100'000;
   // Ended series give up their places. A larger table is searched for them less often.
   const auto sweep_interval_ms = static_cast<int64_t>(table_.inputs_count() / 5000);
@@ -139,7 +139,8 @@ bool Aggregator::admits_input() {
     table_.forget_idle(static_cast<uint32_t>(now_ms_ / 1000), Table::Room::lacking);
     has_room_ = room() > 0;
   }
-  return has_room_ && table_.inputs_count() < inputs_max_ + surplus_inputs_max;
+  return (has_room_ || table_.gathering().knows(gathering_id)) &&
+         table_.inputs_count() < inputs_max_ + surplus_inputs_max;
 }
 
 void Aggregator::sort_out_descriptions(const MetricBatch& batch, Passed& passed) {
@@ -235,6 +236,7 @@ void Aggregator::sort_out_samples(const MetricBatch& batch, Passed& passed) {
   size_t absorbed = 0;
   bool has_matched = false;
   for (const Sample& sample : batch.samples) {
+    prefetch_after(batch.samples, sample);
     if (!former_places_.empty()) end_former_place(*sample.series, sample.timestamp_ms, passed);
     const Place place = find(*sample.series);
     place.is_passed ? passed.samples.push_back(sample) : static_cast<void>(++absorbed);
@@ -258,6 +260,17 @@ void Aggregator::sort_out_samples(const MetricBatch& batch, Passed& passed) {
   }
   absorbed_.add(static_cast<double>(absorbed));
   has_shared_targets_ = has_shared_targets_ || (has_matched && facts.is_shared);
+}
+
+void Aggregator::prefetch_after(std::span<const Sample> samples, const Sample& sample) {
+  const auto input_after = [&](size_t distance) -> InputNumber {
+    mutex_.assume_held();
+    const size_t index = static_cast<size_t>(&sample - samples.data()) + distance;
+    const size_t slot = index < samples.size() ? samples[index].series->slot() : SIZE_MAX;
+    return slot < places_.size() ? places_[slot].input : 0;
+  };
+  if (const InputNumber input = input_after(8)) table_.prefetch_group(input);
+  if (const InputNumber input = input_after(4)) table_.prefetch_windows(input);
 }
 
 // The former place ends at the time at which the new one begins, so no sum has the series twice.
@@ -315,7 +328,10 @@ Aggregator::Place Aggregator::look_up(const Series& series) {
   rule->reduce(result_);
   const uint64_t id = stable_hash(labels_, stable_hash(result_.labels()));
   InputNumber input = table_.find_input(id);
-  if (input == IdTable::none && !admits_input()) return place;
+  const uint64_t gathering_id = current_batch_facts().may_be_partial && is_histogram_part(labels_)
+                                    ? 2 * histogram_hash(labels_) + histogram_hash(result_.labels())
+                                    : 0;
+  if (input == IdTable::none && !admits_input(gathering_id)) return place;
   const GroupNumber number = input == IdTable::none ? table_.find_or_add_group(result_.labels())
                                                     : table_.input(input).group;
   Group& group = table_.groups()[number];
@@ -329,6 +345,7 @@ Aggregator::Place Aggregator::look_up(const Series& series) {
   if (input == IdTable::none)
     input = table_.add_input(id, number, static_cast<uint32_t>(now_ms_ / 1000));
   table_.input(input).slot = series.slot();
+  table_.gathering().set_id(input, gathering_id);
   if (group.result.get() == &series) group.is_own_input = true;
   if (replica != 0 && series.slot() >= replica_places_.size())
     replica_places_.resize(store_.slots());
@@ -380,6 +397,7 @@ Counted Aggregator::count_or_keep(InputNumber input, Reading sample, const Bucke
     known.reading.arrived_s = std::isnan(sample.value) ? 0 : sample.arrived_s;
   writer_.begin(group.head, *group.result, group.rule.get());
   writer_.add_input(known.id, sample, histogram, replica);
+  writer_.add_gathering_id(table_.gathering().id_of(input));
   writer_.end(for_others_);
   return Counted::yes;
 }
@@ -392,26 +410,15 @@ Counted Aggregator::count_here(InputNumber input, Reading sample, const Buckets*
   return table_.count(input, sample, histogram, replica);
 }
 
-void Aggregator::note(Counted counted) {
-  if (counted == Counted::duplicate) duplicates_.add();
-  if (counted == Counted::late) late_.add();
-  if (counted == Counted::invalid) invalid_.add();
+void Aggregator::note(Counted counted, size_t samples) {
+  if (counted == Counted::duplicate) duplicates_.add(static_cast<double>(samples));
+  if (counted == Counted::late) late_.add(static_cast<double>(samples));
+  if (counted == Counted::invalid) invalid_.add(static_cast<double>(samples));
 }
 
 void Aggregator::refuse(size_t samples) {
   has_refused_ = true;
   refused_.add(static_cast<double>(samples));
-}
-
-void Aggregator::restore(std::string_view records) {
-  const MutexLock lock(mutex_);
-  begin_batch();
-  const auto result = read_records(records, [this](const Record& record, std::string_view) {
-    mutex_.assume_held();
-    if (record.progress) table_.adopt(record, now_ms_, SIZE_MAX);
-  });
-  ASSERT(result.has_value());
-  inputs_.set(static_cast<double>(table_.inputs_count()));
 }
 
 void Aggregator::take_records(std::string_view records) {
@@ -435,9 +442,9 @@ void Aggregator::count_record(const Record& record) {
   if (const Group* group = record.is_contested ? table_.find_group(record.labels) : nullptr)
     contested_[group->result->uid()] = now_ms_;
   std::optional<GroupNumber> result;
-  for (const auto& [id, sample, histogram] : record.inputs) {
+  for (const auto& [id, sample, histogram, gathering_id] : record.inputs) {
     InputNumber input = table_.find_input(id);
-    if (input == IdTable::none && admits_input()) {
+    if (input == IdTable::none && admits_input(gathering_id)) {
       if (!result) result = table_.find_or_add_group(record.labels);
       input = table_.add_input(id, *result, static_cast<uint32_t>(now_ms_ / 1000));
     }
@@ -447,26 +454,10 @@ void Aggregator::count_record(const Record& record) {
     }
     Group& group = table_.group_of(input);
     table_.offer_rule(group, record);
-    table_.declare(group, record.head.declared, now_ms_);
+    table_.offer_type(group, record.head, now_ms_);
+    if (gathering_id != 0) table_.gathering().set_id(input, gathering_id);
     note(count_here(input, sample, histogram ? &*histogram : nullptr, record.replica));
   }
-}
-
-std::string Aggregator::place_groups(Table::OwnerTest is_here, const Table::OwnerTest& is_leaving) {
-  const MutexLock lock(mutex_);
-  begin_batch();
-  table_.place_groups(std::move(is_here), now_ms_);
-  closed_ms_ = 0;  // The next closing renews the copies on the other nodes.
-  std::string leaving;
-  table_.write(is_leaving, now_ms_, leaving);
-  table_.give_up(is_leaving);
-  return leaving;
-}
-
-void Aggregator::begin_again(std::string node_name) {
-  const MutexLock lock(mutex_);
-  table_.set_node_label(std::move(node_name));
-  table_.give_up([](uint64_t) { return true; });
 }
 
 std::string Aggregator::take_samples_for_others() {
@@ -488,6 +479,7 @@ void Aggregator::shut_down() {
   close();
   const MutexLock lock(mutex_);
   table_.clear();
+  places_.clear();
   muted_.clear();
 }
 

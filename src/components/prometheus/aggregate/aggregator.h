@@ -50,7 +50,8 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
   void set_mixed_cluster(bool is_mixed);
 
   // Adopts the totals from disk, however many they are. The records must be well-formed.
-  void restore(std::string_view records);
+  // Without any, results begin once a predecessor has had the time `overlap` to stop.
+  void restore(std::string_view records, Duration overlap = {});
   // Counts the samples or adopts the totals in well-formed records of a cluster.
   void take_records(std::string_view records);
   // Sets which results are counted here. Returns the state of those that leave, and forgets it.
@@ -88,13 +89,14 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
   Result<> take(const MetricBatch& batch) override;
   void sort_out_descriptions(const MetricBatch& batch, Passed& passed) REQUIRES(mutex_);
   void sort_out_samples(const MetricBatch& batch, Passed& passed) REQUIRES(mutex_);
+  void prefetch_after(std::span<const Sample> samples, const Sample& sample) REQUIRES(mutex_);
   void count_start(const CreatedTimestamp& start, StartSource source) REQUIRES(mutex_);
   void count_known_starts(const MetricBatch& batch) REQUIRES(mutex_);
   void count_new_counters(const MetricBatch& batch) REQUIRES(mutex_);
   void end_former_place(const Series& series, int64_t time_ms, Passed& passed) REQUIRES(mutex_);
   void begin_batch() REQUIRES(mutex_);
   size_t room() REQUIRES(mutex_);
-  bool admits_input() REQUIRES(mutex_);
+  bool admits_input(uint64_t gathering_id = 0) REQUIRES(mutex_);
   Place find(const Series& series) REQUIRES(mutex_);
   bool leads_to(const Series& series, InputNumber input) REQUIRES(mutex_);
   Place look_up(const Series& series) REQUIRES(mutex_);
@@ -110,7 +112,7 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
     return series.slot() < replica_places_.size() ? replica_places_[series.slot()].replica : 0;
   }
   void count_record(const Record& record) REQUIRES(mutex_);
-  void note(Counted counted);
+  void note(Counted counted, size_t samples = 1);
   void refuse(size_t samples) REQUIRES(mutex_);
 
   Closed close_with(const Closings& closings) REQUIRES(mutex_);
@@ -155,6 +157,7 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
   int64_t called_ms_ GUARDED_BY(mutex_);  // The last call of close_intervals().
   int64_t closed_ms_ GUARDED_BY(mutex_);  // The last one that returned something.
   int64_t next_look_ms_ GUARDED_BY(mutex_) = 0;
+  int64_t rested_ms_ GUARDED_BY(mutex_) = 0;
   int64_t swept_ms_ GUARDED_BY(mutex_) = 0;  // When ended series last had to make room.
   std::vector<RuleView> views_ GUARDED_BY(mutex_);
   int64_t viewed_ms_ GUARDED_BY(mutex_) = 0;

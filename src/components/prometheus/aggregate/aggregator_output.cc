@@ -1,4 +1,4 @@
-// Decides when the aggregator closes intervals, and sends their results.
+// Decides when the aggregator closes intervals, sends their results, and stores the totals.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -9,8 +9,10 @@
 namespace alloy::prometheus::aggregate {
 namespace {
 
-// Each look walks through all inputs.
+// Each look walks through all inputs, so a large table rests longer between two of them.
 constexpr int64_t looks_per_interval = 12;
+constexpr size_t inputs_per_rest_ms = 125;
+constexpr size_t rest_max_ms = 10'000;
 // If a call is later than this, the program didn't run in between.
 constexpr int64_t pause_min_ms = 3000;
 
@@ -64,9 +66,10 @@ std::optional<Aggregator::Closed> Aggregator::close_intervals() {
   const int64_t pause_ms = now_ms_ - std::exchange(called_ms_, now_ms_) - 1000;
   if (pause_ms >= pause_min_ms)
     table_.postpone(static_cast<uint32_t>(pause_ms / 1000), static_cast<uint32_t>(now_ms_ / 1000));
-  if (pause_ms < -1000) closed_ms_ = next_look_ms_ = 0;  // The clock was set back.
+  if (pause_ms < -1000) closed_ms_ = 0;  // The clock was set back.
   const int64_t since_last_ms = second_ms - closed_ms_;
-  if (second_ms < next_look_ms_ && since_last_ms < timing.interval_ms) return std::nullopt;
+  if (second_ms < std::max(next_look_ms_, rested_ms_) && since_last_ms < timing.interval_ms)
+    return std::nullopt;
 
   const Closings closings(table_, now_ms_, Closings::Occasion::usual);
   const bool closes = is_worthwhile(closings, closings.here, since_last_ms, timing.interval_ms) ||
@@ -74,6 +77,8 @@ std::optional<Aggregator::Closed> Aggregator::close_intervals() {
   next_look_ms_ = timing.end_from(now_ms_ + 1);
   if (closings.waiting > 0 || (!closes && closings.ready > 0))
     next_look_ms_ = std::min(next_look_ms_, second_ms + timing.interval_ms / looks_per_interval);
+  const size_t rest_ms = std::min(table_.inputs_count() / inputs_per_rest_ms, rest_max_ms);
+  rested_ms_ = second_ms + static_cast<int64_t>(rest_ms);
   if (!closes) return std::nullopt;
   closed_ms_ = second_ms;
   return close_with(closings);
@@ -82,6 +87,7 @@ std::optional<Aggregator::Closed> Aggregator::close_intervals() {
 Aggregator::Closed Aggregator::close_at_stop(Closings::Occasion occasion) {
   const MutexLock lock(mutex_);
   begin_batch();
+  table_.finish_gathering([](uint64_t) { return true; });
   return close_with(Closings(table_, now_ms_, occasion));
 }
 
@@ -90,8 +96,9 @@ Aggregator::Closed Aggregator::close_with(const Closings& closings) {
   std::string problem = withhold_contested(results);
   if (problem.empty()) problem = rules_problem_;
   report_contested();
+  for (const auto& [counted, samples] : table_.take_outcomes()) note(counted, samples);
   for (Group& group : table_.groups()) {
-    group.asks_type = group.is_guessed() || group.is_recalled;
+    group.asks_type = group.is_guessed() || group.head.is_recalled;
     if (!problem.empty() || group.disputed_s == 0 || !group.rule ||
         group.rule->kind != Kind::unknown)
       continue;
@@ -156,6 +163,36 @@ std::string Aggregator::withhold_contested(Results& results) {
   withheld_.add(static_cast<double>(withheld));
   if (!problem.empty()) contested_problem_ = std::move(problem);
   return contested_.empty() ? "" : contested_problem_;
+}
+
+void Aggregator::restore(std::string_view records, Duration overlap) {
+  const MutexLock lock(mutex_);
+  begin_batch();
+  if (records.empty()) table_.set_first_time(now_ms_ + overlap / 1ms);
+  const auto result = read_records(records, [this](const Record& record, std::string_view) {
+    mutex_.assume_held();
+    if (record.progress) table_.adopt(record, now_ms_, SIZE_MAX);
+  });
+  ASSERT(result.has_value());
+  inputs_.set(static_cast<double>(table_.inputs_count()));
+}
+
+std::string Aggregator::place_groups(Table::OwnerTest is_here, const Table::OwnerTest& is_leaving) {
+  const MutexLock lock(mutex_);
+  begin_batch();
+  table_.place_groups(std::move(is_here), now_ms_);
+  closed_ms_ = 0;  // The next closing renews the copies on the other nodes.
+  table_.finish_gathering(is_leaving);
+  std::string leaving;
+  table_.write(is_leaving, now_ms_, leaving);
+  table_.give_up(is_leaving);
+  return leaving;
+}
+
+void Aggregator::begin_again(std::string node_name) {
+  const MutexLock lock(mutex_);
+  table_.set_node_label(std::move(node_name));
+  table_.give_up([](uint64_t) { return true; });
 }
 
 std::string Aggregator::state() {

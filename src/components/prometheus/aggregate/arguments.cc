@@ -19,6 +19,7 @@ Result<> Arguments::validate() const {
   if (interval < 1s) return fail("interval must be at least 1s");
   if (stale_after < 1s) return fail("stale_after must be at least 1s");
   if (max_delay < 1s) return fail("max_delay must be at least 1s");
+  if (max_overlap.value_or(0s) < 0s) return fail("max_overlap must not be negative");
   if (max_series < 1 || max_series > series_max)
     return fail(fmt::format("max_series must be between 1 and {}", series_max));
   if (replica_label.empty()) return {};
@@ -32,6 +33,16 @@ Result<> Arguments::validate() const {
                     rule.match, quote(replica_label)));
   }
   return {};
+}
+
+// The name ends with a hash of the template and five random characters. A CronJob's pod has a time
+// in place of the hash, which begins with a 2 or a 3.
+bool is_named_by_deployment(std::string_view host) {
+  const auto words = split(host, '-');
+  if (words.size() < 3) return false;
+  const std::string_view hash = words[words.size() - 2];
+  return words.back().size() == 5 && hash.size() >= 6 &&
+         hash.find_first_not_of("bcdf456789") == std::string_view::npos;
 }
 
 }  // namespace alloy::prometheus::aggregate

@@ -40,6 +40,7 @@ struct Arguments {
   Duration interval = 1min;
   Duration stale_after = 5min;
   Duration max_delay = 30s;
+  std::optional<Duration> max_overlap;
   int64_t max_series = 5'000'000;
   std::string replica_label;
   std::vector<RuleArguments> rules;
@@ -52,6 +53,9 @@ struct Arguments {
         optional<&T::interval>("interval", "Time between two samples of a result."),
         optional<&T::stale_after>("stale_after", "How long a series without samples counts."),
         optional<&T::max_delay>("max_delay", "How long a result waits for an overdue sample."),
+        optional<&T::max_overlap>("max_overlap",
+                                  "How long the process that this one replaces may go on. By "
+                                  "default 30s in the pod of a Deployment, and otherwise 0s."),
         optional<&T::max_series>("max_series", "Number of matched series to remember."),
         optional<&T::replica_label>(
             "replica_label",
@@ -61,5 +65,8 @@ struct Arguments {
   }
   Result<> validate() const;
 };
+
+// Tells whether Kubernetes gives such a name to the pods of a Deployment.
+bool is_named_by_deployment(std::string_view host);
 
 }  // namespace alloy::prometheus::aggregate

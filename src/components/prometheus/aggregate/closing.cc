@@ -11,10 +11,7 @@ struct InputSummary {
   int64_t newest_ms = never;
   uint32_t arrived_s = 0;  // When the last sample arrived.
   uint32_t step_ms = 0;    // The longest one.
-  uint32_t awaited = 0;
-  uint64_t times_sum = 0;  // It is equal for the parts of a histogram that have come equally far.
-  bool is_torn = false;
-  bool has_live = false;  // Some input hasn't ended.
+  bool has_live = false;   // Some input hasn't ended.
   bool has_histogram = false;
   bool has_laggard = false;
 
@@ -36,6 +33,12 @@ std::vector<InputSummary> summarize_inputs(Table& table, uint32_t now_s) {
   const std::span<Group> groups = table.groups();
   std::vector<InputSummary> summaries(groups.size());
   for (InputNumber number = 1; number < inputs.size(); ++number) {
+    if (constexpr size_t lead = 12; number + lead < inputs.size()) {
+      const GroupNumber soon = inputs[number + lead].group;
+      __builtin_prefetch(&summaries[soon]);
+      __builtin_prefetch(&groups[soon].rule);
+      __builtin_prefetch(&groups[soon].form);
+    }
     const Reading& reading = inputs[number].reading;
     if (reading.time_ms == never || table.is_idle(inputs[number], now_s)) continue;
     const Group& group = groups[inputs[number].group];
@@ -45,8 +48,6 @@ std::vector<InputSummary> summarize_inputs(Table& table, uint32_t now_s) {
     summary.step_ms = std::max(summary.step_ms, uint32_t{reading.step_ms});
     if (is_awaited(reading, group, table.timing(), now_s)) {
       summary.complete_ms = std::min(summary.complete_ms, known_until(reading, group));
-      ++summary.awaited;
-      summary.times_sum += static_cast<uint64_t>(reading.time_ms);
       if (table.is_lagging(reading)) summary.has_laggard = true;
     }
     if (reading.has_ended) continue;
@@ -57,44 +58,39 @@ std::vector<InputSummary> summarize_inputs(Table& table, uint32_t now_s) {
   return summaries;
 }
 
-// The parts of a classic histogram may arrive in different requests, but are closed together.
-// While a series has only some of its parts, they wait for the others as for an overdue sample.
-void join_parts(Table& table, std::vector<InputSummary>& summaries, uint32_t now_s) {
-  struct Whole : InputSummary {
-    bool is_uneven = false;
-  };
-  const std::span<Group> groups = table.groups();
-  std::unordered_map<uint64_t, Whole> wholes;
-  std::vector<std::pair<size_t, const Whole*>> parts;
-  for (size_t i = 1; i < groups.size(); ++i) {
-    const InputSummary& part = summaries[i];
-    if (!groups[i].is_part || !groups[i].is_total() || !part.is_waiting()) continue;
-    Whole& whole = wholes[groups[i].head.owner_key];
-    whole.complete_ms = std::min(whole.complete_ms, part.complete_ms);
-    whole.newest_ms = std::max(whole.newest_ms, part.newest_ms);
-    whole.arrived_s = std::max(whole.arrived_s, part.arrived_s);
-    if (whole.awaited != 0 && whole.awaited != part.awaited) whole.is_uneven = true;
-    if (whole.awaited != 0 && whole.times_sum != part.times_sum) whole.is_torn = true;
-    whole.times_sum = part.times_sum;
-    whole.awaited = part.awaited;
-    parts.emplace_back(i, &whole);
+// The key is the owner key of a classic histogram, and the value says until when it is known.
+using KnownUntil = std::unordered_map<uint64_t, int64_t>;
+
+void lower_to(KnownUntil& known, const Group& part, int64_t time_ms) {
+  int64_t& until_ms = known.try_emplace(part.head.owner_key, time_ms).first->second;
+  until_ms = std::min(until_ms, time_ms);
+}
+
+KnownUntil review_gathering(Table& table, uint32_t now_s) {
+  const auto pending = table.gathering().review(
+      now_s, [&](InputNumber part) { return table.input(part).reading.time_ms; });
+  table.count_released();
+  KnownUntil known;
+  for (const auto& [part, oldest_ms, arrived_s] : pending) {
+    Reading last = table.input(part).reading;
+    last.arrived_s = arrived_s;
+    if (is_awaited(last, table.group_of(part), table.timing(), now_s))
+      lower_to(known, table.group_of(part), last.time_ms != never ? last.time_ms : oldest_ms);
   }
-  for (const auto& [i, whole] : parts) {
-    Group& group = groups[i];
-    InputSummary& part = summaries[i];
-    part.complete_ms = whole->complete_ms;
-    part.newest_ms = whole->newest_ms;
-    part.arrived_s = whole->arrived_s;
-    part.is_torn = whole->is_torn;
-    if (!whole->is_uneven) group.uneven_s = 0;
-    if (whole->is_uneven && group.uneven_s == 0) group.uneven_s = now_s;
-    // Series with different buckets stay uneven for ever.
-    if (whole->is_uneven)
-      part.is_torn = now_s - group.uneven_s < table.timing().delay_max_ms / 1000;
-    if (whole->is_uneven && now_s - group.uneven_s < table.timing().delay_max_ms / 1000)
-      part.complete_ms =
-          std::min(part.complete_ms,
-                   std::max({group.progress.sent_ms, group.progress.began_ms, int64_t{0}}));
+  return known;
+}
+
+// The parts of a classic histogram wait for what is being gathered, and for each other.
+void join_parts(std::span<const Group> groups, KnownUntil known,
+                std::span<InputSummary> summaries) {
+  for (size_t i = 1; i < groups.size(); ++i) {
+    if (groups[i].is_part && groups[i].is_total() && summaries[i].is_waiting())
+      lower_to(known, groups[i], summaries[i].complete_ms);
+  }
+  for (size_t i = 1; i < groups.size(); ++i) {
+    if (!groups[i].is_part || !groups[i].is_total() || summaries[i].newest_ms == never) continue;
+    if (const auto found = known.find(groups[i].head.owner_key); found != known.end())
+      summaries[i].complete_ms = found->second;
   }
 }
 
@@ -131,8 +127,7 @@ class Closer {
     const bool is_over = is_stop_ || !inputs.is_waiting();
     // If all inputs fell silent at the same moment, the total at that moment is known.
     const bool is_level =
-        !is_over && !inputs.is_torn &&
-        inputs.complete_ms >= inputs.newest_ms - timing_.interval_ms / 10 &&
+        !is_over && inputs.complete_ms >= inputs.newest_ms - timing_.interval_ms / 10 &&
         now_ms_ - int64_t{inputs.arrived_s} * 1000 > timing_.interval_ms * 3 / 2 + 1000;
     if ((is_over || is_level) && inputs.newest_ms <= now_ms_)
       closing.until_ms = closing.last_ms = inputs.newest_ms;
@@ -185,17 +180,17 @@ bool is_awaited(const Reading& reading, const Group& group, const Timing& timing
 
 Closings::Closings(Table& table, int64_t now_ms, Occasion occasion)
     : groups(table.groups().size()) {
-  auto summaries = summarize_inputs(table, static_cast<uint32_t>(now_ms / 1000));
-  join_parts(table, summaries, static_cast<uint32_t>(now_ms / 1000));
+  const auto now_s = static_cast<uint32_t>(now_ms / 1000);
+  KnownUntil known = review_gathering(table, now_s);
+  auto summaries = summarize_inputs(table, now_s);
+  join_parts(table.groups(), std::move(known), summaries);
   for (size_t i = 1; i < groups.size(); ++i) {
     Group& group = table.groups()[i];
     if (!group.result || !group.is_here || !group.has_state) continue;
     const InputSummary& inputs = summaries[i];
     group.step_ms = inputs.step_ms;
     if (inputs.has_live && !inputs.has_histogram) group.form = Group::Form::number;
-    // Not even a stop sends half of a scrape.
-    groups[i] = Closer(table.timing(), now_ms, inputs.is_torn ? Occasion::usual : occasion)
-                    .close(group, inputs);
+    groups[i] = Closer(table.timing(), now_ms, occasion).close(group, inputs);
     ready += groups[i].is_ready ? 1U : 0U;
     ++here;
     groups[i].is_held_back = inputs.has_laggard;

@@ -42,6 +42,36 @@ uint32_t step_after(const Reading& last, const Reading& sample) {
 Counted Table::count(InputNumber number, const Reading& sample, const Buckets* histogram,
                      Replica replica) {
   if (sample.time_ms < 0 || sample.time_ms > time_max_ms) return Counted::invalid;
+  if (gathering_.id_of(number) == 0) return count_now(number, sample, histogram, replica);
+  // A part that comes by itself must have no say in the choice of the replica.
+  if (histogram != nullptr || sample.step_ms != 0 || !group_of(number).is_total()) {
+    gathering_.remove(number);
+  } else if (sample.time_ms > inputs_[number].reading.time_ms) {
+    const bool is_held = gathering_.hold(number, sample, replica, timing_);
+    count_released();
+    if (is_held) return Counted::yes;
+    if (std::isnan(sample.value)) replica = 0;
+  } else if (replica != 0) {
+    return Counted::duplicate;
+  }
+  return count_now(number, sample, histogram, replica);
+}
+
+void Table::count_released() {
+  for (const auto& [input, replica, sample] : gathering_.released()) {
+    if (const Counted counted = count_now(input, sample, nullptr, replica); counted != Counted::yes)
+      ++outcomes_[counted];
+  }
+  gathering_.released() = std::vector<Gathering::Released>();
+}
+
+void Table::finish_gathering(const OwnerTest& is_chosen) {
+  gathering_.hurry([&](InputNumber part) { return is_chosen(group_of(part).head.owner_key); });
+  count_released();
+}
+
+Counted Table::count_now(InputNumber number, const Reading& sample, const Buckets* histogram,
+                         Replica replica) {
   Reading& last = inputs_[number].reading;
   // What a series has counted while it was sent in another way mustn't count again.
   if (last.has_ended && last.arrived_s == 0 && sample.time_ms > last.time_ms) last = {};
@@ -83,6 +113,9 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
   if (is_total && std::isinf(sample.value)) return Counted::invalid;
   if (last.is_first && is_total && looks_like_start(last, histogram_of(number), sample))
     last.is_start = true;
+
+  if (sample.time_ms < first_time_ms_ && group.progress.sent_ms == never)
+    group.progress.skip_until(first_time_ms_);
 
   Reading next = sample;
   next.step_ms = step_after(last, sample) & Reading::step_max_ms;
@@ -134,7 +167,11 @@ Counted Table::count_increase(InputNumber number, const Reading& sample, const B
       const Forgotten& known = forgotten_[id % forgotten_.size()];
       if (known.id == id && known.value <= sample.value) return Counted::yes;
     }
-    span.closed_ms = owned_since_ms_;
+    span.closed_ms = std::max(owned_since_ms_, first_time_ms_);
+  } else if (span.from_ms < first_time_ms_) {
+    const Progress& progress = group_of(number).progress;
+    if (progress.sent_ms == never || progress.zero_ms >= first_time_ms_)
+      span.counted_ms = first_time_ms_;
   }
   const Buckets* before = histogram_of(number);
   Amount increase;

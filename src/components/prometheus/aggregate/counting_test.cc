@@ -136,9 +136,10 @@ TEST_CASE("one sample that leaps ahead of the clock doesn't silence a result") {
 }
 
 TEST_CASE("a histogram waits for the other buckets of a new series") {
+  const BatchTargetScope scope(nullptr, nullptr, {.may_be_partial = true});
   Bench bench(1s);
   int sent = 10;
-  bench.pass(40, [&](int second) {
+  bench.pass(50, [&](int second) {
     bench.push({{"h_bucket,le=1,pod=a", second}, {"h_bucket,le=2,pod=a", second}});
     if (second >= 10) bench.push({{"h_bucket,le=1,pod=b", second}});
     for (; second >= 20 && sent <= second; ++sent)
@@ -249,6 +250,43 @@ TEST_CASE("a stored total keeps its type, whatever others have declared for its 
   check_each_rate(bench.backend->histories.at("x_count,job=untyped"), 1);
 }
 
+TEST_CASE("a type that another node only recalls doesn't change a total") {
+  Bench owner(1s);
+  Bench other(1s);
+  const Label name{metric_name_label, "x_count"};
+  other.aggregator->restore_misleading_names({stable_hash({&name, 1})});
+  other.aggregator->place_groups([](uint64_t) { return false; }, [](uint64_t) { return true; });
+  owner.pass(30, [&](int second) {
+    (second < 15 ? owner : other)
+        .push_at(owner.now_ms(), {{"x_count,job=old,pod=a", 1e6 + second}});
+    other.push_at(owner.now_ms(), {{"x_count,job=new,pod=a", 5}});
+    owner.aggregator->take_records(other.aggregator->take_samples_for_others());
+  });
+  check_each_rate(owner.backend->histories.at("x_count,job=old"), 1);
+  CHECK(owner.backend->histories.at("x_count,job=new").back().value == 5);
+}
+
+TEST_CASE("a process without stored totals dates nothing before its predecessor has stopped") {
+  for (const int overlap : {0, 20}) {
+    Bench bench(1s);
+    bench.aggregator->restore("", overlap * 1s);
+    const int64_t first_ms = bench.now_ms() + int64_t{overlap} * 1000;
+    bench.pass(60, [&](int second) {
+      bench.push({{"c_total,pod=a", 1e6 + 10 * second}, {"g,pod=a", 5}});
+      bench.push_at(bench.now_ms() - 7500, {{"c_total,pod=b", 1e6 + 10 * second}, {"g,pod=b", 5}});
+    });
+    for (const char* name : {"c_total", "g"})
+      CHECK(bench.backend->histories.at(name).front().time_ms == first_ms);
+    check_each_rate(bench.backend->histories.at("c_total"), 20);
+  }
+}
+
+TEST_CASE("the pod of a Deployment is known by its name") {
+  CHECK(is_named_by_deployment("my-alloy-7c9d8f6b54-x2kqp"));
+  for (const char* other : {"", "alloy-0", "grafana-alloy-x2kqp", "alloy-29876545-x2kqp"})
+    CHECK_FALSE(is_named_by_deployment(other));
+}
+
 TEST_CASE("a gauge counts once if a marker overtakes its samples") {
   Bench bench(1s);
   bench.pass(20, [&](int second) {
@@ -263,6 +301,7 @@ TEST_CASE("a gauge counts once if a marker overtakes its samples") {
 }
 
 TEST_CASE("a stop doesn't send the buckets that are ahead of the others") {
+  const BatchTargetScope scope(nullptr, nullptr, {.may_be_partial = true});
   Bench bench(1s);
   bench.pass(30, [&](int second) {
     bench.push({{"h_bucket,le=1,pod=a", second}});

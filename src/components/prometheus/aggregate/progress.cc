@@ -63,19 +63,21 @@ void InputValues::add(const InputValues& other) {
 Counted Progress::spread(Amount increase, Span span, const Timing& timing) {
   Counted counted = Counted::yes;
   const int64_t closed_ms = std::max(sent_ms, span.closed_ms);
-  int64_t from_ms = span.from_ms;
+  int64_t from_ms = std::max(span.from_ms, span.counted_ms);
   begin_at(std::max(from_ms, closed_ms));
+  if (from_ms >= span.to_ms) return counted;
+  if (from_ms > span.from_ms)
+    increase.take(share_of(from_ms - span.from_ms, span.to_ms - span.from_ms));
   if (from_ms < closed_ms) {
     const int64_t missed_ms = std::min(span.to_ms, closed_ms) - from_ms;
     Amount missed = increase.take(share_of(missed_ms, span.to_ms - from_ms));
     const int64_t age_ms = std::min(closed_ms - from_ms, late_max_ms);
     if (!missed.take(share_of(closed_ms - age_ms - from_ms, missed_ms)).is_zero())
       counted = Counted::late;
-    if (!missed.is_zero()) {
-      if (!late.add(missed)) return Counted::invalid;
-      late_until_ms = std::max(late_until_ms,
-                               closed_ms + catch_up_factor * std::max(age_ms, timing.interval_ms));
-    }
+    if (!missed.is_zero() && !late.add(missed)) return Counted::invalid;
+    // An empty bucket keeps the same pace as the others of its histogram.
+    late_until_ms =
+        std::max(late_until_ms, closed_ms + catch_up_factor * std::max(age_ms, timing.interval_ms));
     if (span.to_ms <= closed_ms) return counted;
     from_ms = closed_ms;
   }

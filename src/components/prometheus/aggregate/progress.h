@@ -78,7 +78,8 @@ struct Progress {
   struct Span {
     int64_t from_ms = 0;
     int64_t to_ms = 0;
-    int64_t closed_ms = never;  // Nothing may be counted until this time, as before `sent_ms`.
+    int64_t closed_ms = never;   // Nothing may be counted until this time, as before `sent_ms`.
+    int64_t counted_ms = never;  // What lies before this time was up to another process.
     int64_t step_ms = 0;
     int64_t arrived_ms = 0;
   };

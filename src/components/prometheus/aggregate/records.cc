@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
+#include <cstring>
 
 #include "base/protobuf.h"
 
@@ -31,6 +32,8 @@ enum RecordField : uint8_t {
   contest_field,
   shared_field,
   copy_field,
+  recalled_field,
+  gathering_id_field,
 };
 
 double read_double(ProtobufReader& in) { return std::bit_cast<double>(in.fixed(8)); }
@@ -188,6 +191,12 @@ bool read_field(const ProtobufReader& in, Record& record) {
     case copy_field:
       if (record.progress) record.progress->is_copy = true;
       return true;
+    case recalled_field:
+      record.head.is_recalled = true;
+      return true;
+    case gathering_id_field:
+      if (!record.inputs.empty()) record.inputs.back().gathering_id = in.number();
+      return true;
     case contest_field:
       record.is_contested = true;
       return true;
@@ -223,6 +232,7 @@ void RecordWriter::begin(const RecordHead& head, const Series& result, const Rul
   protobuf::append_fixed64_field(record_, rule_key_field, head.rule_key);
   protobuf::append_varint_field(record_, declared_field, static_cast<uint64_t>(head.declared));
   if (head.is_shared) protobuf::append_varint_field(record_, shared_field, 1);
+  if (head.is_recalled) protobuf::append_varint_field(record_, recalled_field, 1);
   if (rule != nullptr) protobuf::append_bytes_field(record_, recipe_field, rule->recipe);
 }
 
@@ -269,16 +279,31 @@ void RecordWriter::add_windows(const Progress& progress) {
 
 void RecordWriter::add_input(uint64_t id, const Reading& reading, const Buckets* histogram,
                              Replica replica) {
-  field_.clear();
-  field_.append(reinterpret_cast<const char*>(&id), sizeof id);
-  append_double(field_, reading.value);
-  append_varint(field_, zigzag(reading.time_ms));
-  append_varint(field_, reading.arrived_s);
-  append_varint(field_, (reading.has_ended ? 1U : 0U) | (reading.is_first ? 2U : 0U) |
-                            (reading.is_start ? 4U : 0U) | uint64_t{reading.step_ms} << 3);
-  if (histogram != nullptr) write_buckets(field_, *histogram);
-  protobuf::append_bytes_field(record_, replica != 0 ? replica_input_field : input_field, field_);
+  // This runs for each series at each closing, so the text grows only once.
+  char bytes[48];
+  char* const fields = bytes + 2;
+  std::memcpy(fields, &id, 8);
+  std::memcpy(fields + 8, &reading.value, 8);
+  char* end = protobuf::write_varint(fields + 16, zigzag(reading.time_ms));
+  end = protobuf::write_varint(end, reading.arrived_s);
+  end = protobuf::write_varint(end, (reading.has_ended ? 1U : 0U) | (reading.is_first ? 2U : 0U) |
+                                        (reading.is_start ? 4U : 0U) |
+                                        uint64_t{reading.step_ms} << 3);
+  const RecordField field = replica != 0 ? replica_input_field : input_field;
+  if (histogram == nullptr) {
+    bytes[0] = static_cast<char>(field << 3 | static_cast<int>(WireType::bytes));
+    bytes[1] = static_cast<char>(end - fields);
+    record_.append(bytes, static_cast<size_t>(end - bytes));
+  } else {
+    field_.assign(fields, end);
+    write_buckets(field_, *histogram);
+    protobuf::append_bytes_field(record_, field, field_);
+  }
   if (replica != 0) protobuf::append_varint_field(record_, replica_field, replica);
+}
+
+void RecordWriter::add_gathering_id(uint64_t id) {
+  if (id != 0) protobuf::append_fixed64_field(record_, gathering_id_field, id);
 }
 
 void RecordWriter::add_contest() { protobuf::append_varint_field(record_, contest_field, 1); }

@@ -37,6 +37,7 @@ struct RecordHead {
   uint64_t rule_key = 0;
   Kind declared = Kind::unknown;  // What the metadata says.
   bool is_shared = false;         // It has series of targets that the nodes share.
+  bool is_recalled = false;       // The type was declared only for other results of its name.
 };
 
 struct Record {
@@ -44,6 +45,7 @@ struct Record {
     uint64_t id = 0;
     Reading reading;
     std::optional<Buckets> histogram;
+    uint64_t gathering_id = 0;  // See gathering.h.
   };
 
   RecordHead head;
@@ -65,6 +67,8 @@ class RecordWriter {
   void add_windows(const Progress& progress);
   void add_input(uint64_t id, const Reading& reading, const Buckets* histogram,
                  Replica replica = 0);
+  // It belongs to the last input.
+  void add_gathering_id(uint64_t id);
   void add_contest();
   size_t size() const { return record_.size(); }
   void end(std::string& out);

@@ -62,7 +62,10 @@ Results::Results(Table& table, const Closings& closings, int64_t now_ms) : batch
     Subject subject{.table = table, .group = group};
     const bool needs_inputs = !group.is_total() || group.form != Group::Form::number ||
                               (group.rule && group.rule->has_statistics());
-    for (const InputNumber number : needs_inputs ? inputs : inputs.first(0)) {
+    if (!needs_inputs) inputs = {};
+    table.prefetch_inputs(inputs);
+    subject.live.reserve(inputs.size());
+    for (const InputNumber number : inputs) {
       const Reading& reading = table.input(number).reading;
       if (reading.time_ms == never || reading.has_ended ||
           table.is_idle(table.input(number), now_s))

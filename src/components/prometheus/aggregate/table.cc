@@ -67,7 +67,7 @@ void Table::declare(Group& group, Kind told, int64_t now_ms) {
     return now_ms - time_s * 1000 >
            2 * std::max<int64_t>(group.step_ms, timing_.interval_ms) + timing_.delay_max_ms;
   };
-  const bool was_recalled = std::exchange(group.is_recalled, false);
+  const bool was_recalled = std::exchange(group.head.is_recalled, false);
   if (told == group.head.declared) {
     group.agreed_s = now_s;
     if (is_past(group.disputed_s)) group.disputed_s = 0;
@@ -92,6 +92,13 @@ void Table::declare(Group& group, Kind told, int64_t now_ms) {
   if (!progress.windows.empty()) progress.skip_until(progress.windows.back().end_ms + 1);
   progress.late = {};
   progress.must_restart = true;
+}
+
+void Table::offer_type(Group& group, const RecordHead& head, int64_t now_ms) {
+  if (!head.is_recalled) return declare(group, head.declared, now_ms);
+  if (group.has_state || group.head.declared != Kind::unknown) return;
+  group.head.declared = head.declared;
+  group.head.is_recalled = true;
 }
 
 void Table::set_rules(std::vector<RulePointer> rules) {
@@ -158,9 +165,9 @@ GroupNumber Table::find_or_add_group(std::span<const Label> result) {
   group.guessed = guess_kind(result);
   group.head.declared = labelled_kind(result);
   const Label name{metric_name_label, value_of(result, metric_name_label)};
-  group.is_recalled =
+  group.head.is_recalled =
       group.head.declared == Kind::unknown && misleading_names_.contains(stable_hash({&name, 1}));
-  if (group.is_recalled)
+  if (group.head.is_recalled)
     group.head.declared = guess_kind({&name, 1}) == Kind::gauge ? Kind::counter : Kind::gauge;
   group.is_part = is_histogram_part(result);
   group.is_here = is_here_(group.head.owner_key);
@@ -227,7 +234,7 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
   const GroupNumber number = find_or_add_group(record.labels);
   Group& group = groups_[number];
   offer_rule(group, record);
-  if (!group.has_state && std::exchange(group.is_recalled, false))
+  if (!group.has_state && std::exchange(group.head.is_recalled, false))
     group.head.declared = Kind::unknown;
   if (group.head.declared == Kind::unknown) declare(group, record.head.declared, now_ms);
   const Progress& theirs = *record.progress;
@@ -267,6 +274,7 @@ void Table::adopt_input(const Record& record, const Record::Input& input, int64_
   Reading& reading = inputs_[number].reading;
   if (input.reading.time_ms <= reading.time_ms) return;
   reading = input.reading;
+  if (input.gathering_id != 0) gathering_.adopt(number, input.gathering_id);
   // The time on disk or on the way doesn't make a sample overdue.
   const int64_t away_s = std::max(now_ms - record.progress->written_ms, int64_t{0}) / 1000;
   if (reading.arrived_s != 0)
@@ -279,6 +287,7 @@ void Table::write(const OwnerTest& is_chosen, int64_t now_ms, std::string& out) 
   RecordWriter writer(store_->pool());
   for_each_group([&](const Group& group, std::span<const InputNumber> inputs) {
     if (!group.has_state || !is_chosen(group.head.owner_key)) return;
+    prefetch_inputs(inputs);
     auto next = inputs.begin();
     do {
       writer.begin(group.head, *group.result, group.rule.get());
@@ -287,8 +296,10 @@ void Table::write(const OwnerTest& is_chosen, int64_t now_ms, std::string& out) 
       const size_t head_bytes = writer.size();
       for (; next != inputs.end() && writer.size() - head_bytes < record_bytes_max; ++next) {
         const Input& input = inputs_[*next];
-        if (input.reading.time_ms != never)
-          writer.add_input(input.id, input.reading, histogram_of(*next));
+        if (input.reading.time_ms == never) continue;
+        writer.add_input(input.id, input.reading, histogram_of(*next));
+        if (const uint64_t id = gathering_.id_of(*next); id != 0 && gathering_.is_member(*next))
+          writer.add_gathering_id(id);
       }
       writer.end(out);
     } while (next != inputs.end());
@@ -297,11 +308,12 @@ void Table::write(const OwnerTest& is_chosen, int64_t now_ms, std::string& out) 
 
 void Table::give_up(const OwnerTest& is_chosen) {
   for_each_group([&](Group& group, std::span<const InputNumber> inputs) {
-    if (!group.has_state || !is_chosen(group.head.owner_key)) return;
+    if (!is_chosen(group.head.owner_key)) return;
     // The inputs stay without values. Those of this node's targets still lead to their group.
     for (const InputNumber number : inputs) {
       inputs_[number].reading = {.arrived_s = inputs_[number].reading.arrived_s};
       histograms_.erase(number);
+      gathering_.remove(number);
     }
     group.progress = {};
     group.has_state = false;
@@ -310,6 +322,7 @@ void Table::give_up(const OwnerTest& is_chosen) {
 
 void Table::postpone(uint32_t pause_s, uint32_t now_s) {
   woke_ms_ = int64_t{now_s} * 1000;
+  gathering_.postpone(pause_s, now_s);
   for (Input& input : inputs_) {
     if (input.reading.arrived_s == 0) continue;
     const uint64_t arrived_s = uint64_t{input.reading.arrived_s} + pause_s;
@@ -327,7 +340,9 @@ void Table::forget_idle(uint32_t now_s, Room room) {
     const bool is_needless = room == Room::lacking
                                  ? reading.has_ended || is_idle(inputs_[number], now_s)
                                  : is_idle(inputs_[number], now_s) && !may_be_slow;
-    if (is_needless) remove_input(number);
+    if (is_needless && (int64_t{now_s} - gathering_.arrived_s(number)) * 1000 >
+                           timing_.stale_after_ms + timing_.delay_max_ms)
+      remove_input(number);
   }
   for (GroupNumber number = 1; number < groups_.size(); ++number) {
     Group& group = groups_[number];
@@ -351,6 +366,7 @@ void Table::remove_input(InputNumber number) {
   input_ids_.erase(inputs_[number].id, number);
   histograms_.erase(number);
   if (number < choices_.size()) choices_[number] = {};
+  gathering_.set_id(number, 0);
   inputs_[number] = {};
   free_inputs_.push_back(number);
 }

@@ -11,18 +11,26 @@
 #include <unordered_map>
 #include <vector>
 
+#include "components/prometheus/aggregate/gathering.h"
 #include "components/prometheus/aggregate/replica_choice.h"
 #include "components/prometheus/aggregate/rule_index.h"
 #include "signals/id_table.h"
 
 namespace alloy::prometheus::aggregate {
 
-// Both kinds of numbers begin at 1, and are reused.
-using InputNumber = uint32_t;
+// It begins at 1, and is reused.
 using GroupNumber = uint32_t;
 
 // The longest time between two samples that is taken for a series' usual step.
 inline constexpr int64_t learned_step_max_ms = 60 * 60'000;
+
+inline void prefetch(const void* begin, size_t bytes) {
+  constexpr size_t cache_line_bytes = 64;
+  const auto* const first = static_cast<const char*>(begin);
+  for (size_t offset = 0; offset < bytes; offset += cache_line_bytes)
+    __builtin_prefetch(first + offset);
+  if (bytes > 0) __builtin_prefetch(first + bytes - 1);
+}
 
 struct Input {
   static constexpr uint32_t no_slot = UINT32_MAX;
@@ -75,13 +83,11 @@ struct Group {
   bool is_rule_matched = false;  // A series has led here by `rule` since the rules changed.
   bool asks_type = false;  // The next sample looks whether its sender has named a type by now.
   bool has_replicas = false;
-  bool is_recalled = false;   // Its type was declared only for other results of its name.
   bool is_own_input = false;  // A matched series has the labels of the result.
   // While senders disagree about the type, these say when each side was last heard.
   // Otherwise the second is 0.
   uint32_t agreed_s = 0;
   uint32_t disputed_s = 0;
-  uint32_t uneven_s = 0;  // Since when the parts of its histogram differ in their inputs, or 0.
   uint32_t inputs = 0;
   uint32_t step_ms = 0;  // The longest step of its inputs at the last look.
   // How often the inputs have risen and fallen, which tells whether a guessed type is plausible.
@@ -128,6 +134,8 @@ class Table {
   void offer_rule(Group& group, const Record& record);
   // Takes the type that a sender names. It replaces another only when nobody names that any more.
   void declare(Group& group, Kind told, int64_t now_ms);
+  // The same for the type in another node's sample.
+  void offer_type(Group& group, const RecordHead& head, int64_t now_ms);
   // The hashes of the names that suggest another type than their senders have declared. A type may
   // come a minute after the first samples, and a counter that is taken for a gauge makes a spike.
   std::set<uint64_t>& misleading_names() { return misleading_names_; }
@@ -135,6 +143,27 @@ class Table {
   // Counts a sample. `histogram` is null for a float or a staleness marker.
   Counted count(InputNumber number, const Reading& sample, const Buckets* histogram,
                 Replica replica);
+  Gathering& gathering() { return gathering_; }
+  // Counts what the gathering has released.
+  void count_released();
+  // Returns how many of those samples have had each outcome other than `yes`, once.
+  std::map<Counted, size_t> take_outcomes() { return std::exchange(outcomes_, {}); }
+  // Counts what has been gathered for the chosen groups, as far as it is complete.
+  void finish_gathering(const OwnerTest& is_chosen);
+  // Another process may have sent the same results until then, so new ones begin no earlier.
+  void set_first_time(int64_t time_ms) { first_time_ms_ = time_ms; }
+  // The groups of a scrape lie all over the memory. These load what count() will need.
+  void prefetch_group(InputNumber number) const {
+    prefetch(&groups_[inputs_[number].group], sizeof(Group));
+  }
+  void prefetch_windows(InputNumber number) const {
+    const std::vector<Window>& windows = groups_[inputs_[number].group].progress.windows;
+    prefetch(windows.data(), std::min(windows.size(), size_t{3}) * sizeof(Window));
+  }
+  // The inputs of a group are as far apart.
+  void prefetch_inputs(std::span<const InputNumber> numbers) const {
+    for (const InputNumber number : numbers) prefetch(&inputs_[number], sizeof(Input));
+  }
   // Adds an input's last value to the open intervals that end from `from_ms` to before `until_ms`.
   void add_last_value(InputNumber number, int64_t from_ms, int64_t until_ms);
   void add_value(InputNumber number, InputValues& values);
@@ -193,6 +222,8 @@ class Table {
   void adopt_input(const Record& record, const Record::Input& input, int64_t now_ms);
   void remove_input(InputNumber number);
 
+  Counted count_now(InputNumber number, const Reading& sample, const Buckets* histogram,
+                    Replica replica);
   Counted count_chosen(InputNumber number, const Reading& sample, const Buckets* histogram);
   Counted count_end(InputNumber number, const Reading& marker);
   Counted count_increase(InputNumber number, const Reading& sample, const Buckets* histogram);
@@ -207,6 +238,7 @@ class Table {
   int64_t owned_since_ms_;
   int64_t placed_ms_ = 0;  // When the owners in a cluster last changed.
   int64_t woke_ms_ = 0;
+  int64_t first_time_ms_ = 0;
   bool may_lose_targets_ = false;
   std::string node_label_;
   std::set<uint64_t> misleading_names_;
@@ -223,6 +255,8 @@ class Table {
   std::vector<Forgotten> forgotten_;
   std::unordered_map<InputNumber, Buckets> histograms_;
   std::vector<ReplicaChoice> choices_;  // The index is the input. It is empty without replicas.
+  Gathering gathering_;
+  std::map<Counted, size_t> outcomes_;
 
   std::vector<Group> groups_ = std::vector<Group>(1);
   std::vector<GroupNumber> free_groups_;

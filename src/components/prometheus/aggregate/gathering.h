@@ -1,0 +1,95 @@
+// Holds back the parts of a pushed classic histogram until all those of one scrape have arrived.
+//
+// The shards of a sender deliver them in different requests. The table gets a scrape whole or not
+// at all, so whatever it decides, it decides alike for all buckets. Leaving a scrape out loses
+// nothing, because the next one contains its counts.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <unordered_map>
+#include <vector>
+
+#include "components/prometheus/aggregate/records.h"
+
+namespace alloy::prometheus::aggregate {
+
+// It begins at 1, and is reused.
+using InputNumber = uint32_t;
+
+class Gathering {
+ public:
+  struct Released {
+    InputNumber input = 0;
+    Replica replica = 0;
+    Reading sample;
+  };
+  // A histogram that has samples here.
+  struct Pending {
+    InputNumber input = 0;  // One of its parts.
+    int64_t oldest_ms = 0;
+    uint32_t arrived_s = 0;  // When its newest scrape began to arrive.
+  };
+
+  // The parts of one histogram have the same id. It is 0 for an input that needn't wait for others.
+  void set_id(InputNumber input, uint64_t id);
+  uint64_t id_of(InputNumber input) const { return input < ids_.size() ? ids_[input] : 0; }
+  bool knows(uint64_t id) const { return histograms_.contains(id); }
+  // Tells whether the other parts of its histogram wait for the input.
+  bool is_member(InputNumber input) const;
+  // Adds a part from stored totals, which name all parts of their histograms.
+  void adopt(InputNumber input, uint64_t id);
+  // Drops the input's samples, and waits for it no longer.
+  void remove(InputNumber input);
+
+  // Returns false if the sample needn't wait.
+  bool hold(InputNumber input, const Reading& sample, Replica replica, const Timing& timing);
+  // Releases what is complete by now, and drops what the last counted sample has overtaken.
+  std::vector<Pending> review(uint32_t now_s,
+                              const std::function<int64_t(InputNumber)>& counted_until_ms);
+  // Stops waiting for unknown parts of the chosen histograms, because their totals are leaving.
+  void hurry(const std::function<bool(InputNumber)>& is_chosen);
+  // Returns when the newest scrape of the input's histogram began to arrive, or 0 if none waits.
+  uint32_t arrived_s(InputNumber input) const;
+  void postpone(uint32_t pause_s, uint32_t now_s);
+  // The caller counts these samples in order, and clears them.
+  std::vector<Released>& released() { return released_; }
+
+ private:
+  struct Held {
+    InputNumber input = 0;
+    bool is_first = false;
+    bool is_start = false;
+    double value = 0;
+  };
+  struct Scrape {
+    uint32_t arrived_s = 0;
+    std::vector<Held> samples;  // They are sorted by input.
+  };
+  using Scrapes = std::map<std::pair<Replica, int64_t>, Scrape>;
+  struct Histogram {
+    std::vector<InputNumber> parts;  // They are sorted.
+    Scrapes scrapes;
+    uint32_t known_from_s = 0;  // Until then, further parts may appear. It is 0 afterwards.
+    uint32_t arrived_s = 0;
+    int64_t waited_ms = 0;   // How long scrapes have kept coming since the last complete one.
+    uint8_t failures = 0;    // How often in a row that has taken too long.
+    bool is_proven = false;  // Its last complete scrape had values.
+  };
+
+  static bool join(Histogram& histogram, InputNumber input);
+  void note_new_scrape(Histogram& histogram, uint32_t now_s, const Timing& timing);
+  void release_all(Histogram& histogram);
+  void release_complete(Histogram& histogram);
+  void release(Histogram& histogram, Scrapes::iterator scrape);
+  void pass_on(const Scrapes::value_type& scrape, const Held& held);
+  void leave(Histogram& histogram, InputNumber input);
+  Scrapes::iterator drop(Histogram& histogram, Scrapes::iterator scrape);
+
+  std::vector<uint64_t> ids_;  // The index is the input.
+  std::unordered_map<uint64_t, Histogram> histograms_;
+  std::vector<Released> released_;
+  size_t held_bytes_ = 0;
+};
+
+}  // namespace alloy::prometheus::aggregate
