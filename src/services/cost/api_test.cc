@@ -197,17 +197,29 @@ TEST_CASE_FIXTURE(CostFixture,
        {"sum(rate(a_total[5m])) > $limit", "SUM BY\n(job) (8 * rate(a_total{code='500'}[1h]) / 2)",
         "sum(increase(a_total[$__range] offset $shift)) without (pod, x)", "absent(a_total)",
         "topk($n, sum by (le) (rate({'a_total', pod=~'.*'}[5m])))", "a_total{job='other'}",
-        "b # a_total", "label_values(a_total, job)", "b / on (a_total) c{d='a_total'}"})
+        "b # a_total", "sum(rate(a_total[5m] offset 3m)) < 9", "label_values(a_total, job)",
+        "b / on (a_total) c{d='a_total'}"})
     CHECK_MESSAGE(!breaks(rule, query), query);
-  for (const std::string_view query :
-       {"rate(a_total[5m])", "sum(rate(a_total[5m])) by (pod)",
-        "sum without (x) (rate(a_total[5m]))", "sum(rate(a_total{pod=~'$pod'}[5m]))",
-        "max(rate(a_total[5m]))", "sum(a_total)", "sum(rate(a_total[5m]) > 1)",
-        "sum(1 / rate(a_total[5m]))", "sum(rate(a_total[1m]))",
-        "sum(rate(a_total[5m]) * on (pod) b)", "sum by ($x) (rate(a_total[5m]))",
-        "sum(rate(a_total{$filter}[5m]))", "count({__name__=~'a_.*'})", "{pod='1'}", "a_${kind}",
-        "sum(rate(a_total[60]))", "sum(rate(a_total[1m:10s]))", "a_total{code='unseen'} > 0",
-        "label_values(a_total, pod)"})
+  for (const std::string_view query : {"rate(a_total[5m])",
+                                       "sum(rate(a_total[5m])) by (pod)",
+                                       "sum without (x) (rate(a_total[5m]))",
+                                       "sum(rate(a_total{pod=~'$pod'}[5m]))",
+                                       "max(rate(a_total[5m]))",
+                                       "sum(a_total)",
+                                       "sum(rate(a_total[5m]) > 1)",
+                                       "sum(1 / rate(a_total[5m]))",
+                                       "sum(rate(a_total[1m]))",
+                                       "sum(rate(a_total[5m]) * on (pod) b)",
+                                       "sum by ($x) (rate(a_total[5m]))",
+                                       "sum(rate(a_total{$filter}[5m]))",
+                                       "count({__name__=~'a_.*'})",
+                                       "{pod='1'}",
+                                       "a_${kind}",
+                                       "sum(rate(a_total[60]))",
+                                       "sum(rate(a_total[1m:10s]))",
+                                       "a_total{code='unseen'} > 0",
+                                       "label_values(a_total, pod)",
+                                       "sum(rate(a_total[5m])) <= 9"})
     CHECK_MESSAGE(breaks(rule, query), query);
   scrape("g", "123");
   for (const char* query : {"sum(delta(g[5m]))", "sum(deriv(g[5m]))", "sum(rate(g[5m]))"})

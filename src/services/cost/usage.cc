@@ -119,6 +119,10 @@ class UseFinder {
   Result<std::vector<Use>> find() {
     for (; place_ < tokens_.size(); ++place_) TRY(step(tokens_[place_]));
     if (frames_.size() > 1) return fail("unclosed left parenthesis");
+    const auto has = [this](std::string_view text) {
+      return contains(tokens_, text, &QueryToken::text);
+    };
+    if (uses_.size() == 1) uses_[0].has_floor = (has("<") || has("<=")) && !has("offset");
     return std::move(uses_);
   }
   bool has_unknown_metric() const { return has_unknown_metric_; }
@@ -274,6 +278,8 @@ std::optional<std::string> Use::objection_to_totals() const {
   if (reads_increase && has_gauge_name)
     return R"(reads it as a counter, so the rule needs type = "counter")";
   if (has_short_range) return "has a range below 5m, too short for a result per minute";
+  if (has_floor && reads_increase)
+    return "looks for a low rate, which needs offset 3m, since totals lag";
   return std::nullopt;
 }
 

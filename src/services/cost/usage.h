@@ -43,6 +43,7 @@ struct Use {
   std::optional<Grouping> sum = {};  // Set if only a sum of the series matters.
   bool reads_values = true;          // Otherwise, only their increase or presence matters.
   bool has_short_range = false;
+  bool has_floor = false;  // The query asks whether it is below a number right now.
   bool has_counter_name = false;
   bool has_gauge_name = false;
   bool reads_increase = false;  // Of numbers, not of native histograms.
