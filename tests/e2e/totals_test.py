@@ -192,8 +192,12 @@ class Sources(Story):
         def sums():
             push(port, otlp_sum("thread.count", [point(pod, asDouble=40) for pod in "ab"], is_monotonic=False),
                  otlp_sum("jobs", [point(pod, asDouble=100, startTimeUnixNano=started) for pod in "abcdef"]))
-            return self.sink.values(prefix + "thread_count") and 600 in self.sink.values(prefix + "jobs_total")
-        eventually(sums, 120, "both sums")
+            push(port, otlp_sum("old", [point("a", asDouble=LIFE, startTimeUnixNano=started)]),
+                 {"name": "scraped_total", "gauge": {"dataPoints": [point("a", asDouble=LIFE)]},
+                  "metadata": [{"key": "prometheus.type", "value": {"stringValue": "unknown"}}]})
+            return all(self.sink.values(prefix + name) for name in ("thread_count", "old_total", "scraped_total")) and 600 in self.sink.values(prefix + "jobs_total")
+        eventually(sums, 120, "the sums")
+        self.assertEqual(set(self.sink.values(prefix + "old_total") + self.sink.values(prefix + "scraped_total")), {0})
         self.assertEqual(set(self.sink.values(prefix + "thread_count")), {80})
 
     def test_remote_write_brings_types(self):

@@ -11,7 +11,8 @@
 namespace alloy::prometheus::aggregate {
 namespace {
 
-// A larger first value may be the whole life of an old counter that a target only shows at times.
+// A larger first value may be the whole life of an old counter that a target only shows at times,
+// or whose sender names its own start as the start time.
 constexpr double new_counter_max = 1000;
 
 int64_t milliseconds_of(Duration time) { return time / 1ms; }
@@ -165,20 +166,31 @@ void Aggregator::sort_out_descriptions(const MetricBatch& batch, Passed& passed)
 void Aggregator::count_known_starts(const MetricBatch& batch) {
   const auto starts = current_batch_facts().starts;
   if (starts.empty()) return;
-  std::unordered_map<const Series*, const Series*> news;
-  const auto note_if_new = [&](const Series& series) {
+  std::unordered_map<const Series*, std::pair<const Series*, double>> news;
+  const auto note_if_new = [&](const Series& series, double value) {
     mutex_.assume_held();
     const InputNumber input = find(series).input;
     if (input != 0 && table_.input(input).reading.time_ms == never)
-      news[&sent_series(series)] = &series;
+      news[&sent_series(series)] = {&series, value};
   };
-  for (const Sample& sample : batch.samples) note_if_new(*sample.series);
-  for (const HistogramSample& sample : batch.histograms) note_if_new(*sample.series);
-  for (const CreatedTimestamp& start : starts) {
-    const auto found = news.find(start.series);
+  for (const Sample& sample : batch.samples) note_if_new(*sample.series, sample.value);
+  for (const auto& [series, time_ms, histogram] : batch.histograms)
+    note_if_new(*series, histogram->is_float ? histogram->count_float
+                                             : static_cast<double>(histogram->count));
+  // All parts of a histogram are judged by its largest count, and by its sum only if it has none.
+  std::map<std::pair<uint64_t, int64_t>, std::pair<bool, double>> largest;
+  std::vector<std::pair<CreatedTimestamp, const double*>> judged;
+  for (const auto& [sent, created_ms, time_ms] : starts) {
+    const auto found = news.find(sent);
     if (found == news.end()) continue;
-    count_start({found->second, start.created_ms, start.sample_timestamp_ms}, StartSource::facts);
+    const auto [series, value] = found->second;
+    const Group& group = table_.group_of(find(*series).input);
+    auto& size = largest[{group.is_part ? group.head.owner_key : series->uid(), created_ms}];
+    size = std::max(size, {!store_.label(*series, metric_name_label).ends_with("_sum"), value});
+    judged.push_back({{series, created_ms, time_ms}, &size.second});
   }
+  for (const auto& [start, size] : judged)
+    if (*size <= new_counter_max) count_start(start, StartSource::facts);
 }
 
 // The series was zero at its start. A start that a backend wouldn't get isn't taken for a reset.

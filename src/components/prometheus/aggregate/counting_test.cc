@@ -211,6 +211,25 @@ TEST_CASE("a start time doesn't count again what has been sent") {
   CHECK(std::ranges::max(rates_of(bench.backend->histories.at("c_total"))) == 0);
 }
 
+TEST_CASE("the count of a histogram decides for all its parts whether a start time is believed") {
+  for (const double count : {900, 1100}) {
+    Bench bench(1s);
+    std::vector<SeriesRef> kept;
+    std::vector<CreatedTimestamp> starts;
+    const sample_text::Values values = {
+        {"h_sum,pod=a", 1e9}, {"h_bucket,le=1,pod=a", 5}, {"h_count,pod=a", count}};
+    for (const auto& [name, value] : values) {
+      kept.push_back(sample_text::series_named(bench.store, name));
+      starts.push_back({kept.back().get(), bench.now_ms(), bench.now_ms() + 2000});
+    }
+    bench.pass(2);
+    const BatchTargetScope scope(nullptr, nullptr, {.starts = starts});
+    bench.pass(5, [&](int) { bench.push(values); });
+    for (const char* name : {"h_sum", "h_bucket,le=1", "h_count"})
+      CHECK((bench.backend->histories.at(name).back().value > 0) == (count < 1000));
+  }
+}
+
 TEST_CASE("a result that makes up for late samples has no points while all its series are silent") {
   Bench bench(1s);
   bench.pass(200, [&](int second) {

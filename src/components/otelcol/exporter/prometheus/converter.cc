@@ -324,7 +324,11 @@ void Converter::add_metric(const otlp::Metric& metric) {
                                                  : FamilyType::gauge,
                .help = metric.description,
                .unit = metric.unit};
-  types_.add(texts_.emplace_back(name_), metadata_.type);
+  // A scraped metric of unknown type travels as a gauge, although it may be a counter.
+  const otlp::AnyValue* const scraped_as = metric.metadata.find("prometheus.type");
+  if (!metric.gauge.exists() || scraped_as == nullptr ||
+      *scraped_as != otlp::AnyValue::text("unknown"))
+    types_.add(texts_.emplace_back(name_), metadata_.type);
   if (metric.gauge.exists()) {
     each(metric.gauge.read(), [this](const auto& point) { add_number(point); });
   } else if (metric.sum.exists()) {
