@@ -136,6 +136,7 @@ class Limiter final : public MetricsRelay, public CountTolerance {
     is_enforced_ = arguments.enforce;
     ledger_.set_limits({arguments.label, arguments.max_series, arguments.overrides});
   }
+  void stop_taking() { ExportedReceiver::close(); }
   void end() {
     close();
     overflow_.set_receivers({});
@@ -143,7 +144,6 @@ class Limiter final : public MetricsRelay, public CountTolerance {
   void release_idle(SteadyTime last_seen_before) {
     const MutexLock lock(mutex_);
     ledger_.release_idle(last_seen_before);
-    dropped_.add(static_cast<double>(ledger_.take_dropped()));
   }
   bool restore(std::string_view places) {
     const MutexLock lock(mutex_);
@@ -157,6 +157,7 @@ class Limiter final : public MetricsRelay, public CountTolerance {
       return std::nullopt;
     return ledger_.places(clock_.steady());
   }
+  void pass_waiting(SteadyTime now);
   std::vector<AccountInfo> largest_accounts();
   bool takes_inexact_counts() override { return fanout().takes_inexact_counts(); }
 
@@ -181,7 +182,7 @@ Result<> Limiter::take(const MetricBatch& batch) {
   const bool all_fit = note_all(batch);
   using enum Ledger::Histograms;
   // A series that gets a place ends in the overflow, or it would count twice.
-  auto [markers, kept] = ledger_.admit_noted(
+  const std::vector<Sample> markers = ledger_.admit_noted(
       clock_.steady(), current_batch_facts().may_be_partial ? may_arrive_apart : arrive_whole);
   if (all_fit || !is_enforced_) {
     lock.unlock();
@@ -189,9 +190,7 @@ Result<> Limiter::take(const MetricBatch& batch) {
   }
   BatchSide within;
   BatchSide over;
-  size_t samples =
-      batch.samples.size() + batch.histograms.size() + kept.size() + ledger_.take_dropped();
-  within.samples = std::move(kept);
+  size_t samples = batch.samples.size() + batch.histograms.size();
   within.add(batch, std::not_fn(std::bind_front(&Ledger::is_refused, &ledger_)));
   if (overflow_.has_receivers()) {
     over.add(batch, std::bind_front(&Ledger::is_refused, &ledger_));
@@ -202,6 +201,23 @@ Result<> Limiter::take(const MetricBatch& batch) {
   if (overflow_.has_receivers()) samples -= pass_overflow(over.in_place_of(batch), markers);
   dropped_.add(static_cast<double>(samples - within.size()));
   return fanout().receive(within.in_place_of(batch));
+}
+
+// The lock keeps newer samples of these series from overtaking. Receivers can't call back, since a
+// pipeline has no cycles.
+void Limiter::pass_waiting(SteadyTime now) {
+  constexpr size_t samples_per_batch = 10'000;
+  const MutexLock lock(mutex_);
+  const auto [kept, markers] = ledger_.admit_waiting(now);
+  const BatchTargetScope scope(nullptr, nullptr, {.may_be_partial = true});
+  size_t dropped = ledger_.take_dropped();
+  for (size_t done = 0; done < kept.size(); done += samples_per_batch) {
+    const auto samples =
+        std::span(kept).subspan(done, std::min(samples_per_batch, kept.size() - done));
+    if (!fanout().receive({.samples = samples})) dropped += samples.size();
+  }
+  if (is_enforced_ && !markers.empty() && overflow_.has_receivers()) pass_overflow({}, markers);
+  dropped_.add(static_cast<double>(dropped));
 }
 
 // Returns the number of samples that were taken.
@@ -328,6 +344,7 @@ Task<> Budget::run(StopToken stop) {
   SteadyTime next_save{};
   while (co_await clock().sleep(1s, stop) == Wake::elapsed) {
     const SteadyTime now = clock().steady();
+    limiter_->pass_waiting(now);
     if (now >= next_review) {
       next_review = now + std::min(review_interval, stale_after_ / 8);
       limiter_->release_idle(now - stale_after_);
@@ -337,6 +354,8 @@ Task<> Budget::run(StopToken stop) {
     const size_t bytes = co_await save();
     next_save = now + std::chrono::seconds(std::min<size_t>(bytes / saved_bytes_per_second, 60));
   }
+  limiter_->stop_taking();
+  limiter_->pass_waiting(SteadyTime::max());
   limiter_->end();
   co_await save();
 }

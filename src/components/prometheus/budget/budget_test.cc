@@ -114,6 +114,21 @@ TEST_CASE_FIXTURE(Fixture, "histograms from shards fill a budget whole, with all
         6 * (1200 - backend->times.size()));
 }
 
+TEST_CASE_FIXTURE(Fixture, "a histogram that is pushed once passes if it fits") {
+  REQUIRE(update("max_series = 4").has_value());
+  harness.start();
+  const BatchTargetScope scope(nullptr, nullptr, {.may_be_partial = true});
+  const auto sleeps = [&] { return harness.clock().sleepers() == 1; };
+  CHECK(passing("h_count h_sum") == "");
+  REQUIRE(harness.wait_until(sleeps));
+  harness.clock().advance(10s);
+  REQUIRE(harness.wait_until(sleeps));
+  CHECK(next->take() == Texts{{"h_count", "1"}, {"h_sum", "1"}});
+  CHECK(passing("i_count i_sum") == "");
+  harness.stop();
+  CHECK(next->take() == Texts{{"i_count", "1"}, {"i_sum", "1"}});
+}
+
 TEST_CASE_FIXTURE(Fixture, "prometheus.budget exempts only what a scrape says about itself") {
   REQUIRE(update("max_series = 0").has_value());
   CHECK(passing("up") == "");

@@ -12,10 +12,11 @@ namespace {
 constexpr Duration parts_apart_max = 10s;
 // A histogram of unknown size is promised this many places beyond the parts that have come.
 constexpr int64_t parts_guessed = 64;
-constexpr Duration promise_time_max = 5min;
-constexpr size_t waiting_bytes_max = 128 << 20;
-constexpr size_t bytes_per_part = 128;
-constexpr size_t bytes_per_sample = 24;
+// A sender that is silent for so long may never send again.
+constexpr Duration next_scrape_max = 90s;
+constexpr int64_t waiting_bytes_max = 256 << 20;
+constexpr int64_t bytes_per_part = 160;
+constexpr int64_t bytes_per_sample = 32;
 
 void append_text(std::string& out, std::string_view text) {
   protobuf::append_varint(out, text.size());
@@ -88,8 +89,7 @@ bool Ledger::note_sample(const Series& series, int64_t time_ms, SteadyTime now) 
   if (is_new && !claim_reserved(entry, series)) enter(entry, series);
   entry.seen = now;
   if (entry.standing != Standing::over) return true;
-  const bool may_fit = entry.account->unused() > 0 || applicants_.contains(entry.hash);
-  if ((is_new || may_fit) && !std::exchange(entry.is_candidate, true))
+  if ((is_new || entry.account->unused() > 0) && !std::exchange(entry.is_candidate, true))
     candidates_.push_back({&series, time_ms, is_new});
   return false;
 }
@@ -102,11 +102,11 @@ bool Ledger::note_marker(const Series& series, SteadyTime now) {
   return !is_refused(series);
 }
 
-Ledger::Admitted Ledger::admit_noted(SteadyTime now, Histograms histograms) {
+std::vector<Sample> Ledger::admit_noted(SteadyTime now, Histograms histograms) {
   std::unordered_map<uint64_t, int64_t> parts;
   for (const Candidate& candidate : candidates_)
     if (const uint64_t hash = entries_[candidate.series->slot()].hash) ++parts[hash];
-  Admitted admitted;
+  std::vector<Sample> markers;
   for (const Candidate& candidate : std::exchange(candidates_, {})) {
     Entry& entry = entries_[candidate.series->slot()];
     Account& account = *entry.account;
@@ -114,111 +114,155 @@ Ledger::Admitted Ledger::admit_noted(SteadyTime now, Histograms histograms) {
     const Share share = entry.hash == 0
                             ? Share()
                             : Share{parts[entry.hash], histograms == Histograms::arrive_whole};
-    entry.standing = apply(candidate, share, now, admitted);
-    if (entry.standing == Standing::admitted) admit(entry, *candidate.series);
+    entry.standing = apply(candidate, share, now);
+    if (entry.standing == Standing::admitted) {
+      admit(entry, *candidate.series);
+      if (!candidate.is_new || account.offender.lead > 0)
+        markers.push_back({candidate.series, candidate.time_ms - 1, stale_marker()});
+    }
     if (entry.standing != Standing::over) {
       --account.series_over;
     } else if (candidate.is_new) {
       account.offender.note(*candidate.series, store_);
     }
   }
-  return admitted;
+  return markers;
 }
 
-Ledger::Standing Ledger::apply(const Candidate& candidate, Share share, SteadyTime now,
-                               Admitted& admitted) {
-  const Series& series = *candidate.series;
-  Entry& entry = entries_[series.slot()];
+Ledger::Standing Ledger::apply(const Candidate& candidate, Share share, SteadyTime now) {
+  Entry& entry = entries_[candidate.series->slot()];
   Account& account = *entry.account;
-  if (account.applicants == 0 && share.parts > account.unused()) return Standing::over;
-  const uint64_t part = hash_of(series);
-  const uint64_t key = entry.hash != 0 ? entry.hash : part;
-  const auto [found, is_new] =
-      applicants_.try_emplace(key, Applicant{.account = &account, .seen = now});
-  Applicant& applicant = found->second;
-  if (is_new) ++account.applicants;
-  // Guesses take at most half of the unused places, so that they seldom hold up other series.
-  if (const int64_t guess = share.parts + parts_guessed;
-      is_new && !share.is_whole && 2 * (account.promised + guess) <= account.unused()) {
-    applicant.guessed_at = series.slot();
-    account.promised += applicant.promised = guess;
-  }
-  const bool has_waited = applicant.parts.contains(part);
-  const Standing standing =
-      applicant.promised > 0 ? Standing::admitted : judge(applicant, part, share, now);
-  if (standing != Standing::admitted) {
-    const bool is_hopeless =
-        is_new && (standing == Standing::over || account.applicants > account.series_max);
-    if (is_hopeless || (!has_waited && waiting_bytes_ > waiting_bytes_max)) {
-      dismiss(found);
+  if (account.applicant_bytes == 0 && entry.hash == 0)
+    return account.room() > 0 ? Standing::admitted : Standing::over;
+  const uint64_t key = entry.hash != 0 ? entry.hash : hash_of(*candidate.series);
+  auto applicant = applicants_.find(key);
+  if (applicant == applicants_.end()) {
+    const int64_t size = share.parts + (share.is_whole ? 0 : parts_guessed);
+    // Guesses take at most half of the unused places, so that they seldom hold up other series.
+    const bool fits = (share.is_whole ? 1 : 2) * (account.promised + size) <= account.unused();
+    if (!fits && (account.waiting + share.parts > account.unused() || !may_wait(account)))
       return Standing::over;
-    }
-    if (standing == Standing::waiting) entry.hash = key;
-    return standing;
+    applicant = applicants_.try_emplace(key).first;
+    applicant->second = {.account = &account,
+                         .seen = now,
+                         .is_whole = share.is_whole,
+                         .first_slot = candidate.series->slot(),
+                         .promised = fits ? size : 0};
+    account.promised += applicant->second.promised;
+    charge(account, bytes_per_part);
   }
-  if (has_waited) {
-    for (const auto& [time_ms, value] : std::exchange(applicant.parts[part], {})) {
-      if (time_ms < candidate.time_ms) admitted.kept.push_back({&series, time_ms, value});
-      waiting_bytes_ -= bytes_per_sample;
-    }
-  }
-  if (has_waited || !candidate.is_new || account.offender.lead > 0)
-    admitted.markers.push_back({&series, candidate.time_ms - 1, stale_marker()});
-  --applicant.account->promised;
-  if (--applicant.promised == 0) dismiss(found);
-  return standing;
-}
-
-Ledger::Standing Ledger::judge(Applicant& applicant, uint64_t part, Share share, SteadyTime now) {
-  Account& account = *applicant.account;
-  const auto [kept, is_new] = applicant.parts.try_emplace(part);
-  if (is_new) waiting_bytes_ += bytes_per_part;
-  if (!is_new && !applicant.repeated) applicant.repeated = now;
-  const int64_t size =
-      share.is_whole ? share.parts : std::max(share.parts, std::ssize(applicant.parts));
-  // One that is too large is forgotten in time, since it may have lost parts by then.
-  if (size > account.unused()) {
-    drop_kept(kept->second);
-    return Standing::over;
-  }
-  applicant.seen = now;
-  if (size > account.room() || !(share.is_whole || applicant.is_known(now)))
-    return Standing::waiting;
-  account.promised += applicant.promised = size;
+  if (applicant->second.promised == 0) return add_part(applicant, candidate, now);
+  --applicant->second.account->promised;
+  if (--applicant->second.promised == 0) dismiss(applicant);
   return Standing::admitted;
 }
 
-// Some parts of the first scrape may have come before anybody watched, so it takes the second one.
-bool Ledger::Applicant::is_known(SteadyTime now) const {
-  return repeated && now >= *repeated + parts_apart_max;
+Ledger::Standing Ledger::add_part(Applicants::iterator applicant, const Candidate& candidate,
+                                  SteadyTime now) {
+  Applicant& one = applicant->second;
+  const uint32_t slot = candidate.series->slot();
+  if (one.refused_size > 0) return Standing::over;
+  if (one.parts.contains(slot)) {
+    one.repeated = one.repeated.value_or(now);
+  } else if (std::ssize(one.parts) < one.account->unused() && may_wait(*one.account)) {
+    one.parts[slot].series = store_.share(*candidate.series);
+    one.seen = now;
+    ++one.account->waiting;
+    charge(*one.account, bytes_per_part);
+  } else {
+    one.refused_size = std::ssize(one.parts) + 1;
+    drop_parts(one);
+    return Standing::over;
+  }
+  one.parts[slot].time_ms = candidate.time_ms;
+  entries_[slot].hash = applicant->first;
+  return Standing::waiting;
 }
 
 bool Ledger::keep(const Sample& sample) {
   const Entry& entry = entries_[sample.series->slot()];
-  if (entry.standing != Standing::waiting || waiting_bytes_ > waiting_bytes_max / 2) return false;
+  if (entry.standing != Standing::waiting) return false;
   const auto applicant = applicants_.find(entry.hash);
-  if (applicant == applicants_.end()) return false;
-  const auto part = applicant->second.parts.find(hash_of(*sample.series));
+  if (applicant == applicants_.end() || !may_wait(*applicant->second.account)) return false;
+  const auto part = applicant->second.parts.find(sample.series->slot());
   if (part == applicant->second.parts.end()) return false;
+  std::vector<Sample>& kept = part->second.kept;
   // A sender may repeat a request.
-  if (!part->second.empty() && sample.timestamp_ms <= part->second.back().first) return true;
-  part->second.emplace_back(sample.timestamp_ms, sample.value);
-  waiting_bytes_ += bytes_per_sample;
+  if (!kept.empty() && sample.timestamp_ms <= kept.back().timestamp_ms) return true;
+  kept.push_back(sample);
+  charge(*applicant->second.account, bytes_per_sample);
   return true;
 }
 
-void Ledger::drop_kept(Applicant::Kept& kept) {
-  dropped_ += kept.size();
-  waiting_bytes_ -= bytes_per_sample * kept.size();
-  kept = Applicant::Kept();
+// Some parts of the first scrape may have come before anybody watched, so it takes the second one.
+// That doesn't matter while there is room for all.
+bool Ledger::Applicant::is_known(SteadyTime now) const {
+  const bool is_roomy = account->series_over == 0 && 2 * account->waiting <= account->unused();
+  return is_whole || (repeated && now >= *repeated + parts_apart_max) ||
+         now >= seen + (is_roomy ? parts_apart_max : next_scrape_max);
+}
+
+Ledger::Admitted Ledger::admit_waiting(SteadyTime now) {
+  for (auto each = applicants_.begin(); each != applicants_.end();) {
+    Applicant& one = each->second;
+    if (one.promised > 0 && !one.repeated && entries_[one.first_slot].seen > one.seen)
+      one.repeated = entries_[one.first_slot].seen;
+    const bool may_fit_now = one.refused_size > 0 && one.refused_size <= one.account->unused();
+    each = may_fit_now || (one.promised > 0 && one.is_known(now)) ? dismiss(each) : std::next(each);
+  }
+  Admitted admitted;
+  for (auto each = applicants_.begin(); each != applicants_.end();) {
+    Applicant& one = each->second;
+    const int64_t size = std::ssize(one.parts);
+    const bool fits = size > 0 && size <= one.account->room() && one.is_known(now);
+    if (fits) {
+      admit_parts(one, admitted);
+    } else if (size > 0 && size > one.account->unused()) {
+      one.refused_size = size;
+      drop_parts(one);
+    }
+    each = fits ? dismiss(each) : std::next(each);
+  }
+  return admitted;
+}
+
+void Ledger::admit_parts(Applicant& applicant, Admitted& admitted) {
+  for (auto& [slot, part] : applicant.parts) {
+    Entry& entry = entry_of(*part.series);
+    const SteadyTime seen = std::max(entry.seen, applicant.seen);
+    remove(entry);
+    entry = {.account = applicant.account, .seen = seen, .generation = part.series->generation()};
+    admit(entry, *part.series);
+    admitted.markers.push_back(
+        {part.series.get(), std::min(part.time_ms, INT64_MAX - 1) + 1, stale_marker()});
+    admitted.kept.insert(admitted.kept.end(), part.kept.begin(), part.kept.end());
+    charge(*applicant.account, -bytes_per_sample * std::ssize(part.kept));
+    part.kept.clear();
+  }
+}
+
+// One account's flood always leaves memory for the others.
+bool Ledger::may_wait(const Account& account) const {
+  return account.applicant_bytes < waiting_bytes_max - waiting_bytes_;
+}
+
+void Ledger::charge(Account& account, int64_t bytes) {
+  account.applicant_bytes += bytes;
+  waiting_bytes_ += bytes;
+}
+
+void Ledger::drop_parts(Applicant& applicant) {
+  for (const auto& [slot, part] : std::exchange(applicant.parts, {})) {
+    dropped_ += part.kept.size();
+    --applicant.account->waiting;
+    charge(*applicant.account, -bytes_per_part - bytes_per_sample * std::ssize(part.kept));
+  }
 }
 
 Ledger::Applicants::iterator Ledger::dismiss(Applicants::iterator applicant) {
-  Account& account = *applicant->second.account;
-  for (auto& [part, kept] : applicant->second.parts) drop_kept(kept);
-  waiting_bytes_ -= bytes_per_part * applicant->second.parts.size();
-  account.promised -= applicant->second.promised;
-  --account.applicants;
+  drop_parts(applicant->second);
+  applicant->second.account->promised -= applicant->second.promised;
+  charge(*applicant->second.account, -bytes_per_part);
   return applicants_.erase(applicant);
 }
 
@@ -234,11 +278,8 @@ bool Ledger::is_refused(const Series& series) const {
 }
 
 void Ledger::release_idle(SteadyTime last_seen_before) {
-  SteadyTime newest = SteadyTime::min();
-  for (Entry& entry : entries_) {
+  for (Entry& entry : entries_)
     if (entry.seen < last_seen_before) remove(entry);
-    newest = std::max(newest, entry.seen);
-  }
   std::erase_if(reserved_, [&](const auto& pair) {
     if (pair.second.seen >= last_seen_before) return false;
     if (pair.second.account != nullptr) --pair.second.account->series;
@@ -246,15 +287,12 @@ void Ledger::release_idle(SteadyTime last_seen_before) {
     return true;
   });
   for (auto each = applicants_.begin(); each != applicants_.end();) {
-    Applicant& one = each->second;
-    if (one.guessed_at && !one.repeated && entries_[*one.guessed_at].seen > one.seen)
-      one.repeated = entries_[*one.guessed_at].seen;
-    const bool is_done = one.seen < last_seen_before || (one.guessed_at && one.is_known(newest)) ||
-                         (one.promised > 0 && one.seen + promise_time_max < newest);
-    each = is_done ? dismiss(each) : std::next(each);
+    const bool is_idle = each->second.seen + 2 * next_scrape_max < last_seen_before;
+    each = is_idle ? dismiss(each) : std::next(each);
   }
   std::erase_if(accounts_, [](const auto& pair) {
-    return pair.second.series == 0 && pair.second.series_over == 0 && pair.second.applicants == 0;
+    return pair.second.series == 0 && pair.second.series_over == 0 &&
+           pair.second.applicant_bytes == 0;
   });
 }
 

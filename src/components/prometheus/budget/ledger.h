@@ -40,7 +40,8 @@ struct Account {
   int64_t series = 0;       // The series that are admitted.
   int64_t series_over = 0;  // The series that have come and found no room.
   int64_t promised = 0;     // The places that are kept for parts that are still to come.
-  int64_t applicants = 0;
+  int64_t waiting = 0;      // The series that wait for a decision.
+  int64_t applicant_bytes = 0;
   Offender offender = {};
 
   int64_t unused() const { return series_max - series; }
@@ -63,16 +64,18 @@ class Ledger {
   // These return false if the series isn't admitted so far. A marker never takes a new place.
   bool note_sample(const Series& series, int64_t time_ms, SteadyTime now);
   bool note_marker(const Series& series, SteadyTime now);
-  struct Admitted {
-    // Each series that may have been refused before has one. It is dated just before the sample, so
-    // that the two never collide.
-    std::vector<Sample> markers;
-    std::vector<Sample> kept;  // These have waited, and go in front of the batch.
-  };
+  // Returns a marker for each admitted series that may have been refused before. It is dated just
+  // before the sample, so that the two never collide.
   enum class Histograms : uint8_t { arrive_whole, may_arrive_apart };
-  Admitted admit_noted(SteadyTime now, Histograms histograms = Histograms::arrive_whole);
+  std::vector<Sample> admit_noted(SteadyTime now, Histograms histograms = Histograms::arrive_whole);
   // Keeps a sample of this batch if its series waits for a decision. Otherwise it returns false.
   bool keep(const Sample& sample);
+  struct Admitted {
+    std::vector<Sample> kept;
+    std::vector<Sample> markers;
+  };
+  // Decides about the series that wait. At the end of time, it decides about all of them.
+  Admitted admit_waiting(SteadyTime now);
   // Returns how many kept samples have been dropped since the last call.
   size_t take_dropped() { return std::exchange(dropped_, 0); }
   // Tells whether a series is known to have no place.
@@ -117,15 +120,20 @@ class Ledger {
   };
   // A histogram, or a single series, that doesn't have all its places yet.
   struct Applicant {
-    using Kept = std::vector<std::pair<int64_t, double>>;
+    struct Part {
+      SeriesRef series;
+      int64_t time_ms = 0;  // The time of its newest sample.
+      std::vector<Sample> kept = {};
+    };
 
     Account* account = nullptr;
+    SteadyTime seen;  // When its last new part came.
+    bool is_whole = false;
+    uint32_t first_slot = 0;
     int64_t promised = 0;
-    std::optional<uint32_t> guessed_at =
-        {};           // The slot of its first part, if its size was guessed.
-    SteadyTime seen;  // It stands still once places are promised.
+    int64_t refused_size = 0;  // It has at least this many parts, which were too many.
     std::optional<SteadyTime> repeated = {};  // When one of its parts first came again.
-    std::map<uint64_t, Kept> parts = {};      // The key is the series' hash.
+    std::map<uint32_t, Part> parts = {};      // The key is the slot.
 
     bool is_known(SteadyTime now) const;
   };
@@ -139,9 +147,12 @@ class Ledger {
   Entry& entry_of(const Series& series);
   void enter(Entry& entry, const Series& series);
   bool claim_reserved(Entry& entry, const Series& series);
-  Standing apply(const Candidate& candidate, Share share, SteadyTime now, Admitted& admitted);
-  Standing judge(Applicant& applicant, uint64_t part, Share share, SteadyTime now);
-  void drop_kept(Applicant::Kept& kept);
+  Standing apply(const Candidate& candidate, Share share, SteadyTime now);
+  Standing add_part(Applicants::iterator applicant, const Candidate& candidate, SteadyTime now);
+  void admit_parts(Applicant& applicant, Admitted& admitted);
+  bool may_wait(const Account& account) const;
+  void charge(Account& account, int64_t bytes);
+  void drop_parts(Applicant& applicant);
   Applicants::iterator dismiss(Applicants::iterator applicant);
   uint64_t hash_of(const Series& series);
   void admit(Entry& entry, const Series& series);
@@ -155,7 +166,7 @@ class Ledger {
   std::map<std::string, Account, std::less<>> accounts_;
   std::unordered_map<uint64_t, Reserved> reserved_;  // The key is the series' hash.
   Applicants applicants_;  // The key is the hash of the histogram or series.
-  size_t waiting_bytes_ = 0;
+  int64_t waiting_bytes_ = 0;
   size_t dropped_ = 0;
   std::vector<Candidate> candidates_;  // The series belong to the current batch.
   uint64_t version_ = 0;
