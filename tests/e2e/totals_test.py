@@ -229,7 +229,7 @@ class Sources(Story):
         eventually(totals, 120, "the total")
         with self.sink.lock:
             self.assertGreaterEqual(min(at for samples in self.sink.series.values() for at, _ in samples), began + 2000)
-        self.assertEqual(alloy.log().count("the results begin after max_overlap"), 2)
+        self.assertRegex(alloy.log(), "the results begin after max_overlap.*aggregate.default")
 
     def test_sums_across_instances_leave_as_otlp(self):
         metrics = {}

@@ -14,6 +14,8 @@
 namespace alloy::prometheus::aggregate {
 namespace {
 
+const auto program_started = std::chrono::steady_clock::now();
+
 struct Exports {
   MetricsReceiverPointer receiver;
 
@@ -115,7 +117,9 @@ Duration Aggregate::overlap(const Arguments& arguments) const {
   const bool is_in_deployment = options().services.find<LoadStop>() != nullptr &&
                                 std::getenv("KUBERNETES_SERVICE_HOST") != nullptr &&
                                 host != nullptr && is_named_by_deployment(host);
-  return arguments.max_overlap.value_or(is_in_deployment ? 30s : 0s);
+  const Duration age =
+      std::chrono::floor<std::chrono::seconds>(std::chrono::steady_clock::now() - program_started);
+  return std::max(arguments.max_overlap.value_or(is_in_deployment ? 30s : 0s) - age, Duration());
 }
 
 // Another node may have gone on with a result meanwhile. The backend would take a return to the

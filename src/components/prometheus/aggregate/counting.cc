@@ -44,7 +44,9 @@ Counted Table::count(InputNumber number, const Reading& sample, const Buckets* h
   if (sample.time_ms < 0 || sample.time_ms > time_max_ms) return Counted::invalid;
   if (gathering_.id_of(number) == 0) return count_now(number, sample, histogram, replica);
   // A part that comes by itself must have no say in the choice of the replica.
-  if (histogram != nullptr || sample.step_ms != 0 || !group_of(number).is_total()) {
+  const bool leaves_pair =
+      sample.is_start && std::isnan(sample.value) && group_of(number).has_replicas;
+  if (leaves_pair || histogram != nullptr || sample.step_ms != 0 || !group_of(number).is_total()) {
     gathering_.remove(number);
   } else if (sample.time_ms > inputs_[number].reading.time_ms) {
     const bool is_held = gathering_.hold(number, sample, replica, timing_);
@@ -194,7 +196,11 @@ Counted Table::count_increase(InputNumber number, const Reading& sample, const B
       return Counted::invalid;
     }
   }
-  return group_of(number).progress.spread(std::move(increase), span, timing_);
+  // What follows the start may have been counted by a predecessor, but a backlog hasn't.
+  const bool is_lost =
+      span.to_ms < std::min(span.counted_ms, owned_since_ms_) && !increase.is_zero();
+  const Counted counted = group_of(number).progress.spread(std::move(increase), span, timing_);
+  return is_lost ? Counted::late : counted;
 }
 
 void Table::count_value(InputNumber number, const Reading& sample) {

@@ -46,7 +46,13 @@ bool Gathering::hold(InputNumber input, const Reading& sample, Replica replica,
   if (std::isnan(sample.value) && !std::ranges::binary_search(histogram.parts, input)) return false;
   if (histogram.parts.empty())
     histogram.known_from_s = sample.arrived_s + static_cast<uint32_t>(timing.delay_max_ms / 1000);
-  if (!join(histogram, input) || histogram.failures >= failures_max) return false;
+  if (!join(histogram, input)) return false;
+  if (histogram.failures >= failures_max) {
+    if (std::exchange(histogram.agreed_ms, sample.time_ms) != sample.time_ms)
+      histogram.agreeing = 0;
+    if (++histogram.agreeing >= std::max(histogram.parts.size(), size_t{2})) histogram.failures = 0;
+    return false;
+  }
 
   const auto [scrape, is_new] = histogram.scrapes.try_emplace(key);
   if (is_new) {

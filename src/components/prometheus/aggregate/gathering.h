@@ -72,8 +72,11 @@ class Gathering {
     Scrapes scrapes;
     uint32_t known_from_s = 0;  // Until then, further parts may appear. It is 0 afterwards.
     uint32_t arrived_s = 0;
-    int64_t waited_ms = 0;   // How long scrapes have kept coming since the last complete one.
-    uint8_t failures = 0;    // How often in a row that has taken too long.
+    int64_t waited_ms = 0;  // How long scrapes have kept coming since the last complete one.
+    uint8_t failures = 0;   // How often in a row that has taken too long.
+    // After too many failures, these say how many samples in a row have had which time.
+    uint32_t agreeing = 0;
+    int64_t agreed_ms = never;
     bool is_proven = false;  // Its last complete scrape had values.
   };
 

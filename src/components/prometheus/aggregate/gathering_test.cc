@@ -119,6 +119,19 @@ TEST_CASE("a histogram goes on without a part that no longer comes with the othe
         name);
 }
 
+TEST_CASE("parts are gathered again once their timestamps agree") {
+  Gathering gathering;
+  for (uint32_t second = 1; second <= 300; ++second) {
+    for (const InputNumber part : {1U, 2U}) {
+      gathering.set_id(part, 7);
+      const Reading sample{.time_ms = int64_t{second} * 1000 + (second < 250 ? part : 0),
+                           .arrived_s = second};
+      const bool is_held = gathering.hold(part, sample, 0, {});
+      if (second > 200) REQUIRE(is_held == (second > 250));
+    }
+  }
+}
+
 TEST_CASE("a stop sends all counts of pods with different buckets") {
   const BatchTargetScope scope(nullptr, nullptr, {.may_be_partial = true});
   Bench bench(1min);
