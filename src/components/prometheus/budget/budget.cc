@@ -192,11 +192,8 @@ Result<> Limiter::take(const MetricBatch& batch) {
   BatchSide over;
   size_t samples = batch.samples.size() + batch.histograms.size();
   within.add(batch, std::not_fn(std::bind_front(&Ledger::is_refused, &ledger_)));
-  if (overflow_.has_receivers()) {
-    over.add(batch, std::bind_front(&Ledger::is_refused, &ledger_));
-  } else {
-    for (const Sample& sample : batch.samples) samples -= ledger_.keep(sample) ? 1U : 0U;
-  }
+  over.add(batch, std::bind_front(&Ledger::is_refused, &ledger_));
+  samples -= std::erase_if(over.samples, std::bind_front(&Ledger::keep, &ledger_));
   lock.unlock();
   if (overflow_.has_receivers()) samples -= pass_overflow(over.in_place_of(batch), markers);
   dropped_.add(static_cast<double>(samples - within.size()));

@@ -115,7 +115,9 @@ TEST_CASE_FIXTURE(Fixture, "histograms from shards fill a budget whole, with all
 }
 
 TEST_CASE_FIXTURE(Fixture, "a histogram that is pushed once passes if it fits") {
-  REQUIRE(update("max_series = 4").has_value());
+  const auto excess = std::make_shared<sample_text::Recorder>(store);
+  harness.variables().set("excess", encapsulate<MetricsReceiver>(excess));
+  REQUIRE(update("max_series = 4\noverflow_to = [excess]").has_value());
   harness.start();
   const BatchTargetScope scope(nullptr, nullptr, {.may_be_partial = true});
   const auto sleeps = [&] { return harness.clock().sleepers() == 1; };
@@ -124,7 +126,9 @@ TEST_CASE_FIXTURE(Fixture, "a histogram that is pushed once passes if it fits") 
   harness.clock().advance(10s);
   REQUIRE(harness.wait_until(sleeps));
   CHECK(next->take() == Texts{{"h_count", "1"}, {"h_sum", "1"}});
-  CHECK(passing("i_count i_sum") == "");
+  excess->take();
+  CHECK(passing("i_count i_sum later") == "");
+  CHECK(excess->take() == Texts{{"later", "1"}});
   harness.stop();
   CHECK(next->take() == Texts{{"i_count", "1"}, {"i_sum", "1"}});
 }

@@ -139,7 +139,8 @@ Ledger::Standing Ledger::apply(const Candidate& candidate, Share share, SteadyTi
   if (applicant == applicants_.end()) {
     const int64_t size = share.parts + (share.is_whole ? 0 : parts_guessed);
     // Guesses take at most half of the unused places, so that they seldom hold up other series.
-    const bool fits = (share.is_whole ? 1 : 2) * (account.promised + size) <= account.unused();
+    const bool fits =
+        (share.is_whole ? 1 : 2) * (account.promised + size) + account.waiting <= account.unused();
     if (!fits && (account.waiting + share.parts > account.unused() || !may_wait(account)))
       return Standing::over;
     applicant = applicants_.try_emplace(key).first;
@@ -165,7 +166,7 @@ Ledger::Standing Ledger::add_part(Applicants::iterator applicant, const Candidat
   if (one.parts.contains(slot)) {
     one.repeated = one.repeated.value_or(now);
   } else if (std::ssize(one.parts) < one.account->unused() && may_wait(*one.account)) {
-    one.parts[slot].series = store_.share(*candidate.series);
+    one.parts[slot] = {store_.share(*candidate.series), candidate.time_ms};
     one.seen = now;
     ++one.account->waiting;
     charge(*one.account, bytes_per_part);
@@ -174,7 +175,6 @@ Ledger::Standing Ledger::add_part(Applicants::iterator applicant, const Candidat
     drop_parts(one);
     return Standing::over;
   }
-  one.parts[slot].time_ms = candidate.time_ms;
   entries_[slot].hash = applicant->first;
   return Standing::waiting;
 }
@@ -233,8 +233,7 @@ void Ledger::admit_parts(Applicant& applicant, Admitted& admitted) {
     remove(entry);
     entry = {.account = applicant.account, .seen = seen, .generation = part.series->generation()};
     admit(entry, *part.series);
-    admitted.markers.push_back(
-        {part.series.get(), std::min(part.time_ms, INT64_MAX - 1) + 1, stale_marker()});
+    admitted.markers.push_back({part.series.get(), part.time_ms - 1, stale_marker()});
     admitted.kept.insert(admitted.kept.end(), part.kept.begin(), part.kept.end());
     charge(*applicant.account, -bytes_per_sample * std::ssize(part.kept));
     part.kept.clear();

@@ -122,7 +122,7 @@ class Ledger {
   struct Applicant {
     struct Part {
       SeriesRef series;
-      int64_t time_ms = 0;  // The time of its newest sample.
+      int64_t time_ms = 0;  // The time of its first sample here.
       std::vector<Sample> kept = {};
     };
 
