@@ -49,7 +49,8 @@ Counted Table::count(InputNumber number, const Reading& sample, const Buckets* h
   if (leaves_pair || histogram != nullptr || sample.step_ms != 0 || !group_of(number).is_total()) {
     gathering_.remove(number);
   } else if (sample.time_ms > inputs_[number].reading.time_ms) {
-    const bool is_held = gathering_.hold(number, sample, replica, timing_);
+    const bool is_held =
+        gathering_.hold(number, sample, replica, timing_, group_of(number).parts_min);
     count_released();
     if (is_held) return Counted::yes;
     if (std::isnan(sample.value)) replica = 0;

@@ -37,7 +37,7 @@ void Gathering::remove(InputNumber input) {
 }
 
 bool Gathering::hold(InputNumber input, const Reading& sample, Replica replica,
-                     const Timing& timing) {
+                     const Timing& timing, uint32_t& parts_min) {
   Histogram& histogram = histograms_[id_of(input)];
   if (histogram.known_from_s != 0 && sample.arrived_s >= histogram.known_from_s)
     release_complete(histogram);
@@ -53,6 +53,11 @@ bool Gathering::hold(InputNumber input, const Reading& sample, Replica replica,
     if (++histogram.agreeing >= std::max(histogram.parts.size(), size_t{2})) histogram.failures = 0;
     return false;
   }
+
+  if (histogram.known_from_s != 0 && histogram.failures == 0)
+    histogram.expected_parts = std::max(histogram.expected_parts, parts_min);
+  if (histogram.is_proven && (parts_min == 0 || histogram.parts.size() < parts_min))
+    parts_min = static_cast<uint32_t>(histogram.parts.size());
 
   const auto [scrape, is_new] = histogram.scrapes.try_emplace(key);
   if (is_new) {
@@ -84,7 +89,8 @@ bool Gathering::join(Histogram& histogram, InputNumber input) {
 // anew.
 void Gathering::note_new_scrape(Histogram& histogram, uint32_t now_s, const Timing& timing) {
   const int64_t timeout_ms =
-      std::max(2 * timing.delay_max_ms, histogram.is_proven ? timing.stale_after_ms / 2 : 0);
+      std::max(2 * timing.delay_max_ms,
+               histogram.is_proven || histogram.expected_parts > 0 ? timing.stale_after_ms / 2 : 0);
   const int64_t gap_ms = (int64_t{now_s} - std::exchange(histogram.arrived_s, now_s)) * 1000;
   if (histogram.scrapes.empty()) return;
   // A silence of the whole sender says little about single parts.
@@ -92,6 +98,7 @@ void Gathering::note_new_scrape(Histogram& histogram, uint32_t now_s, const Timi
   if (histogram.waited_ms <= timeout_ms) return;
   release_all(histogram);
   histogram.parts.clear();
+  histogram.expected_parts = 0;
   histogram.is_proven = false;
   ++histogram.failures;
 }
@@ -105,7 +112,8 @@ void Gathering::release_all(Histogram& histogram) {
 }
 
 void Gathering::release_complete(Histogram& histogram) {
-  histogram.known_from_s = 0;
+  if (histogram.parts.size() < histogram.expected_parts) return;
+  histogram.known_from_s = histogram.expected_parts = 0;
   for (auto scrape = histogram.scrapes.begin(); scrape != histogram.scrapes.end();) {
     const auto key = scrape->first;
     if (scrape->second.samples.size() == histogram.parts.size()) release(histogram, scrape);

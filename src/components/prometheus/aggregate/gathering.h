@@ -42,8 +42,10 @@ class Gathering {
   // Drops the input's samples, and waits for it no longer.
   void remove(InputNumber input);
 
-  // Returns false if the sample needn't wait.
-  bool hold(InputNumber input, const Reading& sample, Replica replica, const Timing& timing);
+  // Returns false if the sample needn't wait. `parts_min` belongs to the input's result, and learns
+  // the size of its smallest histogram. A new one waits for as many parts.
+  bool hold(InputNumber input, const Reading& sample, Replica replica, const Timing& timing,
+            uint32_t& parts_min);
   // Releases what is complete by now, and drops what the last counted sample has overtaken.
   std::vector<Pending> review(uint32_t now_s,
                               const std::function<int64_t(InputNumber)>& counted_until_ms);
@@ -72,6 +74,7 @@ class Gathering {
     Scrapes scrapes;
     uint32_t known_from_s = 0;  // Until then, further parts may appear. It is 0 afterwards.
     uint32_t arrived_s = 0;
+    uint32_t expected_parts = 0;
     int64_t waited_ms = 0;  // How long scrapes have kept coming since the last complete one.
     uint8_t failures = 0;   // How often in a row that has taken too long.
     // After too many failures, these say how many samples in a row have had which time.

@@ -29,7 +29,7 @@ class ShardedPair {
           scrape(sender, pod);
       }
     }
-    // The parts of a new histogram must come within max_delay.
+    // The parts of the first histograms must come within max_delay.
     const bool is_calm = second >= calm_from_;
     if (is_calm && happens(60)) {
       calm_from_ = second + 120;
@@ -62,7 +62,7 @@ class ShardedPair {
   }
   void cause_trouble(int second) {
     const auto kind = random_() % 8;
-    if (kind == 0) first_pod_ += 3;
+    if (kind <= 1) first_pod_ += 3;
     if (kind == 1) shards_[0].next_second = shards_[3].next_second = second + 50;
     for (size_t shard = 0; shard < (kind == 2 ? 3U : kind == 3 ? 6U : 0U); ++shard) {
       shards_[shard].queue.clear();
@@ -121,12 +121,13 @@ TEST_CASE("a histogram goes on without a part that no longer comes with the othe
 
 TEST_CASE("parts are gathered again once their timestamps agree") {
   Gathering gathering;
+  uint32_t parts_min = 0;
   for (uint32_t second = 1; second <= 300; ++second) {
     for (const InputNumber part : {1U, 2U}) {
       gathering.set_id(part, 7);
       const Reading sample{.time_ms = int64_t{second} * 1000 + (second < 250 ? part : 0),
                            .arrived_s = second};
-      const bool is_held = gathering.hold(part, sample, 0, {});
+      const bool is_held = gathering.hold(part, sample, 0, {}, parts_min);
       if (second > 200) REQUIRE(is_held == (second > 250));
     }
   }

@@ -89,7 +89,8 @@ struct Group {
   uint32_t agreed_s = 0;
   uint32_t disputed_s = 0;
   uint32_t inputs = 0;
-  uint32_t step_ms = 0;  // The longest step of its inputs at the last look.
+  uint32_t parts_min = 0;  // See Gathering::hold().
+  uint32_t step_ms = 0;    // The longest step of its inputs at the last look.
   // How often the inputs have risen and fallen, which tells whether a guessed type is plausible.
   uint32_t rises = 0;
   uint32_t falls = 0;
