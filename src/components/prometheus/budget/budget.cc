@@ -136,7 +136,6 @@ class Limiter final : public MetricsRelay, public CountTolerance {
     is_enforced_ = arguments.enforce;
     ledger_.set_limits({arguments.label, arguments.max_series, arguments.overrides});
   }
-  void stop_taking() { ExportedReceiver::close(); }
   void end() {
     close();
     overflow_.set_receivers({});
@@ -157,7 +156,6 @@ class Limiter final : public MetricsRelay, public CountTolerance {
       return std::nullopt;
     return ledger_.places(clock_.steady());
   }
-  void pass_waiting(SteadyTime now);
   std::vector<AccountInfo> largest_accounts();
   bool takes_inexact_counts() override { return fanout().takes_inexact_counts(); }
 
@@ -183,38 +181,21 @@ Result<> Limiter::take(const MetricBatch& batch) {
   using enum Ledger::Histograms;
   // A series that gets a place ends in the overflow, or it would count twice.
   const std::vector<Sample> markers = ledger_.admit_noted(
-      clock_.steady(), current_batch_facts().may_be_partial ? may_arrive_apart : arrive_whole);
+      clock_.steady(), current_batch_facts().reports.empty() ? may_arrive_apart : arrive_whole);
   if (all_fit || !is_enforced_) {
     lock.unlock();
     return fanout().receive(batch);
   }
   BatchSide within;
   BatchSide over;
-  size_t samples = batch.samples.size() + batch.histograms.size();
   within.add(batch, std::not_fn(std::bind_front(&Ledger::is_refused, &ledger_)));
-  over.add(batch, std::bind_front(&Ledger::is_refused, &ledger_));
-  samples -= std::erase_if(over.samples, std::bind_front(&Ledger::keep, &ledger_));
+  if (overflow_.has_receivers()) over.add(batch, std::bind_front(&Ledger::is_refused, &ledger_));
   lock.unlock();
-  if (overflow_.has_receivers()) samples -= pass_overflow(over.in_place_of(batch), markers);
-  dropped_.add(static_cast<double>(samples - within.size()));
+  const size_t overflowed =
+      overflow_.has_receivers() ? pass_overflow(over.in_place_of(batch), markers) : 0;
+  dropped_.add(static_cast<double>(batch.samples.size() + batch.histograms.size() - within.size() -
+                                   overflowed));
   return fanout().receive(within.in_place_of(batch));
-}
-
-// The lock keeps newer samples of these series from overtaking. Receivers can't call back, since a
-// pipeline has no cycles.
-void Limiter::pass_waiting(SteadyTime now) {
-  constexpr size_t samples_per_batch = 10'000;
-  const MutexLock lock(mutex_);
-  const auto [kept, markers] = ledger_.admit_waiting(now);
-  const BatchTargetScope scope(nullptr, nullptr, {.may_be_partial = true});
-  size_t dropped = ledger_.take_dropped();
-  for (size_t done = 0; done < kept.size(); done += samples_per_batch) {
-    const auto samples =
-        std::span(kept).subspan(done, std::min(samples_per_batch, kept.size() - done));
-    if (!fanout().receive({.samples = samples})) dropped += samples.size();
-  }
-  if (is_enforced_ && !markers.empty() && overflow_.has_receivers()) pass_overflow({}, markers);
-  dropped_.add(static_cast<double>(dropped));
 }
 
 // Returns the number of samples that were taken.
@@ -341,7 +322,6 @@ Task<> Budget::run(StopToken stop) {
   SteadyTime next_save{};
   while (co_await clock().sleep(1s, stop) == Wake::elapsed) {
     const SteadyTime now = clock().steady();
-    limiter_->pass_waiting(now);
     if (now >= next_review) {
       next_review = now + std::min(review_interval, stale_after_ / 8);
       limiter_->release_idle(now - stale_after_);
@@ -351,8 +331,6 @@ Task<> Budget::run(StopToken stop) {
     const size_t bytes = co_await save();
     next_save = now + std::chrono::seconds(std::min<size_t>(bytes / saved_bytes_per_second, 60));
   }
-  limiter_->stop_taking();
-  limiter_->pass_waiting(SteadyTime::max());
   limiter_->end();
   co_await save();
 }

@@ -1,8 +1,5 @@
 // prometheus.budget as its users see it.
-#include <set>
-
 #include <doctest/doctest.h>
-#include <fmt/format.h>
 
 #include "components/prometheus/budget/ledger.h"
 #include "components/prometheus/shared/testing/sample_text.h"
@@ -56,81 +53,26 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.budget lets known series flow and drops n
 }
 
 TEST_CASE_FIXTURE(Fixture, "prometheus.budget admits a histogram whole or not at all") {
-  REQUIRE(update("max_series = 6").has_value());
+  REQUIRE(update("max_series = 2").has_value());
   CHECK(passing("a h_bucket,le=1 h_bucket,le=2 h_count h_sum i_bucket,le=1 i_count") ==
         "a h_bucket,le=1 h_bucket,le=2 h_count h_sum");
 }
 
-TEST_CASE_FIXTURE(Fixture, "prometheus.budget lets no flood of buckets through") {
-  REQUIRE(update("max_series = 200").has_value());
-  const BatchTargetScope scope(nullptr, nullptr, {.may_be_partial = true});
+TEST_CASE_FIXTURE(Fixture, "prometheus.budget admits only so many parts with the first one") {
+  REQUIRE(update("max_series = 2").has_value());
   std::string buckets = "m_bucket,le=0";
   for (int i = 1; i < 500; ++i) buckets += " m_bucket,le=" + std::to_string(i);
   CHECK(passing(buckets) == "");
   CHECK(passing("h_bucket,le=1 h_bucket,le=2") == "h_bucket,le=1 h_bucket,le=2");
   CHECK(passing("h_count") == "h_count");
-  int64_t passed = 3;
+  time_ms += 1000;
+  CHECK(passing("h_bucket,le=1 h_bucket,le=3") == "h_bucket,le=1");
+
+  REQUIRE(update("max_series = 4").has_value());
+  int64_t passed = 0;
   for (int i = 0; i < 500; ++i)
     passed += passing("s,quantile=" + std::to_string(i)).empty() ? 0 : 1;
-  CHECK(passed <= 200);
-}
-
-TEST_CASE_FIXTURE(Fixture, "histograms from shards fill a budget whole, with all their samples") {
-  struct Counting final : MetricsReceiver {
-    Result<> receive(const MetricBatch& batch) override {
-      for (const Sample& sample : batch.samples)
-        times[sample.series].push_back(sample.timestamp_ms);
-      return {};
-    }
-    std::map<const Series*, std::vector<int64_t>> times;
-  };
-  size_t limit = 0;
-  SUBCASE("that is too small") { limit = 305; }
-  SUBCASE("that is just enough") { limit = 1200; }
-  const auto backend = std::make_shared<Counting>();
-  harness.variables().set("next", encapsulate<MetricsReceiver>(backend));
-  REQUIRE(update("max_series = " + std::to_string(limit)).has_value());
-  harness.start();
-  const BatchTargetScope scope(nullptr, nullptr, {.may_be_partial = true});
-  for (time_ms = 1; time_ms <= 6; ++time_ms) {
-    for (int shard = 0; shard < 4; ++shard) {
-      Values values;
-      for (int i = shard; i < 1200; i += 4)
-        values.emplace_back(fmt::format("h_bucket,k={},le={}", i / 12, i % 12), 1);
-      REQUIRE(sample_text::send(*receiver_of(harness), store, time_ms, values).has_value());
-      REQUIRE(harness.wait_until([&] { return harness.clock().sleepers() == 1; }));
-      harness.clock().advance(shard < 3 ? 1s : 12s);
-      REQUIRE(harness.wait_until([&] { return harness.clock().sleepers() == 1; }));
-    }
-  }
-  std::set<std::string_view> histograms;
-  for (const auto& [series, times] : backend->times) {
-    histograms.insert(store.label(*series, "k"));
-    REQUIRE(times == std::vector<int64_t>{1, 2, 3, 4, 5, 6});
-  }
-  CHECK(histograms.size() == limit / 12);
-  CHECK(backend->times.size() == 12 * histograms.size());
-  CHECK(harness.metric("alloy_prometheus_budget_dropped_samples_total") ==
-        6 * (1200 - backend->times.size()));
-}
-
-TEST_CASE_FIXTURE(Fixture, "a histogram that is pushed once passes if it fits") {
-  const auto excess = std::make_shared<sample_text::Recorder>(store);
-  harness.variables().set("excess", encapsulate<MetricsReceiver>(excess));
-  REQUIRE(update("max_series = 4\noverflow_to = [excess]").has_value());
-  harness.start();
-  const BatchTargetScope scope(nullptr, nullptr, {.may_be_partial = true});
-  const auto sleeps = [&] { return harness.clock().sleepers() == 1; };
-  CHECK(passing("h_count h_sum") == "");
-  REQUIRE(harness.wait_until(sleeps));
-  harness.clock().advance(10s);
-  REQUIRE(harness.wait_until(sleeps));
-  CHECK(next->take() == Texts{{"h_count", "1"}, {"h_sum", "1"}});
-  excess->take();
-  CHECK(passing("i_count i_sum later") == "");
-  CHECK(excess->take() == Texts{{"later", "1"}});
-  harness.stop();
-  CHECK(next->take() == Texts{{"i_count", "1"}, {"i_sum", "1"}});
+  CHECK(passed == 1 + parts_over_max);
 }
 
 TEST_CASE_FIXTURE(Fixture, "prometheus.budget exempts only what a scrape says about itself") {

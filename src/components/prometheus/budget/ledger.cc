@@ -8,15 +8,8 @@
 namespace alloy::prometheus::budget {
 namespace {
 
-// The shards of Prometheus send what they have after five seconds.
-constexpr Duration parts_apart_max = 10s;
-// A histogram of unknown size is promised this many places beyond the parts that have come.
-constexpr int64_t parts_guessed = 64;
-// A sender that is silent for so long may never send again.
-constexpr Duration next_scrape_max = 90s;
-constexpr int64_t waiting_bytes_max = 256 << 20;
-constexpr int64_t bytes_per_part = 160;
-constexpr int64_t bytes_per_sample = 32;
+// The parts of a histogram arrive within this time of each other.
+constexpr Duration admission_memory = 1min;
 
 void append_text(std::string& out, std::string_view text) {
   protobuf::append_varint(out, text.size());
@@ -63,7 +56,6 @@ void Ledger::set_limits(Limits limits) {
   for (auto& [value, account] : accounts_) account.series_max = limit_of(value);
   if (!has_other_label) return;
   ++version_;
-  while (!applicants_.empty()) dismiss(applicants_.begin());
   for (auto& [hash, reserved] : reserved_)
     if (Account* account = std::exchange(reserved.account, nullptr)) --account->series;
   for (Entry& entry : entries_) {
@@ -85,11 +77,11 @@ void Ledger::exempt(const Series& series, SteadyTime now) {
 
 bool Ledger::note_sample(const Series& series, int64_t time_ms, SteadyTime now) {
   Entry& entry = entry_of(series);
-  const bool is_new = entry.standing == Standing::unknown || entry.standing >= Standing::waiting;
+  const bool is_new = entry.standing == Standing::unknown || entry.standing == Standing::ended;
   if (is_new && !claim_reserved(entry, series)) enter(entry, series);
   entry.seen = now;
   if (entry.standing != Standing::over) return true;
-  if ((is_new || entry.account->unused() > 0) && !std::exchange(entry.is_candidate, true))
+  if ((is_new || has_room(entry, time_ms)) && !std::exchange(entry.is_candidate, true))
     candidates_.push_back({&series, time_ms, is_new});
   return false;
 }
@@ -102,196 +94,71 @@ bool Ledger::note_marker(const Series& series, SteadyTime now) {
   return !is_refused(series);
 }
 
+// A histogram with missing buckets gives wrong quantiles, so its parts are decided together.
 std::vector<Sample> Ledger::admit_noted(SteadyTime now, Histograms histograms) {
-  std::unordered_map<uint64_t, int64_t> parts;
-  for (const Candidate& candidate : candidates_)
-    if (const uint64_t hash = entries_[candidate.series->slot()].hash) ++parts[hash];
+  const int64_t parts_over = histograms == Histograms::arrive_whole ? 0 : parts_over_max;
   std::vector<Sample> markers;
-  for (const Candidate& candidate : std::exchange(candidates_, {})) {
-    Entry& entry = entries_[candidate.series->slot()];
+  struct Whole {
+    int64_t parts = 0;
+    std::optional<bool> fits;
+  };
+  std::unordered_map<uint64_t, Whole> wholes;
+  for (const Candidate& candidate : candidates_)
+    if (const uint64_t hash = entries_[candidate.series->slot()].hash) ++wholes[hash].parts;
+  for (const auto& [series, time_ms, is_new] : std::exchange(candidates_, {})) {
+    Entry& entry = entries_[series->slot()];
     Account& account = *entry.account;
     entry.is_candidate = false;
-    const Share share = entry.hash == 0
-                            ? Share()
-                            : Share{parts[entry.hash], histograms == Histograms::arrive_whole};
-    entry.standing = apply(candidate, share, now);
-    if (entry.standing == Standing::admitted) {
-      admit(entry, *candidate.series);
-      if (!candidate.is_new || account.offender.lead > 0)
-        markers.push_back({candidate.series, candidate.time_ms - 1, stale_marker()});
+    bool fits = has_room(entry, time_ms);
+    if (entry.hash != 0) {
+      Whole& whole = wholes[entry.hash];
+      if (!whole.fits)
+        whole.fits = fits && account.series + whole.parts - parts_over <= account.series_max;
+      fits = *whole.fits;
+      if (fits) admissions_[entry.hash] = {time_ms, now};
     }
-    if (entry.standing != Standing::over) {
+    if (fits) {
       --account.series_over;
-    } else if (candidate.is_new) {
-      account.offender.note(*candidate.series, store_);
+      admit(entry, *series);
+      if (!is_new || account.offender.lead > 0)
+        markers.push_back({series, time_ms - 1, stale_marker()});
+    } else if (is_new) {
+      account.offender.note(*series, store_);
     }
   }
   return markers;
 }
 
-Ledger::Standing Ledger::apply(const Candidate& candidate, Share share, SteadyTime now) {
-  Entry& entry = entries_[candidate.series->slot()];
-  Account& account = *entry.account;
-  if (account.applicant_bytes == 0 && entry.hash == 0)
-    return account.room() > 0 ? Standing::admitted : Standing::over;
-  const uint64_t key = entry.hash != 0 ? entry.hash : hash_of(*candidate.series);
-  auto applicant = applicants_.find(key);
-  if (applicant == applicants_.end()) {
-    const int64_t size = share.parts + (share.is_whole ? 0 : parts_guessed);
-    // Guesses take at most half of the unused places, so that they seldom hold up other series.
-    const bool fits =
-        (share.is_whole ? 1 : 2) * (account.promised + size) + account.waiting <= account.unused();
-    if (!fits && (account.waiting + share.parts > account.unused() || !may_wait(account)))
-      return Standing::over;
-    applicant = applicants_.try_emplace(key).first;
-    applicant->second = {.account = &account,
-                         .seen = now,
-                         .is_whole = share.is_whole,
-                         .first_slot = candidate.series->slot(),
-                         .promised = fits ? size : 0};
-    account.promised += applicant->second.promised;
-    charge(account, bytes_per_part);
-  }
-  if (applicant->second.promised == 0) return add_part(applicant, candidate, now);
-  --applicant->second.account->promised;
-  if (--applicant->second.promised == 0) dismiss(applicant);
-  return Standing::admitted;
-}
-
-Ledger::Standing Ledger::add_part(Applicants::iterator applicant, const Candidate& candidate,
-                                  SteadyTime now) {
-  Applicant& one = applicant->second;
-  const uint32_t slot = candidate.series->slot();
-  if (one.refused_size > 0) return Standing::over;
-  if (one.parts.contains(slot)) {
-    one.repeated = one.repeated.value_or(now);
-  } else if (std::ssize(one.parts) < one.account->unused() && may_wait(*one.account)) {
-    one.parts[slot] = {store_.share(*candidate.series), candidate.time_ms};
-    one.seen = now;
-    ++one.account->waiting;
-    charge(*one.account, bytes_per_part);
-  } else {
-    one.refused_size = std::ssize(one.parts) + 1;
-    drop_parts(one);
-    return Standing::over;
-  }
-  entries_[slot].hash = applicant->first;
-  return Standing::waiting;
-}
-
-bool Ledger::keep(const Sample& sample) {
-  const Entry& entry = entries_[sample.series->slot()];
-  if (entry.standing != Standing::waiting) return false;
-  const auto applicant = applicants_.find(entry.hash);
-  if (applicant == applicants_.end() || !may_wait(*applicant->second.account)) return false;
-  const auto part = applicant->second.parts.find(sample.series->slot());
-  if (part == applicant->second.parts.end()) return false;
-  std::vector<Sample>& kept = part->second.kept;
-  // A sender may repeat a request.
-  if (!kept.empty() && sample.timestamp_ms <= kept.back().timestamp_ms) return true;
-  kept.push_back(sample);
-  charge(*applicant->second.account, bytes_per_sample);
-  return true;
-}
-
-// Some parts of the first scrape may have come before anybody watched, so it takes the second one.
-// That doesn't matter while there is room for all.
-bool Ledger::Applicant::is_known(SteadyTime now) const {
-  const bool is_roomy = account->series_over == 0 && 2 * account->waiting <= account->unused();
-  return is_whole || (repeated && now >= *repeated + parts_apart_max) ||
-         now >= seen + (is_roomy ? parts_apart_max : next_scrape_max);
-}
-
-Ledger::Admitted Ledger::admit_waiting(SteadyTime now) {
-  for (auto each = applicants_.begin(); each != applicants_.end();) {
-    Applicant& one = each->second;
-    if (one.promised > 0 && !one.repeated && entries_[one.first_slot].seen > one.seen)
-      one.repeated = entries_[one.first_slot].seen;
-    const bool may_fit_now = one.refused_size > 0 && one.refused_size <= one.account->unused();
-    each = may_fit_now || (one.promised > 0 && one.is_known(now)) ? dismiss(each) : std::next(each);
-  }
-  Admitted admitted;
-  for (auto each = applicants_.begin(); each != applicants_.end();) {
-    Applicant& one = each->second;
-    const int64_t size = std::ssize(one.parts);
-    const bool fits = size > 0 && size <= one.account->room() && one.is_known(now);
-    if (fits) {
-      admit_parts(one, admitted);
-    } else if (size > 0 && size > one.account->unused()) {
-      one.refused_size = size;
-      drop_parts(one);
-    }
-    each = fits ? dismiss(each) : std::next(each);
-  }
-  return admitted;
-}
-
-void Ledger::admit_parts(Applicant& applicant, Admitted& admitted) {
-  for (auto& [slot, part] : applicant.parts) {
-    Entry& entry = entry_of(*part.series);
-    const SteadyTime seen = std::max(entry.seen, applicant.seen);
-    remove(entry);
-    entry = {.account = applicant.account, .seen = seen, .generation = part.series->generation()};
-    admit(entry, *part.series);
-    admitted.markers.push_back({part.series.get(), part.time_ms - 1, stale_marker()});
-    admitted.kept.insert(admitted.kept.end(), part.kept.begin(), part.kept.end());
-    charge(*applicant.account, -bytes_per_sample * std::ssize(part.kept));
-    part.kept.clear();
-  }
-}
-
-// One account's flood always leaves memory for the others.
-bool Ledger::may_wait(const Account& account) const {
-  return account.applicant_bytes < waiting_bytes_max - waiting_bytes_;
-}
-
-void Ledger::charge(Account& account, int64_t bytes) {
-  account.applicant_bytes += bytes;
-  waiting_bytes_ += bytes;
-}
-
-void Ledger::drop_parts(Applicant& applicant) {
-  for (const auto& [slot, part] : std::exchange(applicant.parts, {})) {
-    dropped_ += part.kept.size();
-    --applicant.account->waiting;
-    charge(*applicant.account, -bytes_per_part - bytes_per_sample * std::ssize(part.kept));
-  }
-}
-
-Ledger::Applicants::iterator Ledger::dismiss(Applicants::iterator applicant) {
-  drop_parts(applicant->second);
-  applicant->second.account->promised -= applicant->second.promised;
-  charge(*applicant->second.account, -bytes_per_part);
-  return applicants_.erase(applicant);
-}
-
-uint64_t Ledger::hash_of(const Series& series) {
-  store_.labels_of(series, labels_);
-  return stable_hash(labels_);
+bool Ledger::has_room(const Entry& entry, int64_t time_ms) const {
+  if (entry.account->series < entry.account->series_max) return true;
+  const auto admission = entry.hash != 0 ? admissions_.find(entry.hash) : admissions_.end();
+  return admission != admissions_.end() && admission->second.time_ms == time_ms;
 }
 
 bool Ledger::is_refused(const Series& series) const {
   if (series.slot() >= entries_.size()) return false;
   const Entry& entry = entries_[series.slot()];
-  return entry.generation == series.generation() && entry.standing >= Standing::over;
+  return entry.generation == series.generation() &&
+         (entry.standing == Standing::over || entry.standing == Standing::ended);
 }
 
 void Ledger::release_idle(SteadyTime last_seen_before) {
-  for (Entry& entry : entries_)
+  SteadyTime newest = SteadyTime::min();
+  for (Entry& entry : entries_) {
     if (entry.seen < last_seen_before) remove(entry);
+    newest = std::max(newest, entry.seen);
+  }
   std::erase_if(reserved_, [&](const auto& pair) {
     if (pair.second.seen >= last_seen_before) return false;
     if (pair.second.account != nullptr) --pair.second.account->series;
     ++version_;
     return true;
   });
-  for (auto each = applicants_.begin(); each != applicants_.end();) {
-    const bool is_idle = each->second.seen + 2 * next_scrape_max < last_seen_before;
-    each = is_idle ? dismiss(each) : std::next(each);
-  }
+  std::erase_if(admissions_, [&](const auto& pair) {
+    return pair.second.when < last_seen_before || pair.second.when + admission_memory < newest;
+  });
   std::erase_if(accounts_, [](const auto& pair) {
-    return pair.second.series == 0 && pair.second.series_over == 0 &&
-           pair.second.applicant_bytes == 0;
+    return pair.second.series == 0 && pair.second.series_over == 0;
   });
 }
 
@@ -350,10 +217,7 @@ void Ledger::enter(Entry& entry, const Series& series) {
   entry.standing = Standing::over;
   entry.account = &account_of(value_of(labels_, limits_.label));
   ++entry.account->series_over;
-  // A budget for each `__name__` has the parts of a histogram in several accounts.
-  entry.hash = is_histogram_part(labels_)
-                   ? histogram_hash(labels_) ^ std::hash<std::string>()(entry.account->value)
-                   : 0;
+  if (is_histogram_part(labels_)) entry.hash = histogram_hash(labels_);
 }
 
 bool Ledger::claim_reserved(Entry& entry, const Series& series) {
@@ -369,7 +233,8 @@ bool Ledger::claim_reserved(Entry& entry, const Series& series) {
 }
 
 void Ledger::admit(Entry& entry, const Series& series) {
-  entry.hash = hash_of(series);
+  store_.labels_of(series, labels_);
+  entry.hash = stable_hash(labels_);
   entry.standing = Standing::admitted;
   entry.series = store_.number_of(*store_.share(series).detach());
   ++entry.account->series;
