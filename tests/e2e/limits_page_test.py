@@ -36,6 +36,7 @@ LIMITS = [
     ("labels of all outputs", "components/prometheus/aggregate", "output_label_bytes_max"),
     ("gets from other nodes", "components/prometheus/aggregate", "surplus_inputs_max"),
     ("exceeds a `prometheus.budget`", "components/prometheus/budget", "parts_over_max"),
+    ("wait for each other", "components/prometheus/aggregate", "held_bytes_max gathered_parts_max"),
     ("series that the page *Cost*", "services/cost", "series_table_bytes_max other_table_bytes_max set_labels_max set_bytes_max"),
     ("files that the page *Cost*", "services/cost", "files_bytes_max query_bytes_max"),
     ("counters without a start", "components/otelcol/exporter/googlecloud", "state_bytes_max described_max"),

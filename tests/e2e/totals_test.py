@@ -1,6 +1,7 @@
 """Tests that the totals of prometheus.aggregate and the places of prometheus.budget stay right through
 restarts and upgrades, and that types and start times reach the aggregation from each source."""
 import json
+import os
 import pathlib
 import selectors
 import shutil
@@ -8,6 +9,7 @@ import socket
 import threading
 import time
 import unittest
+import unittest.mock
 import urllib.request
 
 from browser import MISSING, Browser
@@ -190,13 +192,17 @@ class Sources(Story):
         def sums():
             push(port, otlp_sum("thread.count", [point(pod, asDouble=40) for pod in "ab"], is_monotonic=False),
                  otlp_sum("jobs", [point(pod, asDouble=100, startTimeUnixNano=started) for pod in "abcdef"]))
-            return self.sink.values(prefix + "thread_count") and 600 in self.sink.values(prefix + "jobs_total")
-        eventually(sums, 120, "both sums")
+            push(port, otlp_sum("old", [point("a", asDouble=LIFE, startTimeUnixNano=started)]),
+                 {"name": "scraped_total", "gauge": {"dataPoints": [point("a", asDouble=LIFE)]},
+                  "metadata": [{"key": "prometheus.type", "value": {"stringValue": "unknown"}}]})
+            return all(self.sink.values(prefix + name) for name in ("thread_count", "old_total", "scraped_total")) and 600 in self.sink.values(prefix + "jobs_total")
+        eventually(sums, 120, "the sums")
+        self.assertEqual(set(self.sink.values(prefix + "old_total") + self.sink.values(prefix + "scraped_total")), {0})
         self.assertEqual(set(self.sink.values(prefix + "thread_count")), {80})
 
     def test_remote_write_brings_types(self):
         port = free_port()
-        alloy = self.start(RECEIVE % port)
+        alloy = self.start(RECEIVE % port, 'max_delay = "2s"')
         url = f"http://127.0.0.1:{port}/api/v1/metrics/write"
 
         def sums(name, gauges=(), job="shop"):
@@ -210,6 +216,20 @@ class Sources(Story):
         alloy.stop()
         alloy.start()
         self.assertEqual(set(eventually(lambda: sums("busy_count", job="new"), 120, "a sum by the stored type")), {2})
+
+    def test_the_pod_of_a_deployment_waits_for_its_predecessor(self):
+        pod = {"KUBERNETES_SERVICE_HOST": "127.0.0.1", "HOSTNAME": "alloy-7c9d8f6b54-x2kqp"}
+        port, began = free_port(), time.time_ns() // 10**6
+        with unittest.mock.patch.dict(os.environ, pod):
+            alloy = self.start(RECEIVE % port + AGGREGATE.replace('"a"', '"default"') % "", 'max_overlap = "2s"')
+
+        def totals():
+            write(f"http://127.0.0.1:{port}/api/v1/metrics/write", [({"__name__": "c_total", "pod": "a"}, [(time.time_ns() // 10**6, 2)])])
+            return self.sink.values("c_total")
+        eventually(totals, 120, "the total")
+        with self.sink.lock:
+            self.assertGreaterEqual(min(at for samples in self.sink.series.values() for at, _ in samples), began + 2000)
+        self.assertRegex(alloy.log(), "the results begin after max_overlap.*aggregate.default")
 
     def test_sums_across_instances_leave_as_otlp(self):
         metrics = {}
