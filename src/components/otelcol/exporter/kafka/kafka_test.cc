@@ -1,10 +1,8 @@
 #include <doctest/doctest.h>
 
-#include "components/otelcol/exporter/kafka/jaeger_spans.h"
 #include "components/otelcol/exporter/kafka/message_sender.h"
 #include "components/otelcol/exporter/kafka/partition_chooser.h"
 #include "components/otelcol/exporter/kafka/settings.h"
-#include "components/otelcol/exporter/kafka/zipkin_spans.h"
 #include "components/otelcol/shared/testing/test_exporter.h"
 
 namespace alloy {
@@ -34,6 +32,16 @@ KafkaMessages messages_of(const exporter_kafka::Arguments& arguments, otlp::Sign
              {.signal = signal, .encoded = encoded, .client = client},
              exporter_kafka::message_settings_of(arguments, signal).value(), budget)
       .value();
+}
+
+Result<KafkaMessages> spans_in(const char* encoding, std::string_view spans = full_span) {
+  exporter_kafka::Arguments arguments;
+  arguments.encoding = encoding;
+  OutputBudget budget(1 << 20);
+  const std::string encoded = encoded_spans(spans);
+  return exporter_kafka::make_messages(
+      {.signal = otlp::Signal::traces, .encoded = encoded},
+      exporter_kafka::message_settings_of(arguments, otlp::Signal::traces).value(), budget);
 }
 
 }  // namespace
@@ -73,13 +81,10 @@ TEST_CASE("topics come from the sender, the resource or the arguments, in this o
 }
 
 TEST_CASE("spans can have the form of Jaeger") {
-  using exporter_kafka::JaegerForm;
-  OutputBudget budget(1 << 20);
-  const auto spans =
-      exporter_kafka::jaeger_spans_of(encoded_spans(full_span), JaegerForm::json, budget);
+  const auto spans = spans_in("jaeger_json").value().messages;
   REQUIRE(spans.size() == 1);
-  CHECK(spans[0].trace_id == "0102030405060708090a0b0c0d0e0f10");
-  CHECK(spans[0].span ==
+  CHECK(spans[0].key == "0102030405060708090a0b0c0d0e0f10");
+  CHECK(spans[0].value ==
         R"({"traceId":"AQIDBAUGBwgJCgsMDQ4PEA==","spanId":"AAAAAAAAAAE=","operationName":"GET",)"
         R"("references":[{"traceId":"AQIDBAUGBwgJCgsMDQ4PEA==","spanId":"AAAAAAAAAAI="}],)"
         R"("startTime":"2025-06-15T15:06:40Z","duration":"0.005s","tags":[{"key":"net.peer.ip",)"
@@ -87,21 +92,17 @@ TEST_CASE("spans can have the form of Jaeger") {
         R"("vStr":"server"},{"key":"otel.status_code","vStr":"ERROR"},{"key":"error",)"
         R"("vType":"BOOL","vBool":true},{"key":"otel.status_description","vStr":"bad"}],)"
         R"("process":{"serviceName":"s"}})");
-  CHECK(exporter_kafka::jaeger_spans_of(encoded_spans(full_span), JaegerForm::proto, budget)[0]
-            .span.contains("10.0.0.1"));
+  CHECK(spans_in("jaeger_proto").value().messages[0].value.contains("10.0.0.1"));
 }
 
 TEST_CASE("spans can have the form of Zipkin") {
-  using exporter_kafka::ZipkinForm;
-  OutputBudget budget(1 << 20);
-  CHECK(exporter_kafka::zipkin_spans_of(encoded_spans(full_span), ZipkinForm::json, budget) ==
+  CHECK(spans_in("zipkin_json").value().messages[0].value ==
         R"([{"traceId":"0102030405060708090a0b0c0d0e0f10","id":"0000000000000001",)"
         R"("parentId":"0000000000000002","name":"get","kind":"SERVER",)"
         R"("timestamp":1750000000000000,"duration":5000,"localEndpoint":{"serviceName":"s"},)"
         R"("remoteEndpoint":{"ipv4":"10.0.0.1"},"tags":{"error":"true","n":"7",)"
         R"("otel.status_code":"STATUS_CODE_ERROR","otel.status_description":"bad"}}])");
-  CHECK_FALSE(exporter_kafka::zipkin_spans_of(encoded_spans(R"({"name":"no ids"})"),
-                                              ZipkinForm::proto, budget));
+  CHECK_FALSE(spans_in("zipkin_proto", R"({"name":"no ids"})"));
 }
 
 TEST_CASE("only some messages for Kafka repeat the resource") {

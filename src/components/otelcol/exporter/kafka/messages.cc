@@ -6,16 +6,19 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "components/otelcol/exporter/kafka/jaeger_spans.h"
-#include "components/otelcol/exporter/kafka/zipkin_spans.h"
 #include "components/otelcol/shared/processing/identity_hash.h"
 #include "components/otelcol/shared/telemetry_parts.h"
 #include "signals/otlp/any_value_json.h"
+#include "text/hex.h"
 #include "wire/otlp_json.h"
+#include "wire/spans/jaeger_spans.h"
+#include "wire/spans/zipkin_body.h"
 
 namespace alloy::otelcol::exporter_kafka {
 namespace {
 
+using wire::JaegerForm;
+using wire::ZipkinForm;
 using Key = MessageSettings::Key;
 using Place = std::pair<std::string, std::string>;  // Topic and key.
 
@@ -116,6 +119,23 @@ void add_raw(const Place& place, std::string_view encoded, OutputList<KafkaMessa
   }
 }
 
+// Each span is a message, with its trace as the key.
+void add_jaeger_spans(const std::string& topic, std::string_view encoded, JaegerForm form,
+                      OutputList<KafkaMessage>& messages) {
+  Scratch scratch;
+  const otlp::Lazy<otlp::Telemetry<otlp::Span>> traces(encoded, scratch);
+  for (const auto& resource : traces.read().resources) {
+    const std::string process = wire::jaeger_process(resource.read().resource.read(), form);
+    for (const auto& scope : resource.read().scopes) {
+      for (const auto& span : scope.read().items) {
+        std::string value =
+            wire::jaeger_span(span.read(), scope.read().scope.read(), process, form);
+        if (!messages.add({topic, to_hex(span.read().trace_id), std::move(value), 1})) return;
+      }
+    }
+  }
+}
+
 Result<> add_messages(otlp::Signal signal, Encoding encoding, const Place& place,
                       std::string encoded, OutputList<KafkaMessage>& messages) {
   const size_t items = otlp::count_items(signal, encoded);
@@ -130,15 +150,17 @@ Result<> add_messages(otlp::Signal signal, Encoding encoding, const Place& place
     case Encoding::jaeger_proto:
     case Encoding::jaeger_json: {
       const auto form = encoding == Encoding::jaeger_proto ? JaegerForm::proto : JaegerForm::json;
-      for (JaegerMessage& span : jaeger_spans_of(encoded, form, messages.budget())) {
-        if (!messages.add({place.first, std::move(span.trace_id), std::move(span.span), 1})) break;
-      }
+      add_jaeger_spans(place.first, encoded, form, messages);
       return {};
     }
     case Encoding::zipkin_proto:
     case Encoding::zipkin_json: {
       const auto form = encoding == Encoding::zipkin_proto ? ZipkinForm::proto : ZipkinForm::json;
-      TRY(value, zipkin_spans_of(encoded, form, messages.budget()));
+      OutputText body(messages.budget());
+      const auto add = [&](std::string_view text) { return body.add(text); };
+      if (wire::write_zipkin_body(encoded, form, add) > 0)
+        return fail("a span lacks its id or that of its trace", ErrorKind::invalid);
+      value = body.take();
       break;
     }
     case Encoding::raw:

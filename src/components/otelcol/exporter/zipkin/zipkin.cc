@@ -1,14 +1,19 @@
 // otelcol.exporter.zipkin sends spans to a server with Zipkin's API.
-#include "components/otelcol/exporter/zipkin/zipkin_body.h"
 #include "components/otelcol/shared/exporting/exporter.h"
 #include "components/otelcol/shared/exporting/http_poster.h"
 #include "components/otelcol/shared/exporting/otlp_answer.h"
 #include "components/otelcol/shared/exporting/piecewise_sender.h"
 #include "components/otelcol/shared/exporting/vendor_client.h"
 #include "net/url.h"
+#include "wire/spans/zipkin_body.h"
 
 namespace alloy::otelcol::exporter_zipkin {
 namespace {
+
+enum class Format : unsigned char { json, proto };
+constexpr auto enum_names(Format) {
+  return std::array{EnumName{Format::json, "json"}, EnumName{Format::proto, "proto"}};
+}
 
 struct Arguments {
   HttpClientArguments client;
@@ -39,18 +44,22 @@ class ZipkinSender final : public PieceWriter {
         clock_(clock) {}
 
   Sending write(const ExportRequest& piece, OutputBudget& budget, StopToken stop) override {
-    return send(piece, to_zipkin_body(piece.encoded, format_, default_service_, budget), stop);
+    OutputText body(budget);
+    const size_t without_id = wire::write_zipkin_body(
+        piece.encoded, format_ == Format::json ? wire::ZipkinForm::json : wire::ZipkinForm::proto,
+        [&](std::string_view text) { return body.add(text); }, default_service_);
+    return send(piece, body.take(), without_id, stop);
   }
 
   otlp::ClientKeys client_keys() const override { return poster_->client_keys(); }
 
  private:
-  Sending send(ExportRequest request, ZipkinBody spans, StopToken stop) {
-    const auto response = co_await poster_->send({.url = url_,
-                                                  .body = spans.bytes,
-                                                  .content_type = spans.content_type,
-                                                  .client = request.client},
-                                                 std::move(stop));
+  Sending send(ExportRequest request, std::string body, size_t without_id, StopToken stop) {
+    const std::string type =
+        format_ == Format::json ? "application/json" : "application/x-protobuf";
+    const auto response = co_await poster_->send(
+        {.url = url_, .body = body, .content_type = type, .client = request.client},
+        std::move(stop));
     if (!response) co_return refusal_of(response.error());
     if (!response->is_success()) {
       // OTLP's rules don't hold here: Zipkin answers 500 while its storage is down.
@@ -58,8 +67,8 @@ class ZipkinSender final : public PieceWriter {
       refusal.is_permanent = response->status == 400 || refusal.is_too_large;
       co_return refusal;
     }
-    request.is_done_with_part(request.items - spans.without_id, std::nullopt);
-    request.left_out->add(spans.without_id, "the spans have no id");
+    request.is_done_with_part(request.items - without_id, std::nullopt);
+    request.left_out->add(without_id, "the spans have no id");
     co_return std::nullopt;
   }
 

@@ -1,8 +1,8 @@
 #include "base/protobuf.h"
-#include "components/otelcol/exporter/zipkin/zipkin_body.h"
 #include "components/otelcol/shared/testing/test_exporter.h"
 #include "components/otelcol/shared/testing/test_vendor.h"
 #include "text/hex.h"
+#include "wire/spans/zipkin_body.h"
 
 namespace alloy {
 
@@ -11,7 +11,7 @@ extern const ComponentType otelcol_exporter_zipkin;
 namespace otelcol::zipkin_exporter_test {
 namespace {
 
-using exporter_zipkin::Format;
+using Format = wire::ZipkinForm;
 using Pairs = std::vector<std::pair<std::string_view, std::string_view>>;
 
 constexpr std::string_view ids =
@@ -26,11 +26,21 @@ std::string attributes(const Pairs& pairs) {
   return fmt::format(R"("attributes":[{}])", list);
 }
 
-exporter_zipkin::ZipkinBody body_of(const std::string& json, Format format = Format::json) {
+struct Body {
+  std::string bytes;
+  size_t without_id = 0;
+};
+
+Body body_of(const std::string& json, Format format = Format::json) {
   const auto encoded = wire::otlp_from_json(otlp::Signal::traces, json);
   REQUIRE(encoded);
-  OutputBudget budget(1 << 20);
-  return exporter_zipkin::to_zipkin_body(*encoded, format, "other", budget);
+  Body body;
+  const auto add = [&](std::string_view text) {
+    body.bytes += text;
+    return true;
+  };
+  body.without_id = wire::write_zipkin_body(*encoded, format, add, "other");
+  return body;
 }
 
 // Returns the JSON of a span with these members, from its local endpoint on.

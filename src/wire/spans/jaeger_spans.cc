@@ -1,24 +1,28 @@
-#include "components/otelcol/exporter/kafka/jaeger_spans.h"
+#include "wire/spans/jaeger_spans.h"
 
 #include <algorithm>
 #include <array>
+#include <optional>
+#include <vector>
 
 #include <fmt/format.h>
 
 #include "base/protobuf.h"
 #include "base/text.h"
 #include "base/time/time_layout.h"
-#include "signals/otlp/messages.h"
 #include "text/base64.h"
 #include "text/number_text.h"
 
-namespace alloy::otelcol::exporter_kafka {
+namespace alloy::wire {
 namespace {
 
 using otlp::AnyKind;
 using otlp::AnyValue;
 
 constexpr uint64_t second = 1'000'000'000;
+constexpr size_t trace_id_bytes = 16;
+constexpr size_t span_id_bytes = 8;
+constexpr uint32_t sampled_flag = 1;
 
 // The values are Jaeger's numbers.
 enum class TagType : uint8_t { text, boolean, integer, real, bytes };
@@ -45,7 +49,7 @@ Tag tag_of(std::string_view key, const AnyValue& value) {
   }
 }
 
-void add_tags(const otlp::Attributes& attributes, std::string_view without,
+void add_tags(const otlp::Attributes& attributes, std::optional<std::string_view> without,
               std::vector<Tag>& tags) {
   for (const otlp::KeyValue& pair : attributes) {
     if (pair.key != without) tags.push_back(tag_of(pair.key, pair.value));
@@ -63,7 +67,7 @@ std::vector<Tag> tags_of(const otlp::Span& span, const otlp::Scope& scope) {
   std::vector<Tag> tags;
   add_text("otel.scope.name", scope.name, tags);
   add_text("otel.scope.version", scope.version, tags);
-  add_tags(span.attributes, "", tags);
+  add_tags(span.attributes, std::nullopt, tags);
   if (span.kind < kinds.size()) add_text("span.kind", kinds[span.kind], tags);
   const otlp::Status& status = span.status.read();
   const bool is_error = status.code == static_cast<uint32_t>(otlp::StatusCode::error);
@@ -75,21 +79,29 @@ std::vector<Tag> tags_of(const otlp::Span& span, const otlp::Scope& scope) {
   return tags;
 }
 
+// Jaeger refuses the whole request for an id of another length, such as a missing one.
+std::string_view full_id(std::string_view id, size_t bytes) {
+  static constexpr std::array<char, trace_id_bytes> zeros = {};
+  return id.size() == bytes ? id : std::string_view(zeros.data(), bytes);
+}
+
 struct Reference {
   std::string_view trace_id;
   std::string_view span_id;
   bool follows = false;  // Otherwise it is a child.
 };
 
+// The parent comes first. A link to it only says how they are related.
 std::vector<Reference> references_of(const otlp::Span& span) {
+  const bool has_parent = span.parent_span_id.find_first_not_of('\0') != std::string_view::npos;
   std::vector<Reference> references;
-  if (!span.parent_span_id.empty()) references.push_back({span.trace_id, span.parent_span_id});
+  if (has_parent) references.push_back({span.trace_id, span.parent_span_id});
   for (const auto& each : span.links) {
     const otlp::SpanLink& link = each.read();
     const AnyValue* type = link.attributes.find("opentracing.ref_type");
     const bool follows = type == nullptr || type->to_text() != "child_of";
-    const bool is_parent = !span.parent_span_id.empty() && link.trace_id == span.trace_id &&
-                           link.span_id == span.parent_span_id;
+    const bool is_parent =
+        has_parent && link.trace_id == span.trace_id && link.span_id == span.parent_span_id;
     if (is_parent) {
       references.front().follows = follows;
     } else {
@@ -102,22 +114,8 @@ std::vector<Reference> references_of(const otlp::Span& span) {
 std::vector<Tag> fields_of(const otlp::SpanEvent& event) {
   std::vector<Tag> fields;
   if (event.attributes.find("event") == nullptr) add_text("event", event.name, fields);
-  add_tags(event.attributes, "", fields);
+  add_tags(event.attributes, std::nullopt, fields);
   return fields;
-}
-
-struct Process {
-  std::string service;
-  std::vector<Tag> tags;
-};
-
-Process process_of(const otlp::Resource& resource) {
-  Process process;
-  const AnyValue* name = resource.attributes.find("service.name");
-  if (name != nullptr) process.service = name->to_text();
-  if (resource.attributes.empty()) process.service = "OTLPResourceNoServiceName";
-  add_tags(resource.attributes, "service.name", process.tags);
-  return process;
 }
 
 uint64_t duration_of(const otlp::Span& span) {
@@ -150,18 +148,20 @@ void write_tags(ProtobufWriter& out, uint32_t field, const std::vector<Tag>& tag
   }
 }
 
-std::string write_proto(const otlp::Span& span, const otlp::Scope& scope, const Process& process) {
+std::string write_proto(const otlp::Span& span, const otlp::Scope& scope,
+                        std::string_view process) {
   ProtobufWriter out;
-  out.text(1, span.trace_id);
-  out.text(2, span.span_id);
+  out.text(1, full_id(span.trace_id, trace_id_bytes));
+  out.text(2, full_id(span.span_id, span_id_bytes));
   out.text(3, span.name);
   for (const Reference& reference : references_of(span)) {
     ProtobufWriter message;
-    message.text(1, reference.trace_id);
-    message.text(2, reference.span_id);
+    message.text(1, full_id(reference.trace_id, trace_id_bytes));
+    message.text(2, full_id(reference.span_id, span_id_bytes));
     message.number(3, reference.follows ? 1 : 0);
     out.message(4, message);
   }
+  out.number(5, span.flags & sampled_flag);
   out.message(6, time_message(span.start_time_unix_nano));
   out.message(7, time_message(duration_of(span)));
   write_tags(out, 8, tags_of(span, scope));
@@ -171,10 +171,7 @@ std::string write_proto(const otlp::Span& span, const otlp::Scope& scope, const 
     write_tags(message, 2, fields_of(event.read()));
     out.message(9, message);
   }
-  ProtobufWriter process_message;
-  process_message.text(1, process.service);
-  write_tags(process_message, 2, process.tags);
-  out.message(10, process_message);
+  if (!process.empty()) out.text(10, process);
   return out.bytes();
 }
 
@@ -232,17 +229,20 @@ std::string json_tags(std::string_view member, const std::vector<Tag>& tags) {
   return fmt::format(R"(,"{}":[{}])", member, json);
 }
 
-std::string write_json(const otlp::Span& span, const otlp::Scope& scope, const Process& process) {
+std::string write_json(const otlp::Span& span, const otlp::Scope& scope, std::string_view process) {
   std::string json =
-      fmt::format(R"({{"traceId":{},"spanId":{},"operationName":{})", json_bytes(span.trace_id),
-                  json_bytes(span.span_id), json_text(span.name));
+      fmt::format(R"({{"traceId":{},"spanId":{},"operationName":{})",
+                  json_bytes(full_id(span.trace_id, trace_id_bytes)),
+                  json_bytes(full_id(span.span_id, span_id_bytes)), json_text(span.name));
   std::string references;
   for (const Reference& reference : references_of(span)) {
     references += fmt::format(R"({}{{"traceId":{},"spanId":{}{}}})", references.empty() ? "" : ",",
-                              json_bytes(reference.trace_id), json_bytes(reference.span_id),
+                              json_bytes(full_id(reference.trace_id, trace_id_bytes)),
+                              json_bytes(full_id(reference.span_id, span_id_bytes)),
                               reference.follows ? R"(,"refType":"FOLLOWS_FROM")" : "");
   }
   if (!references.empty()) json += fmt::format(R"(,"references":[{}])", references);
+  if ((span.flags & sampled_flag) != 0) json += R"(,"flags":1)";
   const uint64_t duration = duration_of(span);
   json += fmt::format(R"(,"startTime":{},"duration":"{}{}s")", json_time(span.start_time_unix_nano),
                       duration / second, json_fraction(duration % second));
@@ -254,33 +254,28 @@ std::string write_json(const otlp::Span& span, const otlp::Scope& scope, const P
                         json_tags("fields", fields_of(event.read())));
   }
   if (!logs.empty()) json += fmt::format(R"(,"logs":[{}])", logs);
-  return json + fmt::format(R"(,"process":{{"serviceName":{}{}}}}})", json_text(process.service),
-                            json_tags("tags", process.tags));
+  if (!process.empty()) json += fmt::format(R"(,"process":{})", process);
+  return json + "}";
 }
 
 }  // namespace
 
-std::vector<JaegerMessage> jaeger_spans_of(std::string_view traces, JaegerForm form,
-                                           OutputBudget& budget) {
-  Scratch scratch;
-  const otlp::Lazy<otlp::Telemetry<otlp::Span>> telemetry(traces, scratch);
-  OutputList<JaegerMessage> messages(budget);
-  for (const auto& resource : telemetry.read().resources) {
-    const Process process = process_of(resource.read().resource.read());
-    for (const auto& scope : resource.read().scopes) {
-      for (const auto& span : scope.read().items) {
-        std::string trace_id;
-        for (const char c : span.read().trace_id) {
-          trace_id += fmt::format("{:02x}", static_cast<unsigned char>(c));
-        }
-        const auto write = form == JaegerForm::proto ? write_proto : write_json;
-        if (!messages.add(
-                {std::move(trace_id), write(span.read(), scope.read().scope.read(), process)}))
-          return {};
-      }
-    }
-  }
-  return messages.take();
+std::string jaeger_process(const otlp::Resource& resource, JaegerForm form) {
+  std::string service = resource.attributes.empty() ? "OTLPResourceNoServiceName" : "";
+  if (const AnyValue* name = resource.attributes.find("service.name")) service = name->to_text();
+  std::vector<Tag> tags;
+  add_tags(resource.attributes, "service.name", tags);
+  if (form == JaegerForm::json)
+    return fmt::format(R"({{"serviceName":{}{}}})", json_text(service), json_tags("tags", tags));
+  ProtobufWriter out;
+  out.text(1, service);
+  write_tags(out, 2, tags);
+  return out.bytes();
 }
 
-}  // namespace alloy::otelcol::exporter_kafka
+std::string jaeger_span(const otlp::Span& span, const otlp::Scope& scope, std::string_view process,
+                        JaegerForm form) {
+  return (form == JaegerForm::proto ? write_proto : write_json)(span, scope, process);
+}
+
+}  // namespace alloy::wire

@@ -1,17 +1,18 @@
-#include "components/otelcol/exporter/zipkin/zipkin_body.h"
+#include "wire/spans/zipkin_body.h"
 
 #include <arpa/inet.h>
+#include <array>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "base/protobuf.h"
 #include "base/text.h"
-#include "components/otelcol/exporter/zipkin/zipkin_span.h"
 #include "text/go_strings.h"
 #include "text/hex.h"
+#include "wire/spans/zipkin_span.h"
 
-namespace alloy::otelcol::exporter_zipkin {
+namespace alloy::wire {
 namespace {
 
 std::string json_string(std::string_view text) {
@@ -100,19 +101,19 @@ void append_span_message(const ZipkinSpan& span, std::string& out) {
 
 }  // namespace
 
-ZipkinBody to_zipkin_body(std::string_view encoded, Format format, std::string_view default_service,
-                          OutputBudget& budget) {
-  const bool is_json = format == Format::json;
-  OutputText spans(budget);
+size_t write_zipkin_body(std::string_view encoded, ZipkinForm form,
+                         const std::function<bool(std::string_view)>& add,
+                         std::string_view default_service) {
+  const bool is_json = form == ZipkinForm::json;
   std::string one;
   const size_t without_id =
       for_each_zipkin_span(encoded, default_service, [&](const ZipkinSpan& span) {
-        one = !is_json ? "" : spans.empty() ? "[" : ",";
+        one = !is_json ? "" : one.empty() ? "[" : ",";
         (is_json ? append_span_json : append_span_message)(span, one);
-        return spans.add(one);
+        return add(one);
       });
-  if (is_json && !spans.add(spans.empty() ? "[]" : "]")) return {};
-  return {spans.take(), is_json ? "application/json" : "application/x-protobuf", without_id};
+  if (is_json) add(one.empty() ? "[]" : "]");
+  return without_id;
 }
 
-}  // namespace alloy::otelcol::exporter_zipkin
+}  // namespace alloy::wire

@@ -10,7 +10,7 @@
 
 #include "base/error.h"
 
-namespace alloy::otelcol::exporter_zipkin {
+namespace alloy::wire {
 
 // Its views point into the request. Times are in microseconds, and 0 means that they are unknown.
 struct ZipkinSpan {
@@ -46,4 +46,4 @@ struct ZipkinSpan {
 size_t for_each_zipkin_span(std::string_view encoded, std::string_view default_service,
                             const std::function<bool(const ZipkinSpan&)>& take);
 
-}  // namespace alloy::otelcol::exporter_zipkin
+}  // namespace alloy::wire

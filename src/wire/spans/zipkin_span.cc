@@ -1,4 +1,4 @@
-#include "components/otelcol/exporter/zipkin/zipkin_span.h"
+#include "wire/spans/zipkin_span.h"
 
 #include <algorithm>
 #include <arpa/inet.h>
@@ -10,7 +10,7 @@
 #include "signals/otlp/messages.h"
 #include "text/hex.h"
 
-namespace alloy::otelcol::exporter_zipkin {
+namespace alloy::wire {
 namespace {
 
 using Tags = std::map<std::string, std::string>;
@@ -71,6 +71,11 @@ void take_endpoints(ZipkinSpan& span) {
   if (peer) span.remote.service = std::move(peer.mapped());
   take_address(span.tags, "network.local.address", "net.host.port", span.local);
   take_address(span.tags, "network.peer.address", "net.peer.port", span.remote);
+  // Older SDKs use these names.
+  if (span.local.address.empty())
+    take_address(span.tags, "net.host.ip", "net.host.port", span.local);
+  if (span.remote.address.empty())
+    take_address(span.tags, "net.peer.ip", "net.peer.port", span.remote);
 }
 
 // Zipkin has no fields for these, so they become the tags that the Collector's receiver reads.
@@ -167,4 +172,4 @@ size_t for_each_zipkin_span(std::string_view encoded, std::string_view default_s
   return without_id;
 }
 
-}  // namespace alloy::otelcol::exporter_zipkin
+}  // namespace alloy::wire
