@@ -87,6 +87,7 @@ class Data(RulesStory):
         url, requests = self.record()
         own = free_port()
         self.run_collector(pipeline("metrics", f"""prometheusremotewrite/main: {{endpoint: '{url}',
+            convert_explicit_histograms_to_nhcb: true,
             external_labels: {{k8s.cluster: c}}, tls: {{min_version: "1.2"}}, auth: {{authenticator: headers_setter}}}}""",
                                     extensions=["headers_setter: {headers: [{key: X-Scope-OrgID, value: a}]}"]),
                            f"--set=service.telemetry.metrics.address=127.0.0.1:{own}")
@@ -125,6 +126,7 @@ class Data(RulesStory):
                          [("2", {"user": "u"})])
         eventually(lambda: re.search(r'otelcol_exporter_sent_metric_points{.*exporter="prometheusremotewrite/main"} 10\n',
                                      self.get(own, "/metrics")[1]))
+        self.assertIn("nhcb with protocol 1.0", self.collector.log())
         self.assertNotIn("nothing uses", self.collector.log())
 
     def test_scrapes_have_external_labels_start_times_and_any_names(self):
@@ -307,6 +309,12 @@ class Commands(RulesStory):
         self.assertIn('timeout = "5ms"', self.converted(SMALL.replace("1s", "5000000")))
         self.assertIn('max_staleness = "1h', self.converted(
             SMALL.replace("batch", "cumulativetodelta").replace("timeout: 1s", "").replace("logs", "metrics")))
+
+    def test_the_older_filter_refuses_a_misspelt_kind(self):
+        for kind, status in (("SPAN_KIND_SERVER", 0), ("SERVER", 1)):
+            choice = f"spans: {{include: {{match_type: strict, span_kinds: [{kind}], libraries: [name: a]}}}}"
+            text = SMALL.replace("batch", "filter").replace("timeout: 1s", choice).replace("logs", "traces")
+            self.assertEqual(self.check(text)[0], status)
 
     def test_it_lists_its_types_gates_and_version(self):
         self.assertRegex(self.otel("components").stdout, r"(?s)\nexporters:.*- name: otlp_http\n.*\nconnectors:")

@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "base/ascii.h"
+#include "base/contains.h"
 #include "base/text.h"
 #include "convert/otelcol/environment.h"
 #include "values/stdlib/yaml_scalar.h"
@@ -17,7 +18,7 @@ namespace {
 
 // Says which path of OTTL a property of a choice looks at.
 struct FilterProperty {
-  enum class Form : unsigned char { any_text, all_attributes, severity };
+  enum class Form : unsigned char { any_text, any_kind, all_attributes, all_libraries, severity };
   std::string_view name;
   std::string_view path;
   Form form = Form::any_text;
@@ -35,8 +36,14 @@ constexpr FilterProperty log_properties[] = {
 constexpr FilterProperty span_properties[] = {
     {"services", R"(resource.attributes["service.name"])"},
     {"span_names", "name"},
+    {"span_kinds", "kind.deprecated_string", any_kind},
+    {"libraries", "instrumentation_scope", all_libraries},
     {"attributes", "attributes", all_attributes},
     {"resources", "resource.attributes", all_attributes}};
+
+constexpr std::string_view kinds_of_spans[] = {"SPAN_KIND_INTERNAL", "SPAN_KIND_SERVER",
+                                               "SPAN_KIND_CLIENT", "SPAN_KIND_PRODUCER",
+                                               "SPAN_KIND_CONSUMER"};
 
 using Condition = std::optional<std::string>;  // It is empty if there is no equivalent.
 
@@ -67,7 +74,25 @@ Condition condition_of_attribute(std::string_view map, const YamlNode& attribute
     if (typed && typed->is_number())
       return fmt::format("{} == {}", path, typed->as_number().to_string());
   }
-  return condition_of_text(path, *value, match_type);
+  Condition matches = condition_of_text(path, *value, match_type);
+  if (!matches || match_type == "strict") return matches;
+  // IsMatch would also look at the text of lists, maps and bytes.
+  return fmt::format("(IsString({0}) or IsInt({0}) or IsDouble({0}) or IsBool({0})) and {1}", path,
+                     *matches);
+}
+
+Condition condition_of_library(std::string_view scope, const YamlNode& library,
+                               std::string_view match_type) {
+  if (library.find("name") == nullptr) return std::nullopt;
+  std::vector<std::string> parts;
+  for (const YamlMember& member : library.members) {
+    if (member.key == "version" && member.value.is_null()) continue;
+    const Condition part =
+        condition_of_text(fmt::format("{}.{}", scope, member.key), member.value, match_type);
+    if (!part || (member.key != "name" && member.key != "version")) return std::nullopt;
+    parts.push_back(*part);
+  }
+  return fmt::format("{}", fmt::join(parts, " and "));
 }
 
 Condition condition_of_severity(const YamlNode& given) {
@@ -85,11 +110,16 @@ Condition condition_of_property(const FilterProperty& property, const YamlNode& 
                                 std::string_view match_type) {
   if (property.form == severity) return condition_of_severity(given);
   if (given.items.empty()) return std::nullopt;
-  const bool is_text = property.form == any_text;
+  const bool is_text = property.form == any_text || property.form == any_kind;
+  const auto condition_of = is_text                          ? condition_of_text
+                            : property.form == all_libraries ? condition_of_library
+                                                             : condition_of_attribute;
   std::vector<std::string> parts;
   for (const YamlNode& item : given.items) {
-    const Condition part = is_text ? condition_of_text(property.path, item, match_type)
-                                   : condition_of_attribute(property.path, item, match_type);
+    // A misspelt kind in `include` would drop every span.
+    if (property.form == any_kind && match_type == "strict" && !contains(kinds_of_spans, item.text))
+      return std::nullopt;
+    const Condition part = condition_of(property.path, item, match_type);
     if (!part) return std::nullopt;
     parts.push_back(*part);
   }

@@ -96,13 +96,16 @@ YamlNode exporter_settings(const Substitution& s) {
                "resource_to_telemetry_conversion");
   copy_setting(member_or_null(s.settings, "target_info"), "enabled", exporter,
                "include_target_info");
-  copy_setting(s.settings, "convert_explicit_histograms_to_nhcb", exporter,
-               "convert_classic_histograms_to_nhcb");
+  constexpr std::string_view to_native = "convert_explicit_histograms_to_nhcb";
   if (s.settings.text_of("protobuf_message") == "io.prometheus.write.v2.Request") {
     exporter.set("honor_metadata", text_node("true"));
-  } else if (s.settings.is_true("send_metadata")) {
-    s.diagnostics.add_ignored("send_metadata with protocol 1.0",
-                              s.settings.find("send_metadata")->line);
+    copy_setting(s.settings, to_native, exporter, "convert_classic_histograms_to_nhcb");
+  } else {
+    // The writer would drop histograms with custom buckets, so they stay classic ones.
+    for (const std::string_view name : {to_native, std::string_view("send_metadata")})
+      if (s.settings.is_true(name))
+        s.diagnostics.add_ignored(fmt::format("{} with protocol 1.0", name),
+                                  s.settings.find(name)->line);
   }
   if (s.wiring == Wiring::as_collector) {
     const Settings rules = exporter.at("collector_rules");

@@ -24,18 +24,19 @@ std::string collector_label_name(std::string_view key, const CollectorRules& rul
   return name.find_first_not_of('_') == std::string::npos ? "" : name;
 }
 
-// Attributes that get the same name have their values joined, in the order of their keys.
+// Attributes that get the same name have their values joined, in the order of their keys. An empty
+// value counts as a missing one.
 LabelTexts with_label_names(const LabelTexts& attributes, const LabelTexts& identity,
                             const CollectorRules& rules) {
   LabelTexts labels;
   for (const auto& [key, value] : attributes) {
-    std::string& joined_values =
-        labels.try_emplace(collector_label_name(key, rules), value).first->second;
+    std::string& joined_values = labels[collector_label_name(key, rules)];
+    if (joined_values.empty()) joined_values = value;
     if (joined_values != value) joined_values.append(";").append(value);
   }
   for (const auto& [name, value] : identity) labels[name] = value;
   for (const auto& [key, value] : rules.external_labels)
-    labels.try_emplace(collector_label_name(key, rules), value);
+    if (std::string& own = labels[collector_label_name(key, rules)]; own.empty()) own = value;
   labels.erase("");
   return labels;
 }
@@ -71,7 +72,10 @@ std::optional<LabelTexts> CollectorLabels::of_target_info() const {
   for (const otlp::KeyValue& pair : resource)
     if (arguments.keep_identifying_resource_attributes || !is_identity(pair.key))
       all[std::string(pair.key)] = pair.value.to_text();
-  LabelTexts labels = with_label_names(all, identity, *arguments.collector_rules);
+  // In this series, the Collector keeps underscores whatever its gate says.
+  CollectorRules rules = *arguments.collector_rules;
+  rules.keep_underscores = true;
+  LabelTexts labels = with_label_names(all, identity, rules);
   if (all.empty() || !(labels.contains("job") || labels.contains("instance"))) return std::nullopt;
   return labels;
 }

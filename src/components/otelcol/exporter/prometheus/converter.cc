@@ -80,6 +80,26 @@ std::vector<OfferedSample> sorted_by_time(std::span<const OfferedSample> samples
   return sorted;
 }
 
+// Points that are dropped count too, as in the Collector.
+int64_t newest_time_ms(const otlp::ResourceItems<otlp::Metric>& resource) {
+  uint64_t newest = 0;
+  const auto look_at = [&](const auto& data) {
+    if (!data.exists()) return;
+    for (const auto& point : data.read().points)
+      newest = std::max<uint64_t>(newest, point.read().time_unix_nano);
+  };
+  for (const auto& scope : resource.scopes) {
+    for (const auto& metric : scope.read().items) {
+      look_at(metric.read().gauge);
+      look_at(metric.read().sum);
+      look_at(metric.read().histogram);
+      look_at(metric.read().exponential_histogram);
+      look_at(metric.read().summary);
+    }
+  }
+  return to_ms(newest);
+}
+
 // OpenMetrics limits the characters in all labels of an exemplar.
 bool fit_exemplar(std::span<const Label> labels) {
   constexpr ptrdiff_t characters_max = 128;
@@ -210,7 +230,7 @@ void Converter::add_number(const otlp::NumberDataPoint& point) {
   } else {
     sample(made, point, point.value.as_real());
   }
-  if (!has_exemplars_) return;
+  if (!is_counter_) return;
   for (const auto& exemplar : point.exemplars) add_exemplar(made, exemplar.read());
 }
 
@@ -313,7 +333,6 @@ void Converter::add_metric(const otlp::Metric& metric) {
                           : metric.gauge.exists() ? MetricKind::gauge
                                                   : MetricKind::other;
   const auto& rules = arguments_.collector_rules;
-  has_exemplars_ = rules ? metric.sum.exists() : is_counter_;
   name_ = rules ? Naming{rules->name_space, arguments_.add_metric_suffixes, rules->keep_characters}
                       .metric_name(metric.name, metric.unit, kind)
                 : metric_name(metric.name, metric.unit, kind, arguments_.add_metric_suffixes);
@@ -373,17 +392,15 @@ void Converter::add_target_info(const otlp::Attributes& attributes) {
   add_info(labels);
 }
 
-// It has the time of the resource's newest sample.
-void Converter::add_collector_target_info(size_t first_sample) {
+void Converter::add_collector_target_info(int64_t time_ms) {
   const auto labels =
       CollectorLabels{arguments_, *resource_attributes_, identity_}.of_target_info();
-  if (!labels || first_sample == samples_.size()) return;
+  if (!labels || time_ms == 0) return;
   const CollectorRules& rules = *arguments_.collector_rules;
   name_ = Naming{rules.name_space, false, rules.keep_characters}.metric_name("target_info", "",
                                                                              MetricKind::other);
   metadata_ = {.type = FamilyType::gauge, .help = "Target metadata", .unit = {}};
-  add_info(*labels,
-           std::ranges::max(samples().subspan(first_sample), {}, &OfferedSample::time_ms).time_ms);
+  add_info(*labels, time_ms);
 }
 
 void Converter::add_resource(const otlp::ResourceItems<otlp::Metric>& resource) {
@@ -398,7 +415,6 @@ void Converter::add_resource(const otlp::ResourceItems<otlp::Metric>& resource) 
   if (const otlp::AnyValue* instance = attributes.find("service.instance.id")) {
     identity_["instance"] = instance->to_text();
   }
-  const size_t first_sample = samples_.size();
   if (arguments_.include_target_info && !arguments_.collector_rules) add_target_info(attributes);
   for (const auto& scope : resource.scopes) {
     if (budget_.is_exceeded()) return;
@@ -407,7 +423,7 @@ void Converter::add_resource(const otlp::ResourceItems<otlp::Metric>& resource) 
     for (const auto& metric : scope.read().items) add_metric(metric.read());
   }
   if (arguments_.include_target_info && arguments_.collector_rules)
-    add_collector_target_info(first_sample);
+    add_collector_target_info(newest_time_ms(resource));
 }
 
 Result<> Converter::add(const otlp::Telemetry<otlp::Metric>& metrics) {

@@ -40,7 +40,7 @@ class Converter {
 
   void add_resource(const otlp::ResourceItems<otlp::Metric>& resource);
   void add_target_info(const otlp::Attributes& attributes);
-  void add_collector_target_info(size_t first_sample);
+  void add_collector_target_info(int64_t time_ms);
   void add_scope_info(const otlp::Scope& scope);
   void add_metric(const otlp::Metric& metric);
   void add_number(const otlp::NumberDataPoint& point);
@@ -75,7 +75,6 @@ class Converter {
   std::string name_;  // The name of the current metric.
   FamilyMetadata metadata_;
   bool is_counter_ = false;
-  bool has_exemplars_ = false;  // The exemplars of the current sum or gauge go on.
   size_t dropped_ = 0;
 
   std::vector<SeriesRef> held_;
