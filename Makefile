@@ -64,7 +64,7 @@ e2e: deps release ## Run only the end-to-end tests, against real peers
 	@cmake --build $(RELEASE) --target e2e_programs -j $(JOBS)
 	@ctest --test-dir $(RELEASE) -j $(JOBS) -L e2e
 
-interop: deps release ## Run against a real Kubernetes API server, kubelet, Docker and Kafka; needs micromamba, Maven and Java (SERVER=kubernetes, containers or kafka)
+interop: deps release ## Run against a real Kubernetes API server, kubelet, Docker, Kafka and Collector; needs micromamba, Maven, Java and Go (SERVER=kubernetes, containers, kafka or collector)
 	@scripts/install-dependencies trials
 	@cmake --build $(RELEASE) --target e2e_programs -j $(JOBS)
 	@tests/interop/servers/run $(RELEASE) $(SERVER)

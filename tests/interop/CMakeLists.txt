@@ -20,6 +20,12 @@ add_test(NAME cluster.network
 set_tests_properties(cluster.network PROPERTIES LABELS e2e TIMEOUT 1800
   ENVIRONMENT "ALLOY=$<TARGET_FILE:alloy>;QUICK=1")
 
+# This uses a recording of the Collector; `make interop` runs the real one.
+add_test(NAME e2e.collector_recording COMMAND ${Python3_EXECUTABLE} -B -m unittest -v comparison_test
+         WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/collector)
+set_tests_properties(e2e.collector_recording PROPERTIES LABELS e2e TIMEOUT 1200
+  ENVIRONMENT "ALLOY=$<TARGET_FILE:alloy>")
+
 # The language against the original's Go module, on random programs (fetches the module once).
 add_executable(syntax_peer syntax_peer.cc)
 target_include_directories(syntax_peer PRIVATE ${CMAKE_SOURCE_DIR}/tests)
