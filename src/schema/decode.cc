@@ -67,6 +67,18 @@ struct ScopedStatement {
   const Decoding* decoding;
 };
 
+// Tells whether the text shows that the collection is empty, also in the branch of an `if`.
+bool is_empty_by_choice(const syntax::Expression& collection, const Evaluation& evaluation) {
+  if (const auto* parentheses = syntax::as<syntax::ParenExpression>(collection))
+    return is_empty_by_choice(*parentheses->inner, evaluation);
+  const auto* choice = syntax::as<syntax::ConditionalExpression>(collection);
+  if (choice == nullptr) return empty_choice_of(collection, &evaluation.scope) != EmptyChoice::none;
+  const auto condition = evaluate(*choice->condition, evaluation);
+  return condition && condition->type() == ValueType::boolean &&
+         is_empty_by_choice(condition->as_boolean() ? *choice->when_true : *choice->when_false,
+                            evaluation);
+}
+
 // The statements of a body, in which the generated blocks stand in place of each dynamic one.
 class ExpandedBody {
  public:
@@ -83,6 +95,20 @@ class ExpandedBody {
     return {};
   }
   std::span<const ScopedStatement> statements() const { return statements_; }
+
+  // A guard doesn't vanish with a block whose collection is empty by accident.
+  void shut_lost_blocks(const Schema& schema, void* into, const Scope& scope) const {
+    for (const auto& [name, contents] : lost_) {
+      if (!find_field(schema, nullptr, name)) continue;
+      const bool has_other = std::ranges::any_of(statements_, [&](const ScopedStatement& each) {
+        const auto* block = syntax::as<syntax::BlockStatement>(*each.statement);
+        return block != nullptr && block->name == name;
+      });
+      if (has_other) continue;
+      for (const syntax::BlockStatement& content : contents)
+        shut_lost_block(schema, into, content, scope);
+    }
+  }
 
  private:
   // A block takes the time and memory of about this many steps.
@@ -110,6 +136,8 @@ class ExpandedBody {
       return std::unexpected(locate(*dynamic->for_each, *collection, elements.error(), outer));
     if (!outer.budget.take_steps(elements->size() * block_steps))
       return fail_at(outer, block.header_span(), outer.budget.refusal());
+    if (elements->size() == 0 && !is_empty_by_choice(*dynamic->for_each, outer))
+      lost_[dynamic->generated.name].push_back(dynamic->generated);
     for (size_t i = 0; i < elements->size(); ++i) {
       Value key = elements->key(i);
       if (!outer.budget.take_bytes(sizeof(Generated) + unshared_size(key).bytes))
@@ -135,6 +163,8 @@ class ExpandedBody {
 
   std::vector<ScopedStatement> statements_;
   std::list<Generated> generated_;
+  std::map<std::string_view, std::vector<syntax::BlockStatement>>
+      lost_;  // The file owns the names.
 };
 
 // The statements of one body on their way into one struct.
@@ -327,6 +357,7 @@ Evaluated<void> decode_body(const Schema& schema, syntax::Body body, const Decod
   ExpandedBody expanded;
   if (auto done = expanded.expand(body, decoding); !done) return done;
   auto decoded = BodyDecoder(schema, expanded, into).run();
+  if (decoded) expanded.shut_lost_blocks(schema, into, decoding.scope);
   if (!decoded || schema.validate == nullptr) return decoded;
   if (auto valid = schema.validate(into); !valid) {
     return std::unexpected(EvaluationError::whole(valid.error().message()));

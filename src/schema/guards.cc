@@ -7,6 +7,7 @@
 
 #include "base/contains.h"
 #include "schema/member_access.h"
+#include "syntax/dynamic_block.h"
 
 namespace alloy {
 namespace {
@@ -94,6 +95,54 @@ const syntax::Expression* expression_named(syntax::Body body, std::string_view n
   return last;
 }
 
+// A server with a `listen_port` runs without its block too. All others are gone with theirs.
+bool switches_server_on(const Schema& schema) {
+  if (find_field(schema, nullptr, "listen_port")) return false;
+  return std::ranges::any_of(schema.fields, [](const Field& field) {
+    return field.is_listening_address ||
+           (field.kind == FieldKind::inlined && switches_server_on(field.type->schema()));
+  });
+}
+
+void make_guards_empty(const Schema& schema, void* object) {
+  for (const Field& field : schema.fields) {
+    if (field.is_guard) field.type->optional->emplace(field.member(object));
+    if (field.kind == FieldKind::inlined)
+      make_guards_empty(field.type->schema(), field.member(object));
+  }
+}
+
+// `outer` makes the struct around the block, which only happens if there is a guard.
+void shut_block(const Schema& schema, const std::function<void*()>& outer,
+                const syntax::BlockStatement& block, const Scope& scope) {
+  if (syntax::is_dynamic(block)) {
+    const auto dynamic = syntax::DynamicBlock::read(block);
+    if (dynamic) shut_block(schema, outer, dynamic->generated, scope);
+    return;
+  }
+  const Field* const field = find_field(schema, nullptr, block.name).field;
+  if (field == nullptr || field->kind != FieldKind::block || field->support == Support::ignored)
+    return;
+  const Schema* const inside = schema_inside(*field);
+  if (inside == nullptr || switches_server_on(*inside)) return;
+  const auto own = [&] {
+    void* const member = find_field(schema, outer(), block.name).member();
+    if (field->type->kind != MemberKind::optional) return member;
+    void* const content = field->type->optional->get(member);
+    return content != nullptr ? content : field->type->optional->emplace(member);
+  };
+  for (const syntax::Statement* statement : block.body) {
+    if (const auto* inner = syntax::as<syntax::BlockStatement>(*statement)) {
+      shut_block(*inside, own, *inner, scope);
+    } else if (const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement)) {
+      const FoundField found = find_field(*inside, nullptr, attribute->name.name);
+      if (found && found.field->is_guard &&
+          empty_choice_of(*attribute->value, &scope) == EmptyChoice::none)
+        make_guards_empty(*inside, own());
+    }
+  }
+}
+
 }  // namespace
 
 EmptyChoice empty_choice_of(const syntax::Expression& expression, const Scope* scope) {
@@ -103,6 +152,8 @@ EmptyChoice empty_choice_of(const syntax::Expression& expression, const Scope* s
   }
   if (const auto* list = syntax::as<syntax::ArrayExpression>(expression))
     return list->elements.empty() ? EmptyChoice::left_out : EmptyChoice::none;
+  if (const auto* object = syntax::as<syntax::ObjectExpression>(expression))
+    return object->fields.empty() ? EmptyChoice::left_out : EmptyChoice::none;
   const std::string_view argument = module_argument_in(expression);
   if (argument.empty() || scope == nullptr) return EmptyChoice::none;
   const Value choices = scope->resolve({&empty_choices_name, 1}).value;
@@ -136,6 +187,11 @@ void settle_guard(const FoundField& guard, const syntax::Expression& expression,
   if (content == nullptr) content = type.optional->emplace(guard.member());
   if (is_zero(*type.element, content) && empty_choice_of(expression, &scope) != EmptyChoice::none)
     set_zero(type, guard.member());
+}
+
+void shut_lost_block(const Schema& schema, void* object, const syntax::BlockStatement& content,
+                     const Scope& scope) {
+  shut_block(schema, [object] { return object; }, content, scope);
 }
 
 Result<> check_guards(const Schema& schema, const void* object) {

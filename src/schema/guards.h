@@ -21,7 +21,7 @@ namespace alloy {
 enum class EmptyChoice : unsigned char {
   none,      // The value may be anything.
   literal,   // It is "" or null in the text, here or where the module is used.
-  left_out,  // It is [], or an optional argument that the module's user has left out.
+  left_out,  // It is [], {}, or an optional argument that the module's user has left out.
 };
 
 // `scope` is null where the module's user isn't known.
@@ -35,6 +35,11 @@ Value empty_choices_of(syntax::Body declared, syntax::Body given, const Scope& u
 // Gives a guard that has just been decoded from the expression its meaning, if it is empty.
 void settle_guard(const FoundField& guard, const syntax::Expression& expression,
                   const Scope& scope);
+
+// Is called for the content of a dynamic block that has generated nothing by accident. If it has a
+// guard, the struct gets the block all the same, with its defaults and with empty guards.
+void shut_lost_block(const Schema& schema, void* object, const syntax::BlockStatement& content,
+                     const Scope& scope);
 
 // The error names the first empty guard, in the struct or in any of its blocks.
 Result<> check_guards(const Schema& schema, const void* object);

@@ -101,7 +101,7 @@ class Door:
             found[self.blocks[-1]] = {"cert_file": str(self.certificate.cert), "key_file": str(self.certificate.key)}
         return found
 
-    def text(self, value, is_dynamic=False):
+    def text(self, value, is_dynamic=False, for_each="[null]"):
         """Without a value, the guard isn't written. With is_dynamic, the block around it is generated."""
         def quoted(tree):
             return {name: quoted(each) if isinstance(each, dict) else json.dumps(each) for name, each in tree.items()}
@@ -114,7 +114,7 @@ class Door:
             for name in self.blocks[:-1]:
                 around = around[name]
             name = self.blocks[-1]
-            around[f'dynamic "{name}"'] = {"for_each": "[null]", "iterator": "each", "content": around.pop(name)}
+            around[f'dynamic "{name}"'] = {"for_each": for_each, "iterator": "each", "content": around.pop(name)}
         return f'{self.component} "{self.label}" {{\n{body_text(tree[""])}{self.needs}\n}}\n'
 
     def add_yaml(self, config, value):
@@ -195,6 +195,27 @@ class Language(DoorStory):
         self.assertEqual(alloy.reload(self.each(None, None))[0], 200)
         for door in self.doors:
             self.assertRegex(alloy.log(), f"{door.guard} has been removed.*{door.label}")
+
+    def test_a_guard_does_not_vanish_with_a_collection_that_is_empty_by_accident(self):
+        self.doors = [door for door in self.doors if door.is_tls]
+        alloy = self.run_with(self.each('"a"', None, is_dynamic=True, for_each=f"encoding.from_yaml({UNSET})"))
+        for door in self.doors:
+            self.assertRegex(alloy.log(), f"is set but empty.*{door.label}")
+            # A server without TLS wouldn't answer with an alert.
+            with eventually(lambda door=door: socket.create_connection(("127.0.0.1", door.port), 30 * BUSY)) as plain:
+                with self.assertRaisesRegex(ssl.SSLError, "ALERT", msg=door.path):
+                    ssl._create_unverified_context().wrap_socket(plain)
+
+    def test_a_generated_password_is_only_left_out_by_choice(self):
+        basic, lost = 'username = "me"\npassword = "a"\n', f"encoding.from_yaml({UNSET})"
+        dynamic = 'dynamic "%s" {\nfor_each = EACH\ncontent {\n%s}\n}\n'
+        alloy = self.run_with("")
+        for body in ("auth {\n%s}\n" % (dynamic % ("basic", basic)), dynamic % ("auth", "basic {\n%s}\n" % basic)):
+            for each, status in ((lost, 401), ("[]", 200), (f"if true then {lost} else []", 401),
+                                 (f'if {UNSET} != "" then [1] else []', 200), ('encoding.from_json("{}")', 401), ("{}", 200)):
+                alloy.config_path.write_text("http {\n%s}" % body.replace("EACH", each))
+                alloy.child.send_signal(signal.SIGHUP)
+                eventually(lambda: http(alloy.url("/metrics"), auth=("", ""))[0] == status, what=each)
 
     def test_a_guard_that_goes_with_a_change_of_the_label_is_logged(self):
         alloy = self.run_with(self.each(UNSET, "[null][0]"))
@@ -375,10 +396,21 @@ class Yaml(DoorStory):
         self.start(flag)
         self.assert_open(doors, False)
 
-    def test_a_setting_that_replaces_a_referenced_section_is_a_warning(self):
-        done = subprocess.run([ALLOY, "otel", "validate", self.write([], None), "--set=receivers.zipkin=${file:guarded}",
-                               "--set=receivers.zipkin.endpoint=localhost:1"], capture_output=True, text=True, timeout=60 * BUSY, check=False)
-        self.assertIn('replaces the reference of "zipkin" as a whole', done.stderr)
+    def test_a_setting_adds_to_a_referenced_section(self):
+        [door] = [door for door in self.doors if door.path == "otelcol.receiver.otlp/http/auth"]
+        section = self.folder / "section"
+        section.write_text("{}")
+        collector = self.start(self.write_base([door], bearertokenauth={"token": "a"}),
+                               f"--set=receivers.otlp/{door.label}=${{file:{section}}}",
+                               f"--set=receivers.otlp/{door.label}.protocols.http.endpoint=127.0.0.1:{door.port}")
+        guarded = "protocols: {http: {endpoint: replaced, auth: {authenticator: bearertokenauth}}}"
+        for text in (guarded, "{}", "", "protocols:\n http:", "protoc", None):
+            with self.subTest(text):
+                section.unlink()
+                if text is not None:
+                    section.write_text(text)
+                self.hang_up(collector)
+                self.assert_open([door], text == "{}")
 
     def test_an_empty_reference_for_a_whole_server_shuts_it(self):
         # Such a server has its default port, so it is only validated.

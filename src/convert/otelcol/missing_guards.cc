@@ -30,8 +30,11 @@ bool is_empty_reference(const YamlNode* node) {
   return node != nullptr && node->tag == empty_reference_tag;
 }
 
+bool has_lost_base(const YamlNode* node) { return node != nullptr && node->tag == lost_base_tag; }
+
 bool has_lost_tls(const YamlNode& server) {
   const YamlNode* const tls = find_at_any_depth(server, "tls");
+  if (has_lost_base(tls)) return !has_lost_base(&server) && tls->find("client_ca_file") == nullptr;
   return is_empty_reference(tls) || (tls != nullptr && tls->tag == referenced_null_tag);
 }
 
@@ -94,7 +97,11 @@ struct ServerReview {
     GuardNames own;
     server.add_guards(own);
     guards.insert(own.begin(), own.end());
-    if (is_empty_reference(&server.settings) || has_lost_tls(server.settings))
+    // The settings of Cloudflare's server are below `logs`.
+    const bool is_incomplete =
+        has_lost_base(&server.settings) || has_lost_base(server.settings.find("logs"));
+    if (is_empty_reference(&server.settings) || (is_incomplete && own.empty()) ||
+        has_lost_tls(server.settings))
       return "a reference for a whole section is empty";
     if (!sources.has_empty_source) return "";
     const std::string prefix = server.name + ": ";

@@ -70,11 +70,29 @@ void renumber(YamlNode& node, const std::function<size_t(size_t)>& number_of) {
   }
 }
 
-// Adds the members of `later` to the map. The key "a::b" means the key "b" in the map "a".
-Result<> merge_maps(YamlNode& map, YamlNode later, Diagnostics& diagnostics, size_t depth = 0) {
+// Returns the length of the reference at the beginning of the text, or 0 if there is none.
+size_t reference_length(std::string_view text) {
+  if (!text.starts_with("${")) return 0;
+  const size_t end = closing_brace(text, 2);
+  return end == std::string_view::npos ? 0 : end + 1;
+}
+
+bool is_reference(const YamlNode& node) {
+  return node.is_scalar() && !node.text.empty() && reference_length(node.text) == node.text.size();
+}
+
+// Adds the members of `later` to the map. The key "a::b" means the key "b" in the map "a". A
+// reference keeps them until it is read, since the map that it stands for may have a guard.
+Result<> merge_maps(YamlNode& map, YamlNode later, size_t depth = 0) {
   constexpr size_t depth_max = 100;
   if (depth > depth_max) return fail("the maps are nested too deeply");
-  map.kind = YamlNode::Kind::map;
+  if (!map.is_map() && !is_reference(map)) {
+    const bool is_lost = map.tag == empty_reference_tag || map.tag == referenced_null_tag;
+    map = {.kind = YamlNode::Kind::map, .line = depth == 0 ? map.line : later.line};
+    map.text = std::move(later.text);
+    if (is_lost) map.tag = lost_base_tag;
+  }
+  if (later.tag == lost_base_tag) map.tag = lost_base_tag;
   for (YamlMember& member : later.members) {
     if (const size_t at = member.key.find(key_separator); at != std::string::npos) {
       YamlNode inner{.kind = YamlNode::Kind::map, .line = member.line};
@@ -90,16 +108,9 @@ Result<> merge_maps(YamlNode& map, YamlNode later, Diagnostics& diagnostics, siz
       *earlier = std::move(member);
       continue;
     }
-    // Sources are merged before references are read, as in the Collector.
-    if (earlier->value.text.starts_with("${")) {
-      diagnostics.add(Severity::warning,
-                      fmt::format("a later source replaces the reference of {} as a whole, with "
-                                  "any authentication in it",
-                                  quote_abridged(member.key)),
-                      earlier->line);
-    }
-    if (!earlier->value.is_map()) earlier->value = {.line = member.value.line};
-    TRY(merge_maps(earlier->value, std::move(member.value), diagnostics, depth + 1));
+    if (map.tag == lost_base_tag && earlier->value.is_null())
+      earlier->value.tag = empty_reference_tag;
+    TRY(merge_maps(earlier->value, std::move(member.value), depth + 1));
   }
   return {};
 }
@@ -122,8 +133,19 @@ class References {
     if (!node.is_scalar() || has_too_many_) return;
     const size_t line = node.line;
     if (node.text.contains('$')) {
-      report(replace_scalar(node, depth), line);
-      if (node.text.empty()) node.tag = empty_reference_tag;
+      YamlNode later;
+      later.members.swap(node.members);
+      const Result<> replaced = replace_scalar(node, depth);
+      if (replaced || later.members.empty() || has_too_many_) {
+        report(replaced, line);
+      } else {
+        // The Collector never reads a reference that has later settings, so it would start.
+        diagnostics_.add(Severity::warning, replaced.error().message(), line);
+        node.text.clear();
+      }
+      if (node.text.empty() || (!later.members.empty() && !node.is_map()))
+        node.tag = empty_reference_tag;
+      if (!later.members.empty()) report(merge_maps(node, std::move(later)), line);
     }
     report(check_unmarked(node.text), line);
   }
@@ -143,13 +165,6 @@ class References {
 
   void report(const Result<>& result, size_t line) {
     if (!result) diagnostics_.add(Severity::critical, result.error().message(), line);
-  }
-
-  // Returns the length of the reference at the beginning of the text, or 0 if there is none.
-  static size_t reference_length(std::string_view text) {
-    if (!text.starts_with("${")) return 0;
-    const size_t end = closing_brace(text, 2);
-    return end == std::string_view::npos ? 0 : end + 1;
   }
 
   // A reference that is the whole value has the type that its text has in YAML.
@@ -320,7 +335,7 @@ Result<> add_source(std::string name, std::string_view text, MergedSources& merg
   renumber(*tree, [before](size_t line) { return before + line; });
   if (const size_t second = line_of_second_document(text); second > 0)
     merged.diagnostics.add(Severity::warning, "only the first document is read", before + second);
-  return merge_maps(merged.root, *std::move(tree), merged.diagnostics);
+  return merge_maps(merged.root, *std::move(tree));
 }
 
 }  // namespace

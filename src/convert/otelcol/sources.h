@@ -43,6 +43,8 @@ class SourceLines {
 inline constexpr std::string_view empty_reference_tag = "!empty-reference";
 // An empty setting inside what a reference stands for has this one. Its file may be half written.
 inline constexpr std::string_view referenced_null_tag = "!referenced-null";
+// A map has this one if a later source has put it over an empty reference.
+inline constexpr std::string_view lost_base_tag = "!lost-base";
 
 // A reference, or a whole setting with references in it, and what it stands for.
 struct Replacement {

@@ -45,9 +45,16 @@ Result<> check_pair(std::string_view name, const std::string& pem, const std::st
   return {};
 }
 
+// Every handshake fails then, as it should.
+bool needs_no_certificate(const TlsServerOptions& options) {
+  return options.client_auth == ClientAuth::refuse_all && options.cert_pem.empty() &&
+         options.cert_file.empty();
+}
+
 }  // namespace
 
 Result<> validate(const TlsServerOptions& options) {
+  if (needs_no_certificate(options)) return {};
   TRY(check_pair("cert", options.cert_pem, options.cert_file));
   TRY(check_pair("key", options.key_pem, options.key_file));
   if (!options.client_ca_pem.empty() && !options.client_ca_file.empty()) {
@@ -91,6 +98,7 @@ Result<> TlsContext::open() {
 }
 
 Result<> TlsContext::use_certificate() {
+  if (needs_no_certificate(options_)) return {};
   std::string cert = options_.cert_pem;
   std::string key = options_.key_pem;
   if (!options_.cert_file.empty()) {

@@ -2,6 +2,7 @@
 
 #include <cerrno>
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -24,7 +25,9 @@ std::unexpected<Error> path_error(std::string_view what, const std::string& path
 
 class Descriptor {
  public:
-  explicit Descriptor(const std::string& path) : fd_(open(path.c_str(), O_RDONLY | O_CLOEXEC)) {}
+  // A named pipe without a writer would hold open() for ever.
+  explicit Descriptor(const std::string& path)
+      : fd_(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)) {}
   ~Descriptor() {
     if (fd_ >= 0) close(fd_);
   }
@@ -40,8 +43,12 @@ Result<std::string> read_all(int fd, const std::string& path) {
   std::string content;
   char buffer[16 << 10];
   while (true) {
+    constexpr int patience_ms = 5000;
+    pollfd readable = {.fd = fd, .events = POLLIN, .revents = 0};
+    if (::poll(&readable, 1, patience_ms) == 0)
+      return fail("read " + path + ": nothing was written to it for 5s", ErrorKind::timeout);
     const ssize_t got = ::read(fd, buffer, sizeof buffer);
-    if (got < 0 && errno == EINTR) continue;
+    if (got < 0 && (errno == EINTR || errno == EAGAIN)) continue;
     if (got < 0) return path_error("read", path);
     if (got == 0) return content;
     content.append(buffer, static_cast<size_t>(got));

@@ -73,7 +73,9 @@ Result<std::optional<net::TlsServerOptions>> ListenerArguments::tls_options() co
   const bool has_cert = !tls->cert_pem.empty() || !tls->cert_file.empty();
   const bool has_key = !tls->key_pem.empty() || !tls->key_file.empty();
   if (!has_ca && !has_cert && !has_key) return std::nullopt;
-  if (!has_cert || !has_key)
+  const bool is_shut =
+      has_ca && tls->ca_pem.value_or("").empty() && tls->ca_file.value_or("").empty();
+  if (!is_shut && (!has_cert || !has_key))
     return fail("error setting up syslog target: certificate and key must be configured");
   const net::TlsClientOptions given = tls->as_client().options();
   net::TlsServerOptions options{.cert_pem = given.cert_pem,
@@ -83,8 +85,7 @@ Result<std::optional<net::TlsServerOptions>> ListenerArguments::tls_options() co
                                 .client_ca_pem = given.ca_pem,
                                 .client_ca_file = given.ca_file};
   if (has_ca) options.client_auth = net::ClientAuth::require_and_verify_client_cert;
-  if (has_ca && given.ca_pem.empty() && given.ca_file.empty())
-    options.client_auth = net::ClientAuth::refuse_all;
+  if (is_shut) options.client_auth = net::ClientAuth::refuse_all;
   options.min_version = given.min_version;
   return options;
 }

@@ -84,7 +84,8 @@ Result<TimeFormat> time_format(const std::string& text) {
 Result<> Arguments::validate() const {
   if (server.endpoint.empty()) return fail("an endpoint must be specified", ErrorKind::invalid);
   TRY(time_format(timestamp_format));
-  if (const auto& tls = server.tls) {
+  // An empty guard refuses everybody, which needs no certificate.
+  if (const auto& tls = server.tls; tls && tls->client_ca_file != "") {
     if (tls->settings.key_file.empty() && tls->settings.key_pem.value.empty())
       return fail("tls was configured, but no key file was specified", ErrorKind::invalid);
     if (tls->settings.cert_file.empty() && tls->settings.cert_pem.empty())
