@@ -116,6 +116,22 @@ class CostlyWork(Story):
         eventually(lambda: os.read(reader, 1), what="the write to begin")
         self.assertEqual(alloy.stop(), 1)
 
+    def test_a_certificate_that_nobody_writes_is_an_error(self):
+        os.mkfifo(self.folder / "pipe")
+        alloy = self.enter(Alloy(self.folder, ""))
+        status, text = alloy.reload(f'http {{\ntls {{\ncert_file = "{self.folder}/pipe"\nkey_pem = "k"\n}}\n}}')
+        self.assertEqual(status, 400)
+        self.assertIn("nothing was written to it", text)
+
+    def test_a_template_at_its_limit_is_a_warning(self):
+        (self.folder / "a.log").write_text("line\n")
+        endless = "`{{ range 1000000 }}{{ end }}`"
+        alloy = self.enter(Alloy(self.folder, (
+            f'loki.source.file "f" {{\ntargets = [{{__path__ = "{self.folder}/a.log"}}]\nforward_to = [loki.process.p.receiver]\n}}\n'
+            f'loki.process "p" {{\nforward_to = []\nstage.template {{\nsource = "a"\ntemplate = {endless}\n}}\n'
+            f'stage.replace {{\nexpression = "(line)"\nreplace = {endless}\n}}\n}}')))
+        eventually(lambda: alloy.log().count("the template takes too long") == 2)
+
     def test_a_stop_ends_a_load_that_waits_for_a_server(self):
         for block in ("remote.http", "import.http"):
             silent = self.enter(socket.create_server(("127.0.0.1", 0)))

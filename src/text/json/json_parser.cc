@@ -17,7 +17,10 @@ namespace alloy {
 class JsonParser {
  public:
   JsonParser(std::string_view text, Scratch& scratch)
-      : next_(text.data()), end_(text.data() + text.size()), scratch_(scratch) {}
+      : next_(text.data()),
+        end_(text.data() + text.size()),
+        scratch_(scratch),
+        values_left_(values_base + text.size() / value_bytes_min) {}
 
   bool value(JsonValue& into);
   // Checks a value without keeping it.
@@ -41,6 +44,9 @@ class JsonParser {
 
  private:
   static constexpr int depth_max = 5000;
+  // Two bytes of text can be a value, which takes dozens in memory. Skipped values don't count.
+  static constexpr size_t values_base = 500'000;
+  static constexpr size_t value_bytes_min = 32;
 
   void skip_blanks() {
     while (next_ != end_ && (*next_ == ' ' || *next_ == '\n' || *next_ == '\r' || *next_ == '\t')) {
@@ -71,6 +77,7 @@ class JsonParser {
   const char* next_;
   const char* end_;
   Scratch& scratch_;
+  size_t values_left_;
   int depth_ = 0;
   std::vector<JsonValue> elements_;  // The elements of all open arrays, one after the other.
   std::vector<JsonMember> members_;  // The members of all open objects, one after the other.
@@ -256,7 +263,8 @@ bool JsonParser::number(JsonValue& into) {
 
 bool JsonParser::value(JsonValue& into) {
   skip_blanks();
-  if (next_ == end_) return false;
+  if (next_ == end_ || values_left_ == 0) return false;
+  --values_left_;
   switch (*next_) {
     case '"': {
       ++next_;

@@ -93,5 +93,13 @@ TEST_CASE("the elements of an array are found as they are spelled") {
   CHECK(!split_json_array("[1,"));
 }
 
+TEST_CASE("a text can't become many times its size in values") {
+  std::string text = "[";
+  for (int i = 0; i < 600'000; ++i) text += "0,";
+  Scratch scratch;
+  CHECK(parse_json(text.substr(0, 800'001) + "0]", scratch).has_value());
+  CHECK_FALSE(parse_json(text + "0]", scratch).has_value());
+}
+
 }  // namespace
 }  // namespace alloy

@@ -81,7 +81,22 @@ size_t work_of(std::span<const Value> values) {
   return work;
 }
 
+// These take the same time for a list or map of any size, which they share and don't copy.
+bool only_looks_up(const Function& function) {
+  constexpr std::string_view names[] = {"default", "dig", "empty", "get", "hasKey", "index",
+                                        "kindIs",  "len", "not",   "set", "unset"};
+  return std::ranges::binary_search(names, function.name);
+}
+
 }  // namespace
+
+bool Executor::spend_on_copies(std::span<const Value> values) {
+  if (allowance_ != nullptr) return spend_on(values);
+  size_t work = 1;
+  for (const Value& value : values)
+    if (value.is_text()) work += value.as_text().size() / bytes_of_a_step;
+  return spend(work);
+}
 
 bool Executor::refuse(std::string why) {
   if (allowance_->refusal.empty()) allowance_->refusal = why;
@@ -108,6 +123,8 @@ bool Executor::spend(size_t work) {
   work_ += work;
   return work_ <= work_max || fail("the template takes too long");
 }
+
+bool Executor::is_beyond_limits() const { return work_ > work_max || out_.size() > out_max; }
 
 bool Executor::run(const std::vector<Node>& nodes, const Value& dot) {
   for (const Node& next : nodes) {
@@ -195,6 +212,7 @@ bool Executor::range(const Node& node, const Value& dot) {
   }
   if (!is_fine) return false;
   value = value.whole();
+  if (!spend(work_of({&value, 1}))) return false;
   bool stops = false;
   bool is_any = false;
   switch (value.kind()) {
@@ -362,7 +380,7 @@ bool Executor::fields(Value receiver, const std::vector<std::string>& names, siz
     return fail(names.back() + " is not a method but has arguments");
   }
   out = std::move(receiver);
-  return spend_on({&out, 1});
+  return spend_on_copies({&out, 1});
 }
 
 bool Executor::arguments(Operands rest, const Value& dot, const Value* final,
@@ -411,9 +429,14 @@ bool Executor::function(const Function& function, Operands rest, const Value& do
   } else {
     std::vector<Value> values;
     std::vector<const Operand*> operands;
+    const auto pay = [&, is_lookup = only_looks_up(function)](std::span<const Value> read) {
+      return is_lookup ? spend_on_copies(read) : spend_on(read);
+    };
+    // `set` searches its value for the map.
     is_fine = arguments(rest, dot, final, values, operands) &&
-              convert(function, values, operands) && spend_on(values) && allows(function, values) &&
-              function.call(values, out, failure_) && spend_on({&out, 1});
+              convert(function, values, operands) && pay(values) &&
+              (function.name != "set" || spend_on({&values.back(), 1})) &&
+              allows(function, values) && function.call(values, out, failure_) && pay({&out, 1});
   }
   --depth_;
   return is_fine;
@@ -450,7 +473,9 @@ Result<> TextTemplate::execute(const go_template::Data& data, std::string& out,
                                go_template::Allowance* allowance) const {
   if (program_ == nullptr) return {};
   go_template::Executor executor(*program_, out, allowance);
-  if (!executor.run(go_template::Value::data(data))) return fail(executor.error());
+  if (!executor.run(go_template::Value::data(data)))
+    return fail(executor.error(),
+                executor.is_beyond_limits() ? ErrorKind::full : ErrorKind::failed);
   return {};
 }
 

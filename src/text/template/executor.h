@@ -23,6 +23,7 @@ class Executor {
     return run(program_.main, dot);
   }
   const std::string& error() const { return failure_.message; }
+  bool is_beyond_limits() const;
 
  private:
   enum class Flow : uint8_t { normal, break_, continue_ };
@@ -59,6 +60,8 @@ class Executor {
   // Counts what has been done so far; false when that is more than one line is worth.
   bool spend(size_t work);
   bool spend_on(std::span<const Value> values);
+  // Pays only for texts, because a copy of a list or map shares its elements.
+  bool spend_on_copies(std::span<const Value> values);
   // Pays for the largest result that a stranger's call can have, before it is made.
   bool allows(const Function& function, std::span<const Value> values);
   bool refuse(std::string why);

@@ -159,5 +159,13 @@ TEST_CASE("templates that never end are stopped") {
   CHECK(made("{{ nil | default 1 }}") == "failed: nil is not a command");
 }
 
+TEST_CASE("a loop pays for the members of a map that it uses, not for all of them each time") {
+  const std::string filled =
+      "{{ $d := dict }}{{ range 10000 }}{{ $_ := set $d (toString .) 1 }}{{ end }}";
+  CHECK(made(filled +
+             "{{ range $k, $v := $d }}{{ if and (hasKey $d $k) (get $d $k) (index $d $k) }}"
+             "{{ $_ := unset $d $k }}{{ end }}{{ end }}{{ len $d }}") == "0");
+}
+
 }  // namespace
 }  // namespace alloy

@@ -51,6 +51,13 @@ class LineData final : public go_template::Data {
   std::optional<std::string_view> entry_;
 };
 
+// Lines of another form make templates fail all day. A limit is news, since it may leave a secret
+// unmasked.
+void log_template_failure(const Logger& logger, const Error& error) {
+  logger.log(error.kind() == ErrorKind::full ? LogLevel::warn : LogLevel::debug,
+             "failed to execute template on extracted value", {{"err", error}});
+}
+
 class TemplateStage final : public Stage {
  public:
   TemplateStage(const TemplateArguments& arguments, StageContext& context)
@@ -68,7 +75,7 @@ class TemplateStage final : public Stage {
     text_.clear();
     // One that fails leaves what was there.
     if (const auto made = template_.execute(data, text_, allowance_); !made) {
-      logger_.debug("failed to execute template on extracted value", {{"err", made.error()}});
+      log_template_failure(logger_, made.error());
       note_unmatched(line);
     } else if (text_.empty()) {
       line.extracted.erase(source_);
@@ -94,7 +101,8 @@ class ReplaceStage final : public Stage {
                 context),
         expression_(std::move(expression)),
         replacement_(std::move(replacement)),
-        allowance_(context.allowance) {
+        allowance_(context.allowance),
+        logger_(context.logger.with({{"stage", "replace"}})) {
     for (size_t i = 1; i < expression_.group_names().size(); ++i) {
       const std::string& name = expression_.group_names()[i];
       if (!name.empty()) named_.emplace_back(i, context.names.add(name));
@@ -141,7 +149,9 @@ class ReplaceStage final : public Stage {
         if (group.data() == nullptr || !is_fine) continue;
         made.clear();
         data.set_value(group);
-        is_fine = replacement_.execute(data, made, allowance_).has_value();
+        const Result<> executed = replacement_.execute(data, made, allowance_);
+        is_fine = executed.has_value();
+        if (!is_fine) log_template_failure(logger_, executed.error());
         // Groups inside of groups that were replaced stay out.
         if (copied <= group.data()) {
           result.append(copied, group.data());
@@ -159,6 +169,7 @@ class ReplaceStage final : public Stage {
   const SearchExpression expression_;
   const TextTemplate replacement_;
   go_template::Allowance* const allowance_;
+  const Logger logger_;
   std::vector<std::pair<size_t, NameId>> named_;
 };
 
