@@ -11,6 +11,7 @@
 #include "base/contains.h"
 #include "base/file.h"
 #include "component/registry.h"
+#include "convert/conversion_budget.h"
 #include "convert/otelcol/structure.h"
 #include "convert/otelcol/surroundings.h"
 #include "convert/otelcol/translation.h"
@@ -53,10 +54,17 @@ convert::otelcol::Providers real_providers() {
 
 using convert::otelcol::OwnTelemetry;
 
+Result<convert::otelcol::Translation> translate(const convert::otelcol::MergedSources& merged,
+                                                OwnTelemetry own) {
+  convert::ConversionBudget limits;
+  auto translation = convert::otelcol::Translation::create(merged, convertible_blocks(), own);
+  if (limits.budget.is_spent()) return fail(limits.budget.refusal(), ErrorKind::invalid);
+  return translation;
+}
+
 Result<CollectorConfig> translate_and_check(const convert::otelcol::MergedSources& merged,
                                             CollectorCheck check, OwnTelemetry own) {
-  TRY(const auto translation,
-      convert::otelcol::Translation::create(merged, convertible_blocks(), own));
+  TRY(const auto translation, translate(merged, own));
   CollectorConfig config{
       .source = runtime::config_from_text("translated.alloy", translation.text()),
       .warnings = translation.warnings(),

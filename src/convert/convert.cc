@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "convert/agent/agent.h"
+#include "convert/conversion_budget.h"
 #include "convert/otelcol/otelcol.h"
 #include "convert/pipeline.h"
 #include "convert/prometheus/prometheus.h"
@@ -37,8 +38,11 @@ Conversion convert(std::string_view format, const Input& input) {
   for (const Format& known : formats) {
     if (known.name != format) continue;
     SavedText saved = decode_saved_text(input.text);
+    ConversionBudget limits;
+    limits.budget.allow_for_input(input.text.size());
     Conversion result = known.convert(
         {std::move(saved.text), input.extra_arguments, input.catalogue, input.purpose});
+    if (limits.budget.is_spent()) return refuse(limits.budget.refusal());
     if (saved.guessed_line > 0) {
       result.diagnostics.add(Severity::warning,
                              "The file is not UTF-8 and was read as Windows-1252",

@@ -154,8 +154,8 @@ OTHER_ROUTES = r"""
 """
 LOADING_COMMANDS = {"run": ["--storage.path=storage", "--server.http.listen-addr=127.0.0.1:0", "--disable-reporting"],
                     "validate": ["--strict"], "lock": []}
-# The first three have tests of their own below, `plan` uses its route, and the others evaluate no expression of a user.
-OTHER_COMMANDS = {"eval", "lsp", "test", "plan", "completion", "convert", "fmt", "gql", "help", "otel", "tools"}
+# The first five have tests of their own below, `plan` uses its route, and the others evaluate no expression of a user.
+OTHER_COMMANDS = {"eval", "lsp", "test", "convert", "otel", "plan", "completion", "fmt", "gql", "help", "tools"}
 
 
 def peak_bytes(pid):
@@ -352,6 +352,16 @@ class Commands(Story):
                     status, output = self.command(*arguments)
                     self.assertEqual(status, 2 if arguments[0] == "test" else 1)
                     self.assertRegex(output, LIMIT)
+
+    def test_a_translation_pays_for_its_patterns(self):
+        jobs = {"scrape_configs": [{"job_name": "a", "relabel_configs": [{"action": "labeldrop", "regex": r"\pL{1000}" * 30_000}]}]}
+        collector = {"receivers": {"prometheus": {"config": jobs}}, "exporters": {"nop": {}},
+                     "service": {"pipelines": {"metrics": {"receivers": ["prometheus"], "exporters": ["nop"]}}}}
+        for config, arguments in ((jobs, ["convert", "-f", "prometheus", "c.yaml"]), (collector, ["otel", "validate", "--config=c.yaml"])):
+            (self.folder / "c.yaml").write_text(json.dumps(config))
+            status, output = self.command(*arguments)
+            self.assertEqual(status, 1)
+            self.assertRegex(output, LIMIT)
 
     def test_modules_that_multiply_are_refused_with_the_limit(self):
         nested = 'declare "m0" {\nlocals { a = 1 }\n}\nm20 "a" { }\n' + "".join(
