@@ -144,7 +144,8 @@ LogSink::Write masked_log(const ReferenceMask* mask) {
 void MaskingSink::add(const MetricView& metric) {
   const auto is_setting = [](const MetricLabel& label) {
     return label.second.contains("://") || label.second.contains('"') ||
-           label.first == "url_path" || label.first == "server_address";
+           label.first == "scrape_job" || label.first == "url_path" ||
+           label.first == "server_address";
   };
   if (std::ranges::none_of(metric.own, is_setting) &&
       std::ranges::none_of(metric.constant, is_setting))

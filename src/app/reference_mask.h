@@ -47,7 +47,7 @@ std::function<std::string(std::string)> masking(const ReferenceMask* mask);
 std::function<std::string(std::string)> masking_lines(const ReferenceMask* mask);
 LogSink::Write masked_log(const ReferenceMask* mask);
 
-// Passes metrics on, with references in those labels that are URLs or statements.
+// Passes metrics on, with references in those labels that are URLs, statements or jobs.
 class MaskingSink final : public MetricSink {
  public:
   MaskingSink(const ReferenceMask& mask, MetricSink& out) : mask_(mask), out_(out) {}

@@ -55,4 +55,15 @@ TEST_CASE("the parts of a map from a reference are that reference") {
         R"(a = {shop = "${env:K}"})");
 }
 
+TEST_CASE("the name of a scrape job stays a reference in metrics") {
+  ReferenceMask mask;
+  const convert::otelcol::Replacement replacement{"${env:K}", "hunter22", 1};
+  mask.add({&replacement, 1});
+  MetricFamilies families;
+  MetricFamiliesSink kept(families);
+  const MetricLabel job{"scrape_job", "hunter22"};
+  MaskingSink(mask, kept).add(MetricView{.name = "m", .help = "", .own = {&job, 1}});
+  CHECK(families["m"].samples.at(0).labels.at(0).second == "${env:K}");
+}
+
 }  // namespace alloy::app

@@ -64,20 +64,32 @@ void append_query(std::string& out, std::string_view& rest, HiddenParameters hid
   }
 }
 
-// A password with a slash, as base64 has them, makes its beginning look like a port.
+// A password that nobody has escaped may have any sign in it, such as the slashes of base64. Then
+// its beginning looks like a port that is no number, or like a host of one word after an "@".
 size_t end_of_authority(std::string_view text) {
   const size_t end = text.find_first_of("/?#\"'`<> \t\r\n\\");
   const std::string_view authority = text.substr(0, end);
-  const size_t colon = authority.rfind(':');
-  if (colon == std::string_view::npos || authority.find_first_of("@,") != std::string_view::npos ||
+  const size_t colon = authority.find(':');
+  if (end == std::string_view::npos || colon == std::string_view::npos ||
       authority.starts_with('['))
     return end;
-  const std::string_view port = authority.substr(colon + 1);
-  if (!port.empty() && port.find_first_not_of("0123456789") == std::string_view::npos) return end;
+  std::string_view password_ends = "\" \t\r\n";
+  if (const size_t user_end = authority.rfind('@');
+      user_end != std::string_view::npos && user_end > colon) {
+    if (authority.find_first_of(".:", user_end) != std::string_view::npos) return end;
+    password_ends = "?\" \t\r\n";
+  } else {
+    // A database may have a list of hosts.
+    const std::string_view port =
+        authority.substr(colon + 1, authority.find(',', colon) - colon - 1);
+    if (!port.empty() && port.find_first_not_of("0123456789") == std::string_view::npos)
+      password_ends = "/?#\" \t\r\n";
+  }
   constexpr size_t password_bytes_max = 512;
-  text = text.substr(0, colon + password_bytes_max);
-  const size_t separator = text.substr(0, text.find_first_of("\"'`<> \t\r\n\\")).rfind('@');
-  return separator == std::string_view::npos ? end : separator + 1;
+  std::string_view rest = text.substr(end, password_bytes_max);
+  rest = rest.substr(0, std::min(rest.find_first_of(password_ends), rest.find("://")));
+  const size_t separator = rest.rfind('@');
+  return separator == std::string_view::npos ? end : end + separator + 1;
 }
 
 std::string hide_in_urls(std::string_view rest, HiddenParameters hidden) {

@@ -13,6 +13,15 @@ TEST_CASE("passwords and tokens in URLs are hidden wherever they stand") {
         "one \"http://a:xxxxx@c\" and ftp://d:xxxxx@f, g@h");
 }
 
+TEST_CASE("a password is hidden although its signs aren't escaped") {
+  for (const std::string password :
+       {"a/b", "a'b", "1'b", "a,b/c", "a<b>", "a\\b", "a@b/c", "a:1/b", "a#b", "a?b"}) {
+    CHECK(hide_url_credentials("http://u:" + password + "@h/p") == "http://u:xxxxx@h/p");
+    CHECK(hide_url_credentials("http://u@c.d:" + password + "@h") == "http://u@c.d:xxxxx@h");
+  }
+  CHECK(hide_url_credentials("db://a:1,b/c?d=e@f") == "db://a:1,b/c?d=e@f");
+}
+
 TEST_CASE("other texts stay as they are") {
   for (const char* text : {"", "://", "http://@host", "http://host:80/a@b", "ann:pw@host",
                            "http://host and ann@host", "https://ann:xxxxx@host"})
