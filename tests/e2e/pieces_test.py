@@ -73,6 +73,19 @@ class Pieces(Story):
         self.push(LOGS)
         self.assert_all_arrive()
 
+    def test_a_later_part_is_halved_for_a_proxy_too(self):
+        self.start("metrics", "clickhouse", 'endpoint = "URL"\ncompress = "none"\ncreate_schema = false', lambda items: 413 if len(items) > 150 else 200)
+        request = counters(1)
+        request["resourceMetrics"][0]["scopeMetrics"][0]["metrics"].append({"name": "first", "gauge": {"dataPoints": [{"asInt": 1}]}})
+        self.push(request)
+        self.assert_all_arrive()
+
+    def test_splunk_halves_although_the_last_part_would_fit(self):
+        self.start("logs", "splunkhec", 'client { endpoint = "URL" }\nsplunk {\ntoken = "t"\nmax_content_length_logs = 4000\n}',
+                   lambda items: 413 if len(items) > 30 and ALL[-1] not in items else 200)
+        self.push(LOGS)
+        self.assert_all_arrive()
+
     def test_the_halves_of_counters_have_their_increases(self):
         self.start("metrics", "datadog", DATADOG, lambda items: 413 if len(items) > 150 else 200)
         self.push(counters(1), counters(2))

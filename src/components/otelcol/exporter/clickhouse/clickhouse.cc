@@ -5,6 +5,7 @@
 #include "components/otelcol/exporter/clickhouse/rows.h"
 #include "components/otelcol/shared/exporting/exporter.h"
 #include "components/otelcol/shared/exporting/piecewise_sender.h"
+#include "components/otelcol/shared/order_of_parts.h"
 
 namespace alloy::otelcol::exporter_clickhouse {
 namespace {
@@ -30,7 +31,7 @@ class ClickHouseSender final : public PieceWriter {
   // Each table is a part of the request.
   Sending send(ExportRequest request, Rows rows, StopToken stop) {
     size_t part = 0;
-    for (size_t i = 0; i < rows.size(); ++i) {
+    for (const size_t i : order_of_parts(rows, &Rows::value_type::encoded)) {
       if (rows[i].items == 0 || part++ < *request.parts_sent) continue;
       const auto refusal = co_await insert(static_cast<Table>(i), std::move(rows[i].encoded), stop);
       // It can only be halved while nothing of it has arrived.

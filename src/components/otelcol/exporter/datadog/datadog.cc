@@ -15,6 +15,7 @@
 #include "components/otelcol/exporter/datadog/trace_payloads.h"
 #include "components/otelcol/shared/exporting/exporter.h"
 #include "components/otelcol/shared/exporting/piecewise_sender.h"
+#include "components/otelcol/shared/order_of_parts.h"
 #include "components/shared/outgoing/http_destination.h"
 #include "net/http/body_codec.h"
 #include "signals/otlp/messages.h"
@@ -90,8 +91,9 @@ class DatadogSender final : public PieceWriter {
     const std::string& url = request.signal == otlp::Signal::metrics ? metrics_url_
                              : request.signal == otlp::Signal::logs  ? logs_url_
                                                                      : traces_url_;
+    const auto order = order_of_parts(made->payloads, &Payload::body);
     while (*request.parts_sent < made->payloads.size()) {
-      const Payload& payload = made->payloads[*request.parts_sent];
+      const Payload& payload = made->payloads[order[*request.parts_sent]];
       const auto refusal = co_await post(&url, &payload, stop);
       const bool may_be_halved =
           refusal && (refusal->is_too_large || refusal->code == StatusCode::resource_exhausted);

@@ -5,6 +5,7 @@
 #include "components/otelcol/shared/exporting/otlp_answer.h"
 #include "components/otelcol/shared/exporting/piecewise_sender.h"
 #include "components/otelcol/shared/exporting/vendor_client.h"
+#include "components/otelcol/shared/order_of_parts.h"
 #include "net/url.h"
 
 namespace alloy::otelcol::exporter_faro {
@@ -47,9 +48,12 @@ class FaroSender final : public PieceWriter {
 
  private:
   Sending send(ExportRequest request, FaroPayloads made, StopToken stop) {
+    const auto order = order_of_parts(made.payloads, &FaroPayload::json);
     while (*request.parts_sent < made.payloads.size()) {
-      const FaroPayload& next = made.payloads[*request.parts_sent];
+      const FaroPayload& next = made.payloads[order[*request.parts_sent]];
       const auto refusal = co_await post(&next.json, request.client, stop);
+      if (refusal && refusal->is_too_large && *request.parts_sent == 0 && next.items > 1)
+        co_return refusal;
       if (!request.is_done_with_part(next.items, refusal)) co_return refusal;
     }
     request.left_out->add(made.refused, "the items are no telemetry of Faro: " + made.problem);

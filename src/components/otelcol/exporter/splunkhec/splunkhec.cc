@@ -9,6 +9,7 @@
 #include "components/otelcol/shared/arguments/client_arguments.h"
 #include "components/otelcol/shared/exporting/exporter.h"
 #include "components/otelcol/shared/exporting/piecewise_sender.h"
+#include "components/otelcol/shared/order_of_parts.h"
 #include "components/shared/outgoing/http_destination.h"
 #include "net/http/body_codec.h"
 #include "net/url.h"
@@ -72,9 +73,12 @@ class HecSender final : public PieceWriter {
 
   Sending send(ExportRequest request, HecEvents events, StopToken stop) {
     const std::vector<Post> posts = pack(request.signal, events);
+    const auto order = order_of_parts(posts, &Post::body);
     while (*request.parts_sent < posts.size()) {
-      const Post& next = posts[*request.parts_sent];
+      const Post& next = posts[order[*request.parts_sent]];
       const auto refusal = co_await post(&next, stop);
+      if (refusal && refusal->is_too_large && *request.parts_sent == 0 && next.items > 1)
+        co_return refusal;
       if (!request.is_done_with_part(next.items, refusal)) co_return refusal;
     }
     if (events.disabled > 0) {
