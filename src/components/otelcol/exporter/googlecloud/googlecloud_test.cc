@@ -200,6 +200,10 @@ TEST_CASE("counters that don't tell their start begin with their first point") {
   REQUIRE(reset);
   CHECK(reset->start == 4'000'000);
   CHECK(reset->numbers.front() == 1);
+  const auto again = starts.settle("s", {.start = 0, .time = 20, .numbers = {7}}).value();
+  REQUIRE(again);
+  CHECK(again->start == 10);
+  CHECK(again->numbers.front() == 2);
   CHECK(starts.settle("t", {.start = 3, .time = 4, .numbers = {1}}).value()->start == 3);
 }
 

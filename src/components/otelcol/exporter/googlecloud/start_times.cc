@@ -37,7 +37,7 @@ Result<std::optional<CumulativePoint>> StartTimes::settle(const std::string& ser
   Series& known = found->second;
   // The vectors keep the capacity of their largest point.
   const size_t bytes =
-      std::max(known.bytes, sizeof *found + 2 * sizeof(double) * point.numbers.size());
+      std::max(known.bytes, sizeof *found + 3 * sizeof(double) * point.numbers.size());
   if (bytes - known.bytes > bytes_max_ - bytes_) {
     if (is_new) series_.erase(found);
     return fail("too many counters lack a start time", ErrorKind::full);
@@ -45,24 +45,24 @@ Result<std::optional<CumulativePoint>> StartTimes::settle(const std::string& ser
   bytes_ += bytes - known.bytes;
   known.bytes = bytes;
   known.seen = now;
-  if (is_new) known.base = known.last = point;
-  if (point.time <= known.base.time) return std::nullopt;
-  if (!have_same_layout(point, known.base)) {
-    // Its buckets can't be compared with the former ones, so it becomes the new first point.
-    if (point.time > known.last.time) known.base = known.last = point;
-    return std::nullopt;
+  if (is_new) known.former_base = known.base = known.last = point;
+  if (point.time > known.last.time) {
+    if (!have_same_layout(point, known.base)) {
+      // Its buckets can't be compared with the former ones, so it becomes the new first point.
+      known.former_base = std::exchange(known.base, point);
+    } else if (point.numbers.front() < known.last.numbers.front()) {
+      // The counter was reset at some time since the last point. Google demands that the new
+      // interval begins at least a millisecond after the end of the former one.
+      known.former_base = std::exchange(known.base, point);
+      known.base.time = point.time - std::min(millisecond, point.time - known.last.time);
+      std::ranges::fill(known.base.numbers, 0);
+    }
+    known.last = point;
   }
-  if (point.time > known.last.time && point.numbers.front() < known.last.numbers.front()) {
-    // The counter was reset at some time since the last point. Google demands that the new
-    // interval begins at least a millisecond after the end of the former one.
-    known.base = point;
-    known.base.time = point.time - std::min(millisecond, point.time - known.last.time);
-    std::ranges::fill(known.base.numbers, 0);
-  }
-  if (point.time > known.last.time) known.last = point;
-  point.start = known.base.time;
-  for (size_t i = 0; i < point.numbers.size(); ++i)
-    point.numbers[i] -= base_number(known.base, point, i);
+  const CumulativePoint& base = point.time > known.base.time ? known.base : known.former_base;
+  if (point.time <= base.time || !have_same_layout(point, base)) return std::nullopt;
+  point.start = base.time;
+  for (size_t i = 0; i < point.numbers.size(); ++i) point.numbers[i] -= base_number(base, point, i);
   return point;
 }
 

@@ -43,7 +43,8 @@ class StartTimes {
   static constexpr Duration idle_max = 20min;
 
   struct Series {
-    CumulativePoint base;  // Its time is the start of what follows.
+    CumulativePoint base;         // Its time is the start of what follows.
+    CumulativePoint former_base;  // It serves a request that is tried again after a reset.
     CumulativePoint last;
     SteadyTime seen;
     size_t bytes = 0;
