@@ -29,9 +29,10 @@ const FamilyMetadata* MetadataTable::intern(const FamilyMetadata& fresh) {
   for (auto found = first; found != last; ++found) {
     if (*found->second == fresh) return found->second;
   }
-  if (contents_.size() >= contents_max || text_bytes_ > metadata_bytes_max) return nullptr;
+  ++news_;
+  if (is_full()) return nullptr;
   text_bytes_ += fresh.help.size() + fresh.unit.size();
-  Content& content = contents_.emplace_back();
+  Content& content = contents_->emplace_back();
   content.help = fresh.help;
   content.unit = fresh.unit;
   content.metadata = {fresh.type, content.help, content.unit};
@@ -39,12 +40,33 @@ const FamilyMetadata* MetadataTable::intern(const FamilyMetadata& fresh) {
   return &content.metadata;
 }
 
+bool MetadataTable::is_full() const {
+  return contents_->size() >= contents_max || text_bytes_ > metadata_bytes_max;
+}
+
+void MetadataTable::forget_unused() {
+  former_contents_ = std::exchange(contents_, std::make_shared<std::deque<Content>>());
+  by_hash_.clear();
+  text_bytes_ = 0;
+  std::unordered_map<const FamilyMetadata*, const FamilyMetadata*> moved;
+  for (Entry& entry : entries_) {
+    if (entry.metadata == nullptr) continue;
+    const auto [place, is_new] = moved.try_emplace(entry.metadata);
+    if (is_new) place->second = intern(*entry.metadata);
+    entry.metadata = place->second;
+  }
+  news_ = 0;
+}
+
 void MetadataTable::learn(std::span<const SeriesMetadata> metadata) {
   const SeriesMetadata* before = nullptr;
   const FamilyMetadata* content = nullptr;
   for (const SeriesMetadata& fresh : metadata) {
     // The series of a family come together.
-    if (before == nullptr || before->metadata != fresh.metadata) content = intern(fresh.metadata);
+    if (before == nullptr || before->metadata != fresh.metadata) {
+      if (is_full() && news_ > contents_->size() / 4) forget_unused();
+      content = intern(fresh.metadata);
+    }
     before = &fresh;
     const uint32_t slot = fresh.series->slot();
     if (slot >= entries_.size()) entries_.resize(slot + 1);

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -21,9 +22,11 @@ class MetadataTable {
     return entries_[slot].metadata;
   }
 
-  bool empty() const { return contents_.empty(); }
+  bool empty() const { return contents_->empty(); }
   // Returns the number of different entries.
-  size_t size() const { return contents_.size(); }
+  size_t size() const { return contents_->size(); }
+  // What find() returns stays valid while this is held.
+  std::shared_ptr<const void> owner() const { return contents_; }
 
  private:
   struct Content {
@@ -36,9 +39,15 @@ class MetadataTable {
     const FamilyMetadata* metadata = nullptr;
   };
   const FamilyMetadata* intern(const FamilyMetadata& fresh);
+  bool is_full() const;
+  void forget_unused();
 
   // Series share what says the same.
-  std::deque<Content> contents_;  // Stay where they are.
+  std::shared_ptr<std::deque<Content>> contents_ = std::make_shared<std::deque<Content>>();
+  // An open request compares addresses, so new contents mustn't get those of the last ones.
+  std::shared_ptr<const void> former_contents_;
+  size_t news_ =
+      0;  // Counts the unknown contents since forget_unused(), which pay for the next one.
   size_t text_bytes_ = 0;
   std::unordered_multimap<uint64_t, const FamilyMetadata*> by_hash_;
   std::vector<Entry> entries_;  // The index is the slot.

@@ -262,6 +262,7 @@ void Outbox::write_run(SeriesRun& run, std::span<const Sample> samples, const En
   }
   Lane& lane = lane_of(nobody_);
   if (!run.describe(run_metadata_) || !join(lane, run, encoded)) write_each(run, samples);
+  if (!metadata_.empty()) run.metadata_owner = metadata_.owner();
   if (!transforms_) return;
   for (const Sample& sample : samples) {
     if (!is_stale_marker(sample.value)) continue;

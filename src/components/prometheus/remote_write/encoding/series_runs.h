@@ -77,6 +77,7 @@ struct SeriesRun {
   // be packed anew.
   bool describe(std::span<const FamilyMetadata* const> metadata);
 
+  std::shared_ptr<const void> metadata_owner;  // It keeps what the families point to.
   size_t count = 0;
   uint64_t first_uid = 0;
   uint64_t fingerprint = 0;  // A hash of the uids of all series, in their order.
