@@ -81,6 +81,16 @@ std::vector<Target> TargetGroups::list() const {
   return all;
 }
 
+Target TargetBuilder::build() {
+  constexpr size_t usual_target_bytes_max = 4 << 10;
+  constexpr size_t long_targets_bytes_max = 128 << 20;
+  size_t bytes = 0;
+  for (const Label& label : labels()) bytes += label.name.size() + label.value.size();
+  if (bytes <= usual_target_bytes_max) return labels_.build();
+  long_targets_bytes_ += bytes - usual_target_bytes_max;
+  return long_targets_bytes_ > long_targets_bytes_max ? Target() : labels_.build();
+}
+
 void TargetBuilder::put_sanitized(std::string_view prefix, std::string_view name,
                                   std::string_view value) {
   labels_.put(labels_.keep(std::string(prefix) + sanitize_label_name(name)), value);

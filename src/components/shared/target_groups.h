@@ -48,11 +48,14 @@ class TargetBuilder {
   void put_tags(std::string_view name, std::span<const std::string_view> tags,
                 std::string_view separator);
   std::string_view keep(std::string_view text) { return labels_.keep(text); }
-  Target build() const { return labels_.build(); }
+  // Targets repeat the labels of their object. Once the long ones of this builder take too much,
+  // further long ones are empty.
+  Target build();
   std::span<const Label> labels() const { return labels_.labels(); }
 
  private:
   LabelBuilder labels_;
+  size_t long_targets_bytes_ = 0;
 };
 
 // "a.b/c" is "a_b_c".

@@ -103,7 +103,11 @@ Task<> DiscoveryRunner::publish_changes(StopToken stop) {
     if (!sink_.take_first_list() &&
         co_await context_.clock.sleep(publish_delay, stop) != Wake::elapsed)
       co_return;
-    TargetList targets(sink_.list());
+    std::vector<Target> found = sink_.list();
+    if (const size_t count = std::erase(found, Target()); count > 0)
+      context_.logger.warn("targets are left out, because they repeat too many long labels",
+                           {{"count", count}});
+    TargetList targets(std::move(found));
     if (!published || *published != targets) {
       published = targets;
       show(targets);
