@@ -113,6 +113,20 @@ class Answers(ReceiverStory):
 
 
 class Nodes(Story):
+    def test_damaged_messages_leave_a_node_running(self):
+        alloy = self.enter(Alloy(self.folder, "", ["--cluster.enabled"]))
+        seeds = [path.read_bytes() for path in sorted((pathlib.Path(__file__).parents[1] / "fuzz/corpus/cluster").iterdir())]
+        for number, seed in enumerate(seeds[:40]):
+            damaged = seed[:len(seed) // 2] + b"\xff" * 8 * (number % 2)
+            for kind in ("message", ("stream", "announce", "configuration")[number % 3]):
+                frame = b"\xcc" + struct.pack("!H", len(damaged)) if kind in ("message", "stream") else b""
+                subprocess.run(["curl", "-s", "--noproxy", "*", "--http2-prior-knowledge", "-H", "Content-Type: application/x.ckit",
+                                "--data-binary", "@-", alloy.url("/api/v1/ckit/transport/" + kind)],
+                               input=frame + damaged, capture_output=True, check=False)
+        self.assertIn("discarding", alloy.log())
+        self.assertLess(peak_bytes(alloy.child.pid), 200 * MIB)
+        self.assertEqual(alloy.stop(), 0)
+
     def test_a_record_with_a_long_label_and_many_inputs(self):
         config = ('prometheus.aggregate "a" {\n forward_to = []\n max_series = 10\n clustering {\n enabled = true\n}\n'
                   ' rule {\n match = "m"\n without = ["pod"]\n}\n}\n')
