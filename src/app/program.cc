@@ -223,6 +223,7 @@ class Program {
        .page_files = pages::embedded_files(),
        .recent_log = &recent_log_,
        .scraped_targets = &scraped_targets_,
+       .memory = &memory_,
        .last_load = [this] { return configuration_api_.summary(); },
        .restate = masking(references_),
        .add_more_routes =
@@ -414,10 +415,9 @@ void Program::log_of_server(std::string_view message) const {
 }
 
 void Program::watch_load(TaskGroup& group, const StopToken& stop) {
-  if (memory_limit_.bytes != 0) {
+  if (memory_limit_.bytes != 0)
     logger_.info("memory is limited",
                  {{"limit_bytes", memory_limit_.bytes}, {"source", memory_limit_.source}});
-  }
   group.spawn(memory_watch_.run(executor_.blocking(), stop));
   group.spawn(scrape_gate_.run(stop));
   if (options_.cluster.enabled) group.spawn(cluster_costs_.run(&http_, stop));

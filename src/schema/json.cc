@@ -10,6 +10,7 @@
 #include "schema/hidden.h"
 #include "schema/member_access.h"
 #include "values/capsule.h"
+#include "values/value_size.h"
 
 namespace alloy {
 namespace {
@@ -69,30 +70,44 @@ void append_escaped(std::string& out, std::string_view text) {
   }
 }
 
-Result<> append_value(std::string& out, const Value& value, CapsuleNames names);
+// Longer lists and larger values are written while they are read.
+constexpr size_t eager_items_max = 16;
+constexpr size_t eager_bytes_max = 64 << 10;
 
-Result<> append_object(std::string& out, const Object& object, CapsuleNames names) {
-  out += R"({"type":"object","value":[)";
-  bool is_first = true;
-  for (const auto& [key, value] : object.members()) {
-    if (!std::exchange(is_first, false)) out += ',';
-    out += R"({"key":)";
-    append_escaped(out, key);
-    out += R"(,"value":)";
-    TRY(append_value(out, value, names));
-    out += '}';
-  }
-  out += "]}";
-  return {};
+void append_later(LazyJson& json, size_t count, std::function<Result<>(size_t, LazyJson&)> append) {
+  json.append_later(count, [append = std::move(append)](size_t index, LazyJson& out) {
+    LazyJson item;
+    if (!append(index, item)) item = R"({"type":"null","value":null})";
+    out.append(std::move(item));
+  });
 }
 
-Result<> append_array(std::string& out, const Array& array, CapsuleNames names) {
-  out += R"({"type":"array","value":[)";
-  for (size_t i = 0; i < array.size(); ++i) {
-    if (i > 0) out += ',';
-    TRY(append_value(out, array.at(i), names));
+Result<> append_value(LazyJson& json, const Value& value, CapsuleNames names);
+
+// `collection` is a list or an object.
+Result<> append_elements(LazyJson& json, const Value& collection, CapsuleNames names) {
+  const auto append = [collection, names](size_t index, LazyJson& out) -> Result<> {
+    if (collection.is_array()) return append_value(out, collection.as_array()->at(index), names);
+    const Object::Member& member = collection.as_object()->members()[index];
+    out.tail() += R"({"key":)";
+    append_escaped(out.tail(), member.key);
+    out.tail() += R"(,"value":)";
+    TRY(append_value(out, member.value, names));
+    out.tail() += '}';
+    return {};
+  };
+  const bool is_array = collection.is_array();
+  const size_t count = is_array ? collection.as_array()->size() : collection.as_object()->size();
+  json.tail() += is_array ? R"({"type":"array","value":[)" : R"({"type":"object","value":[)";
+  if ((is_array && count > eager_items_max) || unshared_size(collection).bytes > eager_bytes_max) {
+    append_later(json, count, append);
+  } else {
+    for (size_t i = 0; i < count; ++i) {
+      if (i > 0) json.tail() += ',';
+      TRY(append(i, json));
+    }
   }
-  out += "]}";
+  json.tail() += "]}";
   return {};
 }
 
@@ -112,7 +127,8 @@ Result<> append_number(std::string& out, Number number) {
   return {};
 }
 
-Result<> append_value(std::string& out, const Value& value, CapsuleNames names) {
+Result<> append_value(LazyJson& json, const Value& value, CapsuleNames names) {
+  std::string& out = json.tail();
   switch (value.type()) {
     case ValueType::null:
       out += R"({"type":"null","value":null})";
@@ -127,9 +143,8 @@ Result<> append_value(std::string& out, const Value& value, CapsuleNames names) 
       append_text(out, "string", value.as_string());
       return {};
     case ValueType::array:
-      return append_array(out, *value.as_array(), names);
     case ValueType::object:
-      return append_object(out, *value.as_object(), names);
+      return append_elements(json, value, names);
     case ValueType::function:
       append_text(out, "function", "function");
       return {};
@@ -137,7 +152,7 @@ Result<> append_value(std::string& out, const Value& value, CapsuleNames names) 
       break;
   }
   if (ObjectPointer object = value.as_capsule()->to_object())
-    return append_object(out, *object, names);
+    return append_elements(json, Value::object(std::move(object)), names);
   // Grafana Alloy shows no names for consumers of OpenTelemetry's telemetry.
   const bool has_name = value.as_capsule()->type_name() != "otelcol.Consumer";
   bool shows_name = (names == CapsuleNames::shown && has_name) || value.secret() != nullptr;
@@ -149,32 +164,34 @@ Result<> append_value(std::string& out, const Value& value, CapsuleNames names) 
 // Writes statements, separated by commas, into an array.
 class BodyWriter {
  public:
-  explicit BodyWriter(std::string& out) : out_(out) {}
+  // `owner` keeps the struct alive. It may be null if the text is read at once.
+  BodyWriter(LazyJson& json, std::shared_ptr<const void> owner)
+      : json_(json), owner_(std::move(owner)) {}
 
   Result<> body(const Schema& schema, const void* object, syntax::Body written) {
     const std::shared_ptr<void> standard = schema.shows_defaults ? nullptr : schema.create();
     return array([&] { return statements(schema, object, standard.get(), written); });
   }
+  Result<> attribute(std::string_view name, const Value& value, CapsuleNames names);
 
  private:
   template <class Content>
   Result<> array(Content content) {
-    out_ += '[';
+    json_.tail() += '[';
     bool was_first = std::exchange(is_first_, true);
     TRY(content());
     is_first_ = was_first;
-    out_ += ']';
+    json_.tail() += ']';
     return {};
   }
 
   void separate() {
-    if (!std::exchange(is_first_, false)) out_ += ',';
+    if (!std::exchange(is_first_, false)) json_.tail() += ',';
   }
 
   Result<> statements(const Schema& schema, const void* object, const void* standard,
                       syntax::Body written);
   Result<> statement(const Field& field, const void* member, syntax::Body written);
-  Result<> attribute(std::string_view name, const Value& value, CapsuleNames names);
   Result<> block(std::string_view name, const MemberType& type, const void* member,
                  syntax::Body written);
   Result<> map_block(std::string_view name, const MemberType& type, const void* member,
@@ -182,7 +199,8 @@ class BodyWriter {
   Result<> alternatives(const Field& field, const void* member, syntax::Body written);
   void open_block(std::string_view name, std::string_view label);
 
-  std::string& out_;
+  LazyJson& json_;
+  const std::shared_ptr<const void> owner_;
   bool is_first_ = true;
 };
 
@@ -242,6 +260,17 @@ Result<> BodyWriter::statement(const Field& field, const void* member, syntax::B
       return block(field.name, *field.type, member, written_block(written, 0, is_meant));
     case FieldKind::blocks: {
       const ListOperations& list = *field.type->list;
+      // The statements don't outlive this call. The debug information has none, and most blocks.
+      if (written.empty() && list.size(member) > eager_items_max) {
+        separate();
+        append_later(json_, list.size(member),
+                     [&field, member, owner = owner_](size_t i, LazyJson& out) {
+                       return BodyWriter(out, owner)
+                           .block(field.name, *field.type->element,
+                                  field.type->list->element(const_cast<void*>(member), i), {});
+                     });
+        return {};
+      }
       for (size_t i = 0; i < list.size(member); ++i) {
         TRY(block(field.name, *field.type->element, list.element(const_cast<void*>(member), i),
                   written_block(written, i, is_meant)));
@@ -257,25 +286,25 @@ Result<> BodyWriter::statement(const Field& field, const void* member, syntax::B
 
 Result<> BodyWriter::attribute(std::string_view name, const Value& value, CapsuleNames names) {
   separate();
-  out_ += R"({"name":)";
-  append_json_string(out_, name);
-  out_ += R"(,"type":"attr","value":)";
-  TRY(append_value(out_, value, names));
-  out_ += '}';
+  json_.tail() += R"({"name":)";
+  append_json_string(json_.tail(), name);
+  json_.tail() += R"(,"type":"attr","value":)";
+  TRY(append_value(json_, value, names));
+  json_.tail() += '}';
   return {};
 }
 
 void BodyWriter::open_block(std::string_view name, std::string_view label) {
   separate();
-  out_ += R"({"name":)";
-  append_json_string(out_, name);
-  out_ += R"(,"type":"block",)";
+  json_.tail() += R"({"name":)";
+  append_json_string(json_.tail(), name);
+  json_.tail() += R"(,"type":"block",)";
   if (!label.empty()) {
-    out_ += R"("label":)";
-    append_json_string(out_, label);
-    out_ += ',';
+    json_.tail() += R"("label":)";
+    append_json_string(json_.tail(), label);
+    json_.tail() += ',';
   }
-  out_ += R"("body":)";
+  json_.tail() += R"("body":)";
 }
 
 Result<> BodyWriter::block(std::string_view name, const MemberType& type, const void* member,
@@ -288,13 +317,13 @@ Result<> BodyWriter::block(std::string_view name, const MemberType& type, const 
   const Schema& schema = type.schema();
   if (is_zero(schema, member)) {
     open_block(name, "");
-    out_ += "[]}";
+    json_.tail() += "[]}";
     return {};
   }
   FoundField label = find_label(schema, const_cast<void*>(member));
   open_block(name, label ? as_member<std::string>(label.member()) : std::string());
   TRY(body(schema, member, written));
-  out_ += '}';
+  json_.tail() += '}';
   return {};
 }
 
@@ -308,7 +337,7 @@ Result<> BodyWriter::map_block(std::string_view name, const MemberType& type, co
     }
     return {};
   }));
-  out_ += '}';
+  json_.tail() += '}';
   return {};
 }
 
@@ -335,12 +364,41 @@ Result<> BodyWriter::alternatives(const Field& field, const void* member, syntax
 }  // namespace
 
 Result<> append_value_json(std::string& out, const Value& value) {
-  return append_value(out, value, CapsuleNames::hidden);
+  LazyJson json;
+  TRY(append_value(json, value, CapsuleNames::hidden));
+  out += json.whole();
+  return {};
 }
 
 Result<> append_body_json(std::string& out, const Schema& schema, const void* object,
                           syntax::Body written) {
-  return BodyWriter(out).body(schema, object, written);
+  LazyJson json;
+  TRY(BodyWriter(json, nullptr).body(schema, object, written));
+  out += json.whole();
+  return {};
+}
+
+LazyJson lazy_body_json(const Schema* schema, std::shared_ptr<const void> object,
+                        syntax::Body written) {
+  LazyJson json;
+  const void* const read = object.get();
+  if (schema == nullptr || read == nullptr ||
+      !BodyWriter(json, std::move(object)).body(*schema, read, written))
+    return "[]";
+  return json;
+}
+
+LazyJson lazy_attributes_json(const Object& object) {
+  LazyJson json = "[";
+  const char* separator = "";
+  for (const auto& [key, value] : object.members()) {
+    LazyJson one = separator;
+    if (!BodyWriter(one, nullptr).attribute(key, value, CapsuleNames::hidden)) continue;
+    json.append(std::move(one));
+    separator = ",";
+  }
+  json.tail() += ']';
+  return json;
 }
 
 }  // namespace alloy

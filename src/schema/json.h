@@ -6,6 +6,7 @@
 
 #include "schema/fields.h"
 #include "syntax/ast.h"
+#include "text/json/lazy_json.h"
 #include "values/value.h"
 
 namespace alloy {
@@ -18,6 +19,12 @@ namespace alloy {
 // the floating numbers NaN and infinity.
 Result<> append_body_json(std::string& out, const Schema& schema, const void* object,
                           syntax::Body written = {});
+// The same for the API, where a struct that fails has no statements. A long list has null for an
+// element that fails.
+LazyJson lazy_body_json(const Schema* schema, std::shared_ptr<const void> object,
+                        syntax::Body written = {});
+// Returns the members as attributes, without those that fail.
+LazyJson lazy_attributes_json(const Object& object);
 // Appends {"type":…,"value":…}.
 Result<> append_value_json(std::string& out, const Value& value);
 

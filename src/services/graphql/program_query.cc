@@ -4,6 +4,7 @@
 
 #include "services/graphql/introspection.h"
 #include "services/http/component_json.h"
+#include "text/json/lazy_json.h"
 
 namespace alloy::graphql {
 namespace {
@@ -23,7 +24,7 @@ class ShownComponent {
   ShownComponent(const ComponentDirectory& directory, ComponentInfo info)
       : directory_(directory), info_(std::move(info)) {}
 
-  Result<FieldValue> field(std::string_view field) {
+  Result<FieldValue> field(std::string_view field, PageMemory& memory) {
     if (field == "id") return text_value(info_.global_id());
     if (field == "name") return text_value(info_.name);
     if (field == "health") return FieldValue{show_health(info_.health)};
@@ -32,9 +33,15 @@ class ShownComponent {
       // One that has gone meanwhile keeps what is known.
       if (auto found = directory_.find_component(info_.global_id())) info_ = *std::move(found);
     }
-    if (field == "arguments") return text_value(info_.arguments);
-    const std::string& text = field == "exports" ? info_.exports : info_.debug_info;
-    return text == "[]" ? FieldValue() : text_value(text);
+    LazyJson json = field == "arguments" ? info_.arguments
+                    : field == "exports" ? info_.exports
+                                         : info_.debug_info;
+    // The text is copied when it is quoted, added to the answer and compressed.
+    constexpr size_t copies = 4;
+    std::string text;
+    for (std::string piece; !(piece = json.take_piece()).empty(); text += piece)
+      if (!memory.take(copies * piece.size())) return fail(memory.reason(), ErrorKind::full);
+    return text == "[]" && field != "arguments" ? FieldValue() : text_value(text);
   }
 
  private:
@@ -43,10 +50,12 @@ class ShownComponent {
   bool has_details_ = false;
 };
 
-ObjectValue show_component(const ComponentDirectory& directory, ComponentInfo info) {
+ObjectValue show_component(const ComponentDirectory& directory, ComponentInfo info,
+                           PageMemory& memory) {
   auto shown = std::make_shared<ShownComponent>(directory, std::move(info));
-  return {.type = "Component", .field = [shown](std::string_view field, const FieldArguments&) {
-            return shown->field(field);
+  return {.type = "Component",
+          .field = [shown, &memory](std::string_view field, const FieldArguments&) {
+            return shown->field(field, memory);
           }};
 }
 
@@ -56,7 +65,7 @@ Result<FieldValue> all_components(const ProgramView& program) {
     if (directory == nullptr) continue;
     TRY(std::vector<ComponentInfo> components, directory->list_components(""));
     for (ComponentInfo& info : components)
-      all.push_back(show_component(*directory, std::move(info)));
+      all.push_back(show_component(*directory, std::move(info), *program.memory));
   }
   return FieldValue{std::move(all)};
 }
@@ -65,7 +74,7 @@ Result<FieldValue> one_component(const ProgramView& program, std::string_view id
   for (const ComponentDirectory* directory : {program.components, program.remote_components}) {
     if (directory == nullptr) continue;
     if (auto found = directory->find_component(id))
-      return FieldValue{show_component(*directory, *std::move(found))};
+      return FieldValue{show_component(*directory, *std::move(found), *program.memory)};
   }
   return fail("component not found", ErrorKind::not_found);
 }

@@ -5,6 +5,7 @@
 
 #include "component/directory.h"
 #include "services/graphql/execution.h"
+#include "services/http/served_page.h"
 
 namespace alloy::graphql {
 
@@ -22,6 +23,7 @@ struct ProgramView {
   bool is_ready = false;
   const ComponentDirectory* components = nullptr;
   const ComponentDirectory* remote_components = nullptr;
+  std::shared_ptr<PageMemory> memory = std::make_shared<PageMemory>(nullptr);
 };
 
 // Returns the root object of queries. The view must outlive it.

@@ -25,8 +25,8 @@ void append_member(std::string& out, std::string_view name, const std::vector<st
 
 }  // namespace
 
-void append_component_json(std::string& out, const ComponentInfo& c) {
-  out += "{\"name\":";
+LazyJson component_json(ComponentInfo c) {
+  std::string out = "{\"name\":";
   append_json_string(out, c.name);
   append_member(out, "type", "block");
   append_member(out, "localID", c.local_id);
@@ -41,21 +41,23 @@ void append_component_json(std::string& out, const ComponentInfo& c) {
   append_member(out, "updatedTime", format_local_time(c.health.updated));
   out += '}';
   append_member(out, "original", "");
-  // With many targets these are most of the program's memory, so they are copied only once.
-  constexpr size_t end_bytes = 128;
-  out.reserve(out.size() + c.arguments.size() + c.exports.size() + c.debug_info.size() + end_bytes);
-  out.append(",\"arguments\":").append(c.arguments);
-  out.append(",\"exports\":").append(c.exports);
-  out.append(",\"debugInfo\":").append(c.debug_info);
-  if (!c.created_module_ids.empty()) append_member(out, "createdModuleIDs", c.created_module_ids);
-  out += fmt::format(",\"liveDebuggingEnabled\":{}}}", c.supports_live_debugging);
+  LazyJson json = std::move(out) + ",\"arguments\":";
+  json.append(std::move(c.arguments));
+  json.append(",\"exports\":");
+  json.append(std::move(c.exports));
+  json.append(",\"debugInfo\":");
+  json.append(std::move(c.debug_info));
+  if (!c.created_module_ids.empty())
+    append_member(json.tail(), "createdModuleIDs", c.created_module_ids);
+  json.append(fmt::format(",\"liveDebuggingEnabled\":{}}}", c.supports_live_debugging));
+  return json;
 }
 
 void append_components_json(std::string& out, std::span<const ComponentInfo> components) {
   out += '[';
   for (size_t i = 0; i < components.size(); ++i) {
     if (i > 0) out += ',';
-    append_component_json(out, components[i]);
+    out += component_json(components[i]).whole();
   }
   out += ']';
 }

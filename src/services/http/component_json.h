@@ -6,11 +6,12 @@
 
 #include "base/clock.h"
 #include "component/directory.h"
+#include "text/json/lazy_json.h"
 
 namespace alloy {
 
-// Appends one component as a JSON object, with the fields in the order of the real API.
-void append_component_json(std::string& out, const ComponentInfo& component);
+// Returns one component as a JSON object, with the fields in the order of the real API.
+LazyJson component_json(ComponentInfo component);
 // Appends an array of them.
 void append_components_json(std::string& out, std::span<const ComponentInfo> components);
 

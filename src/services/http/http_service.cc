@@ -64,7 +64,7 @@ ServerResponse health(const ComponentDirectory* directory, const ServerRequest& 
                             fmt::format("unhealthy components: {}", fmt::join(unhealthy, ", ")));
 }
 
-// Each chunk of the API's streams is a whole message. An error ends the stream.
+// Each chunk of the API's streams ends between two strings. An error ends the stream.
 using ChunkFilter = std::function<Result<std::string>(std::string)>;
 
 class FilteringWriter final : public net::BodyWriter {
@@ -214,7 +214,7 @@ void HttpService::State::add_routes() {
              },
              {"GET"});
   router.add("/metrics", [this](ServerRequest request) {
-    return ready(metrics_response(options.metrics, request.headers));
+    return ready(metrics_response(options.metrics, request.headers, options.memory));
   });
   if (options.enable_pprof) add_pprof_routes(router);
   router.add_prefix(std::string(ComponentRoutes::prefix), [this](ServerRequest request) {
@@ -228,7 +228,8 @@ void HttpService::State::add_routes() {
 void HttpService::State::add_ui_routes(const std::string& base) {
   WebApi{.components = [this] { return directory.load(); },
          .remote_components = [this] { return remote_directory.load(); },
-         .peers = options.peers}
+         .peers = options.peers,
+         .memory = options.memory}
       .add_routes(router, base);
   LiveStreams{.debugging = options.live_debugging,
               .components = [this] { return directory.load(); },
@@ -258,7 +259,8 @@ void HttpService::State::add_graphql(const std::string& base) {
     return graphql::ProgramView{.build = options.graphql.build,
                                 .is_ready = is_ready,
                                 .components = directory,
-                                .remote_components = remote_directory};
+                                .remote_components = remote_directory,
+                                .memory = std::make_shared<PageMemory>(options.memory)};
   };
   graphql::Api{.view = view, .executor = options.executor, .clock = options.clock}.add_routes(
       router, base, options.graphql.has_playground);

@@ -28,6 +28,7 @@
 namespace alloy {
 
 class Cluster;
+class MemoryBudget;
 class Tracer;
 
 struct HttpServiceOptions {
@@ -54,6 +55,7 @@ struct HttpServiceOptions {
   std::span<const pages::PageFile> page_files;  // None: the build had no Node.js.
   pages::RecentLog* recent_log = nullptr;       // The program's log, for the pages.
   ScrapedTargets* scraped_targets = nullptr;
+  MemoryBudget* memory = nullptr;
   // The result of the last load as JSON for the pages, and routes that need more than the services.
   std::function<std::string()> last_load;
   // Changes the answers of the API, if it is set.

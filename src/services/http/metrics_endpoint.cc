@@ -13,8 +13,9 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "net/gzip/gzip.h"
 #include "net/http/accepted_coding.h"
-#include "services/gzip.h"
+#include "services/http/served_page.h"
 #include "services/zstd.h"
 
 namespace alloy {
@@ -30,20 +31,20 @@ constexpr std::string_view text_version = "0.0.4";
 // Components limit what senders can make them show. This holds for all of them together.
 class BoundedSink final : public MetricSink {
  public:
-  static constexpr size_t own_page_bytes_max = size_t{512} << 20;
-
-  explicit BoundedSink(MetricSink& out) : out_(out) {}
+  // `text_bytes` is what `out` needs for each name and label besides its characters.
+  BoundedSink(MetricSink& out, PageMemory& memory, size_t text_bytes)
+      : out_(out), memory_(memory), text_bytes_(text_bytes) {}
   void add(const MetricView& metric) override {
-    bytes_ += metric.name.size();
+    size_t bytes = metric.name.size() + text_bytes_;
     for (const auto labels : {metric.constant, metric.own})
-      for (const auto& [name, value] : labels) bytes_ += name.size() + value.size();
-    if (!is_exceeded()) out_.add(metric);
+      for (const auto& [name, value] : labels) bytes += name.size() + value.size() + text_bytes_;
+    if (memory_.take(bytes)) out_.add(metric);
   }
-  bool is_exceeded() const { return bytes_ > own_page_bytes_max; }
 
  private:
   MetricSink& out_;
-  size_t bytes_ = 0;
+  PageMemory& memory_;
+  const size_t text_bytes_;
 };
 
 size_t size_of(const Pieces& pieces) {
@@ -134,7 +135,8 @@ AcceptedMetricsFormat accepted_metrics_format(std::string_view accept, OpenMetri
                       version, escaping)};
 }
 
-net::ServerResponse metrics_response(const SelfMetrics& metrics, const net::Headers& request) {
+net::ServerResponse metrics_response(const SelfMetrics& metrics, const net::Headers& request,
+                                     MemoryBudget* memory) {
   const auto accepted = accepted_metrics_format(request.get("Accept"), OpenMetrics::not_offered);
   net::ServerResponse response;
   response.headers.set("Content-Type", accepted.content_type);
@@ -142,9 +144,11 @@ net::ServerResponse metrics_response(const SelfMetrics& metrics, const net::Head
   ExpositionSink text;
   MetricFamilies families;
   MetricFamiliesSink kept(families);
-  BoundedSink sink(is_text ? static_cast<MetricSink&>(text) : kept);
+  PageMemory page(memory);
+  BoundedSink sink =
+      is_text ? BoundedSink(text, page, 4) : BoundedSink(kept, page, sizeof(MetricLabel));
   metrics.write(sink);
-  if (sink.is_exceeded()) return net::text_response(500, "the metrics take more than 512 MiB\n");
+  if (page.has_refused()) return page.refusal();
   Pieces pieces = text.take();
   if (!is_text) pieces.push_back(write_protobuf_exposition(std::exchange(families, {})));
   // The response is compressed here and has no Vary, as in Grafana Alloy.

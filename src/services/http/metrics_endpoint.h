@@ -4,12 +4,14 @@
 #include <string>
 #include <string_view>
 
+#include "base/memory/memory_budget.h"
 #include "net/http/http_message.h"
 #include "services/self_metrics.h"
 
 namespace alloy {
 
-net::ServerResponse metrics_response(const SelfMetrics& metrics, const net::Headers& request);
+net::ServerResponse metrics_response(const SelfMetrics& metrics, const net::Headers& request,
+                                     MemoryBudget* memory);
 
 enum class MetricsFormat : unsigned char { text, protobuf, open_metrics };
 enum class OpenMetrics : unsigned char { offered, not_offered };

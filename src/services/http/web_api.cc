@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "services/http/component_json.h"
+#include "services/http/served_page.h"
 
 namespace alloy {
 namespace {
@@ -30,13 +31,15 @@ ServerResponse list(const ComponentDirectory* directory, std::string_view module
   return json_response(std::move(body));
 }
 
-ServerResponse detail(const ComponentDirectory* directory, std::string_view global_id) {
+ServerResponse detail(const ComponentDirectory* directory, std::string_view global_id,
+                      MemoryBudget* memory) {
   if (directory == nullptr) return page_not_found();
-  const auto component = directory->find_component(global_id);
+  auto component = directory->find_component(global_id);
   if (!component) return page_not_found();
-  std::string body;
-  append_component_json(body, *component);
-  return json_response(std::move(body));
+  const auto json = std::make_shared<LazyJson>(component_json(*std::move(component)));
+  const auto page = std::make_shared<PageMemory>(memory);
+  if (!page->take(json->written_bytes())) return page->refusal();
+  return answer_in_pieces("text/plain; charset=utf-8", [json, page] { return json->take_piece(); });
 }
 
 using Directory = std::function<const ComponentDirectory*()>;
@@ -50,13 +53,13 @@ Task<ServerResponse> answer(ServerResponse response) {
 // The endpoints about one controller's components, at `base` + "components" and so on.
 // Ids of components in no module may come without `prefix`.
 void add_controller_routes(HttpRouter& router, const std::string& base, Directory directory,
-                           const std::string& prefix = "") {
+                           MemoryBudget* memory, const std::string& prefix = "") {
   router.add(base + "components", [=](ServerRequest) { return answer(list(directory(), "")); });
   const std::string one = base + "components/";
   router.add_prefix(one, [=](ServerRequest request) {
     std::string id = request.path.substr(one.size());
     if (id.find('/') == std::string::npos) id.insert(0, prefix);
-    return answer(detail(directory(), id));
+    return answer(detail(directory(), id, memory));
   });
   const std::string modules = base + "modules/";
   router.add_prefix(modules, [=](ServerRequest request) {
@@ -96,8 +99,8 @@ std::string components_json(const ComponentDirectory* directory) {
 
 void WebApi::add_routes(HttpRouter& router, const std::string& base) const {
   const std::string api = base + "/api/v0/web/";
-  add_controller_routes(router, api, components);
-  add_controller_routes(router, api + "remotecfg/", remote_components, "remotecfg/");
+  add_controller_routes(router, api, components, memory);
+  add_controller_routes(router, api + "remotecfg/", remote_components, memory, "remotecfg/");
   router.add(api + "peers",
              [peers = peers](ServerRequest) { return answer(json_response(peers_json(peers()))); });
 }

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/memory/memory_budget.h"
 #include "component/directory.h"
 #include "services/http/http_router.h"
 
@@ -32,6 +33,7 @@ struct WebApi {
   // omitted for components outside modules.
   std::function<const ComponentDirectory*()> remote_components;
   std::function<std::vector<Peer>()> peers;
+  MemoryBudget* memory = nullptr;
 
   // Adds the endpoints below `base` ("/ui", "" for the root).
   void add_routes(HttpRouter& router, const std::string& base) const;

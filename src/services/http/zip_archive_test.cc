@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "services/gzip.h"
+#include "net/gzip/gzip.h"
 
 namespace alloy {
 

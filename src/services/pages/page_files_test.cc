@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "base/executor.h"
-#include "services/gzip.h"
+#include "net/gzip/gzip.h"
 
 namespace alloy::pages {
 namespace {

@@ -237,8 +237,8 @@ void write_ids(JsonWriter& json, std::string_view name, const ComponentInfo& inf
 }
 
 // Long lists are cut. Alloy's own API shows passwords within URLs; who looks at pages needs none.
-std::string shown_values(const std::string& json) {
-  return shortened_json(hide_url_credentials(json), list_items_max);
+std::string shown_values(LazyJson json) {
+  return hide_url_credentials(shortened_json(std::move(json), list_items_max));
 }
 
 // Returns the arguments, exports and debug information of a component.
@@ -251,9 +251,9 @@ ServerResponse values_answer(const PagesApi& api, std::string_view id) {
   }
   if (!info) return error_answer(404, fmt::format("there is no component {}", id));
   JsonWriter json;
-  json.open('{').key("arguments").raw(shown_values(info->arguments));
-  json.key("exports").raw(shown_values(info->exports));
-  json.key("details").raw(shown_values(info->debug_info)).close('}');
+  json.open('{').key("arguments").raw(shown_values(std::move(info->arguments)));
+  json.key("exports").raw(shown_values(std::move(info->exports)));
+  json.key("details").raw(shown_values(std::move(info->debug_info))).close('}');
   return json_answer(json);
 }
 

@@ -17,7 +17,7 @@ size_t end_of_text(std::string_view json, size_t at) {
 
 }  // namespace
 
-std::string shortened_json(std::string_view json, size_t items_max) {
+std::string shortened_json(LazyJson rest, size_t items_max) {
   struct Bracket {
     bool is_array;
     size_t commas = 0;
@@ -25,6 +25,7 @@ std::string shortened_json(std::string_view json, size_t items_max) {
   std::vector<Bracket> open;
   std::optional<size_t> cut_depth;  // The depth of the array that is being shortened.
   std::string out;
+  std::string json = rest.take_piece();
   for (size_t at = 0; at < json.size();) {
     const char c = json[at];
     const size_t end = c == '"' ? end_of_text(json, at) : at + 1;
@@ -39,8 +40,9 @@ std::string shortened_json(std::string_view json, size_t items_max) {
     if (c == ',' && !open.empty() && open.back().is_array && ++open.back().commas == items_max &&
         !cut_depth)
       cut_depth = open.size();
-    if (!cut_depth) out += json.substr(at, end - at);
-    at = end;
+    if (!cut_depth) out.append(json, at, end - at);
+    at = end < json.size() ? end : 0;
+    if (at == 0) json = rest.take_piece();
   }
   return out;
 }

@@ -5,7 +5,7 @@
 #include "base/file.h"
 #include "base/protobuf.h"
 #include "base/text.h"
-#include "services/gzip.h"
+#include "net/gzip/gzip.h"
 #include "services/profiling/symbols.h"
 
 namespace alloy {

@@ -7,10 +7,12 @@
 #include <fmt/format.h>
 
 #include "base/executor.h"
-#include "components/shared/exporter/formats.h"
 #include "services/cluster/cluster.h"
+#include "services/http/metrics_endpoint.h"
+#include "services/http/served_page.h"
 #include "services/self_metrics.h"
 #include "text/number_text.h"
+#include "wire/exposition_formats.h"
 
 namespace alloy {
 
@@ -109,20 +111,37 @@ Duration Scrape::time_left() const {
 Task<net::ServerResponse> MetricsSource::answer(net::ServerRequest request) {
   Scrape scrape{
       .deadline = deadline_of(request), .stop = request.stop, .query = std::move(request.query)};
-  Metrics metrics;
-  auto collected = co_await collect(std::move(scrape), &metrics);
-  if (metrics.is_too_large())
-    collected = fail(fmt::format("they take more than {} MiB", Metrics::page_bytes_max >> 20));
+  const auto memory = std::make_shared<PageMemory>(memory_);
+  const auto metrics = std::make_shared<Metrics>(memory);
+  const auto collected = co_await collect(std::move(scrape), metrics.get());
   if (!collected) {
     co_return net::text_response(
         collected.error().kind() == ErrorKind::invalid ? 400 : 500,
         "An error has occurred while serving metrics:\n\n" + collected.error().message());
   }
-  metrics.add(build_info_);
-  std::string text = metrics.write();
-  for (const std::string& conflict : metrics.conflicts())
-    logger_.error("error gathering metrics", {{"err", conflict}});
-  co_return answer_with_metrics(request.headers, std::move(text));
+  metrics->add(build_info_);
+  auto accepted = accepted_metrics_format(request.headers.get("Accept"), OpenMetrics::not_offered);
+  const bool is_protobuf = accepted.format == MetricsFormat::protobuf;
+  // A family is one message, which takes this many copies to make.
+  constexpr size_t message_copies = 7;
+  if (is_protobuf) memory->take(message_copies * metrics->largest_family_bytes());
+  if (memory->has_refused()) {
+    logger_.error("error gathering metrics", {{"err", memory->reason()}});
+    co_return memory->refusal();
+  }
+  co_return answer_in_pieces(std::move(accepted.content_type),
+                             [metrics, is_protobuf, logger = logger_]() -> Result<std::string> {
+                               using enum Metrics::Cut;
+                               std::string piece =
+                                   metrics->next_piece(is_protobuf ? between_families : anywhere);
+                               if (piece.empty()) {
+                                 for (const std::string& conflict : metrics->conflicts())
+                                   logger.error("error gathering metrics", {{"err", conflict}});
+                               } else if (is_protobuf) {
+                                 return wire::text_as_protobuf(piece);
+                               }
+                               return piece;
+                             });
 }
 
 Task<Result<>> BlockingMetricsSource::collect(Scrape, Metrics* out) {
@@ -134,6 +153,7 @@ Result<TargetList> ExporterServer::serve(const Options& options, Exporter export
   if (http == nullptr) return fail("the program runs without an HTTP server");
   if (auto* source = dynamic_cast<MetricsSource*>(exporter.source.get())) {
     source->logger_ = options.logger;
+    source->memory_ = options.services.find<MemoryBudget>();
     source->build_info_ = build_info(options.services, exporter.program);
   }
   const bool is_first = served_ == nullptr;

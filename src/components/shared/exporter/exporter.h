@@ -21,6 +21,8 @@
 
 namespace alloy {
 
+class MemoryBudget;
+
 struct ExporterExports {
   TargetList targets;
 
@@ -63,6 +65,7 @@ class MetricsSource : public MetricsHandler {
   // Set before the first scrape.
   Logger logger_;
   MetricFamilies build_info_;
+  MemoryBudget* memory_ = nullptr;
 };
 
 // For those that read files and the like: asked on a thread that may block.

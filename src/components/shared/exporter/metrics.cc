@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <numeric>
-#include <unordered_set>
 
 #include <fmt/format.h>
 
 #include "base/formats/float_text.h"
 #include "base/formats/unicode.h"
 #include "base/text.h"
+#include "services/http/served_page.h"
 
 namespace alloy {
 namespace {
@@ -80,6 +80,8 @@ std::vector<LabelView> with_label(LabelViews labels, LabelView last) {
 
 }  // namespace
 
+Metrics::Metrics() : Metrics(std::make_shared<PageMemory>(nullptr)) {}
+
 size_t Metrics::place_of(size_t hash, std::string_view name) const {
   size_t place = hash & (places_.size() - 1);
   while (places_[place] != none) {
@@ -97,7 +99,7 @@ Metrics::Part Metrics::add_word(std::string_view word) {
 }
 
 uint32_t Metrics::family(MetricKind kind, std::string_view name, std::string_view help) {
-  if (is_too_large()) return none;
+  if (memory_->has_refused()) return none;
   if (families_.size() * 2 >= places_.size()) {
     places_.assign(std::max<size_t>(places_.size() * 2, 64), none);
     for (size_t i = 0; i < families_.size(); ++i)
@@ -106,6 +108,7 @@ uint32_t Metrics::family(MetricKind kind, std::string_view name, std::string_vie
   const size_t hash = std::hash<std::string_view>()(name);
   uint32_t& place = places_[place_of(hash, name)];
   if (place == none) {
+    if (!memory_->take(sizeof(Family) + name.size() + help.size())) return none;
     place = static_cast<uint32_t>(families_.size());
     families_.push_back(
         {.hash = hash, .name = add_word(name), .help = add_word(help), .kind = kind});
@@ -156,6 +159,7 @@ Metrics::Part Metrics::add_series(std::string_view sample, LabelViews labels) {
     }
     series_ += '}';
   }
+  memory_->take(sizeof(Line) + series_.size() - start);
   return {.start = static_cast<uint32_t>(start),
           .size = static_cast<uint32_t>(series_.size() - start)};
 }
@@ -208,11 +212,27 @@ void Metrics::add(const MetricFamilies& families) {
   }
 }
 
+void Metrics::add(const MetricView& metric) {
+  std::vector<LabelView> labels(metric.constant.begin(), metric.constant.end());
+  labels.insert(labels.end(), metric.own.begin(), metric.own.end());
+  std::ranges::sort(labels);
+  if (!metric.bound.empty()) labels.emplace_back("le", metric.bound);
+  // Components may describe one metric differently. The first one counts, as on /metrics.
+  uint32_t known = places_.empty()
+                       ? none
+                       : places_[place_of(std::hash<std::string_view>()(metric.name), metric.name)];
+  if (known == none) known = family(kind_of(metric.type), metric.name, metric.help);
+  if (memory_->has_refused()) return;
+  add_line(known, {.series = add_series(fmt::format("{}{}", metric.name, metric.suffix), labels),
+                   .value = metric.value});
+}
+
 void Metrics::add(const Metrics& other) {
-  if (is_too_large()) return;
+  if (other.memory_->has_refused()) conflict(other.memory_->reason());
+  if (!memory_->take(other.series_.size() + other.lines_.size() * sizeof(Line))) return;
   const auto start = static_cast<uint32_t>(series_.size());
   series_ += other.series_;
-  text_ += other.text_;
+  add_text(other.text_);
   for (const Family& theirs : other.families_) {
     const uint32_t ours = family(theirs.kind, other.word(theirs.name), other.word(theirs.help));
     if (ours == none) continue;
@@ -226,15 +246,18 @@ void Metrics::add(const Metrics& other) {
   for (const std::string& message : other.conflicts_) conflict(message);
 }
 
+void Metrics::add_text(std::string_view exposition) {
+  if (memory_->take(exposition.size())) text_ += exposition;
+}
+
 void Metrics::conflict(std::string message) {
   ++conflict_count_;
   if (conflicts_.size() < conflicts_kept_max) conflicts_.push_back(std::move(message));
 }
 
-void Metrics::write_family(const Family& family, std::vector<const Line*>& lines,
-                           std::string& out) {
-  lines.clear();
-  for (uint32_t i = family.first_line; i != none; i = lines_[i].next) lines.push_back(&lines_[i]);
+void Metrics::begin_family(const Family& family, std::string& out) {
+  std::vector<uint32_t>& lines = unwritten_.lines;
+  for (uint32_t i = family.first_line; i != none; i = lines_[i].next) lines.push_back(i);
   if (lines.empty()) return;
   if (family.help.size > 0) {
     out += "# HELP ";
@@ -248,45 +271,74 @@ void Metrics::write_family(const Family& family, std::vector<const Line*>& lines
   out += ' ';
   out += name_of(family.kind);
   out += '\n';
-  // The buckets of a histogram stay in their order.
-  const bool is_sorted = family.kind < MetricKind::histogram;
-  if (is_sorted) {
-    std::ranges::sort(lines, [&](const Line* a, const Line* b) {
-      const int order = series(*a).compare(series(*b));
-      return order < 0 || (order == 0 && a < b);  // The first of equal ones stays.
-    });
-  }
+  std::ranges::sort(lines, [&](uint32_t a, uint32_t b) {
+    const int order = series(lines_[a]).compare(series(lines_[b]));
+    return order < 0 || (order == 0 && a < b);  // The first of equal ones stays.
+  });
   std::string_view last;
-  std::unordered_set<std::string_view> known;  // Only for lines that aren't sorted.
-  for (const Line* line : lines) {
-    const std::string_view text = series(*line);
-    if (is_sorted ? text == last : !known.insert(text).second) {
-      conflict(
-          fmt::format("collected metric {} was collected before with the same name and "
-                      "label values",
-                      text));
-      continue;
-    }
-    last = text;
-    out += text;
-    out += ' ';
-    out += format_float(line->value);
-    if (line->time != 0) fmt::format_to(std::back_inserter(out), " {}", line->time);
-    out += '\n';
+  std::erase_if(lines, [&](uint32_t line) {
+    const std::string_view text = series(lines_[line]);
+    if (text != std::exchange(last, text)) return false;
+    conflict(fmt::format(
+        "collected metric {} was collected before with the same name and label values", text));
+    return true;
+  });
+  // The buckets of a histogram stay in their order.
+  if (family.kind >= MetricKind::histogram) std::ranges::sort(lines);
+  std::ranges::reverse(lines);
+}
+
+std::string Metrics::next_piece(Cut cut) {
+  constexpr size_t piece_bytes = 256 << 10;
+  auto& [has_begun, families, lines, text_begin] = unwritten_;
+  if (!std::exchange(has_begun, true)) {
+    families.resize(families_.size());
+    std::iota(families.begin(), families.end(), 0);
+    std::ranges::sort(families, std::greater(),
+                      [&](uint32_t i) { return word(families_[i].name); });
   }
+  std::string out;
+  // Names come three times, and a number takes some 20 bytes.
+  if (!families.empty())
+    out.reserve(std::min(piece_bytes, series_.size() + 2 * words_.size() + 20 * lines_.size()));
+  while (out.size() < piece_bytes || (cut == Cut::between_families && !lines.empty())) {
+    if (!lines.empty()) {
+      const Line& line = lines_[lines.back()];
+      lines.pop_back();
+      out += series(line);
+      out += ' ';
+      out += format_float(line.value);
+      if (line.time != 0) fmt::format_to(std::back_inserter(out), " {}", line.time);
+      out += '\n';
+    } else if (!families.empty()) {
+      begin_family(families_[families.back()], out);
+      families.pop_back();
+    } else {
+      const std::string_view text = std::string_view(text_).substr(
+          text_begin, cut == Cut::between_families ? text_.size() : piece_bytes);
+      text_begin += text.size();
+      out += text;
+      break;
+    }
+  }
+  return out;
+}
+
+size_t Metrics::largest_family_bytes() const {
+  size_t largest = text_.size();
+  for (const Family& family : families_) {
+    size_t bytes = 0;
+    for (uint32_t i = family.first_line; i != none; i = lines_[i].next)
+      bytes += sizeof(Line) + lines_[i].series.size;
+    largest = std::max(largest, bytes);
+  }
+  return largest;
 }
 
 std::string Metrics::write() {
-  std::string out;
-  // Names come three times, and a number takes some 20 bytes.
-  out.reserve(series_.size() + text_.size() + 2 * words_.size() + 20 * lines_.size());
-  std::vector<const Family*> order;
-  order.reserve(families_.size());
-  for (const Family& family : families_) order.push_back(&family);
-  std::ranges::sort(order, {}, [&](const Family* family) { return word(family->name); });
-  std::vector<const Line*> lines;
-  for (const Family* family : order) write_family(*family, lines, out);
-  out += text_;
+  unwritten_ = {};
+  std::string out = next_piece(Cut::anywhere);
+  for (std::string piece; !(piece = next_piece(Cut::anywhere)).empty();) out += piece;
   return out;
 }
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <initializer_list>
 #include <map>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -15,6 +16,8 @@
 
 namespace alloy {
 
+class PageMemory;
+
 enum class MetricKind : uint8_t { counter, gauge, untyped, histogram, summary };
 
 // Borrowed for the length of a call.
@@ -24,6 +27,12 @@ using LabelViews = std::span<const LabelView>;
 class Metrics {
  public:
   using Pairs = std::initializer_list<LabelView>;
+
+  // Nothing is added once `memory` has refused. Without one, only the limit of any page holds.
+  explicit Metrics(std::shared_ptr<PageMemory> memory) : memory_(std::move(memory)) {}
+  Metrics();
+  // Returns an empty collection that counts for the same page.
+  Metrics part() const { return Metrics(memory_); }
 
   void gauge(std::string_view name, std::string_view help, Pairs labels, double value) {
     add(MetricKind::gauge, name, help, {labels.begin(), labels.size()}, value);
@@ -59,24 +68,22 @@ class Metrics {
 
   // Adds the metrics of a registry.
   void add(const MetricFamilies& families);
+  void add(const MetricView& metric);
   // Adds metrics that were collected elsewhere, such as on another thread.
   void add(const Metrics& other);
   // Families that are text already, and none of those above.
-  void add_text(std::string_view exposition) { text_ += exposition; }
+  void add_text(std::string_view exposition);
 
   // Returns the reasons for omitted metrics; at most a few of them.
   const std::vector<std::string>& conflicts() const { return conflicts_; }
   size_t conflict_count() const { return conflict_count_; }
 
-  // Nothing is added beyond this size, and the scrape fails.
-  static constexpr size_t page_bytes_max = size_t{320} << 20;
-  bool is_too_large() const {
-    return words_.size() + series_.size() + text_.size() + lines_.size() * sizeof(Line) >
-           page_bytes_max;
-  }
-
   // Prometheus text, families in the order of their names. Finds conflicts, too.
   std::string write();
+  // Writes the same in pieces, and then empty texts. Nothing may be added meanwhile.
+  enum class Cut : uint8_t { anywhere, between_families };
+  std::string next_piece(Cut cut);
+  size_t largest_family_bytes() const;
 
  private:
   // The end of a list, and no family.
@@ -110,7 +117,7 @@ class Metrics {
   Part add_word(std::string_view word);
   void add_line(uint32_t family, Line line);
   Part add_series(std::string_view sample, LabelViews labels);
-  void write_family(const Family& family, std::vector<const Line*>& lines, std::string& out);
+  void begin_family(const Family& family, std::string& out);
   std::string_view word(Part part) const {
     return std::string_view(words_).substr(part.start, part.size);
   }
@@ -118,6 +125,16 @@ class Metrics {
     return std::string_view(series_).substr(line.series.start, line.series.size);
   }
 
+  // Both lists have what is still to be written, with the next one last.
+  struct Unwritten {
+    bool has_begun = false;
+    std::vector<uint32_t> families;
+    std::vector<uint32_t> lines;
+    size_t text_begin = 0;
+  };
+
+  std::shared_ptr<PageMemory> memory_;
+  Unwritten unwritten_;
   std::string words_;  // Names and help texts.
   std::string series_;
   std::string text_;

@@ -90,7 +90,7 @@ Task<Result<>> Source::collect(Scrape scrape, Metrics* out) {
     Result<> result;
     bool is_reached = false;
   };
-  std::vector<Server> servers(data_sources_.size());
+  std::vector<Server> servers(data_sources_.size(), Server{out->part(), {}});
   if (!arguments_.custom_queries_config_path.empty()) {
     CO_TRY(co_await run_on_own_thread([this, out] {
       load_custom_queries(*out);

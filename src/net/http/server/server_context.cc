@@ -5,9 +5,9 @@
 #include <ctime>
 
 #include <fmt/format.h>
-#include <zlib.h>
 #include <zstd.h>
 
+#include "net/gzip/gzip.h"
 #include "net/http/accepted_coding.h"
 #include "net/url.h"
 
@@ -16,23 +16,6 @@ namespace {
 
 // Smaller bodies do not gain from compression.
 constexpr size_t compress_size_min = 1024;
-
-std::string gzip(std::string_view body) {
-  z_stream stream{};
-  // Level 1: a third of the time of the default for a tenth more bytes, on metrics.
-  ASSERT(deflateInit2(&stream, 1, Z_DEFLATED, 16 + MAX_WBITS, 8, Z_DEFAULT_STRATEGY) == Z_OK);
-  std::string out;
-  out.resize(deflateBound(&stream, body.size()));
-  stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(body.data()));
-  stream.avail_in = static_cast<uInt>(body.size());
-  stream.next_out = reinterpret_cast<Bytef*>(out.data());
-  stream.avail_out = static_cast<uInt>(out.size());
-  const int code = deflate(&stream, Z_FINISH);
-  out.resize(stream.total_out);
-  deflateEnd(&stream);
-  ASSERT(code == Z_STREAM_END);
-  return out;
-}
 
 std::string zstd(std::string_view body) {
   std::string out;
@@ -43,17 +26,48 @@ std::string zstd(std::string_view body) {
   return out;
 }
 
+// With zstd, each chunk is a frame of its own.
+class CompressingWriter final : public BodyWriter {
+ public:
+  CompressingWriter(std::shared_ptr<BodyWriter> out, std::string_view coding)
+      : out_(std::move(out)) {
+    if (coding == "gzip") gzip_.emplace();
+  }
+  Task<Result<>> write(std::string chunk) override {
+    chunk = gzip_ ? gzip_->add(chunk) : zstd(chunk);
+    if (chunk.empty()) co_return Result<>();
+    co_return co_await out_->write(std::move(chunk));
+  }
+  void set_trailers(Headers trailers) override { out_->set_trailers(std::move(trailers)); }
+
+  static Task<Result<>> send(std::shared_ptr<CompressingWriter> self,
+                             decltype(ServerResponse::stream) stream) {
+    CO_TRY(co_await stream(self));
+    if (!self->gzip_) co_return Result<>();
+    co_return co_await self->out_->write(self->gzip_->finish());
+  }
+
+ private:
+  const std::shared_ptr<BodyWriter> out_;
+  std::optional<GzipStream> gzip_;
+};
+
 void compress(ServerResponse& response, const std::string& accepted) {
-  if (response.stream || response.body.size() < compress_size_min) return;
+  if (!response.stream && response.body.size() < compress_size_min) return;
   if (response.headers.contains("Content-Encoding")) return;
   response.headers.set("Vary", "Accept-Encoding");
-  if (takes_coding(accepted, "gzip")) {
-    response.body = gzip(response.body);
-    response.headers.add("Content-Encoding", "gzip");
-  } else if (takes_coding(accepted, "zstd")) {
-    response.body = zstd(response.body);
-    response.headers.add("Content-Encoding", "zstd");
+  const std::string_view coding = takes_coding(accepted, "gzip") ? "gzip" : "zstd";
+  if (!takes_coding(accepted, coding)) return;
+  response.headers.add("Content-Encoding", std::string(coding));
+  if (response.stream) {
+    response.stream =
+        [coding, stream = std::move(response.stream)](std::shared_ptr<BodyWriter> out) mutable {
+          return CompressingWriter::send(
+              std::make_shared<CompressingWriter>(std::move(out), coding), std::move(stream));
+        };
+    return;
   }
+  response.body = coding == "gzip" ? alloy::gzip(response.body) : zstd(response.body);
   response.body.shrink_to_fit();
 }
 
@@ -139,7 +153,10 @@ Task<ServerResponse> call_handler(std::shared_ptr<ServerContext> context, Server
 }
 
 ServerResponse charge_answer(std::shared_ptr<ServerContext> context, ServerResponse response) {
-  uint64_t size = response.body.size();
+  // A page that is made while it leaves holds a piece and the state of its compression.
+  constexpr uint64_t open_page_bytes = 2 << 20;
+  const bool is_open_page = response.stream && response.compress;
+  uint64_t size = is_open_page ? open_page_bytes : response.body.size();
   if (response.stream) {
     const std::string_view stated = response.headers.get("Content-Length");
     std::from_chars(stated.data(), stated.data() + stated.size(), size);
@@ -158,7 +175,7 @@ ServerResponse charge_answer(std::shared_ptr<ServerContext> context, ServerRespo
   answer->stream = std::exchange(response.stream, [answer](std::shared_ptr<BodyWriter> writer) {
     return send_charged(answer, std::move(writer));
   });
-  response.headers.set("Content-Length", std::to_string(size));
+  if (!is_open_page) response.headers.set("Content-Length", std::to_string(size));
   return response;
 }
 

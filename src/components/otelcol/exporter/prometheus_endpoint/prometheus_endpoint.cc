@@ -6,9 +6,8 @@
 #include "components/otelcol/shared/processing/data_error.h"
 #include "components/otelcol/shared/processing/item_counts.h"
 #include "components/otelcol/shared/serving/page_server.h"
-#include "net/http/accepted_coding.h"
-#include "services/gzip.h"
 #include "services/http/metrics_endpoint.h"
+#include "services/http/served_page.h"
 #include "signals/otlp/batch_cost.h"
 
 namespace alloy::otelcol::exporter_prometheus_endpoint {
@@ -158,27 +157,6 @@ class Input final : public ExportedReceiver<otlp::Batch> {
   const std::shared_ptr<void> scrape_places_ = std::make_shared<char>();
 };
 
-struct Scrape {
-  Page page;
-  std::shared_ptr<void> place;
-  std::optional<GzipStream> packer = std::nullopt;
-
-  std::string next_piece() {
-    std::string piece = page.next_piece();
-    if (!packer) return piece;
-    piece = packer->add(piece);
-    return page.is_done() ? piece + packer->finish() : piece;
-  }
-};
-
-Task<Result<>> send_page(std::shared_ptr<Scrape> scrape, std::string piece,
-                         std::shared_ptr<net::BodyWriter> writer) {
-  for (;; piece = scrape->next_piece()) {
-    if (!piece.empty()) CO_TRY(co_await writer->write(std::exchange(piece, {})));
-    if (scrape->page.is_done()) co_return Result<>();
-  }
-}
-
 Task<net::ServerResponse> answer_scrape(std::shared_ptr<Input> input, Arguments arguments,
                                         net::ServerRequest request) {
   if (request.path != "/metrics") co_return page_not_found();
@@ -194,21 +172,10 @@ Task<net::ServerResponse> answer_scrape(std::shared_ptr<Input> input, Arguments 
   // The type ends with the way of escaping that the scraper wants, but there is only this one.
   if (style.escapes_names)
     content_type = content_type.substr(0, content_type.rfind('=')) + "=underscores";
-  auto scrape =
-      std::make_shared<Scrape>(Scrape{Page(input->served().snapshot(), style), std::move(place)});
-  net::ServerResponse response;
-  response.headers.set("Content-Type", content_type);
-  if (net::takes_coding(request.headers.get("Accept-Encoding"), "gzip")) {
-    response.headers.set("Content-Encoding", "gzip");
-    scrape->packer.emplace();
-  }
-  response.body = scrape->next_piece();
-  if (scrape->page.is_done()) co_return response;
-  response.stream = [scrape, first = std::exchange(response.body, {})](
-                        std::shared_ptr<net::BodyWriter> writer) mutable {
-    return send_page(std::move(scrape), std::move(first), std::move(writer));
-  };
-  co_return response;
+  const auto page = std::make_shared<Page>(input->served().snapshot(), style);
+  co_return answer_in_pieces(content_type, [page, place, has_begun = false]() mutable {
+    return std::exchange(has_begun, true) && page->is_done() ? "" : page->next_piece();
+  });
 }
 
 class Endpoint final : public AwaitingComponentWith<Arguments, ConsumerExports> {

@@ -88,10 +88,11 @@ Task<net::ServerResponse> answer(const Services* services, Arguments arguments,
                                  net::ServerRequest request) {
   const auto* const metrics = services->find<SelfMetrics>();
   if (metrics == nullptr || request.path != "/metrics") co_return page_not_found();
+  auto* const memory = services->find<MemoryBudget>();
   if (arguments.collector_names)
     co_return metrics_response(CollectorPage(*services, *arguments.collector_names),
-                               request.headers);
-  co_return metrics_response(*metrics, request.headers);
+                               request.headers, memory);
+  co_return metrics_response(*metrics, request.headers, memory);
 }
 
 }  // namespace

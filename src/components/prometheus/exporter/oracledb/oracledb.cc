@@ -187,7 +187,7 @@ Task<Result<>> Oracle::collect(Scrape scrape, Metrics* out) {
     Metrics metrics;
     Result<> result;
   };
-  std::vector<Answer> answers(places_.size());
+  std::vector<Answer> answers(places_.size(), Answer{out->part(), {}});
   co_await run_side_by_side(answers.size(), databases_at_once_max, [&](size_t i) -> Task<> {
     answers[i].result = co_await run_on_own_thread(
         [&, i] { return read(places_[i], queries, limits, answers[i].metrics); });

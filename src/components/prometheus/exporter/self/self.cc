@@ -9,12 +9,22 @@ struct Arguments {
   static constexpr auto schema() { return fields(); }
 };
 
+class PageSink final : public MetricSink {
+ public:
+  explicit PageSink(Metrics& out) : out_(out) {}
+  void add(const MetricView& metric) override { out_.add(metric); }
+
+ private:
+  Metrics& out_;
+};
+
 class Self final : public MetricsSource {
  public:
   explicit Self(const SelfMetrics& metrics) : metrics_(metrics) {}
 
   Task<Result<>> collect(Scrape, Metrics* out) override {
-    out->add(metrics_.collect());
+    PageSink sink(*out);
+    metrics_.write(sink);
     co_return Result<>();
   }
 

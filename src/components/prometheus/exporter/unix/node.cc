@@ -35,9 +35,8 @@ Result<std::shared_ptr<Node>> Node::create(Arguments arguments, const Logger& lo
   return node;
 }
 
-std::string Node::collect() {
+std::string Node::collect(Metrics metrics) {
   const std::lock_guard lock(mutex_);
-  Metrics metrics;
   for (Entry& entry : entries_) run(entry, metrics);
   std::string text = metrics.write();
   conflicts_ += static_cast<double>(metrics.conflict_count());
@@ -45,7 +44,7 @@ std::string Node::collect() {
   ++scrapes_;
   Metrics own;
   add_own_metrics(own);
-  return text + own.write();
+  return std::move(text) + own.write();
 }
 
 void Node::run(Entry& entry, Metrics& out) {

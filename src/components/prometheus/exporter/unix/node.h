@@ -21,7 +21,7 @@ class Node {
                                               Clock& clock);
 
   // The metrics as Prometheus text. From any thread that may block; scrapes wait for each other.
-  std::string collect();
+  std::string collect(Metrics metrics = {});
 
  private:
   struct Entry {

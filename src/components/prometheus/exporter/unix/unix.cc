@@ -13,7 +13,7 @@ class Unix final : public BlockingMetricsSource {
       : BlockingMetricsSource(std::move(blocking)), node_(std::move(node)) {}
 
   Result<> read(Metrics& out) override {
-    out.add_text(node_->collect());
+    out.add_text(node_->collect(out.part()));
     return {};
   }
 

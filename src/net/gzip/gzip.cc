@@ -1,4 +1,4 @@
-#include "services/gzip.h"
+#include "net/gzip/gzip.h"
 
 #include <array>
 #include <utility>

@@ -1,0 +1,44 @@
+// Pages whose size others decide: they ask for the memory that they keep, and leave in pieces.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <string>
+
+#include "base/memory/memory_budget.h"
+#include "net/http/http_message.h"
+
+namespace alloy {
+
+// Counts what one page keeps. As much again stays promised to it until it is destroyed, because
+// texts are copied when they grow. It is thread-safe.
+class PageMemory {
+ public:
+  // `memory` is null where the program's limit is unknown.
+  explicit PageMemory(MemoryBudget* memory) : memory_(memory) {}
+  ~PageMemory();
+  PageMemory(const PageMemory&) = delete;
+  PageMemory& operator=(const PageMemory&) = delete;
+
+  // Once it has returned false, it always does.
+  bool take(size_t bytes);
+  bool has_refused() const { return is_short_ || bytes_ > page_bytes_max; }
+  std::string reason() const;
+  net::ServerResponse refusal() const;
+
+ private:
+  static constexpr size_t page_bytes_max = size_t{512} << 20;
+
+  MemoryBudget* const memory_;
+  std::atomic<size_t> bytes_ = 0;
+  std::atomic<size_t> promised_bytes_ = 0;
+  std::atomic<bool> is_short_ = false;
+};
+
+// Returns the next part of a page, and an empty text from its end on.
+using NextPiece = std::function<Result<std::string>()>;
+
+// A small page becomes the body. A large one is only made as fast as its client reads.
+net::ServerResponse answer_in_pieces(std::string content_type, NextPiece next);
+
+}  // namespace alloy

@@ -1,0 +1,72 @@
+"""Lets several clients at once ask for pages that are large beside the memory limit."""
+import concurrent.futures
+import gzip
+import json
+import subprocess
+import unittest
+import urllib.request
+
+from http_targets import Quiet, Server
+from peers import Alloy, Story, eventually, http
+from products_test import MIB, peak_bytes
+
+LIMIT = 200
+
+
+class LargePages(Story):
+    def start(self, config):
+        self.alloy = self.enter(Alloy(self.folder, config, ["--stability.level=experimental", "--server.http.enable-graphql"],
+                                      wrap=["env", f"GOMEMLIMIT={LIMIT}MiB"]))
+
+    def serve(self, answer):
+        body = json.dumps(answer).encode()
+
+        class Handler(Quiet):
+            def do_GET(self):
+                self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                self.send_response(200)
+                self.send_header("Content-Length", len(body))
+                self.end_headers()
+                self.wfile.write(body)
+            do_POST = do_GET
+        return "http://" + self.enter(Server(Handler)).address
+
+    def ask_at_once(self, *paths):
+        with concurrent.futures.ThreadPoolExecutor(len(paths)) as pool:
+            answers = list(pool.map(lambda path: http(self.alloy.url(path), timeout=300), paths))
+        self.assertLess(peak_bytes(self.alloy.child.pid), LIMIT * MIB)
+        return answers
+
+    def start_exporter(self, name_bytes, count):
+        url = self.serve({"cluster_name": "x" * name_bytes, "version": {"number": "7.0.0"},
+                          "nodes": {f"n{i}": {"name": f"n{i}", "roles": ["data"]} for i in range(count)}})
+        self.start(f'prometheus.exporter.elasticsearch "e" {{\naddress = "{url}"\nall = true\n}}')
+        return "/api/v0/component/prometheus.exporter.elasticsearch.e/metrics"
+
+    def test_the_page_of_an_exporter_stays_within_the_memory_limit(self):
+        path = self.start_exporter(100_000, 200)
+        for status, text in self.ask_at_once(path, path, path):
+            self.assertEqual((status, text), (503, f"the page doesn't fit into what is left of the memory limit of {LIMIT} MiB\n"))
+
+    def test_a_page_in_pieces_is_complete_in_each_format_and_coding(self):
+        path = self.start_exporter(300, 40)
+        url = self.alloy.url(path)
+        count = http(url)[1].count("n39")
+        self.assertGreater(count, 50)
+        with urllib.request.urlopen(urllib.request.Request(url, headers={"Accept-Encoding": "gzip"})) as answer:
+            self.assertEqual(answer.headers["Transfer-Encoding"], "chunked")
+            self.assertEqual(gzip.decompress(answer.read()).count(b"n39"), count)
+        protobuf = "application/vnd.google.protobuf; proto=io.prometheus.client.MetricFamily; encoding=delimited"
+        for flags in (["-H", "Accept-Encoding: zstd"], ["--http2-prior-knowledge"], ["-H", "Accept: " + protobuf]):
+            self.assertEqual(subprocess.check_output(["curl", "-sf", "--noproxy", "*", "--compressed", *flags, url]).count(b"n39"), count)
+
+    def test_the_targets_of_one_object_cannot_repeat_its_labels_without_end(self):
+        url = self.serve({"type_url": "type.googleapis.com/kuma.observability.v1.MonitoringAssignment", "resources": [
+            {"labels": {"a": "x" * 100_000}, "targets": [{"address": f"h{i}"} for i in range(8000)]}]})
+        self.start(f'discovery.kuma "k" {{\nserver = "{url}"\nrefresh_interval = "1h"\n}}')
+        eventually(lambda: "repeat too many long labels" in self.alloy.log())
+        self.assertLess(peak_bytes(self.alloy.child.pid), 400 * MIB)
+
+
+if __name__ == "__main__":
+    unittest.main()
