@@ -7,6 +7,7 @@ import subprocess
 import unittest
 import urllib.request
 
+from entrance_test import post
 from peers import ALLOY, BUSY, Alloy, Story, eventually, free_port, http
 
 RECEIVER = 'otelcol.receiver.otlp "in" {\nhttp { endpoint = "127.0.0.1:%d" }\noutput { %s = [%s.input] }\n}\n'
@@ -122,6 +123,17 @@ class CostlyWork(Story):
         status, text = alloy.reload(f'http {{\ntls {{\ncert_file = "{self.folder}/pipe"\nkey_pem = "k"\n}}\n}}')
         self.assertEqual(status, 400)
         self.assertIn("nothing was written to it", text)
+
+    def test_a_bucket_of_infinite_width_is_converted(self):
+        point = {"count": 5, "zeroThreshold": "Infinity", "positive": {"offset": 1, "bucketCounts": [2, 3]}}
+        metric = {"name": "m", "exponentialHistogram": {"aggregationTemporality": 1, "dataPoints": [point]}}
+        port = free_port()
+        self.enter(Alloy(self.folder, RECEIVER % (port, "metrics", "otelcol.processor.transform.t") + (
+            'otelcol.exporter.nop "n" { }\notelcol.processor.transform "t" {\nmetric_statements {\ncontext = "metric"\n'
+            'statements = [`convert_exponential_histogram_to_histogram("uniform", [1.0, 10.0])`]\n}\n'
+            'output { metrics = [otelcol.exporter.nop.n.input] }\n}'), ["--stability.level=experimental"]))
+        request = json.dumps({"resourceMetrics": [{"scopeMetrics": [{"metrics": [metric]}]}]}).encode()
+        self.assertEqual(eventually(lambda: post(port, "/v1/metrics", request, {"Content-Type": "application/json"})), 200)
 
     def test_a_template_at_its_limit_is_a_warning(self):
         (self.folder / "a.log").write_text("line\n")

@@ -412,6 +412,16 @@ class Yaml(DoorStory):
                 self.hang_up(collector)
                 self.assert_open([door], text == "{}")
 
+    def test_a_bare_key_of_a_later_source_keeps_the_referenced_section(self):
+        [door] = [door for door in self.doors if door.path == "otelcol.receiver.otlp/http/auth"]
+        name, section = f"receivers.otlp/{door.label}", self.folder / "section"
+        flags = [self.write_base([door], bearertokenauth={"token": "a"}), f"--set={name}=${{file:{section}}}", f"--set={name}.protocols.http="]
+        done = subprocess.run([ALLOY, "otel", "validate", *flags], capture_output=True, text=True, timeout=60 * BUSY, check=True)
+        self.assertIn("refuses every client", done.stderr)
+        section.write_text(json.dumps({"protocols": {"http": {**door.settings(door.port), "auth": {"authenticator": "bearertokenauth"}}}}))
+        self.start(*flags)
+        self.assert_open([door], False)
+
     def test_an_empty_reference_for_a_whole_server_shuts_it(self):
         # Such a server has its default port, so it is only validated.
         for kind, path in (("otlp", "otlp.protocols.http"), ("jaeger", "jaeger.protocols.grpc"), ("zipkin", "zipkin")):

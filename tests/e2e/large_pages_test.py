@@ -2,6 +2,7 @@
 import concurrent.futures
 import gzip
 import json
+import socket
 import subprocess
 import unittest
 import urllib.request
@@ -14,9 +15,9 @@ LIMIT = 200
 
 
 class LargePages(Story):
-    def start(self, config):
+    def start(self, config, limit=f"{LIMIT}MiB"):
         self.alloy = self.enter(Alloy(self.folder, config, ["--stability.level=experimental", "--server.http.enable-graphql"],
-                                      wrap=["env", f"GOMEMLIMIT={LIMIT}MiB"]))
+                                      wrap=["env", "GOMEMLIMIT=" + limit]))
 
     def serve(self, answer):
         body = json.dumps(answer).encode()
@@ -37,10 +38,10 @@ class LargePages(Story):
         self.assertLess(peak_bytes(self.alloy.child.pid), LIMIT * MIB)
         return answers
 
-    def start_exporter(self, name_bytes, count):
+    def start_exporter(self, name_bytes, count, **options):
         url = self.serve({"cluster_name": "x" * name_bytes, "version": {"number": "7.0.0"},
                           "nodes": {f"n{i}": {"name": f"n{i}", "roles": ["data"]} for i in range(count)}})
-        self.start(f'prometheus.exporter.elasticsearch "e" {{\naddress = "{url}"\nall = true\n}}')
+        self.start(f'prometheus.exporter.elasticsearch "e" {{\naddress = "{url}"\nall = true\n}}', **options)
         return "/api/v0/component/prometheus.exporter.elasticsearch.e/metrics"
 
     def test_the_page_of_an_exporter_stays_within_the_memory_limit(self):
@@ -59,6 +60,15 @@ class LargePages(Story):
         protobuf = "application/vnd.google.protobuf; proto=io.prometheus.client.MetricFamily; encoding=delimited"
         for flags in (["-H", "Accept-Encoding: zstd"], ["--http2-prior-knowledge"], ["-H", "Accept: " + protobuf]):
             self.assertEqual(subprocess.check_output(["curl", "-sf", "--noproxy", "*", "--compressed", *flags, url]).count(b"n39"), count)
+
+    def test_only_a_few_clients_can_leave_a_large_page_unread(self):
+        path = self.start_exporter(8000, 40, limit="off")
+        statuses = []
+        while b"503" not in statuses and len(statuses) < 10:
+            client = self.enter(socket.create_connection(("127.0.0.1", self.alloy.port), 300))
+            client.sendall(f"GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
+            statuses.append(client.recv(100).split()[1])
+        self.assertEqual(statuses[:3] + statuses[-1:], [b"200"] * 3 + [b"503"])
 
     def test_the_targets_of_one_object_cannot_repeat_its_labels_without_end(self):
         url = self.serve({"type_url": "type.googleapis.com/kuma.observability.v1.MonitoringAssignment", "resources": [

@@ -80,10 +80,11 @@ class Pieces(Story):
         self.push(request)
         self.assert_all_arrive()
 
-    def test_splunk_halves_although_the_last_part_would_fit(self):
-        self.start("logs", "splunkhec", 'client { endpoint = "URL" }\nsplunk {\ntoken = "t"\nmax_content_length_logs = 4000\n}',
-                   lambda items: 413 if len(items) > 30 and ALL[-1] not in items else 200)
-        self.push(LOGS)
+    def test_splunk_halves_although_the_first_part_would_fit(self):
+        self.start("logs", "splunkhec", 'client { endpoint = "URL" }\nsplunk {\ntoken = "t"\nmax_content_length_logs = 100000\n}',
+                   lambda items: 413 if len(items) > 150 else 200)
+        long = [{"body": {"stringValue": "x" * size}} for size in (40_000, 70_000)]
+        self.push({"resourceLogs": [{"scopeLogs": [{"logRecords": long}]}, *LOGS["resourceLogs"]]})
         self.assert_all_arrive()
 
     def test_the_halves_of_counters_have_their_increases(self):

@@ -81,6 +81,25 @@ bool is_reference(const YamlNode& node) {
   return node.is_scalar() && !node.text.empty() && reference_length(node.text) == node.text.size();
 }
 
+// A reference has this tag if a later source adds to it.
+constexpr std::string_view extended_tag = "!extended";
+
+// A bare key such as `http:` asks for a section. It mustn't erase the one that a reference has.
+void keep_sections(const YamlNode& referenced, YamlNode& later) {
+  const bool is_lost =
+      referenced.tag == empty_reference_tag || referenced.tag == referenced_null_tag;
+  for (YamlMember& member : later.members) {
+    const YamlNode* const earlier = is_lost ? &referenced : referenced.find(member.key);
+    if (earlier == nullptr) continue;
+    keep_sections(*earlier, member.value);
+    if (!member.value.is_null() || member.value.tag == empty_reference_tag) continue;
+    if (is_lost || earlier->tag == empty_reference_tag)
+      member.value.tag = empty_reference_tag;
+    else if (earlier->is_map())
+      member.value = {.kind = YamlNode::Kind::map, .line = member.line};
+  }
+}
+
 // Adds the members of `later` to the map. The key "a::b" means the key "b" in the map "a". A
 // reference keeps them until it is read, since the map that it stands for may have a guard.
 Result<> merge_maps(YamlNode& map, YamlNode later, size_t depth = 0) {
@@ -92,6 +111,7 @@ Result<> merge_maps(YamlNode& map, YamlNode later, size_t depth = 0) {
     map.text = std::move(later.text);
     if (is_lost) map.tag = lost_base_tag;
   }
+  if (!map.is_map()) map.tag = extended_tag;
   if (later.tag == lost_base_tag) map.tag = lost_base_tag;
   for (YamlMember& member : later.members) {
     if (const size_t at = member.key.find(key_separator); at != std::string::npos) {
@@ -133,19 +153,20 @@ class References {
     if (!node.is_scalar() || has_too_many_) return;
     const size_t line = node.line;
     if (node.text.contains('$')) {
-      YamlNode later;
+      const bool is_extended = node.tag == extended_tag;
+      YamlNode later{.line = line};
       later.members.swap(node.members);
       const Result<> replaced = replace_scalar(node, depth);
-      if (replaced || later.members.empty() || has_too_many_) {
+      if (replaced || !is_extended || has_too_many_) {
         report(replaced, line);
       } else {
         // The Collector never reads a reference that has later settings, so it would start.
         diagnostics_.add(Severity::warning, replaced.error().message(), line);
         node.text.clear();
       }
-      if (node.text.empty() || (!later.members.empty() && !node.is_map()))
-        node.tag = empty_reference_tag;
-      if (!later.members.empty()) report(merge_maps(node, std::move(later)), line);
+      if (node.text.empty() || (is_extended && !node.is_map())) node.tag = empty_reference_tag;
+      keep_sections(node, later);
+      if (is_extended) report(merge_maps(node, std::move(later)), line);
     }
     report(check_unmarked(node.text), line);
   }

@@ -232,8 +232,13 @@ class Spreader {
       const double part = (bounds_[place] - bucket.lower) / (bucket.upper - bucket.lower);
       double until = std::clamp(part, 0.0, 1.0) * static_cast<double>(bucket.count);
       if (method_ == "random") until += std::uniform_real_distribution(-0.5, 0.5)(random_);
-      const auto total = static_cast<uint64_t>(std::clamp(
-          std::round(until), static_cast<double>(given), static_cast<double>(bucket.count)));
+      // An infinite width makes it NaN, and a double can't hold every count.
+      until = std::round(until);
+      uint64_t total = given;
+      if (until >= static_cast<double>(bucket.count))
+        total = bucket.count;
+      else if (until > 0)
+        total = std::max(given, static_cast<uint64_t>(until));
       counts_[place] += total - given;
       given = total;
     }

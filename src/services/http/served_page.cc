@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "net/http/server/kept_bytes.h"
+
 namespace alloy {
 namespace {
 
@@ -21,14 +23,15 @@ PageMemory::~PageMemory() {
 }
 
 bool PageMemory::take(size_t bytes) {
-  // The first step is free, so that the usual pages can tell of an overload.
-  constexpr size_t step_bytes = 2 << 20;
   const size_t before = bytes_.fetch_add(bytes);
   if (has_refused()) return false;
-  const size_t more = ((before + bytes) / step_bytes - before / step_bytes) * step_bytes;
-  if (more == 0 || memory_ == nullptr) return true;
-  if (memory_->reserve(more))
-    promised_bytes_ += more;
+  return promise(((before + bytes) / step_bytes - before / step_bytes) * step_bytes);
+}
+
+bool PageMemory::promise(size_t bytes) {
+  if (bytes < step_bytes || memory_ == nullptr) return true;
+  if (memory_->reserve(bytes))
+    promised_bytes_ += bytes;
   else
     is_short_ = true;
   return !is_short_;
@@ -44,7 +47,7 @@ net::ServerResponse PageMemory::refusal() const {
   return net::text_response(is_short_ ? 503 : 500, reason());
 }
 
-net::ServerResponse answer_in_pieces(std::string content_type, NextPiece next) {
+net::ServerResponse answer_in_pieces(std::string content_type, NextPiece next, size_t kept_bytes) {
   constexpr size_t whole_bytes_max = 256 << 10;
   net::ServerResponse response{.compress = true};
   response.headers.set("Content-Type", std::move(content_type));
@@ -57,6 +60,9 @@ net::ServerResponse answer_in_pieces(std::string content_type, NextPiece next) {
     else
       response.body += *piece;
   }
+  // A piece and the state of its compression are kept too.
+  constexpr size_t sending_bytes = 2 << 20;
+  response.headers.set(net::kept_bytes_header, std::to_string(kept_bytes + sending_bytes));
   response.stream = [first = std::exchange(response.body, {}),
                      next = std::move(next)](std::shared_ptr<net::BodyWriter> writer) mutable {
     return send_page(std::move(first), std::move(next), std::move(writer));

@@ -22,12 +22,17 @@ class PageMemory {
 
   // Once it has returned false, it always does.
   bool take(size_t bytes);
+  // Asks for memory that is only needed for a moment, and is no part of the page.
+  bool promise(size_t bytes);
+  size_t bytes() const { return bytes_; }
   bool has_refused() const { return is_short_ || bytes_ > page_bytes_max; }
   std::string reason() const;
   net::ServerResponse refusal() const;
 
  private:
   static constexpr size_t page_bytes_max = size_t{512} << 20;
+  // The first step is free, so that the usual pages can tell of an overload.
+  static constexpr size_t step_bytes = 2 << 20;
 
   MemoryBudget* const memory_;
   std::atomic<size_t> bytes_ = 0;
@@ -39,6 +44,7 @@ class PageMemory {
 using NextPiece = std::function<Result<std::string>()>;
 
 // A small page becomes the body. A large one is only made as fast as its client reads.
-net::ServerResponse answer_in_pieces(std::string content_type, NextPiece next);
+net::ServerResponse answer_in_pieces(std::string content_type, NextPiece next,
+                                     size_t kept_bytes = 0);
 
 }  // namespace alloy

@@ -39,7 +39,8 @@ ServerResponse detail(const ComponentDirectory* directory, std::string_view glob
   const auto json = std::make_shared<LazyJson>(component_json(*std::move(component)));
   const auto page = std::make_shared<PageMemory>(memory);
   if (!page->take(json->written_bytes())) return page->refusal();
-  return answer_in_pieces("text/plain; charset=utf-8", [json, page] { return json->take_piece(); });
+  return answer_in_pieces(
+      "text/plain; charset=utf-8", [json, page] { return json->take_piece(); }, page->bytes());
 }
 
 using Directory = std::function<const ComponentDirectory*()>;

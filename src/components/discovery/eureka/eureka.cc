@@ -40,8 +40,9 @@ void put_port(TargetBuilder& builder, const XmlElement& instance, std::string_vi
               port.attribute("enabled") == "true" ? "true" : "false");
 }
 
-Target target_of(const XmlElement& application, const XmlElement& instance) {
-  TargetBuilder builder;
+Target target_of(const XmlElement& application, const XmlElement& instance,
+                 TargetBuilder& builder) {
+  builder.reset();
   const std::string& host = instance["hostName"].text;
   builder.put_copy("__address__",
                    join_host_port(host, instance.has("port") ? instance["port"].text : "80"));
@@ -88,10 +89,12 @@ class Eureka final : public HttpRefreshDiscoverer {
                                  response.status));
     CO_TRY(const auto root, parse_xml(response.body));
     std::vector<Target> targets;
+    TargetBuilder builder;
     for (const XmlElement& application : root.children)
       if (application.name == "application")
         for (const XmlElement& instance : application.children)
-          if (instance.name == "instance") targets.push_back(target_of(application, instance));
+          if (instance.name == "instance")
+            targets.push_back(target_of(application, instance, builder));
     co_return single_group("eureka", std::move(targets));
   }
 

@@ -54,9 +54,8 @@ void put_labels(TargetBuilder& builder, JsonNode labels) {
     builder.put_sanitized("__meta_kuma_label_", name, value.text());
 }
 
-std::vector<Target> targets_of(JsonNode assignment) {
+std::vector<Target> targets_of(JsonNode assignment, TargetBuilder& builder) {
   std::vector<Target> targets;
-  TargetBuilder builder;
   for (const JsonNode& target : assignment["targets"].elements()) {
     builder.reset();
     put_labels(builder, target["labels"]);
@@ -149,8 +148,9 @@ Task<Result<std::optional<std::vector<Target>>>> Kuma::ask(StopToken stop) {
     co_return fail(
         fmt::format("received invalid typeURL for Kuma MADS v1 Resource: {}", type.text()));
   std::vector<Target> targets;
+  TargetBuilder builder;
   for (const JsonNode& resource : root["resources"].elements())
-    for (Target& target : targets_of(resource)) targets.push_back(std::move(target));
+    for (Target& target : targets_of(resource, builder)) targets.push_back(std::move(target));
   std::string version((root["version_info"] ? root["version_info"] : root["versionInfo"]).text());
   std::string nonce(root["nonce"].text());
   CO_TRY(document.check());

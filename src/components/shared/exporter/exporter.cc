@@ -124,24 +124,25 @@ Task<net::ServerResponse> MetricsSource::answer(net::ServerRequest request) {
   const bool is_protobuf = accepted.format == MetricsFormat::protobuf;
   // A family is one message, which takes this many copies to make.
   constexpr size_t message_copies = 7;
-  if (is_protobuf) memory->take(message_copies * metrics->largest_family_bytes());
+  if (is_protobuf) memory->promise(message_copies * metrics->largest_family_bytes());
   if (memory->has_refused()) {
     logger_.error("error gathering metrics", {{"err", memory->reason()}});
     co_return memory->refusal();
   }
-  co_return answer_in_pieces(std::move(accepted.content_type),
-                             [metrics, is_protobuf, logger = logger_]() -> Result<std::string> {
-                               using enum Metrics::Cut;
-                               std::string piece =
-                                   metrics->next_piece(is_protobuf ? between_families : anywhere);
-                               if (piece.empty()) {
-                                 for (const std::string& conflict : metrics->conflicts())
-                                   logger.error("error gathering metrics", {{"err", conflict}});
-                               } else if (is_protobuf) {
-                                 return wire::text_as_protobuf(piece);
-                               }
-                               return piece;
-                             });
+  co_return answer_in_pieces(
+      std::move(accepted.content_type),
+      [metrics, is_protobuf, logger = logger_]() -> Result<std::string> {
+        using enum Metrics::Cut;
+        std::string piece = metrics->next_piece(is_protobuf ? between_families : anywhere);
+        if (piece.empty()) {
+          for (const std::string& conflict : metrics->conflicts())
+            logger.error("error gathering metrics", {{"err", conflict}});
+        } else if (is_protobuf) {
+          return wire::text_as_protobuf(piece);
+        }
+        return piece;
+      },
+      memory->bytes());
 }
 
 Task<Result<>> BlockingMetricsSource::collect(Scrape, Metrics* out) {

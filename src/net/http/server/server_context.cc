@@ -9,6 +9,7 @@
 
 #include "net/gzip/gzip.h"
 #include "net/http/accepted_coding.h"
+#include "net/http/server/kept_bytes.h"
 #include "net/url.h"
 
 namespace alloy::net {
@@ -153,14 +154,14 @@ Task<ServerResponse> call_handler(std::shared_ptr<ServerContext> context, Server
 }
 
 ServerResponse charge_answer(std::shared_ptr<ServerContext> context, ServerResponse response) {
-  // A page that is made while it leaves holds a piece and the state of its compression.
-  constexpr uint64_t open_page_bytes = 2 << 20;
-  const bool is_open_page = response.stream && response.compress;
-  uint64_t size = is_open_page ? open_page_bytes : response.body.size();
+  const bool is_open_page = response.headers.contains(kept_bytes_header);
+  uint64_t size = response.body.size();
   if (response.stream) {
-    const std::string_view stated = response.headers.get("Content-Length");
+    const std::string_view stated =
+        response.headers.get(is_open_page ? kept_bytes_header : "Content-Length");
     std::from_chars(stated.data(), stated.data() + stated.size(), size);
   }
+  if (is_open_page) response.headers.remove(kept_bytes_header);
   if (size <= answer_piece_bytes) return response;
   const auto answer = std::make_shared<ChargedAnswer>();
   answer->context = std::move(context);

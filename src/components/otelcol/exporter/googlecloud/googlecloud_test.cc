@@ -285,7 +285,7 @@ TEST_CASE(
 
 TEST_CASE("counters without a start take limited memory, and known ones keep their place") {
   ManualClock clock;
-  exporter_googlecloud::StartTimes starts(clock, 20'000);
+  exporter_googlecloud::StartTimes starts(clock, 30'000);
   const auto settle = [&](const std::string& series, uint64_t time, size_t numbers) {
     return starts.settle(series, {.time = time, .numbers = std::vector<double>(numbers)});
   };

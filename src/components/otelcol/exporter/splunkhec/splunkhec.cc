@@ -77,8 +77,6 @@ class HecSender final : public PieceWriter {
     while (*request.parts_sent < posts.size()) {
       const Post& next = posts[order[*request.parts_sent]];
       const auto refusal = co_await post(&next, stop);
-      if (refusal && refusal->is_too_large && *request.parts_sent == 0 && next.items > 1)
-        co_return refusal;
       if (!request.is_done_with_part(next.items, refusal)) co_return refusal;
     }
     if (events.disabled > 0) {
