@@ -11,6 +11,7 @@
 #include "base/metrics.h"
 #include "component/health.h"
 #include "component/role.h"
+#include "text/json/lazy_json.h"
 #include "values/value.h"
 
 namespace alloy {
@@ -35,9 +36,9 @@ struct ComponentInfo {
 
   // Only for a single component: JSON arrays of attributes and blocks, as schema/json.h writes
   // them.
-  std::string arguments = "[]";
-  std::string exports = "[]";
-  std::string debug_info = "[]";
+  LazyJson arguments = "[]";
+  LazyJson exports = "[]";
+  LazyJson debug_info = "[]";
 
   std::string global_id() const {
     return module_id.empty() ? local_id : module_id + "/" + local_id;

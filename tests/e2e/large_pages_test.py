@@ -5,6 +5,7 @@ import json
 import socket
 import subprocess
 import unittest
+import urllib.parse
 import urllib.request
 
 from http_targets import Quiet, Server
@@ -37,6 +38,17 @@ class LargePages(Story):
             answers = list(pool.map(lambda path: http(self.alloy.url(path), timeout=300), paths))
         self.assertLess(peak_bytes(self.alloy.child.pid), LIMIT * MIB)
         return answers
+
+    def test_the_page_of_a_component_is_made_while_it_is_read(self):
+        self.start('discovery.relabel "r" {\ntargets = [for i in range(2500) : {a = string.format("%9000d", i)}]\n}')
+        path = "/api/v0/web/components/discovery.relabel.r"
+        query = urllib.parse.quote('{component(id: "discovery.relabel.r") {a: exports b: exports c: exports}}')
+        *pages, shortened = self.ask_at_once(path, path, path, "/api/v1/components/discovery.relabel.r?with=values")
+        self.assertEqual(len(set(pages)), 1)
+        targets = json.loads(pages[0][1])["exports"][0]["value"]["value"]
+        self.assertEqual([int(target["value"][0]["value"]["value"]) for target in targets], list(range(2500)))
+        self.assertIn("left_out", json.loads(shortened[1])["exports"][0]["value"]["value"][-1])
+        self.assertIn("memory limit", self.ask_at_once("/graphql?query=" + query)[0][1])
 
     def start_exporter(self, name_bytes, count, **options):
         url = self.serve({"cluster_name": "x" * name_bytes, "version": {"number": "7.0.0"},

@@ -29,14 +29,6 @@ Outcome outcome_of(std::string_view doing, const Result<>& result) {
       Failure{.message = fmt::format("{} component: {}", doing, reason), .may_pass = true});
 }
 
-// Returns the JSON of a struct, or of the error if there is none.
-std::string json_of(const Schema* schema, const void* object, syntax::Body written = {}) {
-  std::string json;
-  if (schema == nullptr || object == nullptr || !append_body_json(json, *schema, object, written))
-    return "[]";
-  return json;
-}
-
 // Labels metrics while they are collected: registries don't keep what the node knows.
 class LabellingSink final : public MetricSink {
  public:
@@ -338,12 +330,12 @@ void ComponentNode::describe(ComponentInfo& info, syntax::Body written) const {
   }
   if (built != nullptr && arguments != nullptr)
     arguments = built->component->shown(std::move(arguments));
-  info.arguments = json_of(type_.arguments, arguments.get(), written);
+  info.arguments = lazy_body_json(type_.arguments, arguments, written);
   if (type_.exports != nullptr && exports == nullptr) exports = type_.exports->create();
-  info.exports = json_of(type_.exports, exports.get());
+  info.exports = lazy_body_json(type_.exports, exports);
   if (built == nullptr) return;
   if (const auto debug_info = built->component->debug_info())
-    info.debug_info = json_of(debug_info->schema, debug_info->value.get());
+    info.debug_info = lazy_body_json(debug_info->schema, debug_info->value);
 }
 
 void ComponentNode::collect_metrics(MetricSink& out) const {

@@ -147,8 +147,8 @@ void CustomNode::discard(WallTime now) {
 
 void CustomNode::describe(ComponentInfo& info, syntax::Body) const {
   std::lock_guard lock(mutex_);
-  if (arguments_ != nullptr) info.arguments = attributes_json(*arguments_);
-  info.exports = attributes_json(*exports_);
+  if (arguments_ != nullptr) info.arguments = lazy_attributes_json(*arguments_);
+  info.exports = lazy_attributes_json(*exports_);
 }
 
 std::vector<std::shared_ptr<Module>> CustomNode::modules() const {
@@ -173,21 +173,6 @@ Evaluated<ObjectPointer> evaluate_attributes(const BlockContext& context) {
     members.push_back({std::string(attribute->name.name), *std::move(value)});
   }
   return Object::ordered(std::move(members));
-}
-
-std::string attributes_json(const Object& object) {
-  std::string json = "[";
-  for (const auto& member : object.members()) {
-    std::string value;
-    if (!append_value_json(value, member.value)) continue;
-    if (json.size() > 1) json += ',';
-    json += R"({"name":)";
-    append_json_string(json, member.key);
-    json += R"(,"type":"attr","value":)";
-    json += value;
-    json += '}';
-  }
-  return json + ']';
 }
 
 Failure failure_of(ModuleFailure failure, std::string_view doing) {

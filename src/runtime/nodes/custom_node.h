@@ -57,8 +57,6 @@ class CustomNode final : public Node {
 
 // The attributes of a body as an object in the order of the text.
 Evaluated<ObjectPointer> evaluate_attributes(const BlockContext& context);
-// The members as the API shows attributes.
-std::string attributes_json(const Object& object);
 // Converts a failed load to a failure of the node that contains the module.
 Failure failure_of(ModuleFailure failure, std::string_view doing);
 

@@ -194,10 +194,7 @@ void ForeachNode::discard(WallTime now) {
 
 void ForeachNode::describe(ComponentInfo& info, syntax::Body written) const {
   std::lock_guard lock(mutex_);
-  std::string json;
-  if (arguments_ != nullptr &&
-      append_body_json(json, schema_of<ForeachArguments>, arguments_.get(), written))
-    info.arguments = std::move(json);
+  info.arguments = lazy_body_json(&schema_of<ForeachArguments>, arguments_, written);
 }
 
 std::vector<std::shared_ptr<Module>> ForeachNode::modules() const {

@@ -150,8 +150,12 @@ class Program {
   }
 
   Controller& controller() { return *controller_; }
-  ComponentInfo info(std::string_view id) {
-    return controller_->find_component(id).value_or(ComponentInfo{});
+  struct InfoWithTexts : ComponentInfo {
+    std::string arguments = ComponentInfo::arguments.whole();
+    std::string exports = ComponentInfo::exports.whole();
+  };
+  InfoWithTexts info(std::string_view id) {
+    return {controller_->find_component(id).value_or(ComponentInfo{})};
   }
   bool eventually(const std::function<bool()>& condition) { return wait_until(condition); }
 
