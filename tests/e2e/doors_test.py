@@ -325,6 +325,11 @@ class Yaml(DoorStory):
             for door in doors:
                 self.assertRegex(done.stderr, rf"c.yaml:\d+: .*{door.label}: auth names no authenticator")
 
+    def test_an_empty_reference_for_the_file_of_a_token_is_an_error(self):
+        flag = self.write_base([], bearertokenauth={"filename": "${env:NOT_SET_ANYWHERE}"})
+        done = subprocess.run([ALLOY, "otel", "validate", flag], capture_output=True, text=True, timeout=60 * BUSY, check=False)
+        self.assertEqual((done.returncode, "the reference for filename is empty" in done.stderr), (1, True))
+
     def start(self, *flags):
         collector = self.enter(Process([ALLOY, "otel", *flags, f"--storage.path={self.folder}/data"], self.folder, f"c{free_port()}"))
         eventually(lambda: "Alloy is running" in collector.log() or not collector.alive(), 60)

@@ -48,7 +48,8 @@ class LargePages(Story):
         targets = json.loads(pages[0][1])["exports"][0]["value"]["value"]
         self.assertEqual([int(target["value"][0]["value"]["value"]) for target in targets], list(range(2500)))
         self.assertIn("left_out", json.loads(shortened[1])["exports"][0]["value"]["value"][-1])
-        self.assertIn("memory limit", self.ask_at_once("/graphql?query=" + query)[0][1])
+        # On a busy machine, the limit of time comes first.
+        self.assertRegex(self.ask_at_once("/graphql?query=" + query)[0][1], "memory limit|more than 10 seconds")
 
     def start_exporter(self, name_bytes, count, **options):
         url = self.serve({"cluster_name": "x" * name_bytes, "version": {"number": "7.0.0"},

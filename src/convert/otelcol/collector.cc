@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "convert/otelcol/older_settings.h"
 #include "convert/otelcol/own_pipelines.h"
+#include "convert/otelcol/sources.h"
 #include "convert/otelcol/structure.h"
 #include "convert/otelcol/substitutes.h"
 #include "convert/outline.h"
@@ -233,6 +234,11 @@ void CollectorConverter::drop_lost(const Kind& kind, std::string_view what, Yaml
 void CollectorConverter::add_token_file(YamlNode& settings, const std::string& label) {
   Settings bearer(settings);
   const YamlNode* name = bearer.find("filename");
+  if (name != nullptr && name->tag == empty_reference_tag) {
+    diagnostics_->add(Severity::critical, "the reference for filename is empty", name->line);
+    bearer.remove("filename");
+    return;
+  }
   if (name == nullptr || name->text.empty()) return;
   Component file{"local.file", {}};
   file.arguments.label = label;

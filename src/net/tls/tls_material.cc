@@ -43,9 +43,9 @@ Result<std::string> read_all(int fd, const std::string& path) {
   std::string content;
   char buffer[16 << 10];
   while (true) {
-    constexpr int patience_ms = 5000;
+    constexpr int timeout_ms = 5000;
     pollfd readable = {.fd = fd, .events = POLLIN, .revents = 0};
-    if (::poll(&readable, 1, patience_ms) == 0)
+    if (::poll(&readable, 1, timeout_ms) == 0)
       return fail("read " + path + ": nothing was written to it for 5s", ErrorKind::timeout);
     const ssize_t got = ::read(fd, buffer, sizeof buffer);
     if (got < 0 && (errno == EINTR || errno == EAGAIN)) continue;
