@@ -148,7 +148,6 @@ class Program {
   Task<> finish_one_shot_run();
   static Task<Result<>> reload(Program* self);
   std::optional<SupportBundleParts> support_bundle();
-
   const RunOptions& options_;
   const std::string config_path_;
   const OneShotRun* const one_shot_run_;
@@ -231,7 +230,8 @@ class Program {
              configuration_api_.add_routes(router, api, validation_, clients_);
              cost::add_routes(router, api, cost_meter_, cluster_costs_, clients_);
              add_trial_routes(router, api, series_, clients_);
-             add_refused_route(router, api, options_.storage_path, executor_.blocking());
+             add_refused_route(router, api, options_.storage_path, executor_.blocking(),
+                               masking(references_));
              const plan::PlanContext context{controller_,           schema_of_block, validation_,
                                              options_.storage_path, executor_,       references_};
              plan::add_plan_route(router, context, clients_);

@@ -330,6 +330,16 @@ class Yaml(DoorStory):
         done = subprocess.run([ALLOY, "otel", "validate", flag], capture_output=True, text=True, timeout=60 * BUSY, check=False)
         self.assertEqual((done.returncode, "the reference for filename is empty" in done.stderr), (1, True))
 
+    def test_a_search_finds_only_what_is_shown(self):
+        self.empty.write_text("privatepath")
+        job = {"job_name": "j", "metrics_path": f"/shown/${{file:{self.empty}}}", "params": {"token": ["privatetoken"]},
+               "static_configs": [{"targets": [f"127.0.0.1:{free_port()}"]}]}
+        address = f"127.0.0.1:{free_port()}"
+        self.start(self.write([], None), f"--set=receivers.prometheus.config.scrape_configs={json.dumps([job])}",
+                   "--set=service.pipelines.metrics={receivers: [prometheus], exporters: [nop]}", f"--server.http.listen-addr={address}")
+        eventually(lambda: "token=xxxxx" in http(f"http://{address}/api/v1/targets?q=shown")[1])
+        self.assertEqual(json.loads(http(f"http://{address}/api/v1/targets?q=priv")[1])["list"]["total"], 0)
+
     def start(self, *flags):
         collector = self.enter(Process([ALLOY, "otel", *flags, f"--storage.path={self.folder}/data"], self.folder, f"c{free_port()}"))
         eventually(lambda: "Alloy is running" in collector.log() or not collector.alive(), 60)

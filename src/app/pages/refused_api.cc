@@ -47,8 +47,9 @@ net::ServerResponse list_refused(const std::string& storage_path, const pages::L
 }
 
 Task<net::ServerResponse> answer_refused(std::string storage_path, AnyExecutor turns,
+                                         std::function<std::string(std::string)> restate,
                                          net::ServerRequest request) {
-  const auto query = pages::ListQuery::parse(request.query);
+  const auto query = pages::ListQuery::parse(request.query, std::move(restate));
   if (!query) co_return pages::error_answer(400, query.error().message());
   co_return co_await run_blocking(turns, [&] { return list_refused(storage_path, *query); });
 }
@@ -56,13 +57,15 @@ Task<net::ServerResponse> answer_refused(std::string storage_path, AnyExecutor t
 }  // namespace
 
 void add_refused_route(HttpRouter& router, const std::string& api, std::string storage_path,
-                       const AnyExecutor& blocking) {
+                       const AnyExecutor& blocking,
+                       std::function<std::string(std::string)> restate) {
   // Clients take turns, so that many of them don't read more of the disk at a time than one.
-  router.add(
-      api + "refused",
-      [path = std::move(storage_path), turns = AnyExecutor(boost::asio::make_strand(blocking))](
-          net::ServerRequest request) { return answer_refused(path, turns, std::move(request)); },
-      {"GET"});
+  router.add(api + "refused",
+             [restate = std::move(restate), path = std::move(storage_path),
+              turns = AnyExecutor(boost::asio::make_strand(blocking))](net::ServerRequest request) {
+               return answer_refused(path, turns, restate, std::move(request));
+             },
+             {"GET"});
 }
 
 }  // namespace alloy::app

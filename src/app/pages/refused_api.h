@@ -10,6 +10,7 @@ namespace alloy::app {
 
 // Adds the route below `api`, which ends with a slash. The folders are read on `blocking`.
 void add_refused_route(HttpRouter& router, const std::string& api, std::string storage_path,
-                       const AnyExecutor& blocking);
+                       const AnyExecutor& blocking,
+                       std::function<std::string(std::string)> restate);
 
 }  // namespace alloy::app

@@ -280,16 +280,20 @@ void HttpService::State::add_pages_api(const std::string& api) {
                   .cluster = options.cluster,
                   .last_load = options.last_load,
                   .clock = options.clock,
-                  .closing = closing.get_token()}
+                  .closing = closing.get_token(),
+                  .restate = options.restate}
       .add_routes(router, api);
-  pages::DiscoveryApi{.watch = watch, .directory_of = directory_of}.add_routes(router, api);
+  pages::DiscoveryApi{.watch = watch, .directory_of = directory_of, .restate = options.restate}
+      .add_routes(router, api);
   // This does the same as /-/reload, which can't be reached through a proxy that only forwards the
   // pages' prefix.
   router.add(api + "configuration/reload", [this](ServerRequest) { return reload(); }, {"POST"});
   if (options.add_more_routes) options.add_more_routes(router, api);
   if (options.scraped_targets != nullptr)
-    pages::TargetsApi{
-        .watch = watch, .targets = *options.scraped_targets, .directory_of = directory_of}
+    pages::TargetsApi{.watch = watch,
+                      .targets = *options.scraped_targets,
+                      .directory_of = directory_of,
+                      .restate = options.restate}
         .add_routes(router, api);
 }
 

@@ -50,8 +50,9 @@ Result<uint64_t> number_parameter(std::string_view query, std::string_view name,
   return value;
 }
 
-Result<ListQuery> ListQuery::parse(std::string_view query) {
-  ListQuery out{.words = query_parameter(query, "q").value_or("")};
+Result<ListQuery> ListQuery::parse(std::string_view query,
+                                   std::function<std::string(std::string)> restate) {
+  ListQuery out{.words = query_parameter(query, "q").value_or(""), .restate = std::move(restate)};
   std::ranges::transform(out.words, out.words.begin(), ascii::to_lower);
   TRY(out.offset, number_parameter(query, "offset", out.offset));
   TRY(out.limit, number_parameter(query, "limit", out.limit));
@@ -60,7 +61,17 @@ Result<ListQuery> ListQuery::parse(std::string_view query) {
 }
 
 bool ListQuery::matches(std::string_view text) const {
-  return std::ranges::all_of(split(words, ' '), [&](std::string_view word) {
+  std::string shown;
+  std::string wanted = words;
+  if (restate) {
+    append_json_string(shown, text);
+    shown = restate(std::move(shown));
+    text = shown;
+    wanted.clear();
+    append_json_string(wanted, words);
+    wanted = wanted.substr(1, wanted.size() - 2);
+  }
+  return std::ranges::all_of(split(wanted, ' '), [&](std::string_view word) {
     return !std::ranges::search(text, word, {}, ascii::to_lower).empty() || word.empty();
   });
 }

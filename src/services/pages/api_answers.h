@@ -32,9 +32,12 @@ struct ListQuery {
   std::string words;  // All of them have to occur, in any case of letters.
   size_t offset = 0;
   size_t limit = 100;
+  // It changes the answer before it is shown. A search mustn't tell what it hides.
+  std::function<std::string(std::string)> restate = nullptr;
 
   // Errors name the parameter.
-  static Result<ListQuery> parse(std::string_view query);
+  static Result<ListQuery> parse(std::string_view query,
+                                 std::function<std::string(std::string)> restate = nullptr);
 
   bool matches(std::string_view text) const;
 };

@@ -102,7 +102,7 @@ void write_found(JsonWriter& json, const Found& found) {
 }
 
 ServerResponse discovery_answer(const DiscoveryApi& api, const ServerRequest& request) {
-  const auto query = ListQuery::parse(request.query);
+  const auto query = ListQuery::parse(request.query, api.restate);
   if (!query) return error_answer(400, query.error().message());
   const auto finders = find_finders(api, query_parameter(request.query, "component").value_or(""));
   std::vector<Found> all = follow_rules(finders);

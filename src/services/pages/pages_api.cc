@@ -197,7 +197,7 @@ void write_component(JsonWriter& json, const ComponentState& component) {
 }
 
 ServerResponse components_answer(const PagesApi& api, const ServerRequest& request) {
-  const auto query = ListQuery::parse(request.query);
+  const auto query = ListQuery::parse(request.query, api.restate);
   if (!query) return error_answer(400, query.error().message());
   const auto state = api.watch.look();
   const std::string order = query_parameter(request.query, "sort").value_or("concern");

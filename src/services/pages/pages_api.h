@@ -22,6 +22,7 @@ struct PagesApi {
   Clock& clock;
   // Ends every stream: they would hold up the server's end otherwise, which waits for its answers.
   StopToken closing;
+  std::function<std::string(std::string)> restate = nullptr;  // See ListQuery.
 
   // Adds the routes below `api`, which ends with a slash.
   void add_routes(HttpRouter& router, const std::string& api) const;

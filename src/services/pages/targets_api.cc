@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/url_credentials.h"
 #include "services/http/component_json.h"
 #include "services/pages/api_answers.h"
 #include "services/pages/relabel_trace.h"
@@ -25,8 +26,11 @@ double seconds_of(Duration duration) { return std::chrono::duration<double>(dura
 void write_target(JsonWriter& json, const ShownTarget& shown) {
   const ScrapedTarget& target = shown.target;
   json.open('{').key("component").text(shown.component).key("node").text(shown.node);
-  json.key("target").text(fmt::format("{:016x}", target.key)).key("url").text(target.url);
-  json.key("state").text(target.health).key("error").text(target.last_error);
+  json.key("target")
+      .text(fmt::format("{:016x}", target.key))
+      .key("url")
+      .text(hide_url_credentials(target.url));
+  json.key("state").text(target.health).key("error").text(hide_url_secrets(target.last_error));
   json.key("last_scrape").text(format_local_time(target.last_scrape));
   json.key("duration").number(seconds_of(target.last_duration));
   json.key("interval").number(seconds_of(target.interval));
@@ -51,7 +55,7 @@ void write_pools(JsonWriter& json, const TargetsState& all) {
 }
 
 ServerResponse targets_answer(const TargetsApi& api, const ServerRequest& request) {
-  const auto query = ListQuery::parse(request.query);
+  const auto query = ListQuery::parse(request.query, api.restate);
   if (!query) return error_answer(400, query.error().message());
   const std::string state = query_parameter(request.query, "state").value_or("");
   const std::string component = query_parameter(request.query, "component").value_or("");
@@ -68,8 +72,9 @@ ServerResponse targets_answer(const TargetsApi& api, const ServerRequest& reques
   write_list(
       json, chosen, *query,
       [](const ShownTarget* one) {
-        return fmt::format("{} {} {} {} {}", one->component, one->node, one->target.url,
-                           one->target.last_error, one->target.labels.describe());
+        return fmt::format("{} {} {} {} {}", one->component, one->node,
+                           hide_url_credentials(one->target.url),
+                           hide_url_secrets(one->target.last_error), one->target.labels.describe());
       },
       [](JsonWriter& out, const ShownTarget* one) { write_target(out, *one); });
   json.close('}');
@@ -136,11 +141,14 @@ Task<ServerResponse> fetch_answer(std::shared_ptr<const TargetsApi> api, ServerR
   JsonWriter json;
   json.open('{');
   if (!answer) {
-    json.key("error").text(answer.error().message()).close('}');
+    json.key("error").text(hide_url_secrets(answer.error().message())).close('}');
     co_return json_answer(json);
   }
   json.key("status").text(answer->status_line).key("content_type").text(answer->content_type);
-  json.key("duration").number(seconds_of(answer->duration)).key("error").text(answer->error);
+  json.key("duration")
+      .number(seconds_of(answer->duration))
+      .key("error")
+      .text(hide_url_secrets(answer->error));
   json.key("bytes").count(answer->body.size());
   json.key("body").text(std::string_view(answer->body).substr(0, shown_body_bytes_max));
   write_series(json, *answer, rules_behind(*api, component));
