@@ -148,7 +148,6 @@ class Program {
   Task<> finish_one_shot_run();
   static Task<Result<>> reload(Program* self);
   std::optional<SupportBundleParts> support_bundle();
-
   const RunOptions& options_;
   const std::string config_path_;
   const OneShotRun* const one_shot_run_;
@@ -224,6 +223,7 @@ class Program {
        .page_files = pages::embedded_files(),
        .recent_log = &recent_log_,
        .scraped_targets = &scraped_targets_,
+       .memory = &memory_,
        .last_load = [this] { return configuration_api_.summary(); },
        .restate = masking(references_),
        .add_more_routes =
@@ -231,7 +231,8 @@ class Program {
              configuration_api_.add_routes(router, api, validation_, clients_);
              cost::add_routes(router, api, cost_meter_, cluster_costs_, clients_);
              add_trial_routes(router, api, series_, clients_);
-             add_refused_route(router, api, options_.storage_path, executor_.blocking());
+             add_refused_route(router, api, options_.storage_path, executor_.blocking(),
+                               masking(references_));
              plan::add_routes(router, clients_,
                               {controller_, schema_of_block, validation_, options_.storage_path,
                                executor_, stored_data_, references_});
@@ -414,10 +415,9 @@ void Program::log_of_server(std::string_view message) const {
 }
 
 void Program::watch_load(TaskGroup& group, const StopToken& stop) {
-  if (memory_limit_.bytes != 0) {
+  if (memory_limit_.bytes != 0)
     logger_.info("memory is limited",
                  {{"limit_bytes", memory_limit_.bytes}, {"source", memory_limit_.source}});
-  }
   group.spawn(memory_watch_.run(executor_.blocking(), stop));
   group.spawn(scrape_gate_.run(stop));
   if (options_.cluster.enabled) group.spawn(cluster_costs_.run(&http_, stop));

@@ -7,6 +7,7 @@ import subprocess
 import unittest
 import urllib.request
 
+from entrance_test import post
 from peers import ALLOY, BUSY, Alloy, Story, eventually, free_port, http
 
 RECEIVER = 'otelcol.receiver.otlp "in" {\nhttp { endpoint = "127.0.0.1:%d" }\noutput { %s = [%s.input] }\n}\n'
@@ -115,6 +116,33 @@ class CostlyWork(Story):
         alloy = self.start_and_push(config, "logs", "otelcol.processor.batch.b", LONG_LOG)
         eventually(lambda: os.read(reader, 1), what="the write to begin")
         self.assertEqual(alloy.stop(), 1)
+
+    def test_a_certificate_that_nobody_writes_is_an_error(self):
+        os.mkfifo(self.folder / "pipe")
+        alloy = self.enter(Alloy(self.folder, ""))
+        status, text = alloy.reload(f'http {{\ntls {{\ncert_file = "{self.folder}/pipe"\nkey_pem = "k"\n}}\n}}')
+        self.assertEqual(status, 400)
+        self.assertIn("nothing was written to it", text)
+
+    def test_a_bucket_of_infinite_width_is_converted(self):
+        point = {"count": 5, "zeroThreshold": "Infinity", "positive": {"offset": 1, "bucketCounts": [2, 3]}}
+        metric = {"name": "m", "exponentialHistogram": {"aggregationTemporality": 1, "dataPoints": [point]}}
+        port = free_port()
+        self.enter(Alloy(self.folder, RECEIVER % (port, "metrics", "otelcol.processor.transform.t") + (
+            'otelcol.exporter.nop "n" { }\notelcol.processor.transform "t" {\nmetric_statements {\ncontext = "metric"\n'
+            'statements = [`convert_exponential_histogram_to_histogram("uniform", [1.0, 10.0])`]\n}\n'
+            'output { metrics = [otelcol.exporter.nop.n.input] }\n}'), ["--stability.level=experimental"]))
+        request = json.dumps({"resourceMetrics": [{"scopeMetrics": [{"metrics": [metric]}]}]}).encode()
+        self.assertEqual(eventually(lambda: post(port, "/v1/metrics", request, {"Content-Type": "application/json"})), 200)
+
+    def test_a_template_at_its_limit_is_a_warning(self):
+        (self.folder / "a.log").write_text("line\n")
+        endless = "`{{ range 1000000 }}{{ end }}`"
+        alloy = self.enter(Alloy(self.folder, (
+            f'loki.source.file "f" {{\ntargets = [{{__path__ = "{self.folder}/a.log"}}]\nforward_to = [loki.process.p.receiver]\n}}\n'
+            f'loki.process "p" {{\nforward_to = []\nstage.template {{\nsource = "a"\ntemplate = {endless}\n}}\n'
+            f'stage.replace {{\nexpression = "(line)"\nreplace = {endless}\n}}\n}}')))
+        eventually(lambda: alloy.log().count("the template takes too long") == 2)
 
     def test_a_stop_ends_a_load_that_waits_for_a_server(self):
         for block in ("remote.http", "import.http"):

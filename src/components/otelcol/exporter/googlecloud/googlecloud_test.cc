@@ -200,6 +200,10 @@ TEST_CASE("counters that don't tell their start begin with their first point") {
   REQUIRE(reset);
   CHECK(reset->start == 4'000'000);
   CHECK(reset->numbers.front() == 1);
+  const auto again = starts.settle("s", {.start = 0, .time = 20, .numbers = {7}}).value();
+  REQUIRE(again);
+  CHECK(again->start == 10);
+  CHECK(again->numbers.front() == 2);
   CHECK(starts.settle("t", {.start = 3, .time = 4, .numbers = {1}}).value()->start == 3);
 }
 
@@ -281,7 +285,7 @@ TEST_CASE(
 
 TEST_CASE("counters without a start take limited memory, and known ones keep their place") {
   ManualClock clock;
-  exporter_googlecloud::StartTimes starts(clock, 20'000);
+  exporter_googlecloud::StartTimes starts(clock, 30'000);
   const auto settle = [&](const std::string& series, uint64_t time, size_t numbers) {
     return starts.settle(series, {.time = time, .numbers = std::vector<double>(numbers)});
   };
