@@ -210,6 +210,16 @@ class ChangingHands(Story):
                 self.assertEqual(alloy.reload(guard)[0], 200)
                 eventually(lambda: client.recv(1 << 20) == b"", what="the end of the connection")
 
+    def test_a_client_that_never_shakes_hands_does_not_hold_up_a_stop(self):
+        own = Certificate(self.folder)
+        self.start(f'otelcol.receiver.otlp "a" {{\ngrpc {{\nendpoint = "127.0.0.1:{self.port}"\n'
+                   f'tls {{\ncert_file = "{own.cert}"\nkey_file = "{own.key}"\n}}\n}}\n'
+                   'output { logs = [otelcol.exporter.nop.n.input] }\n}\notelcol.exporter.nop "n" { }')
+        eventually(lambda: self.connect(self.port, ""))
+        with contextlib.suppress(ConnectionResetError):  # Once this one is refused, the first one has been accepted.
+            self.connect(self.port, "no handshake").recv(1)
+        self.assertEqual(self.alloy.stop(), 0)
+
     def test_a_label_that_passes_to_another_account_takes_no_backlog_along(self):
         def account(label, token):
             return writer([self.sink.url], label).replace(QUICK, f'{QUICK}\nbearer_token = "{token}"')

@@ -117,8 +117,13 @@ Task<> Server::State::serve(std::shared_ptr<State> self, SocketStream::Socket so
   const AnyExecutor strand = co_await asio::this_coro::executor;
   auto stream = std::make_shared<SocketStream>(strand, std::move(socket));
   Result<> secured;
-  if (auto tls = self->tls.current())
+  if (auto tls = self->tls.current()) {
+    // A client that stays silent mustn't hold up the server's end.
+    const std::stop_callback on_drain(self->drain.get_token(), [strand, stream] {
+      asio::post(strand, [stream] { stream->close(); });
+    });
     secured = co_await stream->accept_tls(std::move(tls), handshake_timeout);
+  }
   if (!secured && self->context->options.gate)
     self->context->options.gate->note_closed("tls_handshake");
   if (secured) {
