@@ -169,7 +169,7 @@ class Program {
                                      .is_synced = options_.storage_is_synced,
                                      .sends_by_command = one_shot_run_ != nullptr},
                                     real_clock()};
-  file_tail::FileTable file_table_;
+  file_tail::FileTable file_table_{options_.storage_path, &stored_data_};
   ScrapeThread scrape_thread_{executor_};
   pyroscope::ProfilesThread profiles_thread_{executor_};
   UsedMemory used_memory_{memory_limit_.bytes};

@@ -13,12 +13,14 @@ struct LineHold {
   std::vector<std::string_view> stretches;
   // It is the batch's delivery at first, and those of the stretches afterwards.
   std::vector<DeliveryPointer> waiting;
+  bool is_shared = false;  // Other receivers have got the lines too.
 };
 
 struct OfferedLines {
   std::shared_ptr<const std::atomic<SourceState>> state;
   Mutex mutex;  // It also guards the stretches of the holds.
   std::string_view text GUARDED_BY(mutex);
+  const FilePlace* place GUARDED_BY(mutex) = nullptr;
   std::vector<std::weak_ptr<Delivery>> holds GUARDED_BY(mutex);
 };
 
@@ -42,6 +44,7 @@ DeliveryPointer make_attached(Delivery::Settled settled, LinesAttachment attachm
 DeliveryPointer make_line_hold(const DeliveryPointer& batch) {
   auto hold = std::make_unique<LineHold>();
   hold->waiting.push_back(batch);
+  hold->is_shared = batch->is_shared();
   LinesAttachment attachment{.lines = attachment_of(batch)->lines, .hold = hold.get()};
   return make_attached(
       [hold = std::move(hold)](const Delivery::Settlement& settlement) {
@@ -93,10 +96,19 @@ DeliveryPointer make_file_delivery(Delivery::Settled settled,
   return make_attached(std::move(settled), {.lines = std::move(lines)});
 }
 
-void offer_lines(const DeliveryPointer& batch, std::string_view text) {
+void offer_lines(const DeliveryPointer& batch, std::string_view text, const FilePlace& place) {
   OfferedLines& lines = *attachment_of(batch)->lines;
   const MutexLock lock(lines.mutex);
   lines.text = text;
+  lines.place = &place;
+}
+
+const FilePlace* place_of(const DeliveryPointer& batch) {
+  const LinesAttachment* attachment = attachment_of(batch);
+  if (attachment == nullptr) return nullptr;
+  OfferedLines& lines = *attachment->lines;
+  const MutexLock lock(lines.mutex);
+  return lines.place;
 }
 
 void detach_held_lines(const DeliveryPointer& batch,
@@ -106,6 +118,7 @@ void detach_held_lines(const DeliveryPointer& batch,
   {
     const MutexLock lock(lines.mutex);
     lines.text = {};  // No other thread gets to the stretches from now on.
+    lines.place = nullptr;
     holds.swap(lines.holds);
   }
   for (const auto& each : holds) {
@@ -142,9 +155,13 @@ SourceState source_state(const DeliveryPointer& hold) {
   return *attachment->lines->state;
 }
 
-bool leave_to_next_run(std::span<const DeliveryPointer> holds) {
-  const auto is_read_again = [](const DeliveryPointer& hold) {
-    return source_state(hold) == SourceState::paused && attachment_of(hold)->hold != nullptr;
+bool leave_to_next_run(std::span<const DeliveryPointer> holds, TextEnd end) {
+  const auto is_read_again = [end](const DeliveryPointer& hold) {
+    const SourceState state = source_state(hold);
+    if (state != SourceState::paused && state != SourceState::paused_behind) return false;
+    const LineHold* lines = attachment_of(hold)->hold;
+    return lines != nullptr &&
+           (end == TextEnd::missing || (state == SourceState::paused_behind && !lines->is_shared));
   };
   if (holds.empty() || !std::ranges::all_of(holds, is_read_again)) return false;
   for (const DeliveryPointer& hold : holds) hold->fail();

@@ -20,16 +20,31 @@ enum class SourceState : unsigned char {
   unknown,
   open,
   held_back,  // It has more lines, but its receivers are full.
-  paused,     // It has stopped, and its next run reads again what hasn't been delivered.
+  // It has stopped, and its next run reads again what hasn't been delivered:
+  paused,         // Its file may still get more lines.
+  paused_behind,  // Its file has more lines already.
   ended,
+};
+
+// Says where a batch lies in its file, for receivers that need to know what came before it.
+struct FilePlace {
+  std::weak_ptr<const void> file;  // It stays the same under any name, and expires after the file.
+  int64_t begin = 0;
+  int64_t end = 0;
+  // Shows the lines from an offset up to `begin`, until `visit` returns false. Returns `begin`, or
+  // the offset to go on from if it has taken long. Blocks.
+  using Visit = std::function<bool(std::string_view line)>;
+  std::function<int64_t(int64_t from, const Visit& visit)> read_earlier;
 };
 
 // Creates the delivery of a batch from a file, whose reader keeps `state` up to date.
 DeliveryPointer make_file_delivery(Delivery::Settled settled,
                                    std::shared_ptr<const std::atomic<SourceState>> state);
-// Makes the lines of such a batch available to hold_line(). The text has to stay valid until
-// detach_held_lines() is called.
-void offer_lines(const DeliveryPointer& batch, std::string_view text);
+// Makes the lines of such a batch available to hold_line(). The text and the place have to stay
+// valid until detach_held_lines() is called.
+void offer_lines(const DeliveryPointer& batch, std::string_view text, const FilePlace& place);
+// Returns null unless the batch is being offered.
+const FilePlace* place_of(const DeliveryPointer& batch);
 // Ends the offer. Each stretch of the text that is still held gets a delivery of its own.
 void detach_held_lines(const DeliveryPointer& batch,
                        const std::function<DeliveryPointer(std::string_view lines)>& begin);
@@ -48,7 +63,13 @@ void release_holds(std::vector<DeliveryPointer> holds, const DeliveryPointer& ba
                    std::vector<DeliveryPointer>& released);
 
 SourceState source_state(const DeliveryPointer& hold);
-// Fails the holds if the next run will then read exactly their lines again. Returns whether it has.
-bool leave_to_next_run(std::span<const DeliveryPointer> holds);
+// Tells whether no more lines will come in this run.
+inline bool has_stopped(SourceState state) { return state >= SourceState::paused; }
+
+enum class TextEnd : unsigned char { missing, unknown };
+// Fails the holds of a text that may go on, if the next run will then read exactly their lines
+// again. Returns whether it has. There may be no next run, so a text that may be complete is only
+// left if later lines are left too.
+bool leave_to_next_run(std::span<const DeliveryPointer> holds, TextEnd end);
 
 }  // namespace alloy

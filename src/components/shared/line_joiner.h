@@ -117,16 +117,20 @@ class LineJoiner {
 
   bool is_due(const Group& group, SteadyTime now) const { return due_at(group) <= now; }
   // Calls `release(group)`, which has to take it, for each group whose time is up or whose source
-  // has ended.
+  // has stopped. The rest of a line may be among delayed lines, so then only the time counts.
+  struct Flush {
+    SteadyTime now;
+    bool has_delayed_lines = false;
+  };
   template <class Release>
-  void flush(SteadyTime now, Release release) {
+  void flush(Flush when, Release release) {
+    const SteadyTime now = when.now;
+    const TextEnd end = limits_.has_marked_ends ? TextEnd::missing : TextEnd::unknown;
     for (auto entry = groups_.begin(); entry != groups_.end();) {
       Group& group = entry->second;
-      if (now == SteadyTime::max() && limits_.has_marked_ends &&
-          leave_to_next_run(group.joined_.deliveries))
-        take(group);
-      if (group.parts_ > 0 && (is_due(group, now) || source_of(group) == SourceState::ended))
-        release(group);
+      const bool has_ended = !when.has_delayed_lines && has_stopped(source_of(group));
+      if (has_ended && leave_to_next_run(group.joined_.deliveries, end)) take(group);
+      if (group.parts_ > 0 && (has_ended || is_due(group, now))) release(group);
       const bool is_over = group.parts_ == 0 && (!limits_.keeps_heads || is_due(group, now));
       entry = is_over ? groups_.erase(entry) : std::next(entry);
     }

@@ -57,10 +57,23 @@ class FileMatch final : public ComponentWith<Arguments, Exports> {
   StopSource pause_;  // Ends the pause between two searches.
 };
 
+TargetList patterns_with_age(const Arguments& arguments) {
+  if (arguments.ignore_older_than == Duration::zero()) return arguments.path_targets;
+  const std::string age = std::to_string(arguments.ignore_older_than / 1ns);
+  std::vector<Target> patterns;
+  for (const Target& target : arguments.path_targets) {
+    LabelBuilder labels;
+    labels.reset(target.labels());
+    labels.put(file_tail::age_max_label, age);
+    patterns.push_back(LabelSet::from_sorted(labels.labels()));
+  }
+  return TargetList(std::move(patterns));
+}
+
 Result<> FileMatch::update(Arguments arguments) {
   TRY(check_period(arguments));
   if (auto* table = options().services.find<file_tail::FileTable>())
-    announced_ = table->add_patterns(arguments.path_targets);
+    announced_ = table->add_patterns(patterns_with_age(arguments));
   arguments_ = std::make_shared<const Arguments>(std::move(arguments));
   pause_.request_stop();
   return {};

@@ -34,9 +34,6 @@ class DeliveryLedger : public std::enable_shared_from_this<DeliveryLedger> {
   DeliveryPointer begin_again(Range failed);
   // Tells those who hold lines whether further ones may follow.
   void set_source_state(SourceState state) { state_ = state; }
-  void pause() {
-    if (state_ != SourceState::ended) state_ = SourceState::paused;
-  }
   // Tells whether everything has been acknowledged.
   bool is_settled() const;
   int64_t committed() const;

@@ -407,7 +407,10 @@ LogFile::Progress LogFile::hand_on(Range range, std::string_view text, DeliveryP
                                    ReadBuffers& buffers, ReadCounters& counters) {
   if (range.begin < padded_until_) remove_padding(buffers.batch);
   const int64_t now = environment_.clock.wall().time_since_epoch().count();
-  if (piece_bytes_ == 0) offer_lines(delivery, text);
+  const FilePlace place{ledger_, range.begin, range.end, [&](int64_t from, const auto& visit) {
+                          return read_earlier({from, range.begin}, visit);
+                        }};
+  offer_lines(delivery, piece_bytes_ == 0 ? text : std::string_view(), place);
   const auto result = environment_.fanout.receive(buffers.batch.batch(delivery, now));
   detach_held_lines(delivery, [&](std::string_view held) {
     const int64_t begin = range.begin + (held.data() - text.data());

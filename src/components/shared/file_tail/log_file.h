@@ -27,6 +27,7 @@ struct ReadSettings {
   Duration initial_delay = Duration::zero();  // For compressed files.
   // Files that are no text are handed on in pieces of up to this size. 0: in lines.
   size_t piece_bytes = 0;
+  bool reads_earlier = false;  // The receiver uses FilePlace::read_earlier.
 };
 
 // State that all files of a component share. It outlives them.
@@ -189,6 +190,7 @@ class LogFile {
   Progress hand_on_again(Range range, DeliveryPointer delivery, ReadBuffers& buffers,
                          const Series& labels, ReadCounters& counters);
   size_t split(std::string_view text, size_t lines_max, ReadBuffers& buffers, const Series& labels);
+  int64_t read_earlier(Range range, const FilePlace::Visit& visit);
   static void remove_padding(LogBatchBuilder& batch);
   Progress fail_with(const Error& error);
   bool is_content_of(int descriptor) const;

@@ -74,6 +74,50 @@ LogFile::Progress LogFile::pass_zeros(ReadBuffers& buffers, const Series& labels
   return Progress::more;
 }
 
+// Unlike new lines, these wait for nothing: zeros among them have been skipped before.
+int64_t LogFile::read_earlier(Range range, const FilePlace::Visit& visit) {
+  constexpr int64_t turn_bytes_max = int64_t{64} << 20;
+  constexpr size_t line_max = size_t{16} << 20;
+  const size_t unit = encoding_.newline().size();
+  std::vector<char> buffer(piece_bytes_ > 0 ? piece_bytes_ : size_t{64} << 10);
+  std::string line;
+  const auto show = [&] {
+    if (!encoding_.is_verbatim()) encoding_.append_decoded(line, std::exchange(line, {}));
+    const bool wants_more = visit(line);
+    line.clear();
+    return wants_more;
+  };
+  for (int64_t at = range.begin; at < range.end;) {
+    const auto size = source().read(
+        at, std::span(buffer).first(std::min(buffer.size(), static_cast<size_t>(range.end - at))));
+    if (size.value_or(0) == 0) break;
+    std::string_view text(buffer.data(), *size);
+    if (piece_bytes_ == 0) text = text.substr(0, size_before_zeros(text, unit));
+    if (text.empty()) {
+      const auto end = find_end_of_zeros(
+          source(), compression_ == Compression::none ? file_.get() : -1, at, buffer);
+      if (!end || !*end) break;
+      at = **end - (**end - at) % static_cast<int64_t>(unit);
+      continue;
+    }
+    const size_t mark_bytes = at == 0 ? find_byte_order_mark(text).size : 0;
+    at += std::ssize(text);
+    text.remove_prefix(mark_bytes);
+    while (piece_bytes_ == 0) {
+      const size_t end = encoding_.find_newline(text);
+      if (end == text.npos) break;
+      line += text.substr(0, end);
+      text.remove_prefix(end + unit);
+      if (!show()) return range.end;
+      if (at - range.begin > turn_bytes_max) return at - std::ssize(text);
+    }
+    line += text;
+    if ((piece_bytes_ > 0 || line.size() >= line_max) && !show()) return range.end;
+  }
+  if (!line.empty()) show();
+  return range.end;
+}
+
 void LogFile::remove_padding(LogBatchBuilder& batch) {
   for (LogEntry& entry : batch.entries()) {
     if (size_before_zeros(entry.line, 1) == entry.line.size()) continue;

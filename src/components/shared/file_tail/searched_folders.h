@@ -15,6 +15,9 @@
 
 namespace alloy::file_tail {
 
+// In the table of files, this label of a pattern has its ignore_older_than in nanoseconds.
+inline constexpr std::string_view age_max_label = "__age_max_ns__";
+
 // It is not safe for several threads.
 class SearchedFolders {
  public:

@@ -149,15 +149,34 @@ void Tail::announce_end(bool is_all_read) {
 }
 
 void Tail::announce_pause() {
-  if (!is_open_ || turn_.is_missing) return;
-  for (size_t i = 0; i < files_.size(); ++i) files_[i].ledger()->pause();
+  bool is_settled = true;
+  for (size_t i = 0; is_open_ && i < files_.size(); ++i) is_settled &= files_[i].is_settled();
+  if (is_settled) return;
+  const bool is_deleted =
+      !inspect(turn_.key.path) && count_rotated(turn_.environment.directories, turn_.key.path) == 0;
+  SourceState state = SourceState::ended;
+  for (size_t i = files_.size(); i-- > 0;) {
+    LogFile& file = files_[i];
+    if (file.is_open() && !file.has_ended() && !is_deleted) {
+      file.look();
+      const bool is_behind = turn_.is_compressed() || file.position() < file.text_size();
+      // A runtime may be about to open the next file.
+      const bool is_rotated = !is_at_path(file.open_inode());
+      if (is_behind)
+        state = SourceState::paused_behind;
+      else if (state == SourceState::ended &&
+               (is_rotated || has_writer(file.descriptor()) != false))
+        state = SourceState::paused;
+    }
+    file.ledger()->set_source_state(state);
+  }
 }
 
 // Returns whether the file was read to its end. Otherwise, its turn was over or data was refused.
 bool Tail::read_file(LogFile& file, ReadBuffers& buffers, int& budget) {
   const bool is_plain = !turn_.is_compressed();
   // An earlier run may have read the file with decompression.
-  const bool is_unknown = !std::exchange(has_read_, true) || file.is_untouched();
+  const bool is_unknown = !std::exchange(has_read_, true) || file.position() == 0;
   if (is_plain && is_unknown && file.size() > 0 && is_archive(file.descriptor())) {
     // Its bytes are no lines, and what is in it was read before it was compressed.
     turn_.report_once("left alone, since it is compressed", "no decompression is configured");

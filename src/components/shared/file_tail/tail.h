@@ -30,7 +30,8 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
   };
   // Reads a share of what there is. Never twice at the same time. Blocks.
   Next work(ReadBuffers& buffers);
-  // Tells the stages, after the last turn, that the next run goes on with the files.
+  // Tells the stages, after the last turn, whether the next run may find the rest of their lines.
+  // Blocks.
   void announce_pause();
 
   // From any thread.

@@ -96,6 +96,32 @@ TEST_CASE("a log ends with its file or its target, but not with a rotation") {
   CHECK(source_state(holding.holder->holds.at(0)) == SourceState::ended);
 }
 
+TEST_CASE("at a stop, a line is left in its file only if that may go on") {
+  const TestFolder folder;
+  folder.write("open\n");
+  HoldingRun holding(folder);
+  holding.run.read();
+  std::ofstream writer;
+  SourceState state = SourceState::paused;
+  SUBCASE("without a writer") { state = SourceState::ended; }
+  SUBCASE("with a writer") { writer.open(folder.log, std::ios::app); }
+  SUBCASE("rotated") {
+    std::filesystem::rename(folder.log, folder.log + ".1");
+    folder.write("");
+    holding.run.read();
+  }
+  SUBCASE("with unread text") {
+    folder.write("more");
+    state = SourceState::paused_behind;
+  }
+  holding.run.tail->announce_pause();
+  CHECK(source_state(holding.holder->holds.at(0)) == state);
+  // The collector has the line already, so a block would reach it twice.
+  CHECK_FALSE(leave_to_next_run(holding.holder->holds, TextEnd::unknown));
+  CHECK(leave_to_next_run(holding.holder->holds, TextEnd::missing) ==
+        (state != SourceState::ended));
+}
+
 TEST_CASE("a target that is removed while it lags reads the rest") {
   const TestFolder folder;
   folder.write("first\n");

@@ -234,6 +234,32 @@ TEST_CASE("a log keeps its past although another component asks for it too") {
   }
 }
 
+TEST_CASE("the files that runit has rotated during a stop are read") {
+  TestFolder folder;
+  folder.log = folder.path + "/current";
+  folder.write("first\n");
+  Run(folder).read();
+  for (const std::string time : {"1a", "b2", "cc"}) {
+    folder.let_time_pass();
+    folder.write(time + "\n");
+    std::filesystem::rename(folder.log, folder.path + "/@40000000659f1e2a0b3c4d" + time + ".s");
+  }
+  folder.write("last\n");
+  CHECK(Run(folder).read() == "1a b2 cc last ");
+}
+
+TEST_CASE("archives that pass a target's path are no lines after a restart either") {
+  const TestFolder folder;
+  for (const std::string date : {"20240101", "20240102", "20240103"}) {
+    folder.let_time_pass();
+    folder.write("\x1f\x8b\x08" + date + "\n");
+    const Run killed_before_reading(folder);
+    std::filesystem::rename(folder.log, folder.log + "-" + date);
+  }
+  folder.write("text\n");
+  CHECK(Run(folder).read() == "text ");
+}
+
 TEST_CASE("a compressed tar gives the lines of its files, and nothing of its headers") {
   for (const char* format : {"gnu", "pax"}) {
     const TestFolder folder;

@@ -109,6 +109,16 @@ void TargetState::set_problem(std::string problem) {
   problem_ = std::move(problem);
 }
 
+std::string TargetState::numbered_name() const {
+  const MutexLock lock(mutex_);
+  return numbered_name_;
+}
+
+void TargetState::set_numbered_name(std::string_view name) {
+  const MutexLock lock(mutex_);
+  numbered_name_ = name;
+}
+
 TargetState::News TargetState::take_news() {
   const MutexLock lock(mutex_);
   if (is_lingering() && environment_.read.clock.steady() >= lingers_until()) is_retired_ = true;

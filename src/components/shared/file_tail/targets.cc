@@ -63,11 +63,6 @@ TailEnvironment TailedTargets::make_environment() {
           .table = options_.table};
 }
 
-void TailedTargets::announce(std::function<bool(const std::string& path)> asks_for) {
-  if (options_.table != nullptr)
-    section_ = options_.table->add({options_.marks, std::move(asks_for)});
-}
-
 // One without a file under its path still knows what its copies have.
 std::shared_ptr<Tail> TailedTargets::find_target(const PositionKey& key) const {
   const std::lock_guard lock(mutex_);
@@ -145,8 +140,9 @@ bool TailedTargets::reconcile(const FileSearch& search) {
     found = find_wanted(search, hanging);
   if (!found) return false;  // Files that are already being read continue.
   Labels wanted = *std::move(found);
-  if (search.has_patterns) leave_out_quiet(wanted, search.ignore_older_than, hanging);
   const bool has_links = leave_out_second_names(wanted, hanging);
+  take_over_marks(wanted, hanging);
+  if (search.has_patterns) leave_out_quiet(wanted, search.ignore_older_than, hanging);
   const auto settings = std::make_shared<TailSettings>(search.settings);
   std::ranges::move(exclusions_of(search), std::back_inserter(settings->excluded));
   const auto archive_settings = std::make_shared<TailSettings>(*settings);
@@ -182,7 +178,7 @@ bool TailedTargets::reconcile(const FileSearch& search) {
       queue_.wake(tail);
     }
   }
-  return is_complete_ && !awaits_mount_;
+  return is_complete_ && !awaits_mount_ && awaited_.empty();
 }
 
 bool TailedTargets::has_unread_rest(const PositionKey& key) const {
@@ -334,9 +330,19 @@ void TailedTargets::begin_rotated_away(const FileSearch& search, const HangingMo
                                        std::vector<std::shared_ptr<Tail>>& vanished) {
   for (const auto& [key, position] : options_.positions->all()) {
     if (hanging.concern(key.path) || find_target(key) || inspect(key.path)) continue;
+    const std::vector<ReadMark> marks = options_.marks->find(key);
+    if (!marks.empty() && marks.back().handed_on_ns() != 0) continue;
     const auto pattern = search.find_pattern(key, options_.table);
-    if (!pattern || count_rotated(directories_, key.path) == 0) continue;
+    const bool is_gone = !pattern || count_rotated(directories_, key.path) == 0;
+    int64_t lost = 0;
+    for (const ReadMark mark : marks) lost += options_.marks->undelivered_bytes(mark);
     const std::lock_guard lock(mutex_);
+    if (is_gone && lost > 0) {
+      losses_.bytes += static_cast<uint64_t>(lost);
+      options_.logger.error("a file is gone with lines that the last run had not delivered",
+                            {{"path", key.path}, {"bytes", lost}});
+    }
+    if (is_gone) continue;
     vanished.push_back(std::make_shared<Tail>(
         environment_, key, series_of(key, public_labels(*pattern)), settings_of(key.path)));
     retired_.emplace(key, vanished.back());
@@ -375,8 +381,12 @@ Task<> TailedTargets::run(StopToken stop) {
   tasks.spawn(queue_.run(stop));
   tasks.spawn(await_vanished(stop));
   co_await tasks.join();
-  const std::lock_guard lock(mutex_);
-  for (const auto& [key, tail] : tails_) tail->announce_pause();
+  co_await run_blocking(options_.executor.blocking(), [this] {
+    const HangingMounts hanging = mounts_.hanging();
+    const std::lock_guard lock(mutex_);
+    for (const auto& [key, tail] : tails_)
+      if (!hanging.concern(key.path)) tail->announce_pause();
+  });
 }
 
 Task<> TailedTargets::await_vanished(StopToken stop) {
@@ -442,6 +452,43 @@ void TailedTargets::save_positions() {
   }
   marks.set_published(options_.positions->text_hash());
   for (const auto& tail : tails) tail->publish_end();
+}
+
+std::vector<TailState> TailedTargets::states() const {
+  std::vector<TailState> states;
+  const std::lock_guard lock(mutex_);
+  for (const auto& [key, tail] : tails_) {
+    if (!tail->has_begun()) continue;
+    states.push_back({.key = key,
+                      .is_running = tail->is_running(),
+                      .position = tail->position(),
+                      .durable = tail->durable(),
+                      .size = tail->size(),
+                      .lines = tail->counters().lines});
+  }
+  return states;
+}
+
+std::set<std::string> TailedTargets::problems() const {
+  const std::lock_guard lock(mutex_);
+  std::set<std::string> problems = search_problems_;
+  for (const auto& [key, tail] : tails_)
+    if (std::string problem = tail->problem(); !problem.empty())
+      problems.insert(std::move(problem));
+  return problems;
+}
+
+TailedTargets::Losses TailedTargets::losses() const {
+  const std::lock_guard lock(mutex_);
+  Losses losses = losses_;
+  const auto count = [&](const Tail& tail) {
+    losses.bytes += tail.counters().lost_bytes;
+    losses.uncopied += tail.counters().uncopied;
+    losses.zero_bytes += tail.counters().zero_bytes;
+  };
+  for (const auto& [key, tail] : retired_) count(*tail);
+  for (const auto& [key, tail] : tails_) count(*tail);
+  return losses;
 }
 
 }  // namespace alloy::file_tail

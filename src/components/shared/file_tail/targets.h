@@ -68,6 +68,9 @@ struct TargetsOptions {
 class TailedTargets {
  public:
   explicit TailedTargets(TargetsOptions options);
+  ~TailedTargets();
+  TailedTargets(const TailedTargets&) = delete;
+  TailedTargets& operator=(const TailedTargets&) = delete;
 
   // Enters the wanted paths into the program's table. A component calls it in update(), so that
   // the others know of them before any file is read.
@@ -76,6 +79,8 @@ class TailedTargets {
   // has to wait until its predecessor is gone or its mount answers: ask again soon. Patterns find
   // what is on other mounts, and the rest when they are searched again.
   bool reconcile(const FileSearch& search);
+  // Tells whether the last reconcile() has left targets waiting for other components.
+  bool awaits_others() const { return !awaited_.empty(); }
   // Returns when the patterns may match other files, or after the period. It must not run at the
   // same time as reconcile().
   Task<> wait_for_new_files(Duration period, StopToken stop) const {
@@ -85,6 +90,8 @@ class TailedTargets {
   bool has_unread_rest(const PositionKey& key) const;
   // Brings positions.yml up to date. Blocks, but not for mounts that don't answer.
   void save_positions();
+  // Saves them a last time after run(), and leaves the files to other components. Blocks.
+  void finish();
   // Reads until asked to stop.
   Task<> run(StopToken stop);
 
@@ -110,6 +117,8 @@ class TailedTargets {
   void relabel(const Labels& wanted);
   void leave_out_quiet(Labels& wanted, Duration age_max, const HangingMounts& hanging) const;
   bool leave_out_second_names(Labels& wanted, const HangingMounts& hanging);
+  void take_over_marks(Labels& wanted, const HangingMounts& hanging);
+  void leave_table();
   std::vector<Glob> exclusions_of(const FileSearch& search) const;
   void forget_departed();
   SeriesRef series_of(const PositionKey& key, const LabelSet& labels) const;
@@ -138,11 +147,13 @@ class TailedTargets {
   std::set<std::string> reported_;      // Patterns that can't be understood; only for reconcile().
   std::set<PositionKey> second_names_;  // Only for reconcile().
   SearchedFolders searched_;
-  std::shared_ptr<const FileTable::Section> section_;  // Only announce() uses it.
+  std::map<PositionKey, SteadyTime> awaited_;  // These wait for their former readers, since then.
+  const int64_t begun_ns_ = file_time_now();
   // Folders with vanished files changed at these times. Only wake_returned() uses them.
   std::map<std::string, int64_t, std::less<>> folders_;
 
   mutable std::mutex mutex_;  // Guards everything below.
+  std::shared_ptr<const FileTable::Section> section_;
   std::shared_ptr<const TailSettings> settings_;
   std::shared_ptr<const TailSettings> archive_settings_;  // They are for is_compressed_target.
   std::map<PositionKey, std::shared_ptr<Tail>> tails_;

@@ -78,6 +78,12 @@ bool is_unread(const ReadHistory& history, const FoundFile& found, Folder& folde
   return !history.knows(found) && !folder.is_read_elsewhere(found);
 }
 
+bool is_written_again(const FoundFile& rotated, const FoundFile& later) {
+  return later.info.size == rotated.info.size && later.info.size == later.text_size() &&
+         later.info.size < header_bytes_max && later.info.modified_ns > rotated.info.modified_ns &&
+         name_before_compression(rotated.path) != name_in(later.path);
+}
+
 int64_t known_part(const ReadHistory& history, const FoundFile& found) {
   const int64_t size = found.text_size();
   for (const Identity& file : history.finished)
@@ -86,10 +92,12 @@ int64_t known_part(const ReadHistory& history, const FoundFile& found) {
   // because nothing else says what it was made of.
   const bool is_short = size < int64_t{Head::size_max};
   if (is_short && found.packed == nullptr) return 0;
+  const bool is_new = size < header_bytes_max && found.kept_time_ns >= history.new_from_ns;
   std::vector<Identity> contents = history.finished;
   for (const KnownFile& file : history.files) {
     const bool is_earlier = file.links > 0 && found.info.born_ns < file.identity.born_ns;
-    if (file.bytes && !(is_short && is_earlier) && is_beginning_of(found, *file.bytes)) return size;
+    if (file.bytes && !(is_short && is_earlier) && is_beginning_of(found, *file.bytes))
+      return is_new ? 0 : size;
     contents.push_back(content_of(file));
   }
   // An archive is slow to read backwards.
@@ -100,7 +108,7 @@ int64_t known_part(const ReadHistory& history, const FoundFile& found) {
     if (end >= std::min(size, int64_t{Head::size_max}) && has_content_of(found, content))
       known = end;
   }
-  return known;
+  return is_new && known == size ? 0 : known;
 }
 
 std::vector<Unread> find_all_unread(const ReadHistory& history, const Window& window,
@@ -114,7 +122,8 @@ std::vector<Unread> find_all_unread(const ReadHistory& history, const Window& wi
     const auto has_it = [&](const FoundFile& other) {
       const bool may_be_copy = &other == at_path ? may_be_copy_of(info, other.info) : is_packed;
       return info.inode == other.info.inode ||
-             (may_be_copy && is_beginning_of(file, other.bytes()));
+             (may_be_copy && is_beginning_of(file, other.bytes()) &&
+              !(info.modified_ns >= history.new_from_ns && is_written_again(file, other)));
     };
     if ((at_path != nullptr && has_it(*at_path)) || std::ranges::any_of(taken, has_it) ||
         std::ranges::any_of(plain, has_it, &Unread::file))

@@ -22,6 +22,9 @@ std::optional<int64_t> later_seen_time(int64_t seen_ns, Folder& folder);
 
 // Tells whether nobody has read, is reading or will read the file.
 bool is_unread(const ReadHistory& history, const FoundFile& found, Folder& folder);
+// Tells whether the log has been written again with as much text as a rotated file has. A job that
+// prints no times does so.
+bool is_written_again(const FoundFile& rotated, const FoundFile& later);
 // Returns how much of a file, or of an archive's content, the log has in another file.
 int64_t known_part(const ReadHistory& history, const FoundFile& found);
 

@@ -13,10 +13,7 @@ JoiningStage::JoiningStage(std::string_view name, JoinLimits limits, StageContex
 }
 
 void JoiningStage::flush(SteadyTime now, Run& run) {
-  joiner_.flush(now, [&](Joiner::Group& group) {
-    // The rest of a line may still be on its way, although its source has ended.
-    if (!run.has_delayed_lines || joiner_.is_due(group, now)) release(group, run);
-  });
+  joiner_.flush({now, run.has_delayed_lines}, [&](Joiner::Group& group) { release(group, run); });
 }
 
 void JoiningStage::append(Joiner::Group& group, const Joiner::Part& part, Run& run) {

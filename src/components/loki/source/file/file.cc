@@ -137,7 +137,7 @@ Task<> SourceFile::run(StopToken stop) {
   tasks.spawn(follow_arguments(stop));
   tasks.spawn(save_positions(stop));
   co_await tasks.join();
-  co_await run_blocking(options().executor.blocking(), [this] { targets_->save_positions(); });
+  co_await run_blocking(options().executor.blocking(), [this] { targets_->finish(); });
 }
 
 Task<> SourceFile::follow_arguments(StopToken stop) {

@@ -8,12 +8,9 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "components/shared/file_tail/rotation/file_identity.h"
 
 namespace alloy::otelcol::receiver_filelog {
 namespace {
-
-constexpr size_t header_bytes_max = 64 << 10;
 
 std::string name_of_path(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
@@ -47,7 +44,8 @@ Result<std::unique_ptr<FileInspector>> FileInspector::create(
   return inspector;
 }
 
-std::shared_ptr<const FileFacts> FileInspector::inspect(const std::string& path) const {
+std::shared_ptr<const FileFacts> FileInspector::inspect(const std::string& path,
+                                                        std::string_view header) const {
   auto facts = std::make_shared<FileFacts>();
   const auto add = [&](bool is_wanted, std::string_view key, std::string value) {
     if (is_wanted) facts->attributes.emplace_back(key, std::move(value));
@@ -66,22 +64,15 @@ std::shared_ptr<const FileFacts> FileInspector::inspect(const std::string& path)
     add(arguments_.include_file_permissions, "log.file.permissions",
         fmt::format("{:03o}", info.st_mode & 0777U));
   }
-  if (header_) read_header(path, *facts);
+  if (header_) read_header(header, *facts);
   return facts;
 }
 
-void FileInspector::read_header(const std::string& path, FileFacts& facts) const {
-  const auto file = file_tail::open_file(path);
-  if (!file) return;
-  std::string text(header_bytes_max, '\0');
-  const ssize_t got = ::pread(file->get(), text.data(), text.size(), 0);
-  text.resize(got > 0 ? static_cast<size_t>(got) : 0);
+void FileInspector::read_header(std::string_view text, FileFacts& facts) const {
   std::vector<operators::Entry> entries;
   for (std::string_view rest = text; rest.contains('\n');) {
     const std::string_view line = trim(rest.substr(0, rest.find('\n')));
     rest.remove_prefix(rest.find('\n') + 1);
-    if (!header_->matches(line)) break;
-    if (entries.empty()) facts.first_line = line;
     entries.push_back({.body = otlp::AnyValue::text(facts.of_header.scratch.keep(line))});
   }
   header_operators_->process(entries, facts.of_header);

@@ -19,8 +19,12 @@ struct FileFacts {
   std::vector<std::pair<std::string, std::string>> attributes;
   // The result of the header's operators. Only the attributes are used.
   operators::Batch of_header;
-  std::string first_line;  // Of the header.
 };
+
+// Tells whether a record depends on the lines before it in its file.
+inline bool needs_earlier_lines(const Arguments& arguments) {
+  return arguments.header || arguments.include_file_record_number;
+}
 
 class FileInspector {
  public:
@@ -29,11 +33,11 @@ class FileInspector {
   // Tells whether a line belongs to the header.
   bool is_header(std::string_view line) const { return header_ && header_->matches(trim(line)); }
   // Blocks.
-  std::shared_ptr<const FileFacts> inspect(const std::string& path) const;
+  std::shared_ptr<const FileFacts> inspect(const std::string& path, std::string_view header) const;
 
  private:
   explicit FileInspector(const Arguments& arguments) : arguments_(arguments) {}
-  void read_header(const std::string& path, FileFacts& facts) const;
+  void read_header(std::string_view text, FileFacts& facts) const;
 
   const Arguments arguments_;
   std::optional<SearchExpression> header_;

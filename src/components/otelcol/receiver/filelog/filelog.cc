@@ -90,7 +90,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     co_await tasks.join();
     co_await run_blocking(options().executor.blocking(), [this] {
       records_->flush(SteadyTime::max());
-      targets_->save_positions();
+      targets_->finish();
     });
   }
 
@@ -155,12 +155,6 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     const Given& given = *pointer;
     const bool is_new = std::exchange(last_, pointer) != pointer;
     const file_tail::HangingMounts hanging = mounts_.look();
-    // A known file is read to its end, however old it has become meanwhile.
-    if (is_new && followed_.empty() && given.arguments.exclude_older_than > 0s) {
-      for (const auto& [key, position] : positions_->all())
-        if (!hanging.concern(key.path) && targets_->has_unread_rest(key))
-          followed_.push_back(key.path);
-    }
     file_tail::Problems problems;
     const auto find = [&] {
       return given.search.find(followed_, hanging, [&](const std::string&, const Error& error) {
@@ -173,6 +167,8 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     std::ranges::set_difference(followed_, *found, std::back_inserter(vanished));
     if (!vanished.empty() && any_is_back(vanished)) found = find();
     if (!found || stop.stop_requested()) return;
+    if (is_new && followed_.empty()) unfinished_ = positions_->all();
+    add_unfinished(given, hanging, *found);
     given.search.remove_doubles(*found, hanging, [this](const std::string& path) {
       return std::ranges::binary_search(followed_, path) || !marks_->find_path(path).empty();
     });
@@ -180,6 +176,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
       take_over_checkpoints(given.arguments, *found, stop);
     if (stop.stop_requested()) return;
     leave_out_quiet(given, hanging, *found);
+    is_first_search_ = is_first_look_ || (is_first_search_ && targets_->awaits_others());
     if (is_new || !is_complete_ || *found != followed_) reconcile(given, *std::move(found));
     problems.merge(targets_->problems());
     health_.report(std::move(problems));
@@ -187,6 +184,20 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     records_->forget_others(followed_);
     if (given.arguments.delete_after_read || given.arguments.file_cache_advise)
       tidy_up(given.arguments, hanging);
+  }
+
+  // A known file is read to its end, even if it has become too old or others rank before it now.
+  void add_unfinished(const Given& given, const file_tail::HangingMounts& hanging,
+                      std::vector<std::string>& paths) {
+    if (given.arguments.exclude_older_than == 0s && !given.arguments.ordering_criteria)
+      unfinished_.clear();
+    std::erase_if(unfinished_, [&](const auto& entry) {
+      const PositionKey& key = entry.first;
+      return std::ranges::binary_search(paths, key.path) || hanging.concern(key.path) ||
+             !given.search.includes(key.path) || !targets_->has_unread_rest(key);
+    });
+    for (const auto& [key, position] : unfinished_)
+      paths.insert(std::ranges::lower_bound(paths, key.path), key.path);
   }
 
   // Returns the paths that the database of Grafana Alloy or of a Collector may have.
@@ -236,10 +247,8 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
   void leave_out_quiet(const Given& given, const file_tail::HangingMounts& hanging,
                        std::vector<std::string>& paths) const {
     const Arguments& arguments = given.arguments;
-    // Only followed files are deleted, and only they keep their count of records.
-    if (arguments.exclude_older_than == 0s || arguments.delete_after_read ||
-        arguments.include_file_record_number)
-      return;
+    // Only followed files are deleted.
+    if (arguments.exclude_older_than == 0s || arguments.delete_after_read) return;
     for (const file_tail::TailState& state : targets_->states()) {
       if (hanging.concern(state.key.path)) continue;
       const auto info = inspect(state.key.path);
@@ -254,19 +263,20 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     for (const std::string& path : paths)
       targets.push_back(Target(std::vector<Label>{{"__path__", path}}));
     const Arguments& arguments = given.arguments;
-    search_ = {
-        .targets = TargetList(std::move(targets)),
-        .settings = {.read = {.encoding = arguments.encoding, .piece_bytes = given.piece_bytes},
-                     .poll_min = arguments.poll_interval,
-                     .poll_max = arguments.poll_interval,
-                     .partial_line_timeout = arguments.force_flush_period,
-                     .tail_from_end = is_first_look_ && arguments.start_at == "end",
-                     .excluded = given.search.excluded(),
-                     .is_compressed_target = [kept = last_, paths](const std::string& path) {
-                       return is_compressed(kept->arguments, path) &&
-                              (std::ranges::binary_search(paths, path) ||
-                               kept->search.includes(path));
-                     }}};
+    search_ = {.targets = TargetList(std::move(targets)),
+               .settings = {.read = {.encoding = arguments.encoding,
+                                     .piece_bytes = given.piece_bytes,
+                                     .reads_earlier = needs_earlier_lines(arguments)},
+                            .poll_min = arguments.poll_interval,
+                            .poll_max = arguments.poll_interval,
+                            .partial_line_timeout = arguments.force_flush_period,
+                            .tail_from_end = is_first_search_ && arguments.start_at == "end",
+                            .excluded = given.search.excluded(),
+                            .is_compressed_target = [kept = last_, paths](const std::string& path) {
+                              return is_compressed(kept->arguments, path) &&
+                                     (std::ranges::binary_search(paths, path) ||
+                                      kept->search.includes(path));
+                            }}};
     search_.would_find = [kept = last_](const std::string& path) {
       return kept->search.includes(path);
     };
@@ -354,6 +364,8 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
   StopSource pause_;  // Ends the pause between two searches for files.
   // Only for look():
   bool is_first_look_ = true;
+  bool is_first_search_ = false;  // Files of the first look are still to be begun.
+  Positions unfinished_;
   GivenPointer last_;
   file_tail::FileHealth health_{options()};
   file_tail::MountWatch mounts_;

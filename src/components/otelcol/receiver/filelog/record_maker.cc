@@ -14,6 +14,7 @@ using operators::Entry;
 using otlp::AnyValue;
 
 constexpr Duration flush_interval_max = 1s;
+constexpr size_t header_text_max = 64 << 10;
 constexpr std::string_view record_blanks = " \t\r\n";
 
 Result<std::vector<std::pair<std::string, operators::Interpolation>>> compile_all(
@@ -91,22 +92,59 @@ Duration RecordMaker::flush_interval() const {
   return std::clamp<Duration>(interval, 10ms, flush_interval_max);
 }
 
-std::shared_ptr<RecordMaker::Source> RecordMaker::source_of(const Series& labels,
-                                                            const Rules& rules) {
-  const std::string_view path = store_.label(labels, "filename");
-  {
-    const std::lock_guard lock(sources_mutex_);
-    if (const auto known = sources_.find(path); known != sources_.end()) {
-      known->second->used_at = options_.clock.steady();
-      return known->second;
-    }
-  }
-  auto source = std::make_shared<Source>();
-  source->path = path;
-  source->used_at = options_.clock.steady();
-  source->facts = rules.inspector->inspect(source->path);
+std::shared_ptr<RecordMaker::Source> RecordMaker::source_of(const Series& labels) {
+  const std::string path(store_.label(labels, "filename"));
   const std::lock_guard lock(sources_mutex_);
-  return sources_.emplace(path, std::move(source)).first->second;
+  std::shared_ptr<Source>& source = sources_[path];
+  if (source == nullptr) source = std::make_shared<Source>(Source{.path = path});
+  source->used_at = options_.clock.steady();
+  return source;
+}
+
+void RecordMaker::go_to(const FilePlace& place, Source& source, const Rules& rules, Batch& batch,
+                        std::vector<Entry>& entries) {
+  File& file = source.files[place.file];
+  const bool looks_back = needs_earlier_lines(rules.arguments);
+  if (looks_back && (source.file != &file || file.now.offset != place.begin))
+    end_record(source, rules, batch, entries);
+  source.file = &file;
+  std::erase_if(source.files, [](const auto& each) { return each.first.expired(); });
+}
+
+// The header and the count of records come from the file itself, so nothing has to be stored. No
+// record waits after go_to() if there is anything to count, so the lock isn't needed.
+Result<> RecordMaker::count_earlier(const FilePlace& place, const Source& source,
+                                    const Rules& rules) {
+  File& file = *source.file;
+  if (file.now.offset > place.begin)
+    file.now = file.before.offset <= place.begin ? file.before : Progress();
+  if (file.now.offset < place.begin) {
+    Source earlier{.path = source.path,
+                   .file = &file,
+                   .only_counts = true,
+                   .text = std::exchange(file.now.uncounted, {})};
+    std::vector<Entry> entries;
+    Batch unused;
+    file.now.offset = place.read_earlier(file.now.offset, [&](std::string_view line) {
+      add_line(line, earlier, rules, unused, entries);
+      return rules.arguments.include_file_record_number || file.now.facts == nullptr;
+    });
+    add_joined(earlier, rules, unused, entries);
+    if (file.now.offset < place.begin) {
+      file.now.uncounted = std::move(earlier.text);
+      return fail("earlier records are still being counted", ErrorKind::full);
+    }
+    end_record(earlier, rules, unused, entries);
+  }
+  return {};
+}
+
+void RecordMaker::end_record(Source& source, const Rules& rules, Batch& batch,
+                             std::vector<Entry>& entries) const {
+  if (!trim(source.text).empty()) add_record(source.text, source, rules, batch, entries);
+  for (Part& part : std::exchange(source.parts, {}))
+    if (part.delivery) batch.released.push_back(std::move(part.delivery));
+  source.text.clear();
 }
 
 void RecordMaker::add_attributes(const Rules& rules, Entry& entry, Scratch& scratch) const {
@@ -123,8 +161,11 @@ void RecordMaker::add_attributes(const Rules& rules, Entry& entry, Scratch& scra
 void RecordMaker::add_record(std::string_view text, Source& source, const Rules& rules,
                              Batch& batch, std::vector<Entry>& entries) const {
   const Arguments& arguments = rules.arguments;
+  const auto keep = [&](std::string_view body) {
+    return source.only_counts ? body : batch.scratch.keep(body);
+  };
   if (arguments.encoding == "nop") {
-    return add_entry(AnyValue::bytes(batch.scratch.keep(text)), source, rules, batch, entries);
+    return add_entry(AnyValue::bytes(keep(text)), source, rules, batch, entries);
   }
   std::string valid;
   if (!operators::is_raw_encoding(arguments.encoding) && !is_utf8(text)) {
@@ -137,50 +178,45 @@ void RecordMaker::add_record(std::string_view text, Source& source, const Rules&
     text.remove_prefix(std::min(text.find_first_not_of(record_blanks), text.size()));
   if (!arguments.preserve_trailing_whitespaces && !rules.chain->is_cut_line(text))
     text = text.substr(0, text.find_last_not_of(record_blanks) + 1);
-  if (text.empty()) ++source.records;  // Blank lines count, but are no records.
+  if (text.empty()) ++source.file->now.records;  // Blank lines count, but are no records.
   const auto bytes_max = static_cast<size_t>(std::max<int64_t>(arguments.max_log_size.bytes, 1));
   while (!text.empty()) {
     const std::string_view piece = operators::piece_of(text, bytes_max);
     text.remove_prefix(piece.size());
-    add_entry(AnyValue::text(batch.scratch.keep(piece)), source, rules, batch, entries);
+    add_entry(AnyValue::text(keep(piece)), source, rules, batch, entries);
   }
 }
 
 void RecordMaker::add_entry(AnyValue body, Source& source, const Rules& rules, Batch& batch,
                             std::vector<Entry>& entries) const {
+  Progress& file = source.file->now;
+  ++file.records;
+  if (source.only_counts) return;
+  if (batch.kept.empty() || batch.kept.back() != file.facts) batch.kept.push_back(file.facts);
   Entry& entry = entries.emplace_back();
   entry.body = body;
   entry.observed_ns = static_cast<uint64_t>(options_.clock.wall().time_since_epoch().count());
-  for (const auto& [key, value] : source.facts->attributes)
+  for (const auto& [key, value] : file.facts->attributes)
     entry.attributes.push_back(batch.scratch, {key, AnyValue::text(value)});
-  for (const Entry& header : source.facts->of_header.entries)
+  for (const Entry& header : file.facts->of_header.entries)
     for (const otlp::KeyValue& each : header.attributes)
       put(batch.scratch, entry.attributes, each.key, each.value);
-  ++source.records;
   if (rules.arguments.include_file_record_number) {
     put(batch.scratch, entry.attributes, "log.file.record_number",
-        AnyValue::integer(static_cast<int64_t>(source.records)));
+        AnyValue::integer(static_cast<int64_t>(file.records)));
   }
   add_attributes(rules, entry, batch.scratch);
 }
 
 void RecordMaker::add_line(std::string_view line, Source& source, const Rules& rules, Batch& batch,
                            std::vector<Entry>& entries) {
-  bool is_header = rules.inspector->is_header(line);
-  if (is_header && !source.is_in_header) add_joined(source, rules, batch, entries);
-  if (is_header && !source.is_in_header && source.records > 0) {
-    // A header after records is that of the next file under this path. Other lines that look like
-    // one are records.
-    auto facts = rules.inspector->inspect(source.path);
-    is_header = facts->first_line == trim(line);
-    if (is_header) {
-      source.facts = std::move(facts);
-      batch.kept.push_back(source.facts);
-      source.records = 0;
+  if (Progress& file = source.file->now; file.facts == nullptr) {
+    if (rules.inspector->is_header(line)) {
+      if (file.header.size() + line.size() < header_text_max) (file.header += line) += '\n';
+      return;
     }
+    file.facts = rules.inspector->inspect(source.path, std::exchange(file.header, {}));
   }
-  source.is_in_header = is_header;
-  if (is_header) return;
   if (!rules.pattern) {
     const size_t before = entries.size();
     add_record(line, source, rules, batch, entries);
@@ -188,7 +224,7 @@ void RecordMaker::add_line(std::string_view line, Source& source, const Rules& r
     return;
   }
   (source.text += line) += '\n';
-  source.parts.emplace_back(line.size() + 1, batch.delivery);
+  source.parts.push_back({line.size() + 1, batch.delivery, line});
   source.unsearched += line.size() + 1;
   source.grown_at = options_.clock.steady();
   // Each search begins at the start of the text. If it waits until the text has doubled, the work
@@ -203,13 +239,15 @@ void RecordMaker::add_joined(Source& source, const Rules& rules, Batch& batch,
   if (std::exchange(source.unsearched, 0) == 0) return;
   const auto release = [&](size_t bytes) {
     while (bytes > 0 && !source.parts.empty()) {
-      auto& [size, delivery] = source.parts.front();
+      auto& [size, delivery, line] = source.parts.front();
+      line = {};  // It can't be read again by itself once a record has a part of it.
       if (delivery && delivery != batch.delivery &&
           (batch.released.empty() || batch.released.back() != delivery))
         batch.released.push_back(delivery);
       const size_t taken = std::min(size, bytes);
       size -= taken;
       bytes -= taken;
+      if (size == 1) delivery = nullptr;  // Only the newline is left.
       if (size == 0) source.parts.pop_front();
     }
   };
@@ -226,6 +264,9 @@ void RecordMaker::add_joined(Source& source, const Rules& rules, Batch& batch,
 }
 
 Result<> RecordMaker::receive(const LogBatch& lines) {
+  if (lines.entries.empty()) return {};
+  const FilePlace* const place = place_of(lines.delivery);
+  ASSERT(place != nullptr);
   if (rules()->has_memory) TRY(pass_on_refused());
   Batch batch;
   batch.delivery = lines.delivery;
@@ -233,26 +274,31 @@ Result<> RecordMaker::receive(const LogBatch& lines) {
   entries.reserve(lines.entries.size());
   std::shared_lock making(making_);
   const RulesPointer rules = this->rules();
-  const Series* labels = nullptr;
-  std::shared_ptr<Source> source;
-  {
-    std::unique_lock lock(sources_mutex_, std::defer_lock);
-    for (const LogEntry& line : lines.entries) {
-      if (line.labels != labels) {
-        if (source) add_joined(*source, *rules, batch, entries);
-        if (lock.owns_lock()) lock.unlock();
-        source = source_of(*line.labels, *rules);
-        labels = line.labels;
-        batch.kept.push_back(source->facts);
-        if (rules->has_memory) lock.lock();
-      }
-      add_line(line.line, *source, *rules, batch, entries);
+  const std::shared_ptr<Source> source = source_of(*lines.entries.front().labels);
+  std::unique_lock lock(sources_mutex_, std::defer_lock);
+  if (rules->has_memory) lock.lock();
+  go_to(*place, *source, *rules, batch, entries);
+  if (rules->has_memory) lock.unlock();
+  auto reached =
+      needs_earlier_lines(rules->arguments) ? count_earlier(*place, *source, *rules) : Result<>();
+  if (rules->has_memory) lock.lock();
+  if (reached) {
+    source->file->before = source->file->now;
+    source->file->now.offset = place->end;
+    for (const LogEntry& line : lines.entries) add_line(line.line, *source, *rules, batch, entries);
+    add_joined(*source, *rules, batch, entries);
+    std::vector<DeliveryPointer> holds;
+    for (Part& part : source->parts) {
+      if (part.line.data() == nullptr) continue;
+      hold_line(lines.delivery, {.line = std::exchange(part.line, {})}, holds);
+      part.delivery = holds.back();
     }
-    if (source) add_joined(*source, *rules, batch, entries);
   }
+  if (lock.owns_lock()) lock.unlock();
   rules->chain->process(entries, batch);
   making.unlock();
-  return pass_on(batch, rules->has_memory);
+  TRY(pass_on(batch, rules->has_memory));
+  return reached;
 }
 
 // Components that keep nothing can get the same lines again. Otherwise, the records wait here.
@@ -304,15 +350,15 @@ void RecordMaker::finish_waiting(const RulesPointer& rules, const Sources& sourc
     const Duration timeout = rules->arguments.force_flush_period;
     for (const auto& [path, source] : sources) {
       if (source->text.empty()) continue;
+      const SourceState state = source_state(source->parts.back().delivery);
       const bool is_due =
-          now == SteadyTime::max() || (timeout > 0s && now - source->grown_at >= timeout);
-      if (!is_due && source_state(source->parts.back().second) != SourceState::ended) continue;
-      batch.kept.push_back(source->facts);
-      add_record(source->text, *source, *rules, batch, entries);
-      for (auto& [size, delivery] : source->parts)
-        if (delivery) batch.released.push_back(std::move(delivery));
-      source->parts.clear();
-      source->text.clear();
+          timeout > 0s && now >= source->grown_at + timeout && state != SourceState::held_back;
+      if (!is_due && now != SteadyTime::max() && !has_stopped(state)) continue;
+      std::vector<DeliveryPointer> holds;
+      for (const Part& part : source->parts)
+        if (part.delivery) holds.push_back(part.delivery);
+      if (leave_to_next_run(holds, TextEnd::unknown)) source->text.clear();
+      end_record(*source, *rules, batch, entries);
     }
   }
   rules->chain->process(entries, batch);
@@ -320,15 +366,20 @@ void RecordMaker::finish_waiting(const RulesPointer& rules, const Sources& sourc
 }
 
 void RecordMaker::flush(SteadyTime now) {
-  if (!pass_on_refused()) return;
+  const bool is_end = now == SteadyTime::max();
+  if (!pass_on_refused() && !is_end) return;
   Batch batch;
   {
     const std::shared_lock making(making_);
     const RulesPointer rules = this->rules();
-    if (rules == nullptr || !rules->has_memory) return;
-    finish_waiting(rules, sources_, now, batch);
+    if (rules != nullptr && rules->has_memory) finish_waiting(rules, sources_, now, batch);
   }
   (void)pass_on(batch, true);  // Refused records wait.
+  if (!is_end) return;
+  // A delivery that is only dropped would count as acknowledged.
+  const std::lock_guard lock(sources_mutex_);
+  for (const Refused& records : std::exchange(refused_, {}))
+    if (records.delivery) records.delivery->fail();
 }
 
 void RecordMaker::forget_others(const std::vector<std::string>& followed) {

@@ -16,6 +16,7 @@
 #include "components/otelcol/receiver/filelog/arguments.h"
 #include "components/otelcol/receiver/filelog/file_facts.h"
 #include "components/otelcol/shared/receiving/forwarder.h"
+#include "components/shared/line_holds.h"
 #include "signals/logs_receiver.h"
 
 namespace alloy::otelcol::receiver_filelog {
@@ -48,15 +49,32 @@ class RecordMaker final : public LogsReceiver {
   };
   using RulesPointer = std::shared_ptr<const Rules>;
 
-  // A file as far as its records go.
+  // What the lines of one file have shown, up to an offset.
+  struct Progress {
+    int64_t offset = 0;
+    uint64_t records = 0;
+    std::string header;
+    std::string uncounted;                   // Counting has paused within this record.
+    std::shared_ptr<const FileFacts> facts;  // It is null until the header has ended.
+  };
+  struct File {
+    Progress now;
+    Progress before;  // The last batch began here, and may come again.
+  };
+  struct Part {
+    size_t bytes = 0;
+    DeliveryPointer delivery;
+    std::string_view line;  // The batch that is being received owns it. It is empty afterwards.
+  };
+  // The files under one path, as far as their records go.
   struct Source {
     std::string path;
-    std::shared_ptr<const FileFacts> facts;
-    bool is_in_header = false;
-    uint64_t records = 0;
+    std::map<std::weak_ptr<const void>, File, std::owner_less<>> files;
+    File* file = nullptr;  // The last lines were its.
+    bool only_counts = false;
     // Lines that belong to a record which may go on, and whose they are.
     std::string text;
-    std::deque<std::pair<size_t, DeliveryPointer>> parts;
+    std::deque<Part> parts;
     size_t unsearched = 0;  // Bytes at the end of the text in which no record was looked for yet.
     std::array<std::string, 2> cut_characters;  // They are those of stdout and stderr.
     SteadyTime grown_at;
@@ -73,7 +91,12 @@ class RecordMaker final : public LogsReceiver {
     const std::lock_guard lock(mutex_);
     return rules_;
   }
-  std::shared_ptr<Source> source_of(const Series& labels, const Rules& rules);
+  std::shared_ptr<Source> source_of(const Series& labels);
+  Result<> count_earlier(const FilePlace& place, const Source& source, const Rules& rules);
+  void go_to(const FilePlace& place, Source& source, const Rules& rules, operators::Batch& batch,
+             std::vector<operators::Entry>& entries);
+  void end_record(Source& source, const Rules& rules, operators::Batch& batch,
+                  std::vector<operators::Entry>& entries) const;
   void add_line(std::string_view line, Source& source, const Rules& rules, operators::Batch& batch,
                 std::vector<operators::Entry>& entries);
   // Looks for records in what was added since the last time.

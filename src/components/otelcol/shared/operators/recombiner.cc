@@ -63,7 +63,7 @@ void Recombiner::add(Entry& entry, bool is_match, Batch& batch) {
 }
 
 void Recombiner::flush(SteadyTime now, Batch& batch) {
-  joiner_.flush(now, [&](Joiner::Group& group) { pass_on(group, batch); });
+  joiner_.flush({now}, [&](Joiner::Group& group) { pass_on(group, batch); });
 }
 
 }  // namespace alloy::otelcol::operators

@@ -118,7 +118,8 @@ std::vector<Archive> find_archives(const RotationContext& around, int64_t writte
       Listing archives;
       for (const DirectoryEntry& entry : candidates(listing, name)) {
         const auto [original, compression] = split_ending(entry.name);
-        if (compression != Compression::none && is_rotated_name(name, original))
+        if (compression != Compression::none &&
+            (original == name || is_rotated_name(name, original)))
           archives.push_back(entry);
       }
       return archives;
@@ -173,6 +174,7 @@ RotationContext find_context(Directories& directories, const std::string& path) 
   const std::string folder = folder_of(around.paths.back());
   const std::string name(name_in(around.paths.back()));
   const auto beside = directories.list(folder);
+  if (name == "current" && has_rotated(*beside, "@")) around.paths.push_back(folder + "@");
   // Rotated files beside the log may be left over from the time before `olddir`.
   const bool has_own = has_rotated(*beside, name);
   constexpr int folders_max = 100;
@@ -205,7 +207,10 @@ size_t count_rotated(Directories& directories, const std::string& path) {
   for (const std::string& each : around.paths) {
     const auto listing = directories.list(folder_of(each));
     for (const DirectoryEntry& entry : candidates(*listing, name_in(each)))
-      if (is_rotated_name(name_in(each), split_ending(entry.name).first)) ++count;
+      if (const auto [name, compression] = split_ending(entry.name);
+          is_rotated_name(name_in(each), name) ||
+          (name == name_in(each) && compression != Compression::none))
+        ++count;
   }
   return count;
 }
@@ -293,7 +298,12 @@ FoundFile ArchiveReader::content(const std::function<bool()>& is_stopped) {
   info.size = *size_;
   info.born_ns = info.modified_ns;
   info.is_birth_known = true;
-  return {.path = archive_.file.path, .info = info, .packed = this};
+  const auto times = inspect(archive_.file.file.get());
+  const bool has_kept_time = times && times->is_birth_known && times->modified_ns < times->born_ns;
+  return {.path = archive_.file.path,
+          .info = info,
+          .packed = this,
+          .kept_time_ns = has_kept_time ? times->modified_ns : 0};
 }
 
 Result<FoundFile> ArchiveReader::unpack(int64_t position, const std::string& folder,

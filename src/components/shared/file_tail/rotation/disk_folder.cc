@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <limits>
+#include <unistd.h>
 
 #include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/rotation/rotation_evidence.h"
@@ -10,8 +11,15 @@
 namespace alloy::file_tail {
 namespace {
 
+// logrotate, Logback and log4j make app.1.log, while workers are rather called app-1.log.
+bool has_counter_between_dots(std::string_view name, const Folder& folder) {
+  const std::string_view stem = name.substr(0, name.rfind('.'));
+  return has_small_counter(name, folder) &&
+         stem.substr(0, stem.find_last_not_of("0123456789") + 1).ends_with('.');
+}
+
 // The logs of two instances of a program begin with the same lines. So unless more than that is
-// compared, a copy needs a name that fits, and must have been written all at once.
+// compared, a copy needs a name that fits, and a plain one must have been written all at once.
 bool may_be_copy(const FoundFile& file, int64_t compared, Folder& folder) {
   const std::string_view name = name_before_compression(file.path);
   if (compared >= header_bytes_max || is_clearly_rotated(name, folder)) return true;
@@ -21,7 +29,8 @@ bool may_be_copy(const FoundFile& file, int64_t compared, Folder& folder) {
   };
   return std::ranges::none_of(folder.own_names(), adds_port_or_process) &&
          !folder.is_excluded(file) && !folder.is_being_written(file) &&
-         file.info.modified_ns <= file.info.born_ns + second_ns;
+         (name != name_in(file.path) || has_counter_between_dots(name, folder) ||
+          file.info.modified_ns <= file.info.born_ns + second_ns);
 }
 
 // The archive of a copy may get the time of the log, which is older than the copy.
@@ -80,6 +89,54 @@ bool DiskFolder::prepare_search() {
 
 void DiskFolder::find_paths() {
   paths_ = find_context(turn_.environment.directories, turn_.key.path).paths;
+  if (numbered_name().empty() && !turn_.is_compressed()) learn_numbered_name();
+}
+
+// app.1.log may be the log of another worker, until such a file turns out to have this one's text.
+void DiskFolder::learn_numbered_name() {
+  for (const std::string& path : paths_) {
+    const auto pick = [&, own = name_in(path)](const Listing& listing) {
+      Listing numbered;
+      for (const DirectoryEntry& entry : with_prefix(listing, own.substr(0, own.rfind('.')))) {
+        const std::string_view name = name_before_compression(entry.name);
+        if (has_small_counter(name, *this) && !is_clearly_rotated(name, *this))
+          numbered.push_back(entry);
+      }
+      return numbered;
+    };
+    const auto found = open_all(turn_.environment.directories, folder_of(path), pick,
+                                [this](const FoundFile& file) { return has_content_of_log(file); });
+    if (!found.empty())
+      return turn_.state.set_numbered_name(name_before_compression(found.front().path));
+  }
+}
+
+bool DiskFolder::has_content_of_log(const FoundFile& found) {
+  const Compression compression = compression_by_name(found.path);
+  std::optional<ArchiveReader> archive;
+  if (compression != Compression::none)
+    archive.emplace(
+        Archive{{found.path, Descriptor(::dup(found.file.get())), found.info}, compression});
+  const auto log = open_file(turn_.key.path);
+  return std::ranges::any_of(turn_.marks().find(turn_.key), [&](ReadMark mark) {
+    const Identity read = mark.identity();
+    if (mark.is_only_known()) return false;
+    if (is_same_file(found, read)) return !turn_.state.is_at_path(found.info.inode);
+    // What was unpacked has the time of its archive, which may be rounded up.
+    if (std::max(found.info.born_ns, archive ? found.info.modified_ns + second_ns : 0) <
+        read.born_ns)
+      return false;
+    // While the log still has the text, it may be a banner that two workers begin with. Then only
+    // the usual name of a copy counts, which may also lack the last lines.
+    const bool is_in_log = log && Print::of_file(log->get(), read.print.end()) == read.print;
+    if (is_in_log && !has_counter_between_dots(name_before_compression(found.path), *this))
+      return false;
+    const bool has_text =
+        archive ? archive->has_content_of(read)
+                : has_content_of(found, read) ||
+                      (is_in_log && found.text_size() > 0 && is_beginning_of(found, log->get()));
+    return has_text && may_be_copy(found, std::min(read.print.end(), found.info.size), *this);
+  });
 }
 
 std::vector<std::string> DiskFolder::own_names() const {
@@ -139,7 +196,8 @@ bool DiskFolder::is_of_other_log(const FoundFile& found) {
   // app.log.1 stays the past of app.log, even if another component collects the rotated files.
   const std::string_view name = name_before_compression(found.path);
   const auto is_past_of = [&](const std::string& own) {
-    return name.starts_with(own) && is_clearly_rotated_name(own, name);
+    return (name.starts_with(own) || has_counter_between_dots(name, *this)) &&
+           is_clearly_rotated_name(own, name, numbered_name());
   };
   if (std::ranges::any_of(own_names(), is_past_of) &&
       (found.info.changed_ns > found.info.modified_ns || !is_being_written(found)))
@@ -181,8 +239,9 @@ std::optional<FoundFile> DiskFolder::unpack_rest(const KnownFile& file, const Fi
     ArchiveReader reader(std::move(archive));
     if (!reader.has_content_of(file.identity)) continue;
     if (!is_it(reader.content(environment.is_stopped)) && !environment.is_stopped()) continue;
-    auto unpacked = reader.unpack(file.position - file.unsettled_bytes, environment.data_folder,
-                                  environment.is_stopped);
+    const int64_t from =
+        turn_.settings->read.reads_earlier ? 0 : file.position - file.unsettled_bytes;
+    auto unpacked = reader.unpack(from, environment.data_folder, environment.is_stopped);
     if (unpacked) return *std::move(unpacked);
     const ErrorKind kind = unpacked.error().kind();
     turn_.is_hindered = kind == ErrorKind::full || kind == ErrorKind::stopped;
@@ -200,6 +259,8 @@ std::vector<Unread> DiskFolder::unpack_unread(const Window& window, const Unread
     const FoundFile& file = archive.file;
     const int64_t packed_size = file.info.size;
     if (file.info.is_birth_known && file.info.born_ns < window.after_ns) continue;
+    // Under the log's own name, only known content counts.
+    if (std::ranges::count(own_names(), name_before_compression(file.path)) > 0) continue;
     const auto& is_target = turn_.settings->is_compressed_target;
     if (is_target && is_target(file.path) &&
         (!is_clearly_rotated(name_before_compression(file.path), *this) || is_read_elsewhere(file)))
@@ -212,7 +273,8 @@ std::vector<Unread> DiskFolder::unpack_unread(const Window& window, const Unread
     if (offset && is_unwanted) {
       count_lost(content, content.info.size - *offset, "it is excluded");
     } else if (offset) {
-      auto unpacked = reader.unpack(*offset, environment.data_folder, environment.is_stopped);
+      auto unpacked = reader.unpack(turn_.settings->read.reads_earlier ? 0 : *offset,
+                                    environment.data_folder, environment.is_stopped);
       if (unpacked)
         unread.push_back({*std::move(unpacked), *offset});
       else

@@ -19,7 +19,7 @@ class DiskFolder final : public Folder {
   // Tells whether files can be opened and marked for a search. Otherwise, missing files would count
   // as gone, so the search has to wait.
   bool prepare_search();
-  // Looks for the folder with rotated files again: the first rotation may make it.
+  // Looks again where rotated files go and what they are called: only a rotation shows it.
   void find_paths();
   RotationContext around() const { return {turn_.environment.directories, paths_}; }
   // Counts the archives of unknown formats that were written after a file was last read.
@@ -29,6 +29,7 @@ class DiskFolder final : public Folder {
   void drop_listing() { neighbours_.reset(); }
 
   std::vector<std::string> own_names() const override;
+  std::string numbered_name() const override { return turn_.state.numbered_name(); }
   std::optional<FoundFile> find_renamed(const Identity& identity) override;
   std::optional<FoundFile> find_copy(
       const CopyWanted& wanted, const std::function<bool(const FoundFile&)>& is_alike) override;
@@ -47,6 +48,8 @@ class DiskFolder final : public Folder {
 
  private:
   void count_lost(const FoundFile& file, int64_t bytes, std::string_view why);
+  void learn_numbered_name();
+  bool has_content_of_log(const FoundFile& found);
   bool is_of_other_log(const FoundFile& found);
 
   Turn& turn_;

@@ -24,8 +24,15 @@ bool FileChain::has(ReadMark mark) const {
 
 ReadHistory FileChain::history() const {
   ReadHistory history{.is_compressed = turn_.is_compressed()};
-  for (const auto& file : files_) history.files.push_back(file->known());
-  for (const ReadMark mark : finished_) history.finished.push_back(mark.identity());
+  for (const auto& file : files_) {
+    history.files.push_back(file->known());
+    if (file != files_.back())
+      history.modified_ns = std::max(history.modified_ns, file->modified_ns());
+  }
+  for (const ReadMark mark : finished_) {
+    history.finished.push_back(mark.identity());
+    history.modified_ns = std::max(history.modified_ns, mark.modified_ns());
+  }
   return history;
 }
 
@@ -40,7 +47,7 @@ void FileChain::append(ReadMark mark) {
 
 bool FileChain::load() {
   ReadMarks& marks = turn_.marks();
-  const std::vector<ReadMark> known = marks.find(turn_.key);
+  std::vector<ReadMark> known = marks.find(turn_.key);
   if (known.empty()) return false;
   if (!marks.agree(known.back(), published_position(turn_.environment.positions, turn_.key))) {
     turn_.logger().info("positions.yml was changed by somebody else", {{"path", turn_.key.path}});
@@ -53,6 +60,7 @@ bool FileChain::load() {
     else
       append(mark);
   }
+  if (known.back().handed_on_ns() != 0) known.back().set_handed_on_ns(0);
   turn_.state.set_current(known.back());
   return true;
 }
@@ -63,6 +71,10 @@ bool FileChain::load_from_other_labels() {
   for (const auto& [other, position] : positions.all_of(turn_.key.path)) {
     if (other.labels == turn_.key.labels || turn_.environment.is_target_key(other)) continue;
     const std::vector<ReadMark> known = marks.find(other);
+    if (known.empty() && !positions.get(turn_.key) && !turn_.settings->has_legacy_positions) {
+      positions.put(turn_.key, position);  // Another program has left it.
+      positions.remove(other);
+    }
     if (known.empty() || !marks.agree(known.back(), published_position(positions, other))) continue;
     for (const ReadMark mark : known) marks.move(mark, turn_.key);
     positions.remove(other);
@@ -198,6 +210,7 @@ void FileChain::drop(LogFile& file, std::string_view why) {
   turn_.logger().warn(
       why,
       {{"path", turn_.key.path}, {"inode", file.inode().number}, {"position", file.position()}});
+  turn_.counters.lost_bytes += static_cast<uint64_t>(turn_.marks().undelivered_bytes(file.mark()));
   finish(file);
 }
 

@@ -36,7 +36,10 @@ std::vector<ReadMark> marks_of(const FoundFile& file, ReadMarks& marks) {
 std::shared_ptr<const FileTable::Section> FileTable::add(Section section) {
   auto added = std::make_shared<const Section>(std::move(section));
   const MutexLock lock(mutex_);
-  std::erase_if(sections_, [](const auto& other) { return other.expired(); });
+  std::erase_if(sections_, [&](const auto& entry) {
+    const auto other = entry.lock();
+    return other == nullptr || other->marks == added->marks;
+  });
   sections_.push_back(added);
   return added;
 }

@@ -1,17 +1,21 @@
 // The table of the files that all components of the program read or ask for. A target consults it
 // before it takes a file for its own past, so that it sends no other log under its labels.
 //
-// The marks stay with their components: two of them may send one file to different places.
+// Two components may send one file to different places, so each has marks of its own. When a file
+// leaves one component for another, as by a rename of the component, its marks follow it.
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "base/clock.h"
 #include "base/mutex.h"
-#include "components/shared/file_tail/rotation/read_marks.h"
 #include "components/shared/file_tail/rotation/rotated_files.h"
+#include "components/shared/file_tail/rotation/stored_positions.h"
 #include "signals/targets.h"
 
 namespace alloy::file_tail {
@@ -19,16 +23,40 @@ namespace alloy::file_tail {
 // Thread-safe.
 class FileTable {
  public:
+  // The components have their folders below `storage`.
+  explicit FileTable(std::string storage = {}, const outgoing::StoredData* stored = nullptr)
+      : storage_(std::move(storage)), stored_(stored) {}
+
   // A component's part of the table.
   struct Section {
     std::shared_ptr<ReadMarks> marks;
     // Tells whether its targets name the path. It may be called after the component has ended.
     std::function<bool(const std::string& path)> asks_for;
+    std::shared_ptr<PositionsFile> positions = nullptr;
+    std::string folder = {};
+    // Tells whether a target still reads the path. It is only called until leave().
+    std::function<bool(const std::string& path)> reads = {};
+    int64_t begun_ns = 0;      // The component was made at this time,
+    int64_t announced_ns = 0;  // and got these targets at that one.
   };
   // The section stays in the table as long as the result lives.
   [[nodiscard]] std::shared_ptr<const Section> add(Section section);
+  // The component has stopped. Others may go on from what it has left in its folder.
+  void leave(const Section& section);
 
-  // The same for the patterns of a local.file_match, whose targets only name files that exist.
+  // A path that a component is about to read, with the outcome of hand_over().
+  struct Claim {
+    PositionKey key;
+    std::optional<FileInfo> file;
+    Duration waited = Duration::zero();
+    bool has_to_wait = false;
+    std::string from = {};  // It names the folder whose marks were taken.
+  };
+  // Gives `heir` the marks of components that have read these paths and no longer ask for them.
+  // Blocks.
+  void hand_over(const Section& heir, std::vector<Claim>& claims);
+
+  // Like add(), for the patterns of a local.file_match, whose targets only name files that exist.
   [[nodiscard]] std::shared_ptr<const TargetList> add_patterns(TargetList patterns);
   std::vector<TargetList> patterns() const;
 
@@ -43,7 +71,22 @@ class FileTable {
 
  private:
   std::vector<std::shared_ptr<const Section>> sections() const;
+  void find_left_folders(const std::string& root) REQUIRES(handover_mutex_);
+  void note_left(const std::string& folder, const StoredPositions& stored)
+      REQUIRES(handover_mutex_);
+  std::vector<const Section*> open_left(Claim& claim, std::map<std::string, Section>& opened)
+      REQUIRES(handover_mutex_);
 
+  const std::string storage_;
+  const outgoing::StoredData* const stored_;
+  Mutex handover_mutex_;  // It is taken first.
+  std::set<std::string> searched_ GUARDED_BY(handover_mutex_);
+  // Folders without a component stay closed until one of their ReadMarks::keys() is claimed.
+  struct Left {
+    std::string folder;
+    std::vector<uint64_t> keys;  // They are sorted.
+  };
+  std::vector<Left> left_ GUARDED_BY(handover_mutex_);  // Older ones come first.
   mutable Mutex mutex_;
   std::vector<std::weak_ptr<const Section>> sections_ GUARDED_BY(mutex_);
   std::vector<std::weak_ptr<const TargetList>> patterns_ GUARDED_BY(mutex_);

@@ -34,6 +34,8 @@ class Folder {
 
   // The name of the file under the path, and the name that it leads to if it is a link.
   virtual std::vector<std::string> own_names() const = 0;
+  // Returns a name such as app.1.log if the log's content has turned up under it, or an empty text.
+  virtual std::string numbered_name() const { return {}; }
   // These three are as in rotated_files.h.
   virtual std::optional<FoundFile> find_renamed(const Identity& identity) = 0;
   virtual std::optional<FoundFile> find_copy(

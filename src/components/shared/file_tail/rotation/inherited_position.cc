@@ -13,6 +13,7 @@ struct Inherited {
   int64_t offset = 0;
   int64_t saved_ns = 0;
   bool is_replaced = false;  // The file that was under the path then has left it.
+  bool fits_log = false;     // The file under the path has the end of a line there.
 };
 
 KnownFile read_up_to(const FoundFile& file, int64_t offset, int64_t modified_ns) {
@@ -30,7 +31,11 @@ std::optional<KnownFile> find_owner(const Inherited& position, Turn& turn, DiskF
   const int64_t offset = position.offset;
   const int64_t saved = position.saved_ns;
   const auto is_other = [&](const FoundFile& file) {
-    return !is_clearly_rotated(name_before_compression(file.path), folder);
+    const std::string_view name = name_before_compression(file.path);
+    if (is_clearly_rotated(name, folder)) return false;
+    return (position.fits_log && !position.is_replaced) || !has_small_counter(name, folder) ||
+           folder.is_being_written(file) || folder.is_excluded(file) ||
+           !turn.environment.positions.all_of(file.path).empty();
   };
   std::vector<Archive> archives = find_archives(folder.around(), no_time_limit, saved);
   std::erase_if(archives, [&](const Archive& each) { return is_other(each.file); });
@@ -76,7 +81,9 @@ bool mark_inherited_position(Turn& turn, const FoundFile* at_path, DiskFolder& f
     return false;
   const int64_t born = at_path != nullptr ? at_path->info.born_ns : no_time_limit;
   folder.find_paths();
-  const auto owner = find_owner({offset, saved, born > saved}, turn, folder);
+  const auto owner = find_owner(
+      {offset, saved, born > saved, at_path != nullptr && ends_line_at(*at_path, offset)}, turn,
+      folder);
   turn.is_hindered = turn.environment.is_stopped();
   if (turn.is_hindered || (!owner && (at_path == nullptr || is_same_log(*at_path, offset, saved))))
     return false;
@@ -94,6 +101,7 @@ bool mark_inherited_position(Turn& turn, const FoundFile* at_path, DiskFolder& f
   if (!mark) return false;
   mark->set_print(file.identity.print);
   mark->set_modified_ns(file.modified_ns);
+  folder.find_paths();
   return true;
 }
 

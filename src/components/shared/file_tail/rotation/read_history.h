@@ -54,6 +54,9 @@ struct ReadHistory {
   std::vector<Identity> finished = {};
   bool is_compressed = false;
   bool was_missing = false;  // The path has had no file since the last one was there.
+  int64_t modified_ns = 0;   // No file but the last is known to have changed after this time.
+  // After a restart, text that was written from this time on is in none of them.
+  int64_t new_from_ns = no_time_limit;
 
   const KnownFile& last() const { return files.back(); }
   bool is_reading(const FoundFile& found) const {

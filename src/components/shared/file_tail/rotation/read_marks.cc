@@ -5,6 +5,7 @@
 #include <cstring>
 #include <fcntl.h>
 #include <filesystem>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <unistd.h>
 #include <xxhash.h>
@@ -31,9 +32,24 @@ Result<std::unique_ptr<ReadMarks>> ReadMarks::open(const std::string& path,
                                                    uint64_t boot) {
   Descriptor file(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (!file) return std::unexpected(Error::from_errno("open " + path));
+  ::flock(file.get(), LOCK_SH | LOCK_NB);
   std::unique_ptr<ReadMarks> marks(new ReadMarks(path, std::move(file)));
   TRY(marks->load(positions_text, boot));
   return marks;
+}
+
+bool ReadMarks::is_in_use(const std::string& path) {
+  const auto file = open_file(path);
+  return file && ::flock(file->get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+}
+
+uint64_t ReadMarks::key_of(std::string_view path) { return hash(path); }
+
+std::vector<uint64_t> ReadMarks::keys() {
+  std::vector<uint64_t> keys;
+  const std::lock_guard lock(mutex_);
+  for (const auto& [path, record] : by_path_) keys.insert(keys.end(), {path, record->inode});
+  return keys;
 }
 
 uint64_t ReadMarks::this_boot() {
@@ -155,6 +171,42 @@ std::vector<Range> ReadMarks::delivered(ReadMark mark) {
   return ranges;
 }
 
+int64_t ReadMarks::undelivered_bytes(ReadMark mark) {
+  int64_t bytes = mark.is_finished() ? 0 : mark.print().end() - mark.offset();
+  for (const Range& range : delivered(mark)) bytes -= range.end - range.begin;
+  return std::max<int64_t>(bytes, 0);
+}
+
+Result<> ReadMarks::copy(ReadMarks& other, const std::vector<ReadMark>& marks,
+                         const PositionKey& key) {
+  {
+    const std::lock_guard lock(mutex_);
+    while (free_.size() < marks.size()) TRY(add_free_block());
+  }
+  for (const ReadMark mark : find(key)) free(mark);
+  for (const ReadMark mark : marks) {
+    std::array<uint64_t, sizeof(ReadMark::Record) / sizeof(uint64_t)> words = {};
+    for (size_t i = 0; i < words.size(); ++i)
+      words[i] = ReadMark::load(reinterpret_cast<uint64_t*>(mark.record_)[i]);
+    auto record = std::bit_cast<ReadMark::Record>(words);
+    record.path = hash(key.path);
+    record.labels = hash(key.labels);
+    record.publishing = record.offset;
+    TRY(const ReadMark added, add_record(record));
+    for (const Range& range : other.delivered(mark)) add_delivered(added, range);
+  }
+  return {};
+}
+
+void ReadMarks::succeed(ReadMarks& other) {
+  if (first_run_ns_ < opened_ns_) return;
+  first_run_ns_ = other.first_run_ns_.load();
+  last_run_ns_ = other.last_run_ns_.load();
+  ReadMark::store(header().begun_ns, ReadMark::as_bits(first_run_ns_));
+  if (inherited_ns() == 0)
+    ReadMark::store(header().modified_ns, ReadMark::as_bits(other.inherited_ns()));
+}
+
 // Both have just been opened, so no other thread uses them.
 Result<> ReadMarks::absorb(ReadMarks& other) {
   std::map<uint64_t, const ReadMark::Record*> in_order;
@@ -229,6 +281,7 @@ Result<> ReadMarks::keep_file() {
                begin) == MAP_FAILED)
       return std::unexpected(Error::from_errno("mmap " + path_));
   }
+  ::flock(fresh.get(), LOCK_SH | LOCK_NB);
   file_ = std::move(fresh);
   return {};
 }
@@ -344,8 +397,8 @@ std::vector<ReadMark> ReadMarks::find_beginning(std::string_view beginning) {
 int64_t ReadMarks::new_since_ns() {
   constexpr int64_t discovery_ns = std::chrono::nanoseconds(discovery_time_max).count();
   const int64_t now = file_time_now();
-  const int64_t watched = now - opened_ns_ < discovery_ns ? last_run_ns_ : now;
-  return std::max(first_run_ns_, watched - discovery_ns);
+  const int64_t watched = now - opened_ns_ < discovery_ns ? last_run_ns_.load() : now;
+  return std::max(first_run_ns_.load(), watched - discovery_ns);
 }
 
 bool ReadMarks::has_path(ReadMark mark, std::string_view path) const {

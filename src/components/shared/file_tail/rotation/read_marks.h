@@ -97,6 +97,14 @@ class ReadMark {
     return published() == position || publishing() == position;
   }
 
+  // Another component has gone on from this mark at that time, or 0. It is stored as a position
+  // that no file has, which earlier releases ignore.
+  int64_t handed_on_ns() const { return publishing() < unpublished ? ~publishing() : 0; }
+  void set_handed_on_ns(int64_t time) { set_publishing(~time); }
+  bool has_labels_of(ReadMark other) const {
+    return load(record_->labels) == load(other.record_->labels);
+  }
+
  private:
   friend class ReadMarks;
   struct Record {
@@ -176,6 +184,16 @@ class ReadMarks {
   // Takes over the marks of another file. They replace those of the same paths.
   Result<> absorb(ReadMarks& other);
 
+  // Replaces the marks of a target by copies of another component's.
+  Result<> copy(ReadMarks& other, const std::vector<ReadMark>& marks, const PositionKey& key);
+  // In its first run, a component counts files as new if the one that it replaces would have.
+  void succeed(ReadMarks& other);
+  // Tells whether this process or another one has the file open. Blocks.
+  static bool is_in_use(const std::string& path);
+  // Returns the hash of the path and the number of the inode of each mark.
+  std::vector<uint64_t> keys();
+  static uint64_t key_of(std::string_view path);
+
   // Ranges beyond a mark's offset may have been delivered while a line before them is held back.
   // They are noted as far as there is room, so that a kill doesn't repeat them.
   static constexpr size_t delivered_max = 1024;
@@ -184,6 +202,8 @@ class ReadMarks {
   bool trim_delivered(ReadMark mark);
   // Returns them from the last to the first.
   std::vector<Range> delivered(ReadMark mark);
+  // Returns how much of an unfinished file was read but not delivered.
+  int64_t undelivered_bytes(ReadMark mark);
 
   // The marks of a target, older ones first.
   std::vector<ReadMark> find(const PositionKey& key);
@@ -237,9 +257,9 @@ class ReadMarks {
   Descriptor file_;
   bool is_unchanged_ = false;  // positions.yml, since it was written here.
   int64_t opened_ns_ = 0;
-  int64_t first_run_ns_ = 0;
-  int64_t last_run_ns_ = 0;  // The run before this one ended at about this time.
-  std::mutex mutex_;         // Guards everything below.
+  std::atomic<int64_t> first_run_ns_ = 0;
+  std::atomic<int64_t> last_run_ns_ = 0;  // The run before this one ended at about this time.
+  std::mutex mutex_;                      // Guards everything below.
   std::vector<Block> blocks_;
   std::vector<ReadMark::Record*> free_;
   uint64_t next_sequence_ = 1;

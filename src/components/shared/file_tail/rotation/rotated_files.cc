@@ -76,6 +76,12 @@ bool has_year(std::string_view text) {
   return false;
 }
 
+// runit, s6 and daemontools rename `current` to @, a time in 24 hexadecimal digits, and .s or .u.
+bool is_supervised_name(std::string_view original, std::string_view name) {
+  return original == "@" && name.size() == 27 && name.starts_with("@4") &&
+         (name.ends_with(".s") || name.ends_with(".u"));
+}
+
 bool is_separator(char c) { return c == '.' || c == '-' || c == '_'; }
 
 // Returns the original name in logback's name for a file that is about to be compressed: the name,
@@ -157,6 +163,7 @@ bool is_rotated_name(std::string_view original, std::string_view name) {
     const bool is_number = is_separator(draft.back());
     return is_rotated_name(original, is_number ? name.substr(0, draft.size() + 1) : draft);
   }
+  if (is_supervised_name(original, name)) return true;
   if (name.size() <= original.size()) return false;
   if (name.starts_with(original) && is_separator(name[original.size()]))
     return is_rotation_mark(name.substr(original.size() + 1)) ||
@@ -171,9 +178,11 @@ bool is_rotated_name(std::string_view original, std::string_view name) {
   return name.size() > 1 && is_separator(name.front()) && is_rotation_mark(name.substr(1));
 }
 
-bool is_clearly_rotated_name(std::string_view original, std::string_view name) {
+bool is_clearly_rotated_name(std::string_view original, std::string_view name,
+                             std::string_view numbered) {
   constexpr size_t counter_digits_max = 3;
   if (!is_rotated_name(original, name)) return false;
+  if (is_supervised_name(original, name) || have_same_scheme(name, numbered)) return true;
   if (name.ends_with(".backup") || !without_draft_mark(name).empty()) return true;
   const bool is_behind = name.starts_with(original);
   std::string_view mark = name.substr(is_behind ? original.size() : original.rfind('.'));
@@ -190,6 +199,7 @@ bool is_clearly_rotated_name(std::string_view original, std::string_view name) {
 }
 
 bool have_same_scheme(std::string_view left, std::string_view right) {
+  if (is_supervised_name("@", left)) return is_supervised_name("@", right);
   while (true) {
     const size_t left_digits = skip_digits(left);
     const size_t right_digits = skip_digits(right);
@@ -209,6 +219,7 @@ std::vector<std::string> original_names(std::string_view rotated) {
   const auto add = [&](std::string name) {
     if (is_rotated_name(name, rotated)) names.push_back(std::move(name));
   };
+  if (is_supervised_name("@", rotated)) return {"current"};
   const size_t dot = rotated.rfind('.');
   for (size_t i = 1; i < rotated.size(); ++i) {
     if (!is_separator(rotated[i])) continue;

@@ -31,6 +31,8 @@ struct FoundFile {
   std::optional<std::string_view> text = std::nullopt;
   // The same for the content of an archive. Its ArchiveReader owns it.
   ByteSource* packed = nullptr;
+  int64_t kept_time_ns =
+      0;  // An archive has kept this time of its original. 0 means that it hasn't.
 
   Bytes bytes() const {
     if (packed != nullptr) return Bytes(*packed);
@@ -44,8 +46,10 @@ struct FoundFile {
 // compression under a special name do.
 bool is_rotated_name(std::string_view original, std::string_view name);
 // Tells whether only a rotation is likely to give this name: app.log.1 or app-2024-01-31.log, but
-// not app-2.log or app.log.8443, which may be the logs of other workers or ports.
-bool is_clearly_rotated_name(std::string_view original, std::string_view name);
+// not app-2.log or app.log.8443, which may be the logs of other workers or ports, unless the log is
+// known to get names like `numbered`.
+bool is_clearly_rotated_name(std::string_view original, std::string_view name,
+                             std::string_view numbered = {});
 // Tells whether two names differ only as those of one rotation do: in their digits.
 bool have_same_scheme(std::string_view left, std::string_view right);
 // The names that a file may have been rotated away from.

@@ -83,7 +83,12 @@ std::optional<FoundFile> find_rest(const ReadHistory& history, const KnownFile& 
   ReadHistory others = history;
   others.files.erase(others.files.begin() + (&file - history.files.data()));
   const auto is_it = [&](const FoundFile& found) {
-    return !others.is_reading(found) && known_part(others, found) < found.text_size() &&
+    // Earlier files may have had the same text, but not at the same time.
+    const bool has_its_time = found.kept_time_ns > history.modified_ns + file_time_grain_ns &&
+                              found.kept_time_ns / 1000 == file.modified_ns / 1000 &&
+                              found.info.size == file.position;
+    return !others.is_reading(found) &&
+           (has_its_time || known_part(others, found) < found.text_size()) &&
            (!is_wanted || is_wanted(found));
   };
   const bool has_time =
@@ -174,6 +179,9 @@ Finding after_replacement(ReadHistory history, const FoundFile& at_path, WaitMod
 Finding after_restart(ReadHistory history, const FoundFile* at_path,
                       std::vector<FoundFile> rewritten, Folder& folder) {
   KnownFile& last = history.files.back();
+  if (last.modified_ns != 0)
+    history.new_from_ns =
+        std::max({history.modified_ns, last.modified_ns, last.begun_ns()}) + file_time_grain_ns;
   const bool is_begun_alike = at_path != nullptr && has_begun_alike(history, *at_path, folder);
   if (folder.is_cut_short()) return {};
   if (at_path != nullptr && !is_begun_alike && is_still_at_path(history, *at_path, folder))
@@ -202,6 +210,8 @@ Finding after_restart(ReadHistory history, const FoundFile* at_path,
   }
   if (rest) {
     assume_open_in(last, *rest);
+    history.new_from_ns =
+        std::max(history.new_from_ns, rest->info.modified_ns + file_time_grain_ns);
     if (last.is_untouched()) last.identity.head = Head::of_file(rest->bytes(), rest->info.size);
   }
   finding.unread = find_all_unread(history, window, at_path, rewritten, folder);
@@ -260,7 +270,8 @@ bool has_begun_alike(const ReadHistory& history, const FoundFile& at_path, Folde
   const auto goes_on_differently = [&](const FoundFile& other) {
     return other.info.changed_ns >= last.seen_ns &&
            is_clearly_rotated(name_before_compression(other.path), folder) &&
-           other.text_size() > last.position && !is_beginning_of(other, at_path.bytes());
+           ((other.text_size() > last.position && !is_beginning_of(other, at_path.bytes())) ||
+            (at_path.info.modified_ns >= history.new_from_ns && is_written_again(other, at_path)));
   };
   return find_rest(history, last, {.except = at_path.info.inode}, folder, goes_on_differently)
       .has_value();

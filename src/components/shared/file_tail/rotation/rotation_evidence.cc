@@ -20,7 +20,7 @@ bool is_outside_of_scheme(std::string_view name) {
 
 bool is_clearly_rotated(std::string_view name, const Folder& folder) {
   return std::ranges::any_of(folder.own_names(), [&](const std::string& own) {
-    return is_clearly_rotated_name(own, name);
+    return is_clearly_rotated_name(own, name, folder.numbered_name());
   });
 }
 
@@ -39,7 +39,9 @@ bool RotationEvidence::admits(const FoundFile& file) {
 bool RotationEvidence::was_under_path(const FoundFile& file) {
   const std::string_view name = name_in(file.path);
   const FileInfo& info = file.info;
-  const bool is_clear = is_clearly_rotated(name, folder_);
+  // Even if the log becomes app-1.log, a live app-2.log is that of another worker.
+  const bool is_numbered = have_same_scheme(name, folder_.numbered_name());
+  const bool is_clear = !is_numbered && is_clearly_rotated(name, folder_);
   const std::optional<Place>& last = place();
   const bool is_renamed = last && last->renamed;
 
@@ -69,7 +71,8 @@ bool RotationEvidence::was_under_path(const FoundFile& file) {
 // The times of an archive are those of its compression, so only its name can be compared.
 bool RotationEvidence::admits_archive(const FoundFile& archive) {
   const std::string_view name = name_before_compression(archive.path);
-  if (is_clearly_rotated(name, folder_)) return true;
+  if (is_clearly_rotated(name, folder_) && !have_same_scheme(name, folder_.numbered_name()))
+    return true;
   // Without the last file, a small counter has to do: a live log is not compressed under its name.
   if (place() ? have_same_scheme(name, place()->name) : has_small_counter(name, folder_))
     return true;
@@ -88,6 +91,7 @@ std::optional<RotationEvidence::Place> RotationEvidence::find_place() {
     const auto gives_name = [&](const std::string& own) { return is_rotated_name(own, name); };
     if (std::ranges::any_of(folder_.own_names(), gives_name)) return Place{name, file->info};
   }
+  if (std::string name = folder_.numbered_name(); !name.empty()) return Place{std::move(name)};
   if (last_.is_untouched()) return std::nullopt;
   const auto copy = folder_.find_copy({.size_min = last_.position}, [&](const FoundFile& file) {
     return last_.is_content_of(file);

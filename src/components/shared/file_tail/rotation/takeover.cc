@@ -98,7 +98,8 @@ bool GrowthWatch::is_seen_by(const TargetState& log, const FileInfo& file) {
 bool is_past_of_a_target(const Turn& turn) {
   const std::shared_ptr<Tail> log = find_log(turn);
   return log != nullptr &&
-         is_clearly_rotated_name(name_in(log->key().path), name_before_compression(turn.key.path));
+         is_clearly_rotated_name(name_in(log->key().path), name_before_compression(turn.key.path),
+                                 log->numbered_name());
 }
 
 bool awaits_its_log(const FoundFile& found, Turn& turn, GrowthWatch& growth) {

@@ -1,0 +1,94 @@
+// This part of TailedTargets deals with the program's table of files.
+#include <algorithm>
+
+#include "components/shared/file_tail/rotation/archives.h"
+#include "components/shared/file_tail/targets.h"
+
+namespace alloy::file_tail {
+namespace {
+
+bool is_known(const std::string& path, const TargetsOptions& component) {
+  const std::vector<ReadMark> own = component.marks->find_path(path);
+  return own.empty() ? !component.positions->all_of(path).empty() : own.back().handed_on_ns() == 0;
+}
+
+}  // namespace
+
+TailedTargets::~TailedTargets() { leave_table(); }
+
+void TailedTargets::announce(std::function<bool(const std::string& path)> asks_for) {
+  if (options_.table == nullptr) return;
+  const auto reads = [this](const std::string& path) {
+    const auto has_path = [&](const auto& tails) {
+      const auto next = tails.lower_bound({path, ""});
+      return next != tails.end() && next->first.path == path;
+    };
+    const std::lock_guard lock(mutex_);
+    // Before its first target, a discovery may only be slow to name a known file again.
+    const bool is_undecided = tails_.empty() && retired_.empty() && departed_.empty();
+    return has_path(tails_) || has_path(retired_) ||
+           (is_undecided && is_known(path, options_) &&
+            file_time_now() - begun_ns_ < 30 * second_ns);
+  };
+  auto section = options_.table->add({.marks = options_.marks,
+                                      .asks_for = std::move(asks_for),
+                                      .positions = options_.positions,
+                                      .folder = options_.data_folder,
+                                      .reads = reads,
+                                      .begun_ns = begun_ns_,
+                                      .announced_ns = file_time_now()});
+  const std::lock_guard lock(mutex_);
+  section_ = std::move(section);
+}
+
+void TailedTargets::finish() {
+  save_positions();
+  leave_table();
+}
+
+void TailedTargets::leave_table() {
+  std::unique_lock lock(mutex_);
+  const auto section = std::exchange(section_, nullptr);
+  lock.unlock();
+  if (section != nullptr) options_.table->leave(*section);
+}
+
+// Targets that have to wait for their former readers are taken out of `wanted`.
+void TailedTargets::take_over_marks(Labels& wanted, const HangingMounts& hanging) {
+  std::unique_lock lock(mutex_);
+  const auto section = section_;
+  lock.unlock();
+  if (section == nullptr) return;
+  const SteadyTime now = options_.clock.steady();
+  auto since = std::exchange(awaited_, {});
+  std::vector<FileTable::Claim> claims;
+  const auto claim = [&](const PositionKey& key) {
+    if (is_known(key.path, options_) || section->reads(key.path)) return;
+    const auto file = inspect(key.path);
+    claims.push_back({.key = key,
+                      .file = file ? std::optional(*file) : std::nullopt,
+                      .waited = now - since.try_emplace(key, now).first->second});
+  };
+  // A rotated file needs the marks of its log, even if that has no file just now.
+  std::map<PositionKey, std::vector<PositionKey>> rotated;
+  for (const auto& [key, labels] : wanted) {
+    if (hanging.concern(key.path) || find_target(key)) continue;
+    claim(key);
+    for (const std::string& path : original_paths(key.path))
+      rotated[{path, key.labels}].push_back(key);
+  }
+  for (const auto& [log, files] : rotated)
+    if (!wanted.contains(log) && previous_->find_pattern(log, options_.table)) claim(log);
+  if (!claims.empty()) options_.table->hand_over(*section, claims);
+  for (const FileTable::Claim& each : claims) {
+    if (!each.from.empty())
+      options_.logger.info("going on where another component has stopped",
+                           {{"path", each.key.path}, {"positions", each.from}});
+    if (!each.has_to_wait) continue;
+    awaited_.emplace(each.key, now - each.waited);
+    wanted.erase(each.key);
+    for (const PositionKey& key : rotated[each.key]) wanted.erase(key);
+  }
+}
+
+}  // namespace alloy::file_tail
