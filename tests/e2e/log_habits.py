@@ -10,13 +10,14 @@ import time
 
 from log_torture import COMPRESSIONS, HEADERS, TortureWriter
 
+NUMBERED = "app.{count}.log"
 HABITS = {
     "header": ("", "", *HEADERS),
     "lines_max": (2, 30),
     # A writer that keeps its offset leaves a hole after each truncation.
     "writing": ("appends", "appends", "keeps its offset", "allocates ahead"),
     "rotation": ("create", "nocreate", "copytruncate"),
-    "names": ("app.log.{count}", "app.log-2024{date:06}", "old/app.log.{count}", "app-2024{date:06}.log"),
+    "names": ("app.log.{count}", "app.log-2024{date:06}", "old/app.log.{count}", "app-2024{date:06}.log", NUMBERED),
     "compression": (None, "at once", "delayed"),
     "ending": (".gz", *COMPRESSIONS),
     # gzip writes under the final name and keeps the file's time. The kubelet does neither.

@@ -57,10 +57,14 @@ class TortureSink(Server):
                 mode = outer.mode
                 if mode.isdigit():
                     return self.answer(int(mode), b"not now")
-                if mode == "reset":
+                while mode == outer.mode == "silent":
+                    time.sleep(0.05)
+                if mode in ("reset", "silent"):
                     self.close_connection = True
                     return self.connection.close()
                 outer.take(body)
+                if mode == "slow":
+                    time.sleep(0.3)
                 self.send_response(204)
                 self.end_headers()
 
@@ -316,7 +320,7 @@ class KubeletWriter(TortureWriter):
 class Tormentor:
     """Stops or kills alloy, starts it again, and makes the sink fail, until it is told to stop."""
 
-    def __init__(self, alloy, sink, seed, sink_modes=("503", "500", "429", "reset"), configs=None):
+    def __init__(self, alloy, sink, seed, sink_modes=("503", "500", "429", "reset", "silent", "slow"), configs=None):
         self.sink_modes = sink_modes
         self.configs = configs  # If there are any, alloy is also frozen for a while and reloaded.
         self.alloy = alloy

@@ -5,16 +5,17 @@ arrive.
 
 ALLOY_TORTURE_SECONDS says for how long (15 by default, so that it runs with every change; 600 for
 the whole thing), ALLOY_TORTURE_SEED which chances, ALLOY_TORTURE_KEEP where to leave the folder of a
-run that failed.
+run that failed, ALLOY_TORTURE_PATIENCE after how many quiet seconds lines count as lost.
 """
 import collections
 import itertools
 import os
+import re
 import shutil
 import time
 import unittest
 
-from log_habits import STEP_SECONDS, HabitWriter, stepping
+from log_habits import NUMBERED, STEP_SECONDS, HabitWriter, stepping
 from log_torture import COMPRESSIONS, KubeletWriter, LogrotateWriter, TortureSink, TortureWriter, Tormentor
 from peers import Alloy, Story, eventually
 
@@ -27,7 +28,7 @@ FILES_WITH_HABITS = 100
 # lines.
 ON_ITS_WAY = 1.0
 # Lines count as lost if nothing has arrived for this long, even on a busy machine.
-PATIENCE = 60
+PATIENCE = float(os.environ.get("ALLOY_TORTURE_PATIENCE", "60"))
 
 TARGETS = """[
     {{"__path__" = "{folder}/logs/*.log", "__path_exclude__" = "{folder}/logs/*-8443.log", "job" = "torture"}},
@@ -138,12 +139,16 @@ class LogTorture(Story):
         alloy = self.enter(Alloy(self.folder, config, ["--stability.level=public-preview"]))
         # alloy doesn't read files that were rotated before it first saw the log.
         eventually(lambda: alloy.metric_sum(files_metric) >= FILES, 60, "all files to be followed")
-        for writer in writers:
+        # Only known text can show that app.1.log is a copy, and not the log of another worker.
+        begun = writers + [writer for writer in with_habits if writer.habits.names == NUMBERED
+                           and writer.habits.rotation == "copytruncate" and not writer.events]
+        for writer in begun:
             writer.append()
-        eventually(lambda: not any(writer.missing() for writer in writers), 60, "the first lines")
+        eventually(lambda: not any(writer.missing() for writer in begun), 60, "the first lines")
         refused = (config.replace("[otelcol.exporter.loki.sink", "[otelcol.processor.memory_limiter.full") if source == FILELOG
                    else config.replace("[loki.write.sink", "[otelcol.receiver.loki.full", 1))
-        configs = itertools.cycle((refused, config.replace("*-8443", "*-844[3]"), config))
+        renamed = re.sub(r'(source.file|filelog) "files"', r'\1 "renamed"', config)
+        configs = itertools.cycle((refused, renamed, config.replace("*-8443", "*-844[3]"), config))
         with Tormentor(alloy, sink, SEED, configs=configs) as tormentor, stepping(with_habits):
             end = time.monotonic() + SECONDS
             while time.monotonic() < end and tormentor.error is None:

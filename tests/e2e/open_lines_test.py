@@ -6,6 +6,7 @@ import unittest
 
 import filelog_test
 import log_files_test
+import log_torture_test
 from log_sink import LogSink
 from peers import Alloy, Story, eventually
 
@@ -74,6 +75,7 @@ class OpenLines(Story):
 
     def check_parts(self, config):
         alloy = self.start(config)
+        self.enter(open(self.log, "a"))  # A runtime has the log open as long as its container lives.
         numbers = itertools.count(2)
 
         def restart():
@@ -82,6 +84,9 @@ class OpenLines(Story):
 
         def reload():
             self.assertEqual(alloy.reload(first_text.replace("1h", f"{next(numbers)}h"))[0], 200)
+
+        def rename():
+            self.assertEqual(alloy.reload(first_text.replace('"files"', f'"files_{next(numbers)}"'))[0], 200)
 
         def line_around(event):
             """Returns nothing if the machine was so slow that the first part may have timed out."""
@@ -92,9 +97,61 @@ class OpenLines(Story):
             return time.monotonic() - began < PART_TIMEOUT and f"panic {number}: no database"
 
         first_text = alloy.config_path.read_text()
-        lines = [eventually(lambda: line_around(event), 300) for event in (restart, reload)]
+        lines = [eventually(lambda: line_around(event), 300) for event in (restart, reload, rename)]
         self.assertEqual(alloy.stop(), 0)
         self.assertEqual(self.sink.missing(lines), [])
+        self.assertEqual(self.sink.repeated(), {})
+
+    def test_a_stop_sends_the_last_words_of_a_container_that_has_ended(self):
+        alloy = self.start(STAGES)
+        self.write("stderr P last words", "stdout F 1")
+        self.assertEqual(alloy.stop(), 0)
+        self.log.unlink()
+        alloy.start()
+        eventually(lambda: "last words" in self.sink.lines)
+
+    def test_a_stop_keeps_a_block_of_stages(self):
+        self.check_block(STAGES, "2026-01-01T00:00:00Z stderr F ", "loki_source_file_lost_bytes_total")
+
+    def test_a_stop_keeps_a_block_of_operators(self):
+        self.check_block(OPERATORS, "2026-01-01T00:00:00Z stderr F ", "otelcol_fileconsumer_lost_bytes_total")
+
+    def test_a_stop_keeps_a_multiline_record(self):
+        config = filelog_test.CONFIG.replace("preserve_trailing_whitespaces = true", 'multiline {{ line_start_pattern = "^panic" }}')
+        self.check_block(config.replace("1m", "1h"), "", "otelcol_fileconsumer_lost_bytes_total")
+
+    def check_block(self, config, prefix, lost_metric):
+        """The file has more than was read at each stop. After the second one, it is deleted."""
+        alloy = self.start(config)
+        with open(self.log, "ab", 0) as file:
+            file.write(f"{prefix}panic 1\n{prefix}panic 2\n{prefix}at".encode())
+            eventually(lambda: self.sink.lines)
+            self.assertEqual(alloy.stop(), 0)
+            file.write(f" main\n{prefix}panic 3\n{prefix}at".encode())
+        alloy.start()
+        eventually(lambda: len(self.sink.lines) > 1)
+        self.assertEqual(alloy.stop(), 0)
+        self.assertEqual(self.sink.lines, {"panic 1": 1, "panic 2\nat main": 1})
+        self.log.unlink()
+        alloy.start()
+        eventually(lambda: alloy.metric_sum(lost_metric) == len(f"{prefix}panic 3\n"))
+
+    def test_joined_records_that_are_refused_at_a_stop_are_read_again(self):
+        full = OPERATORS.replace("otelcol.exporter.loki.sink.input", "otelcol.processor.memory_limiter.full.input")
+        alloy = self.start(full + log_torture_test.REFUSER.replace("{", "{{").replace("}", "}}"))
+        lines = []
+
+        def is_refused():
+            lines.append(str(len(lines)))
+            with open(self.log, "a") as file:
+                file.write(f"2026-01-01T00:00:00Z stdout F {lines[-1]}\n")
+            return alloy.metric_sum("otelcol_receiver_refused_log_records_total") > 0
+
+        eventually(is_refused)
+        self.assertEqual(alloy.stop(), 0)
+        alloy.config_path.write_text(alloy.config_path.read_text().replace("2MiB", "2GiB"))
+        alloy.start()
+        eventually(lambda: not self.sink.missing(lines))
         self.assertEqual(self.sink.repeated(), {})
 
 

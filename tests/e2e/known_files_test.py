@@ -1,0 +1,223 @@
+"""Tests that what is known about a file stays with the file, whichever component reads it and whatever it is called."""
+import collections
+import itertools
+import subprocess
+import unittest
+
+from log_sink import LogSink
+from peers import Alloy, Story, eventually
+
+OUTPUTS = """
+otelcol.exporter.loki "sink" { forward_to = [loki.write.sink.receiver] }
+loki.write "sink" {
+  endpoint {
+    url        = "%s"
+    batch_wait = "20ms"
+  }
+}
+"""
+ROTATIONS = ("mv app.log {0}", "cp app.log {0}; : > app.log", "mv app.log {0}; gzip {0}",
+             "cp app.log {0}; : > app.log; gzip {0}")
+
+
+class KnownFiles(Story):
+
+    def setUp(self):
+        super().setUp()
+        self.logs = self.folder / "logs"
+        self.logs.mkdir()
+        self.sink = self.enter(LogSink())
+        self.expected = collections.Counter()
+        self.numbers = itertools.count(1)
+
+    def source(self, label, pattern="app.log", more=""):
+        return f"""loki.source.file "{label}" {{
+            targets    = [{{__path__ = "{self.logs}/{pattern}", job = "{label}"}}]
+            forward_to = [loki.write.sink.receiver]
+            file_match {{ enabled = true }}
+            {more}
+        }}\n"""
+
+    def filelog(self, pattern="app.log", more=""):
+        return f"""otelcol.receiver.filelog "f" {{
+            include    = ["{self.logs}/{pattern}"]
+            start_at   = "beginning"
+            attributes = {{"loki.format" = "raw"}}
+            output {{ logs = [otelcol.exporter.loki.sink.input] }}
+            {more}
+        }}\n"""
+
+    def start(self, config):
+        self.alloy = self.enter(Alloy(self.folder, config + OUTPUTS % self.sink.url, ["--stability.level=public-preview"]))
+        self.check()
+
+    def reload(self, config):
+        self.assertEqual(self.alloy.reload(config + OUTPUTS % self.sink.url)[0], 200)
+
+    def stop(self):
+        self.assertEqual(self.alloy.stop(), 0)
+        self.check()
+
+    def shell(self, command, folder=""):
+        """Runs the command so late that the times of files tell it from what came before."""
+        (self.logs / folder).mkdir(exist_ok=True)
+        subprocess.run(["sh", "-ec", "sleep 0.03; " + command], cwd=self.logs / folder, check=True)
+
+    def write(self, name="app.log"):
+        line = f"line {next(self.numbers)}"
+        self.shell(f"echo {line} >> {name}")
+        self.expected[line] += 1
+
+    def check(self):
+        def count():
+            with self.sink.lock:
+                return self.sink.lines.total()
+        eventually(lambda: count() >= self.expected.total(), what="the lines")
+        self.assertEqual(self.sink.lines, self.expected)
+
+    def test_a_renamed_component_goes_on_after_a_restart(self):
+        (self.logs / "link").symlink_to("app.log")
+        self.write()
+        self.start(self.source("a"))
+        for config in (self.source("b", more="tail_from_end = true"), self.filelog(), self.source("a")):
+            self.stop()
+            self.write()
+            self.shell(f"mv app.log app.log-2026010{next(self.numbers)}")
+            self.write()
+            self.start(config)
+        self.stop()
+        self.write()
+        self.start(self.source("c", "link"))
+        self.stop()
+
+    def test_a_file_moves_between_components_by_reloads(self):
+        module = 'declare "m" {\nargument "to" { }\n%s}\nm "m" { to = loki.write.sink.receiver }' % self.source("a").replace(
+            "loki.write.sink.receiver", "argument.to.value")
+        first, second = self.source("a") + self.source("b", "none"), self.source("a", "none") + self.source("b")
+        self.write()
+        self.start(first)
+        for config in (second, first, module, self.filelog(), self.source("a")):
+            self.write()
+            self.reload(config)
+            self.write()
+            self.check()
+        self.stop()
+
+    def test_a_second_reader_gets_the_whole_file_and_both_can_be_renamed(self):
+        self.write()
+        self.start(self.source("a"))
+        self.reload(self.source("a") + self.source("b"))
+        self.expected["line 1"] += 1
+        self.check()
+        self.stop()
+        self.write()
+        self.expected["line 2"] += 1
+        self.start(self.source("c") + self.source("d"))
+        self.stop()
+
+    def test_a_position_of_grafana_alloy_is_found_under_another_name(self):
+        self.check_bare_position("new")
+
+    def check_bare_position(self, label):
+        self.shell("echo sent > app.log")
+        positions = self.folder / "storage/loki.source.file.old/positions.yml"
+        positions.parent.mkdir(parents=True)
+        positions.write_text(f"positions:\n  ? path: {self.logs}/app.log\n    labels: '{{}}'\n  : '5'\n")
+        self.write()
+        self.start(self.source(label))
+
+    def test_a_position_of_grafana_alloy_is_found_under_other_labels(self):
+        self.check_bare_position("old")
+
+    def test_a_quiet_file_stays_with_its_reader(self):
+        first = f"""local.file_match "m" {{
+              path_targets      = [{{__path__ = "{self.logs}/*"}}]
+              ignore_older_than = "1h"
+              sync_period       = "100ms"
+            }}
+            loki.source.file "a" {{
+              targets    = local.file_match.m.targets
+              forward_to = [loki.write.sink.receiver]
+            }}\n"""
+        self.write()
+        self.start(first)
+        self.shell("touch -d '2 hours ago' app.log")
+        eventually(lambda: self.alloy.metric_sum("loki_source_file_files_active_total") == 0)
+        self.reload(first + self.source("b"))
+        self.expected["line 1"] += 1
+        self.check()
+
+    def test_a_log_that_is_compressed_under_its_own_name_is_read_to_its_end(self):
+        self.write()
+        self.start(self.source("a", "*.log"))
+        self.stop()
+        self.write()
+        self.shell("gzip app.log")
+        self.start(self.source("a", "*.log"))
+
+    def test_an_archive_of_a_worker_with_the_same_banner_proves_nothing(self):
+        self.shell("echo banner > app.log; printf 'banner\\nforeign\\n' | gzip > app-2.log.gz")
+        self.expected["banner"] += 1
+        self.start(self.source("a"))
+        self.stop()
+        self.shell("mv app.log app.log.1; echo foreign > app-3.log")
+        self.write()
+        self.start(self.source("a"))
+        self.stop()
+
+    def test_a_header_and_the_numbers_of_records_belong_to_their_file(self):
+        config = self.filelog("*/app.log", """include_file_record_number = true
+            header {
+              pattern            = "^#"
+              metadata_operators = [{type = "regex_parser", regex = "#(?P<h>.*)"}]
+            }
+            operators = [{type = "add", field = "body",
+                          value = `EXPR(body + attributes.h + string(attributes["log.file.record_number"]))`}]""")
+        for i in range(len(ROTATIONS)):
+            self.shell(f"printf '#A\\n{i}\\n\\n{i}\\n' > app.log", str(i))
+            self.expected.update([f"{i}A1", f"{i}A3"])
+        late = self.enter(open(self.logs / "0/app.log", "a", 1))
+        self.start(config)
+        self.stop()
+        for i, rotation in enumerate(ROTATIONS):
+            self.shell(f"echo {i} >> app.log; {rotation.format('app.log.1')}; printf '#B\\n{i}\\n' > app.log", str(i))
+            self.expected.update([f"{i}A4", f"{i}B1"])
+        self.start(config)
+        self.reload(config.replace("^#", "^[#]"))
+        late.write("late\n")
+        self.shell("echo new >> 0/app.log")
+        self.expected.update(["lateA5", "newB2"])
+        self.check()
+
+    def test_each_run_of_a_job_that_always_prints_the_same_arrives(self):
+        def run_jobs(rotations):
+            for i, rotation in enumerate(rotations):
+                rotation = rotation.format(f"app.log-2026010{next(self.numbers)}").replace("gzip", "sleep 0.03; gzip")
+                self.shell(f"{rotation}; sleep 0.03; echo job {i} is done >> app.log", str(i))
+                self.expected[f"job {i} is done"] += 1
+
+        run_jobs(["true"] * len(ROTATIONS))
+        for runs in (0, 3, 2, 0):
+            for _ in range(runs):
+                run_jobs(ROTATIONS)
+            self.start(self.source("a", "*/app.log"))
+            self.stop()
+
+    def test_a_file_that_no_longer_ranks_first_is_read_to_its_end(self):
+        config = self.filelog("*.log", """ordering_criteria {
+              regex = `(?P<day>\\d+).log`
+              sort_by {
+                sort_type = "numeric"
+                regex_key = "day"
+              }
+            }""")
+        self.write("1.log")
+        self.start(config)
+        self.stop()
+        self.write("1.log")
+        self.write("2.log")
+        self.start(config)
+
+
+if __name__ == "__main__":
+    unittest.main()
