@@ -189,6 +189,9 @@ class Kubelet(ContainerStory):
             eventually(lambda: len(self.backend.lines(pod="rotating")) > arrived, what="lines", step=1)
             os.kill(int(self.agent().name), signal.SIGKILL)
             self.kills.append(time.monotonic())
+        # The kubelet waits ten seconds before a second restart, so these live while the agent is away.
+        self.pod("job-away", "seq 50")
+        self.pod("crashing-away", CRASHING.replace("$n = 3", "$n = 2"))
         for job in ("job-1", "job-2", "job-3"):
             self.check([str(n) for n in range(1, 51)], pod=job)
         self.check(counted(20000, 100), pod="rotating")
@@ -198,7 +201,11 @@ class Kubelet(ContainerStory):
         eventually(lambda: self.backend.count("!", pod="endless"), what="the end of the endless line", step=1)
         dots = self.backend.count(".", pod="endless")
         print(f"{dots} of 40000000 dots;", re.search("VmHWM.*", (self.agent() / "status").read_text())[0])
-        self.assertTrue(40e6 <= dots <= 40e6 + len(self.kills) * (5 << 20), dots)  # A kill may repeat a piece.
+        under_way = sum(line.count(".") for line, times in self.backend.lines(pod="endless").items() for when in times
+                        if any(abs(when - kill) < UNDER_WAY for kill in self.kills))
+        self.assertTrue(40e6 <= dots <= 40e6 + min(under_way, len(self.kills) * (5 << 20)), dots)
+        self.check([str(n) for n in range(1, 51)], pod="job-away")
+        self.check(CRASHED[:8], pod="crashing-away")
         self.check(CRASHED, pod="crashing")
         self.api.ask("DELETE", "/api/v1/namespaces/d/pods")
         eventually(lambda: not any("/pods/d_" in path or re.search(r"/var/l.*\(deleted\)", path)
