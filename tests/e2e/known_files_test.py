@@ -116,18 +116,12 @@ class KnownFiles(Story):
         self.stop()
 
     def test_a_position_of_grafana_alloy_is_found_under_another_name(self):
-        self.check_bare_position("new")
-
-    def check_bare_position(self, label):
         self.shell("echo sent > app.log")
         positions = self.folder / "storage/loki.source.file.old/positions.yml"
         positions.parent.mkdir(parents=True)
         positions.write_text(f"positions:\n  ? path: {self.logs}/app.log\n    labels: '{{}}'\n  : '5'\n")
         self.write()
-        self.start(self.source(label))
-
-    def test_a_position_of_grafana_alloy_is_found_under_other_labels(self):
-        self.check_bare_position("old")
+        self.start(self.source("new"))
 
     def test_a_quiet_file_stays_with_its_reader(self):
         first = f"""local.file_match "m" {{
@@ -205,7 +199,7 @@ class KnownFiles(Story):
 
     def test_a_file_that_no_longer_ranks_first_is_read_to_its_end(self):
         config = self.filelog("*.log", """ordering_criteria {
-              regex = `(?P<day>\\d+).log`
+              regex = `(?P<day>\\d+)[.]log$`
               sort_by {
                 sort_type = "numeric"
                 regex_key = "day"

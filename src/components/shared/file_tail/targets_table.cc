@@ -28,7 +28,7 @@ void TailedTargets::announce(std::function<bool(const std::string& path)> asks_f
     const bool is_undecided = tails_.empty() && retired_.empty() && departed_.empty();
     return has_path(tails_) || has_path(retired_) ||
            (is_undecided && is_known(path, options_) &&
-            file_time_now() - begun_ns_ < 30 * second_ns);
+            file_time_now() - begun_ns_ < 10 * second_ns);
   };
   auto section = options_.table->add({.marks = options_.marks,
                                       .asks_for = std::move(asks_for),

@@ -71,10 +71,6 @@ bool FileChain::load_from_other_labels() {
   for (const auto& [other, position] : positions.all_of(turn_.key.path)) {
     if (other.labels == turn_.key.labels || turn_.environment.is_target_key(other)) continue;
     const std::vector<ReadMark> known = marks.find(other);
-    if (known.empty() && !positions.get(turn_.key) && !turn_.settings->has_legacy_positions) {
-      positions.put(turn_.key, position);  // Another program has left it.
-      positions.remove(other);
-    }
     if (known.empty() || !marks.agree(known.back(), published_position(positions, other))) continue;
     for (const ReadMark mark : known) marks.move(mark, turn_.key);
     positions.remove(other);
