@@ -191,7 +191,8 @@ class Kubelet(ContainerStory):
             self.kills.append(time.monotonic())
         # The kubelet waits ten seconds before a second restart, so these live while the agent is away.
         self.pod("job-away", "seq 50")
-        self.pod("crashing-away", CRASHING.replace("$n = 3", "$n = 2"))
+        # It only keeps the log of the last run that has ended, so the second run stays.
+        self.pod("crashing-away", CRASHING.replace("$n = 3", "$n = 2") + " && sleep 999")
         for job in ("job-1", "job-2", "job-3"):
             self.check([str(n) for n in range(1, 51)], pod=job)
         self.check(counted(20000, 100), pod="rotating")
@@ -205,7 +206,7 @@ class Kubelet(ContainerStory):
                         if any(abs(when - kill) < UNDER_WAY for kill in self.kills))
         self.assertTrue(40e6 <= dots <= 40e6 + min(under_way, len(self.kills) * (5 << 20)), dots)
         self.check([str(n) for n in range(1, 51)], pod="job-away")
-        self.check(CRASHED[:8], pod="crashing-away")
+        self.check(CRASHED[:7], pod="crashing-away")  # containerd keeps the open line of a live container.
         self.check(CRASHED, pod="crashing")
         self.api.ask("DELETE", "/api/v1/namespaces/d/pods")
         eventually(lambda: not any("/pods/d_" in path or re.search(r"/var/l.*\(deleted\)", path)
