@@ -251,13 +251,21 @@ bool Log::compact_segment() {
   return false;
 }
 
+// The sizes of records are only on disk. Those that wait may be much smaller than the others, so a
+// few finished ones are enough for the first time.
 bool Log::is_worth_compacting(const Segment& segment) const {
-  if (segment.moved || readers_.empty() || !lost_cursors_.empty()) return false;
-  const uint64_t records = segment.end_sequence - segment.first_sequence;
+  if (segment.bytes < options_.limits.segment_bytes / 16 || readers_.empty() ||
+      !lost_cursors_.empty())
+    return false;
   uint64_t finished = 0;
-  for (uint64_t i = 0; i < records && 4 * finished < records; ++i)
-    if (is_finished_locked(segment.first_sequence + i)) ++finished;
-  return finished > 0 && 4 * finished >= records;
+  if (segment.moved) {
+    for (const auto& [sequence, offset] : *segment.moved)
+      if (is_finished_locked(sequence)) ++finished;
+    return 2 * finished > segment.moved->size();
+  }
+  for (uint64_t sequence = segment.first_sequence; sequence < segment.end_sequence; ++sequence)
+    if (is_finished_locked(sequence)) ++finished;
+  return 16 * finished > segment.end_sequence - segment.first_sequence;
 }
 
 // The headers stay, because a hole would count as a loss. The copy has the name of the spare file,

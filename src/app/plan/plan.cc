@@ -139,7 +139,9 @@ std::vector<std::string> orphans_of(const std::string& id, const Running& runnin
 std::string_view fate_among(const std::vector<std::string>& orphans,
                             const RunningComponent& component) {
   const auto lost = std::ranges::count_if(component.reader_keys, [&](const std::string& key) {
-    return outgoing::is_served_by(key, orphans);
+    return std::ranges::any_of(orphans, [&](const std::string& orphan) {
+      return outgoing::is_served_by(orphan, {&key, 1});
+    });
   });
   if (lost == 0) return "";
   return lost < std::ssize(component.reader_keys) ? endpoint_loses_owner : "it loses its owner";
