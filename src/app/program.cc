@@ -193,7 +193,7 @@ class Program {
   OwnLogs own_logs_{log_sink_, series_, metrics_.registry(), masking_lines(references_)};
   pages::RecentLog recent_log_{*log_sink_};
   ScrapedTargets scraped_targets_;
-  cost::Meter cost_meter_{real_clock(), memory_limit_.bytes};
+  cost::Meter cost_meter_{real_clock(), memory_limit_.bytes, masking_lines(references_)};
   cost::ClusterRows cluster_costs_{cluster_, cluster_.calls()};
   ConfigurationApi configuration_api_{real_clock(), schema_of_block, scraped_targets_};
   StopSource stop_;

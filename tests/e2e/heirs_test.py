@@ -5,7 +5,7 @@ import unittest
 
 from backlogs_test import BATCH, ITEMS, LARGE_BYTES, LOKI, file_source, noise, write_lines
 from collector_test import CollectorStory
-from peers import ALLOY, Alloy, eventually
+from peers import ALLOY, Alloy, eventually, free_port, http
 from simulated_disk import Disk
 from simulated_graph import block
 from stores import EXPORTER, FLAGS, Backend, Client, StoreStory, endpoint, exporter
@@ -96,15 +96,25 @@ class Changes(Writers):
 
 
 class References(CollectorStory):
-    def test_a_later_run_finds_no_value_of_a_reference_among_the_refused_requests(self):
+    def start(self, status, *flags):
         backend, client = self.enter(Backend()), Client("spans")
-        backend.status = 400
+        backend.status = status
         self.write("key", "hunter2hunter2")
         self.run_collector(json.dumps({
             "receivers": {"otlp": {"protocols": {"http": {"endpoint": f"127.0.0.1:{client.port}"}}}},
             "exporters": {"otlphttp": {"endpoint": backend.url(f"${{file:{self.folder}/key}}")}},
-            "service": {"pipelines": {"traces": {"receivers": ["otlp"], "exporters": ["otlphttp"]}}}}))
-        client.offer()
+            "service": {"pipelines": {"traces": {"receivers": ["otlp"], "exporters": ["otlphttp"]}}}}), *flags)
+        return client
+
+    def test_a_search_of_the_page_cost_finds_no_value_of_a_reference(self):
+        address = f"127.0.0.1:{free_port()}"
+        client = self.start(200, f"--server.http.listen-addr={address}")
+        found = lambda word: json.loads(http(f"http://{address}/api/v1/cost?signal=traces&by=__destination__&q={word}")[1])["list"]["total"]
+        eventually(lambda: client.offer() and found("127.0.0.1"))
+        self.assertEqual(found("hunter"), 0)
+
+    def test_a_later_run_finds_no_value_of_a_reference_among_the_refused_requests(self):
+        self.start(400).offer()
         eventually(lambda: "Dropping data" in self.collector.log())
         storage = self.folder / "data"
         [folder] = storage.glob("refused/*")

@@ -30,7 +30,8 @@ double wall_seconds(const Clock& clock) {
 
 }  // namespace
 
-Meter::Meter(Clock& clock, uint64_t memory_limit) : clock_(clock) {
+Meter::Meter(Clock& clock, uint64_t memory_limit, Mask mask)
+    : clock_(clock), mask_(std::move(mask)) {
   const uint64_t memory = memory_limit == 0 ? UINT64_MAX : memory_limit;
   tables_.emplace_back(std::min<uint64_t>(series_table_bytes_max, memory / 10));
   while (tables_.size() < 2 * signal_names.size())

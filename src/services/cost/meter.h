@@ -14,8 +14,12 @@ namespace alloy::cost {
 // All functions may be called from any thread.
 class Meter {
  public:
+  using Mask = std::function<std::string(std::string)>;
   // The clock outlives it. A memory limit of 0 means none.
-  Meter(Clock& clock, uint64_t memory_limit);
+  Meter(Clock& clock, uint64_t memory_limit, Mask mask = nullptr);
+
+  // Puts references back in place of their values. Whatever is counted can be searched.
+  std::string masked(const std::string& text) const { return mask_ ? mask_(text) : text; }
 
   bool is_counting() const { return is_counting_; }
   // Returns the time since the counting began.
@@ -43,6 +47,7 @@ class Meter {
   void clear() REQUIRES(turn_);
 
   Clock& clock_;
+  const Mask mask_;
   std::deque<Table> tables_;
   std::atomic<bool> is_counting_ = false;
   std::atomic<SteadyTime> began_;

@@ -319,7 +319,8 @@ void Sender::count_cost(const queue::Record& record, const Transport& transport)
     const auto* const http = dynamic_cast<const Destination*>(&transport);
     std::string tenant(http != nullptr ? http->headers.get(cost::tenant_header) : "");
     if (tenant.empty() && !destination.tenant.empty()) tenant = masked(destination.tenant);
-    cost::Tally tally(*options_.cost, {.name = std::move(name), .tenant = std::move(tenant)});
+    cost::Tally tally(*options_.cost, {.name = options_.cost->masked(name),
+                                       .tenant = options_.cost->masked(tenant)});
     transport.listener().itemize(record, tally);
   } catch (const std::bad_alloc&) {
     options_.logger.warn("there is no memory to count a request for the page Cost");
