@@ -30,7 +30,8 @@ class Pieces(Story):
         class Handler(Quiet):
             def do_POST(self):
                 body = self.rfile.read(int(self.headers["Content-Length"]))
-                items = re.findall(rb"item_\d+", gzip.decompress(body) if body.startswith(b"\x1f\x8b") else body)
+                test.body = text = gzip.decompress(body) if body.startswith(b"\x1f\x8b") else body
+                items = re.findall(rb"item_\d+", text)
                 status = test.status_for(items)
                 test.taken.extend(items * (status == 200))
                 test.statuses.append(status)
@@ -57,6 +58,22 @@ class Pieces(Story):
         self.push(LOGS)
         eventually(lambda: json.loads(http(self.alloy.url("/api/v1/refused"))[1])["total"] > 0)
         self.assertEqual((self.taken[0], self.taken[-1], self.statuses.count(400)), (ALL[0], ALL[-1], 1))
+
+    def push_with_attribute(self, key, value):
+        self.start("logs", "splunkhec", 'client { endpoint = "URL" }\nsplunk { token = "t" }', lambda items: 200 if items else 403)
+        record = {"body": {"stringValue": "odd"}}
+        odd = {"resource": {"attributes": [{"key": key, "value": value}]}, "scopeLogs": [{"logRecords": [record]}]}
+        self.push({"resourceLogs": [odd, *LOGS["resourceLogs"]]})
+        self.assert_all_arrive()
+
+    def test_the_rejected_token_of_a_sender_holds_up_nobody_and_is_not_shown(self):
+        self.push_with_attribute("com.splunk.hec.access_token", {"stringValue": "hunter2"})
+        eventually(lambda: "(secret)" in http(self.alloy.url("/api/v1/refused"))[1])
+        self.assertNotIn("hunter2", http(self.alloy.url("/api/v1/refused"))[1])
+
+    def test_splunk_gets_a_text_for_what_is_no_number(self):
+        self.push_with_attribute("ratio", {"doubleValue": "NaN"})
+        self.assertEqual(json.loads(self.body.splitlines()[0])["fields"], {"ratio": "NaN"})
 
     def test_the_pieces_of_a_backlog_stay_within_the_memory_limit(self):
         self.start("logs", "splunkhec", 'client {\nendpoint = "URL"\ntimeout = "10m"\n}\nsplunk { token = "t" }', lambda items: 503, "230MiB")

@@ -23,8 +23,9 @@ void append_value(const otlp::AnyValue& value, std::string& out) {
   };
   if (value.is(AnyKind::text)) {
     append_json_text(value.as_text(), out, true, JsonDialect::json_iterator);
-  } else if (value.is(AnyKind::real) && std::isfinite(value.as_real())) {
-    out += format_double(value.as_real());
+  } else if (value.is(AnyKind::real)) {
+    const std::string number = format_double(value.as_real());
+    out += std::isfinite(value.as_real()) ? number : json_text(number);
   } else if (value.is(AnyKind::array)) {
     out += '[';
     for (const otlp::AnyValue& element : value.as_array()) {

@@ -111,7 +111,11 @@ class HecSender final : public PieceWriter {
     const auto response = co_await parts_.client->fetch(std::move(request), std::move(stop));
     if (!response) co_return refusal_of(response.error());
     if (response->is_success() && outgoing::check_not_diverted(*response)) co_return std::nullopt;
-    co_return refusal_of(*response, permanent_statuses, clock_.wall());
+    Refusal refusal = refusal_of(*response, permanent_statuses, clock_.wall());
+    // A token that came with the data is a part of it, and would hold up those of other senders.
+    if (!post->token.empty() && (response->status == 401 || response->status == 403))
+      refusal.is_permanent = true;
+    co_return refusal;
   }
 
   Task<Result<>> check_health(StopToken stop) {

@@ -34,6 +34,20 @@ void judge_for(Waiter waiter, Refusal& refusal) {
     refusal.is_permanent = refusal.code == StatusCode::invalid_argument;
 }
 
+// Senders bring tokens in attributes. A quote inside of a text is escaped, so it can't mislead
+// this.
+std::string without_tokens(std::string_view json) {
+  constexpr std::string_view before_value = R"(token","value":{"stringValue":")";
+  std::string shown;
+  for (size_t at = 0; (at = json.find(before_value)) != std::string_view::npos;) {
+    at += before_value.size();
+    shown.append(json.substr(0, at)).append("(secret)");
+    while (at < json.size() && json[at] != '"') at += json[at] == '\\' ? 2 : 1;
+    json.remove_prefix(std::min(at, json.size()));
+  }
+  return shown.append(json);
+}
+
 // Calls `take` with the content of each field that has this number.
 void for_each_field(std::string_view message, uint32_t field, const auto& take) {
   for (ProtobufReader fields(message); fields.next();)
@@ -136,7 +150,7 @@ std::string RequestTransport::example(const queue::Record& record) const {
       items > 1 ? otlp::split(options_.signal, encoded, 1, items) : std::vector<otlp::Part>();
   std::string json;
   wire::append_otlp_json(options_.signal, parts.empty() ? encoded : parts.front().encoded, json);
-  return json;
+  return without_tokens(json);
 }
 
 // A key stands for all series of one metric of one resource, whatever the order of its attributes.
