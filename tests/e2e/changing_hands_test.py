@@ -177,6 +177,15 @@ class ChangingHands(Story):
         self.assertEqual(http(self.alloy.url("/metrics"))[0], 401)
         stall.released.set()
 
+    def test_an_empty_web_page_is_no_remote_configuration(self):
+        class Proxy(Quiet):
+            def do_POST(self):
+                self.rfile.read(int(self.headers["Content-Length"]))
+                self.answer(200, b"", "text/html")
+        self.start("")
+        answer = self.alloy.reload(f'remotecfg {{ url = "http://{self.enter(Server(Proxy)).address}" }}')[1]
+        eventually(lambda: "the answer is a web page" in answer + self.alloy.log())
+
     def test_a_newline_is_no_password(self):
         receiver = ('otelcol.auth.basic "a" {\nusername = "a"\npassword = "\\n"\n}\notelcol.exporter.nop "n" { }\n'
                     f'otelcol.receiver.otlp "a" {{\nhttp {{\nendpoint = "127.0.0.1:{self.port}"\nauth = otelcol.auth.basic.a.handler\n}}\n'

@@ -75,6 +75,13 @@ class Pieces(Story):
         self.push_with_attribute("ratio", {"doubleValue": "NaN"})
         self.assertEqual(json.loads(self.body.splitlines()[0])["fields"], {"ratio": "NaN"})
 
+    def test_datadog_gets_a_text_for_what_is_no_number(self):
+        self.start("logs", "datadog", DATADOG + '\nlogs { endpoint = "URL" }', lambda items: 200)
+        record = {"body": {"stringValue": "item_1"}, "attributes": [{"key": "ratio", "value": {"doubleValue": "NaN"}}]}
+        self.push({"resourceLogs": [{"scopeLogs": [{"logRecords": [record]}]}]})
+        eventually(lambda: self.taken)
+        self.assertRegex(self.body.replace(b"\\", b""), b'"ratio":"[^"]*NaN"')
+
     def test_the_pieces_of_a_backlog_stay_within_the_memory_limit(self):
         self.start("logs", "splunkhec", 'client {\nendpoint = "URL"\ntimeout = "10m"\n}\nsplunk { token = "t" }', lambda items: 503, "230MiB")
         resource = {"attributes": [{"key": "k", "value": {"stringValue": "x" * 32_000}}]}

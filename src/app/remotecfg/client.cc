@@ -53,6 +53,9 @@ Task<Result<std::string>> Client::call(std::string procedure, std::string body, 
   auto response = co_await http_->fetch(std::move(request), stop);
   if (!response) co_return std::unexpected(unavailable(response.error()));
   if (response->status != 200) co_return fail(net::read_connect_error(*response).to_string());
+  // An empty page of a proxy would be read as an empty configuration.
+  if (response->body.empty() && response->headers.get("Content-Type").starts_with("text/html"))
+    co_return fail("unknown: the answer is a web page, not a message of the API");
   co_return std::move(response->body);
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <map>
 
 #include <fmt/format.h>
@@ -60,7 +61,8 @@ class LogItem {
     }
     std::string json;
     const bool is_scalar = value.is(AnyKind::text) || value.is(AnyKind::integer) ||
-                           value.is(AnyKind::boolean) || value.is(AnyKind::real);
+                           value.is(AnyKind::boolean) ||
+                           (value.is(AnyKind::real) && std::isfinite(value.as_real()));
     if (is_scalar) {
       append_json(value, json);
     } else {
