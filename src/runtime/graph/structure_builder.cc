@@ -264,9 +264,10 @@ void StructureBuilder::connect() {
       // A declare further inside hides one of this module.
       for (const Model* at = &module; at != model_.get(); at = at->outer)
         if (at->declares.contains(name)) return;
-      if (user.kind == BlockKind::custom) connect_declares(i, name);
+      connect_declares(i, name);
     };
-    connect_user(*model_, *block);
+    if (block->kind == BlockKind::custom) connect_user(*model_, *block);
+    // Inside of a module, Grafana Alloy goes by the name alone, also for `export` and the like.
     if (block->module != nullptr) block->module->for_each_block(connect_user);
     connect_references(i);
     std::ranges::sort(drafts_[i].binding->references, {}, &Node::id);
