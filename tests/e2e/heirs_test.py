@@ -103,7 +103,8 @@ class References(CollectorStory):
         self.run_collector(json.dumps({
             "receivers": {"otlp": {"protocols": {"http": {"endpoint": f"127.0.0.1:{client.port}"}}}},
             "exporters": {"otlphttp": {"endpoint": backend.url(f"${{file:{self.folder}/key}}")}},
-            "service": {"pipelines": {"traces": {"receivers": ["otlp"], "exporters": ["otlphttp"]}}}}), *flags)
+            "service": {"pipelines": {"traces": {"receivers": ["otlp"], "exporters": ["otlphttp"]}}}}),
+            "--set=service.telemetry.metrics.level=none", *flags)
         return client
 
     def test_a_search_of_the_page_cost_finds_no_value_of_a_reference(self):
