@@ -161,7 +161,7 @@ void Validator::check(const Model& module) {
     if (node.kind == BlockKind::component) {
       check_component_block(module, node);
     } else if (node.kind == BlockKind::custom) {
-      // Of an imported component, only the name is known.
+      // Validation fetches no import, so it can only check the arguments of a declare.
       const auto& declared = module.definition_of(node.statement->name)->block->module;
       if (declared != nullptr) check_custom(arguments_[declared.get()], node);
     } else if (const Schema* schema = arguments_of(node, options_)) {

@@ -197,7 +197,7 @@ Counted Table::count_increase(InputNumber number, const Reading& sample, const B
       return Counted::invalid;
     }
   }
-  // What follows the start may have been counted by a predecessor, but a backlog hasn't.
+  // A predecessor may have counted the samples after the start, but not those of a backlog.
   const bool is_lost =
       span.to_ms < std::min(span.counted_ms, owned_since_ms_) && !increase.is_zero();
   const Counted counted = group_of(number).progress.spread(std::move(increase), span, timing_);

@@ -25,7 +25,7 @@ class MetadataTable {
   bool empty() const { return contents_->empty(); }
   // Returns the number of different entries.
   size_t size() const { return contents_->size(); }
-  // What find() returns stays valid while this is held.
+  // A caller holds this to keep the results of find() valid.
   std::shared_ptr<const void> owner() const { return contents_; }
 
  private:

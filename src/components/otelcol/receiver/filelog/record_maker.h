@@ -49,7 +49,7 @@ class RecordMaker final : public LogsReceiver {
   };
   using RulesPointer = std::shared_ptr<const Rules>;
 
-  // What the lines of one file have shown, up to an offset.
+  // This sums up the lines of one file before an offset.
   struct Progress {
     int64_t offset = 0;
     uint64_t records = 0;

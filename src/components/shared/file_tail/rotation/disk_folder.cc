@@ -122,7 +122,7 @@ bool DiskFolder::has_content_of_log(const FoundFile& found) {
     const Identity read = mark.identity();
     if (mark.is_only_known()) return false;
     if (is_same_file(found, read)) return !turn_.state.is_at_path(found.info.inode);
-    // What was unpacked has the time of its archive, which may be rounded up.
+    // An unpacked file has the time of its archive, which may be rounded up.
     if (std::max(found.info.born_ns, archive ? found.info.modified_ns + second_ns : 0) <
         read.born_ns)
       return false;

@@ -74,7 +74,7 @@ Result<> DurableQueue::make_room(const Delivery* delivery, Source source) {
     ceiling_bytes_.reset();
     return {};
   }
-  // What other tenants have delivered lies between the requests of one that is down.
+  // A tenant that is down keeps the delivered requests of others on disk, so these go first.
   const bool has_failures =
       std::ranges::any_of(outlets_, [](const Outlet& each) { return each.sender->is_failing(); });
   if (has_failures && std::ranges::any_of(store_->logs(), &queue::Log::compact_segment)) return {};
