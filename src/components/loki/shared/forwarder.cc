@@ -104,14 +104,24 @@ DeliveryPointer Forwarder::make_delivery(const std::shared_ptr<Forwarder>& self,
         settlement.outcome == Delivery::Outcome::delivered || settlement.refusal.is_permanent;
     if (is_over && attempt->note) attempt->note->clear();
     if (!number) return;
-    if (is_over) return self->held_.remove(*number);
-    const MutexLock of_lost(self->mutex_);
-    self->lost_.insert(*number);
-    self->has_lost_.notify();
+    is_over ? self->held_.remove(*number) : self->note_lost(*number);
   };
   DeliveryPointer delivery = Delivery::create(settle);
   attempt->delivery = delivery;
   return delivery;
+}
+
+void Forwarder::note_lost(uint64_t number) {
+  const MutexLock lock(mutex_);
+  lost_.insert(number);
+  has_lost_.notify();
+}
+
+// Stores a batch whose destination is gone. Then run() treats it like any other held batch.
+Result<> Forwarder::leave_to(std::string owner, std::span<const LogEntry> entries) {
+  TRY(const uint64_t number, held_.add({std::move(owner), write_held_batch(entries, store_)}));
+  note_lost(number);
+  return {};
 }
 
 // Stores the batch in a file until its receivers have finished it. Returns whether it is durable.
@@ -146,6 +156,7 @@ Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
   auto attempt = std::make_shared<Attempt>();
   DeliveryPointer delivery = make_delivery(self, attempt);
   Backoff backoff(offer_pause_min, offer_pause_max);
+  std::optional<std::string> owner;  // The batch belongs to the destinations that let it wait.
   while (true) {
     Result<> result =
         self->fanout_.receive({.entries = entries, .delivery = delivery, .read_at_ns = read_at_ns});
@@ -179,8 +190,12 @@ Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
     }
     const Duration pause = backoff.next();
     if (stop.stop_requested() || clock.steady() + pause >= deadline) co_return result;
+    if (!owner) owner = self->route_.key();
     co_await clock.sleep(pause, stop);
+    if (outgoing::has_replacement({*owner}, {self->route_.key()})) break;
   }
+  co_return co_await run_blocking(self->executor_.blocking(),
+                                  [&] { return self->leave_to(*owner, entries); });
 }
 
 // Returns false if the batch can't be sent.

@@ -33,6 +33,7 @@ class Forwarder final {
 
   // Hands the batch on, again as long as receivers refuse it or lose it, for at most `timeout` or
   // until asked to stop; the last error then. `memory` keeps alive what the entries point to.
+  // If another tenant takes the place of one meanwhile, the batch is kept for the former one.
   static Task<Result<>> deliver(std::shared_ptr<Forwarder> self, std::span<const LogEntry> entries,
                                 std::shared_ptr<const void> memory, Duration timeout,
                                 StopToken stop);
@@ -42,6 +43,8 @@ class Forwarder final {
 
   static DeliveryPointer make_delivery(const std::shared_ptr<Forwarder>& self,
                                        std::shared_ptr<Attempt> attempt);
+  void note_lost(uint64_t number);
+  Result<> leave_to(std::string owner, std::span<const LogEntry> entries);
   bool hold(Attempt& attempt, std::span<const LogEntry> entries);
   static Task<> deliver_held(std::shared_ptr<Forwarder> self, uint64_t number, StopToken stop);
   bool read_held(uint64_t number, Attempt& attempt, LogBatchBuilder& lines);

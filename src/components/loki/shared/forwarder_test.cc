@@ -12,8 +12,18 @@ namespace alloy::loki {
 namespace {
 
 // Takes batches, refuses them, loses them or holds on to them.
-class Receiver final : public LogsReceiver {
+class Receiver final : public LogsReceiver, public outgoing::LeadsLinesToDestinations {
  public:
+  outgoing::OutputIdentity line_destinations() const override {
+    const std::lock_guard lock(mutex_);
+    return {{.address = "http://loki", .tenant = tenant_}};
+  }
+  // The next tenant has an empty queue.
+  void change_tenant(std::string tenant) {
+    const std::lock_guard lock(mutex_);
+    tenant_ = std::move(tenant);
+    refusals_left = 0;
+  }
   Result<> receive(const LogBatch& batch) override {
     const std::lock_guard lock(mutex_);
     ++calls;
@@ -51,7 +61,8 @@ class Receiver final : public LogsReceiver {
   std::atomic<bool> promises_answer = false;
 
  private:
-  std::mutex mutex_;  // Guards everything below.
+  mutable std::mutex mutex_;  // Guards everything below.
+  std::string tenant_ = "a";
   std::vector<std::string> lines_;
   std::vector<DeliveryPointer> held_;
 };
@@ -222,6 +233,24 @@ TEST_CASE_FIXTURE(Fixture, "the source waits where the disk takes no more") {
   receiver->holds = true;
   CHECK(life.deliver("x", 0s).error().kind() == ErrorKind::timeout);
   CHECK(files() == 0);
+}
+
+TEST_CASE_FIXTURE(Fixture, "a batch that waits at a full queue stays with its tenant") {
+  receiver->refusals_left = 1'000'000;
+  {
+    ManualClock clock;
+    Life life(folder, receiver, clock);
+    auto delivered = std::async(std::launch::async, [&] { return life.deliver("of a"); });
+    REQUIRE(wait_until([&] { return receiver->calls == 1 && clock.sleepers() == 1; }));
+    receiver->change_tenant("b");
+    clock.advance(1s);
+    CHECK(delivered.get());
+    CHECK(life.deliver("of b"));
+  }
+  CHECK(receiver->lines() == Lines{"of b"});
+  receiver->change_tenant("a");
+  CHECK(Life(folder, receiver).deliver("later"));
+  CHECK(receiver->lines() == Lines{"of b", "of a", "later"});
 }
 
 TEST_CASE("a batch that is held is read as it was") {

@@ -193,8 +193,13 @@ std::vector<outgoing::DurableQueue::Output> SignalQueue::outputs_of(
 void SignalQueue::set_outputs(const std::vector<outgoing::DurableQueue::Output>& outputs) {
   const SendingQueueArguments& queue = settings_.queue;
   using enum outgoing::DurableQueue::Gathering;
-  // An open batch goes to new outputs too, but not to one that replaces its tenant.
-  if (batcher_ && is_replacement(settings_)) batcher_->close_all();
+  // An open batch and blocked requests go to new outputs too, but not to another tenant.
+  if (batcher_ && is_replacement(settings_)) {
+    for (const Blocked& each : blocked_) add_by_place(each.batch, client_of(each.batch));
+    blocked_.clear();
+    blocked_bytes_ = 0;
+    batcher_->close_all();
+  }
   destinations_ = destinations_in(outputs);
   outlets_ = queue_.set_outputs(outputs, batcher_ && batcher_->has_open() ? a_batch : nothing);
   for (size_t i = 0; i < outlets_.size(); ++i) {

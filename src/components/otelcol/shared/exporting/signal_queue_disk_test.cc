@@ -400,6 +400,31 @@ TEST_CASE("the backlog of one tenant never goes to the next, and waits for its r
   CHECK(life.backend->notes() == Notes{"1"});
 }
 
+TEST_CASE("a request that waits for room stays with its tenant") {
+  QueueLife life;
+  life.backend->is_away = true;
+  life.settings.destination = {.address = "backend", .tenant = "a"};
+  life.settings.queue.queue_size = 1;
+  life.settings.queue.block_on_overflow = true;
+  life.start();
+  life.send("1");
+  REQUIRE(life.offer(encode_log("[[2]"), {}));
+  const auto other = std::make_shared<NotingBackend>();
+  life.queue->configure({.queue = {},
+                         .retry = {},
+                         .sender = other,
+                         .destination = {.address = "backend", .tenant = "b"}});
+  life.send("3");
+  life.finish();
+  CHECK(other->notes() == Notes{"3"});
+  life.backend->is_away = false;
+  life.queue->configure(life.settings);
+  life.finish();
+  Notes notes = life.backend->notes();
+  std::ranges::sort(notes);
+  CHECK(notes == Notes{"1", "2"});
+}
+
 TEST_CASE("a sending queue that has its share of the disk refuses, and deletes nothing") {
   QueueLife life;
   life.files.bytes_max = uint64_t{100} << 20;
