@@ -7,38 +7,12 @@
 #include <fmt/format.h>
 
 #include "base/error.h"
+#include "base/formats/exposition_text.h"
 #include "base/formats/float_text.h"
 #include "base/memory/shared_value.h"
 
 namespace alloy {
 namespace {
-
-std::string_view type_name(MetricType type) {
-  switch (type) {
-    case MetricType::counter:
-      return "counter";
-    case MetricType::gauge:
-      return "gauge";
-    case MetricType::histogram:
-      return "histogram";
-    case MetricType::summary:
-      return "summary";
-  }
-  return "untyped";
-}
-
-void append_escaped(std::string& out, std::string_view text, bool quotes) {
-  for (const char c : text) {
-    if (c == '\\')
-      out += "\\\\";
-    else if (c == '\n')
-      out += "\\n";
-    else if (c == '"' && quotes)
-      out += "\\\"";
-    else
-      out += c;
-  }
-}
 
 struct Description {
   std::string name;
@@ -47,21 +21,6 @@ struct Description {
   FlowMeaning flow;
   auto operator<=>(const Description&) const = default;
 };
-
-void append_head(std::string& out, std::string_view name, std::string_view help, MetricType type) {
-  out += fmt::format("# HELP {} ", name);  // Also an empty one, as Prometheus' libraries do.
-  append_escaped(out, help, false);
-  out += '\n';
-  out += fmt::format("# TYPE {} {}\n", name, type_name(type));
-}
-
-void append_label(std::string& out, char separator, std::string_view name, std::string_view value) {
-  out += separator;
-  out += name;
-  out += "=\"";
-  append_escaped(out, value, true);
-  out += '"';
-}
 
 constexpr size_t piece_size_min = 1 << 10;
 constexpr size_t piece_size_max = 64 << 10;
@@ -137,9 +96,12 @@ void ExpositionSink::add(const MetricView& metric) {
   line_ += metric.name;
   line_ += metric.suffix;
   char separator = '{';
-  for (const MetricLabel* label : labels_)
-    append_label(line_, std::exchange(separator, ','), label->first, label->second);
-  if (!metric.bound.empty()) append_label(line_, std::exchange(separator, ','), "le", metric.bound);
+  const auto append_label = [&](std::string_view name, std::string_view value) {
+    line_ += std::exchange(separator, ',');
+    exposition::append_label(line_, name, value);
+  };
+  for (const MetricLabel* label : labels_) append_label(label->first, label->second);
+  if (!metric.bound.empty()) append_label("le", metric.bound);
   if (separator == ',') line_ += '}';
   line_ += ' ';
   line_ += format_float(metric.value);
@@ -156,7 +118,9 @@ void ExpositionSink::add(const MetricView& metric) {
 std::vector<std::string> ExpositionSink::take() {
   std::vector<std::string> all;
   for (auto& [name, family] : families_) {
-    append_head(all.emplace_back(), name, family.help, family.type);
+    // An empty help is written too, as by Prometheus' libraries.
+    exposition::append_head(all.emplace_back(),
+                            {name, family.help, exposition::type_name(family.type)});
     for (std::string& piece : family.pieces) all.push_back(std::move(piece));
   }
   families_.clear();
@@ -348,13 +312,11 @@ void MetricRegistry::collect(MetricFamilies& out) const {
 std::string write_exposition(const MetricFamilies& families) {
   std::string out;
   for (const auto& [name, family] : families) {
-    append_head(out, name, family.help, family.type);
+    exposition::append_head(out, {name, family.help, exposition::type_name(family.type)});
     for (const auto& sample : family.samples) {
-      out += sample.name;
-      char separator = '{';
-      for (const auto& [key, value] : sample.labels)
-        append_label(out, std::exchange(separator, ','), key, value);
-      if (!sample.labels.empty()) out += '}';
+      std::string labels;
+      for (const auto& [key, value] : sample.labels) exposition::add_label(labels, key, value);
+      exposition::append_series(out, sample.name, labels);
       out += ' ';
       out += format_float(sample.value);
       out += '\n';

@@ -5,14 +5,13 @@
 #include <unordered_map>
 #include <vector>
 
+#include "base/formats/exposition_text.h"
 #include "base/protobuf.h"
 #include "wire/exposition.h"
 #include "wire/float_text.h"
 
 namespace alloy::wire {
 namespace {
-
-constexpr std::string_view total_suffix = "_total";
 
 // The families of a text one after another, as our writers group them.
 class FamilyReader {
@@ -196,35 +195,11 @@ void write_messages(std::string& out, const FamilyReader::Family& family,
   out += message;
 }
 
-std::string_view open_metrics_type(const FamilyReader::Family& family) {
-  switch (family.type) {
-    case FamilyType::counter:
-      // A counter has to say so in its name.
-      return family.name.ends_with(total_suffix) ? "counter" : "unknown";
-    case FamilyType::gauge:
-      return "gauge";
-    case FamilyType::summary:
-      return "summary";
-    case FamilyType::histogram:
-      return "histogram";
-    default:
-      return "unknown";
-  }
-}
-
 void write_head(std::string& out, const FamilyReader::Family& family) {
-  std::string_view name = family.name;
-  if (family.type == FamilyType::counter && name.ends_with(total_suffix))
-    name.remove_suffix(total_suffix.size());
-  if (family.has_help) {
-    out.append("# HELP ").append(name).append(" ");
-    for (const char c : family.help) {
-      if (c == '"') out += '\\';  // Other escapes are there already.
-      out += c;
-    }
-    out += '\n';
-  }
-  out.append("# TYPE ").append(name).append(" ").append(open_metrics_type(family)).append("\n");
+  LabelBuilder keeper;
+  exposition::FamilyHead head{family.name, {}, name_of(family.type)};
+  if (family.has_help) head.help = unescape(family.help, keeper);
+  exposition::append_head(out, head, exposition::Dialect::open_metrics);
 }
 
 void write_line(std::string& out, const FamilyReader::Family& family,

@@ -5,7 +5,7 @@
 #include <map>
 #include <vector>
 
-#include "base/text.h"
+#include "base/formats/exposition_text.h"
 #include "wire/float_text.h"
 
 namespace alloy::wire {
@@ -24,37 +24,9 @@ struct Family {
   std::map<std::vector<std::string>, Line> lines;  // The key is the labels as "name=value".
 };
 
-// Names of the old rules, with an underscore for each character that they don't know.
-std::string escape_name(std::string_view name, bool with_colon) {
-  std::string out;
-  while (!name.empty()) {
-    const char32_t c = next_code_point(name);
-    const bool is_letter =
-        (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || (with_colon && c == ':');
-    const bool is_digit = c >= '0' && c <= '9';
-    out += is_letter || (is_digit && !out.empty()) ? static_cast<char>(c) : '_';
-  }
-  return out;
-}
-
-std::string escape(std::string_view text, bool with_quotes) {
-  std::string out;
-  for (const char c : text) {
-    if (c == '\\' || (c == '"' && with_quotes)) {
-      out += '\\';
-      out += c;
-    } else if (c == '\n') {
-      out += "\\n";
-    } else {
-      out += c;
-    }
-  }
-  return out;
-}
-
 class Writer {
  public:
-  Writer(const SeriesStore& store, ExpositionStyle style) : store_(store), style_(style) {}
+  Writer(const SeriesStore& store, exposition::Dialect style) : store_(store), style_(style) {}
 
   Line* add(const Series& series);
   void describe(const SeriesMetadata& known);
@@ -66,14 +38,14 @@ class Writer {
     return std::string(store_.label(series, metric_name_label));
   }
   std::string number(double value) const {
-    return style_ == ExpositionStyle::open_metrics ? format_bucket_bound(value)
-                                                   : format_float(value);
+    return style_ == exposition::Dialect::open_metrics ? format_bucket_bound(value)
+                                                       : format_float(value);
   }
   void write_line(std::string& out, const std::string& name, const Line& line) const;
   void write_histogram(std::string& out, const std::string& name, const Line& line) const;
 
   const SeriesStore& store_;
-  const ExpositionStyle style_;
+  const exposition::Dialect style_;
   std::map<std::string, Family> families_;
 };
 
@@ -85,8 +57,7 @@ Line* Writer::add(const Series& series) {
   for (const Label& label : store_.labels_of(series)) {
     if (label.name == metric_name_label) continue;
     key.push_back(std::string(label.name) + "=" + std::string(label.value));
-    if (!text.empty()) text += ',';
-    text += escape_name(label.name, false) + "=\"" + escape(label.value, true) + '"';
+    exposition::add_label(text, escape_name(label.name, exposition::NameOf::label), label.value);
   }
   Line& line = families_[name].lines[std::move(key)];
   line.labels = std::move(text);
@@ -98,13 +69,12 @@ void Writer::describe(const SeriesMetadata& known) {
 }
 
 void Writer::write_line(std::string& out, const std::string& name, const Line& line) const {
-  out += name;
-  if (!line.labels.empty()) out += '{' + line.labels + '}';
+  exposition::append_series(out, name, line.labels);
   out += ' ' + number(line.sample->value);
   if (const int64_t time = line.sample->timestamp_ms; time > 0) {
     out += ' ';
-    out += style_ == ExpositionStyle::open_metrics ? number(static_cast<double>(time) / 1000)
-                                                   : std::to_string(time);
+    out += style_ == exposition::Dialect::open_metrics ? number(static_cast<double>(time) / 1000)
+                                                       : std::to_string(time);
   }
   out += '\n';
 }
@@ -113,24 +83,24 @@ void Writer::write_histogram(std::string& out, const std::string& name, const Li
   const NativeHistogram& histogram = *line.histogram->histogram;
   const double count =
       histogram.is_float ? histogram.count_float : static_cast<double>(histogram.count);
-  const std::string comma = line.labels.empty() ? "" : ",";
-  const std::string braces = line.labels.empty() ? "" : '{' + line.labels + '}';
-  out += name + "_bucket{" + line.labels + comma + "le=\"+Inf\"} " + format_float(count) + '\n';
-  out += name + "_sum" + braces + ' ' + number(histogram.sum) + '\n';
-  out += name + "_count" + braces + ' ' + format_float(count) + '\n';
+  const auto write_part = [&](const char* suffix, std::string_view labels, std::string_view value) {
+    exposition::append_series(out, name + suffix, labels);
+    out.append(" ").append(value).append("\n");
+  };
+  std::string with_bound = line.labels;
+  exposition::add_label(with_bound, "le", "+Inf");
+  write_part("_bucket", with_bound, format_float(count));
+  write_part("_sum", line.labels, number(histogram.sum));
+  write_part("_count", line.labels, format_float(count));
 }
 
 void Writer::write(std::string& out) const {
   for (const auto& [family_name, family] : families_) {
     if (family.lines.empty()) continue;
-    const std::string name = escape_name(family_name, true);
-    const bool is_open_metrics = style_ == ExpositionStyle::open_metrics;
-    if (!family.help.empty()) {
-      out += "# HELP " + name + ' ' + escape(family.help, is_open_metrics) + '\n';
-    }
-    out += "# TYPE " + name +
-           (family.is_histogram ? " histogram" : (is_open_metrics ? " unknown" : " untyped")) +
-           '\n';
+    const std::string name = escape_name(family_name, exposition::NameOf::metric);
+    exposition::FamilyHead head{name, {}, family.is_histogram ? "histogram" : ""};
+    if (!family.help.empty()) head.help = family.help;
+    exposition::append_head(out, head, style_);
     for (const auto& [key, line] : family.lines) {
       line.histogram != nullptr ? write_histogram(out, name, line) : write_line(out, name, line);
     }
@@ -140,7 +110,7 @@ void Writer::write(std::string& out) const {
 }  // namespace
 
 void write_exposition(std::string& out, const MetricBatch& batch, const SeriesStore& store,
-                      ExpositionStyle style) {
+                      exposition::Dialect style) {
   Writer writer(store, style);
   for (const SeriesMetadata& metadata : batch.metadata) writer.describe(metadata);
   for (const Sample& sample : batch.samples) {

@@ -3,15 +3,14 @@
 
 #include <string>
 
+#include "base/formats/exposition_text.h"
 #include "signals/metrics/metric_batch.h"
 #include "signals/series.h"
 
 namespace alloy::wire {
 
-enum class ExpositionStyle : unsigned char { prometheus, open_metrics };
-
 // Appends the batch, a line a sample, grouped under the metadata of its families.
 void write_exposition(std::string& out, const MetricBatch& batch, const SeriesStore& store,
-                      ExpositionStyle style);
+                      exposition::Dialect style);
 
 }  // namespace alloy::wire

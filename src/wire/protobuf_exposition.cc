@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/exposition_text.h"
 #include "base/protobuf.h"
 #include "base/text.h"
 #include "wire/float_text.h"
@@ -15,6 +16,8 @@
 namespace alloy::wire {
 
 namespace {
+
+using exposition::escaped_value;
 
 // The names of MetricType in metrics.proto.
 constexpr std::string_view type_names[] = {"counter", "gauge",     "summary",
@@ -26,19 +29,6 @@ constexpr size_t rewritten_bytes_base = 64 << 20;
 constexpr size_t rewritten_growth_max = 64;
 constexpr size_t rewritten_bytes_max = 512 << 20;
 constexpr size_t metric_bytes_max = 4 << 20;
-
-std::string escape(std::string_view text) {
-  std::string out;
-  for (const char c : text) {
-    if (c == '\n') {
-      out += "\\n";
-    } else {
-      if (c == '\\' || c == '"') out += '\\';
-      out += c;
-    }
-  }
-  return out;
-}
 
 // A further digit keeps the way back, times 1000 and rounded down, from losing a millisecond.
 std::string seconds_text(int64_t milliseconds) {
@@ -118,7 +108,7 @@ bool ExpositionWriter::write_family(std::string_view message, std::string& error
     switch (field.field()) {
       case 1:
         raw_name_ = field.bytes();
-        name_ = escape(raw_name_);
+        name_ = escaped_value(raw_name_);
         break;
       case 2:
         help = field.bytes();
@@ -155,7 +145,7 @@ bool ExpositionWriter::write_family(std::string_view message, std::string& error
     return false;
   }
   text_ += fmt::format("# TYPE \"{}\" {}\n", name_, type_names[type_]);
-  if (!help.empty()) text_ += fmt::format("# HELP \"{}\" {}\n", name_, escape(help));
+  if (!help.empty()) text_ += fmt::format("# HELP \"{}\" {}\n", name_, escaped_value(help));
   if (!unit.empty()) text_ += fmt::format("# UNIT \"{}\" {}\n", name_, unit);
   for (ProtobufReader metric(message); !is_full() && metric.next();)
     if (metric.field() == 4 && !write_metric(metric.bytes(), error)) return false;
@@ -170,7 +160,7 @@ bool ExpositionWriter::read_labels(std::string_view message, std::string& error)
     if (field.field() == 1) name = field.bytes();
     if (field.field() == 2) value = field.bytes();
   }
-  labels_ += fmt::format(",\"{}\"=\"{}\"", escape(name), escape(value));
+  labels_ += fmt::format(",\"{}\"=\"{}\"", escaped_value(name), escaped_value(value));
   if (field.is_broken()) return false;
   if (!is_utf8(name)) return error = fmt::format("invalid label name: {}", name), false;
   if (!is_utf8(value)) return error = fmt::format("invalid label value: {}", value), false;
@@ -354,8 +344,8 @@ void ExpositionWriter::write_exemplar(std::string_view message) {
   text_ += " # {";
   for (size_t i = 0; i < exemplar.labels.size(); ++i) {
     const RawLabel& label = exemplar.labels[i];
-    text_ +=
-        fmt::format("{}\"{}\"=\"{}\"", i > 0 ? "," : "", escape(label.name), escape(label.value));
+    text_ += fmt::format("{}\"{}\"=\"{}\"", i > 0 ? "," : "", escaped_value(label.name),
+                         escaped_value(label.value));
   }
   text_ += "} " + format_float(exemplar.value);
   if (exemplar.timestamp_ms) text_ += ' ' + seconds_text(*exemplar.timestamp_ms);

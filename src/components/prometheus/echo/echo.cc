@@ -54,9 +54,9 @@ Result<> Receiver::receive(const MetricBatch& batch) {
     const std::lock_guard lock(mutex_);
     format = format_;
   }
-  auto style = wire::ExpositionStyle::prometheus;
+  auto style = exposition::Dialect::prometheus;
   if (format == "openmetrics") {
-    style = wire::ExpositionStyle::open_metrics;
+    style = exposition::Dialect::open_metrics;
   } else if (format != "text" && !format.empty()) {
     logger_.warn("unknown format, using text", {{"format", format}});
   }

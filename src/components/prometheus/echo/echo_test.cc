@@ -19,13 +19,13 @@ TEST_CASE("metrics are written by family and labels, the last sample of a series
   const SeriesMetadata metadata[] = {{a.get(), {.help = "About\nm.", .unit = {}}}};
   std::string text;
   wire::write_exposition(text, {.samples = samples, .metadata = metadata}, store,
-                         wire::ExpositionStyle::prometheus);
+                         exposition::Dialect::prometheus);
   CHECK(text ==
         "# TYPE ___ untyped\n___{l_x=\"1\"} 3 1\n"
         "# HELP m About\\nm.\n# TYPE m untyped\nm{a=\"a\"} 0.5\nm{a=\"b\\\"\\n\"} 2e+06 2000\n");
   text.clear();
   wire::write_exposition(text, {.samples = std::span(samples).last(1)}, store,
-                         wire::ExpositionStyle::open_metrics);
+                         exposition::Dialect::open_metrics);
   CHECK(text == "# TYPE ___ unknown\n___{l_x=\"1\"} 3.0 0.001\n");
 }
 

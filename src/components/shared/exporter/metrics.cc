@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/exposition_text.h"
 #include "base/formats/float_text.h"
 #include "base/formats/unicode.h"
 #include "base/text.h"
@@ -44,32 +45,6 @@ MetricKind kind_of(MetricType type) {
   }
   return MetricKind::untyped;
 }
-
-// Escapes line ends, backslashes and `quote`.
-void append_escaped(std::string& out, std::string_view text, char quote) {
-  if (!text.contains('\\') && !text.contains('\n') && !text.contains(quote)) {
-    out += text;
-    return;
-  }
-  size_t start = 0;
-  for (size_t i = 0; i < text.size(); ++i) {
-    const char c = text[i];
-    if (c != '\\' && c != '\n' && c != quote) continue;
-    out += text.substr(start, i - start);
-    out += '\\';
-    out += c == '\n' ? 'n' : c;
-    start = i + 1;
-  }
-  out += text.substr(start);
-}
-
-// What is not UTF-8 becomes U+FFFD.
-void append_label_value(std::string& out, std::string_view value) {
-  if (is_utf8(value)) return append_escaped(out, value, '"');
-  append_escaped(out, valid_utf8(value), '"');
-}
-
-void append_help(std::string& out, std::string_view help) { append_escaped(out, help, '\\'); }
 
 // The labels with one more, for a bucket or a quantile.
 std::vector<LabelView> with_label(LabelViews labels, LabelView last) {
@@ -152,10 +127,9 @@ Metrics::Part Metrics::add_series(std::string_view sample, LabelViews labels) {
               [&](size_t a, size_t b) { return labels[a].first < labels[b].first; });
     for (size_t i = 0; i < count; ++i) {
       series_ += i == 0 ? '{' : ',';
-      series_ += labels[order[i]].first;
-      series_ += "=\"";
-      append_label_value(series_, labels[order[i]].second);
-      series_ += '"';
+      const auto& [name, value] = labels[order[i]];
+      is_utf8(value) ? exposition::append_label(series_, name, value)
+                     : exposition::append_label(series_, name, valid_utf8(value));
     }
     series_ += '}';
   }
@@ -259,18 +233,9 @@ void Metrics::begin_family(const Family& family, std::string& out) {
   std::vector<uint32_t>& lines = unwritten_.lines;
   for (uint32_t i = family.first_line; i != none; i = lines_[i].next) lines.push_back(i);
   if (lines.empty()) return;
-  if (family.help.size > 0) {
-    out += "# HELP ";
-    out += word(family.name);
-    out += ' ';
-    append_help(out, word(family.help));
-    out += '\n';
-  }
-  out += "# TYPE ";
-  out += word(family.name);
-  out += ' ';
-  out += name_of(family.kind);
-  out += '\n';
+  exposition::FamilyHead head{word(family.name), {}, name_of(family.kind)};
+  if (family.help.size > 0) head.help = word(family.help);
+  exposition::append_head(out, head);
   std::ranges::sort(lines, [&](uint32_t a, uint32_t b) {
     const int order = series(lines_[a]).compare(series(lines_[b]));
     return order < 0 || (order == 0 && a < b);  // The first of equal ones stays.

@@ -3,17 +3,17 @@
 #include <algorithm>
 
 #include "base/ascii.h"
-#include "components/otelcol/exporter/prometheus_endpoint/served_names.h"
+#include "base/formats/exposition_text.h"
 
 namespace alloy::otelcol::exporter_prometheus {
 namespace {
 
 // Returns an empty text for a key that can't be a label.
 std::string collector_label_name(std::string_view key, const CollectorRules& rules) {
-  using namespace exporter_prometheus_endpoint;
   std::string name(key);
   if (!rules.keep_characters && !key.empty())
-    name = escape_name(ascii::is_digit(key.front()) ? "key_" + name : name, NameOf::label);
+    name =
+        escape_name(ascii::is_digit(key.front()) ? "key_" + name : name, exposition::NameOf::label);
   if (!rules.keep_characters && !rules.keep_underscores) {
     // A name such as __unit__ is Prometheus' own, and keeps its ends.
     const int kept = key.size() >= 4 && key.starts_with("__") && key.ends_with("__") ? 2 : 0;

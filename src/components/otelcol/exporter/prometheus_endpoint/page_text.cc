@@ -8,40 +8,15 @@
 namespace alloy::otelcol::exporter_prometheus_endpoint {
 namespace {
 
-enum class Quotes : unsigned char { plain, escaped };
-
-std::string escape_text(std::string_view text, Quotes quotes) {
-  std::string out;
-  for (const char c : text) {
-    if (c == '\\' || c == '\n' || (c == '"' && quotes == Quotes::escaped)) out += '\\';
-    out += c == '\n' ? 'n' : c;
-  }
-  return out;
-}
-
-std::string in_quotes(std::string_view text) {
-  return '"' + escape_text(text, Quotes::escaped) + '"';
-}
-
 class FamilyText {
  public:
   FamilyText(std::string_view name, PageStyle style, std::string& out)
       : name_(name), style_(style), out_(out) {}
 
   void add_head(const ServedFamily& family) {
-    constexpr std::array types = {"counter", "gauge", "histogram", "summary"};
-    std::string_view type = types[static_cast<size_t>(family.type)];
-    std::string_view name = name_;
-    // In OpenMetrics, the samples of a counter must end in _total, and its family doesn't.
-    if (style_.is_open_metrics && family.type == MetricType::counter) {
-      constexpr std::string_view total = "_total";
-      const bool has_suffix = name.ends_with(total) && name != total;
-      if (has_suffix) name.remove_suffix(total.size());
-      if (!has_suffix) type = "unknown";
-    }
-    out_ += fmt::format(
-        "# HELP {0} {1}\n# TYPE {0} {2}\n", written(name, NameOf::metric),
-        escape_text(family.help, style_.is_open_metrics ? Quotes::escaped : Quotes::plain), type);
+    using enum exposition::Dialect;
+    exposition::append_head(out_, {name_, family.help, exposition::type_name(family.type)},
+                            style_.is_open_metrics ? open_metrics : prometheus, odd_names());
   }
 
   void add_point(MetricType type, const PackedLabels& packed, const ServedPoint& point) {
@@ -51,9 +26,8 @@ class FamilyText {
       return add_line("", labels, number(point.value), point.exemplar.get());
     const bool is_histogram = type == MetricType::histogram;
     for (const ServedStep& step : point.steps) {
-      const std::string with_bound =
-          fmt::format(R"({}{}{}="{}")", labels, labels.empty() ? "" : ",",
-                      is_histogram ? "le" : "quantile", number(step.bound));
+      std::string with_bound = labels;
+      exposition::add_label(with_bound, is_histogram ? "le" : "quantile", number(step.bound));
       add_line(is_histogram ? "_bucket" : "", with_bound,
                is_histogram ? fmt::format("{:.0f}", step.value) : number(step.value),
                step.exemplar.get());
@@ -77,28 +51,21 @@ class FamilyText {
   }
 
   // A scraper that allows any characters takes the names that need them in quotes.
-  std::string written(std::string_view name, NameOf what) const {
-    std::string escaped = escape_name(name, what);
-    return style_.escapes_names || escaped == name ? escaped : in_quotes(name);
+  exposition::OddNames odd_names() const {
+    return style_.escapes_names ? exposition::OddNames::escaped : exposition::OddNames::quoted;
   }
   std::string labels_text(std::string_view packed) const {
     std::string text;
     for_each_label(packed, [&](std::string_view name, std::string_view value) {
-      if (!text.empty()) text += ',';
-      text.append(written(name, NameOf::label)).append("=").append(in_quotes(value));
+      exposition::add_label(text, written_name(name, NameOf::label, odd_names()), value);
     });
     return text;
   }
 
   void add_line(std::string_view suffix, const std::string& labels, const std::string& value,
                 const ServedExemplar* exemplar) {
-    const std::string name = written(name_ + std::string(suffix), NameOf::metric);
-    if (name.starts_with('"')) {
-      out_ += fmt::format("{{{}{}{}}}", name, labels.empty() ? "" : ",", labels);
-    } else {
-      out_ += name;
-      if (!labels.empty()) out_.append("{").append(labels).append("}");
-    }
+    const std::string name = written_name(name_ + std::string(suffix), NameOf::metric, odd_names());
+    exposition::append_series(out_, name, labels);
     out_.append(" ").append(value).append(time_);
     if (style_.is_open_metrics && exemplar != nullptr && !exemplar->labels.empty()) {
       out_ += fmt::format(" # {{{}}} {}", labels_text(exemplar->labels), number(exemplar->value));

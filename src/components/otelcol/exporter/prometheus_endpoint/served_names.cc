@@ -1,7 +1,6 @@
 #include "components/otelcol/exporter/prometheus_endpoint/served_names.h"
 
 #include "base/ascii.h"
-#include "base/text.h"
 
 namespace alloy::otelcol::exporter_prometheus_endpoint {
 namespace {
@@ -31,18 +30,6 @@ std::string with_suffixes(std::string_view name, std::string_view unit, MetricKi
 }
 
 }  // namespace
-
-std::string escape_name(std::string_view name, NameOf what) {
-  std::string escaped;
-  while (!name.empty()) {
-    const char32_t point = next_code_point(name);
-    const char c = point > 127 ? '_' : static_cast<char>(point);
-    const bool is_allowed = ascii::is_letter(c) || (ascii::is_digit(c) && !escaped.empty()) ||
-                            (c == ':' && what == NameOf::metric);
-    escaped += is_allowed ? c : '_';
-  }
-  return escaped;
-}
 
 // Prometheus takes a zero byte in a name for the end of the page.
 bool Naming::ends_scrape(std::string_view name) const {

@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/formats/exposition_text.h"
 #include "components/otelcol/exporter/prometheus/names.h"
 
 namespace alloy::otelcol::exporter_prometheus_endpoint {
@@ -24,8 +25,6 @@ struct Naming {
   bool ends_scrape(std::string_view name) const;
 };
 
-enum class NameOf : unsigned char { metric, label };
-// Puts an underscore in place of each character that Prometheus 2 doesn't allow there.
-std::string escape_name(std::string_view name, NameOf what);
+using exposition::NameOf;
 
 }  // namespace alloy::otelcol::exporter_prometheus_endpoint

@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/exposition_text.h"
+#include "wire/exposition.h"
 #include "wire/float_text.h"
 
 namespace alloy::prometheus::exporter_static {
@@ -52,11 +54,8 @@ void TextFamily::add(TextSample sample) {
 void TextFamily::write_line(std::string& out, const Metric& metric, std::string_view suffix,
                             double value, std::optional<double> bound) const {
   std::string labels = metric.labels;
-  if (bound)
-    labels += fmt::format("{}{}=\"{}\"", labels.empty() ? "" : ",", bound_label(),
-                          wire::format_float(*bound));
-  out += fmt::format("{}{}", name_, suffix);
-  if (!labels.empty()) out += fmt::format("{{{}}}", labels);
+  if (bound) exposition::add_label(labels, bound_label(), wire::format_float(*bound));
+  exposition::append_series(out, fmt::format("{}{}", name_, suffix), labels);
   out += fmt::format(" {}", wire::format_float(value));
   if (metric.milliseconds) out += fmt::format(" {}", *metric.milliseconds);
   out += '\n';
@@ -78,10 +77,11 @@ void TextFamily::write_points(std::string& out, const Metric& metric) const {
 
 void TextFamily::write(std::string& out) const {
   if (metrics_.empty()) return;
-  if (help) out += fmt::format("# HELP {} {}\n", name_, *help);
-  const FamilyType known = type.value_or(FamilyType::unknown);
-  const std::string_view type_name = known == FamilyType::unknown ? "untyped" : name_of(known);
-  out += fmt::format("# TYPE {} {}\n", name_, type_name);
+  LabelBuilder keeper;
+  exposition::FamilyHead head{name_, {}, {}};
+  if (help) head.help = wire::unescape(*help, keeper);
+  if (type && type != FamilyType::unknown) head.type = name_of(*type);
+  exposition::append_head(out, head);
   for (const Metric& metric : metrics_) {
     if (has_points())
       write_points(out, metric);

@@ -1,0 +1,44 @@
+// Writes the lines of Prometheus' text format and of OpenMetrics, for all pages of metrics.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/metrics.h"
+
+namespace alloy::exposition {
+
+enum class Dialect : unsigned char { prometheus, open_metrics };
+
+// Says what becomes of a name with characters that Prometheus 2 doesn't allow.
+enum class OddNames : unsigned char { kept, escaped, quoted };
+enum class NameOf : unsigned char { metric, label };
+
+// Puts an underscore in place of each character that Prometheus 2 doesn't allow there.
+std::string escape_name(std::string_view name, NameOf what);
+std::string written_name(std::string_view name, NameOf what, OddNames odd_names);
+// Returns the text as it stands between quotes.
+std::string escaped_value(std::string_view text);
+
+std::string_view type_name(MetricType type);
+
+struct FamilyHead {
+  std::string_view name;
+  std::optional<std::string_view> help;
+  std::string_view type;  // It is "counter", for example. An empty one isn't known.
+};
+// Appends the lines HELP and TYPE.
+void append_head(std::string& out, FamilyHead head, Dialect dialect = Dialect::prometheus,
+                 OddNames odd_names = OddNames::kept);
+
+// The following functions take names as they are written.
+
+// Appends `name="value"`.
+void append_label(std::string& out, std::string_view name, std::string_view value);
+// Does the same to a list of labels, with a comma if it has one already.
+void add_label(std::string& labels, std::string_view name, std::string_view value);
+// Appends the part of a sample's line that comes before its value.
+void append_series(std::string& out, std::string_view name, std::string_view labels);
+
+}  // namespace alloy::exposition
