@@ -1,4 +1,5 @@
 // otelcol.receiver.file_stats tells sizes and times of files as metrics.
+#include <algorithm>
 #include <cstring>
 #include <optional>
 #include <sys/stat.h>
@@ -7,9 +8,9 @@
 
 #include "components/otelcol/shared/receiving/metrics_builder.h"
 #include "components/otelcol/shared/receiving/scraping_receiver.h"
+#include "components/otelcol/shared/receiving/switches.h"
 #include "services/identity.h"
 #include "text/patterns/glob.h"
-#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::receiver_file_stats {
 namespace {
@@ -44,37 +45,11 @@ struct MetricSwitches {
   bool operator==(const MetricSwitches&) const = default;
 };
 
-struct TextFilter {
-  std::string strict;
-  std::string regexp;
-
-  static constexpr auto schema() {
-    using T = TextFilter;
-    return fields(optional<&T::strict>("strict", "The exact value."),
-                  optional<&T::regexp>("regexp", "Regular expression for a part of the value."));
-  }
-  Result<> validate() const {
-    if (strict.empty() && regexp.empty())
-      return fail("must specify either strict or regexp", ErrorKind::invalid);
-    if (!strict.empty() && !regexp.empty())
-      return fail("strict and regexp are mutually exclusive", ErrorKind::invalid);
-    TRY(SearchExpression::create(regexp));
-    return {};
-  }
-  bool operator==(const TextFilter&) const = default;
-
-  Result<bool> matches(std::string_view text) const {
-    if (!strict.empty()) return text == strict;
-    TRY(const auto expression, SearchExpression::create(regexp));
-    return expression.matches(text);
-  }
-};
-
 template <bool is_default>
 struct ResourceAttribute {
   bool enabled = is_default;
-  std::vector<TextFilter> metrics_include;
-  std::vector<TextFilter> metrics_exclude;
+  std::vector<ValueFilter> metrics_include;
+  std::vector<ValueFilter> metrics_exclude;
 
   static constexpr auto schema() {
     using T = ResourceAttribute;
@@ -87,18 +62,11 @@ struct ResourceAttribute {
   bool operator==(const ResourceAttribute&) const = default;
 
   // Tells whether files with this attribute have metrics.
-  Result<bool> admits(std::string_view text) const {
-    if (!enabled) return true;
-    bool is_included = metrics_include.empty();
-    for (const TextFilter& filter : metrics_include) {
-      TRY(const bool matches, filter.matches(text));
-      is_included |= matches;
-    }
-    for (const TextFilter& filter : metrics_exclude) {
-      TRY(const bool matches, filter.matches(text));
-      is_included &= !matches;
-    }
-    return is_included;
+  bool admits(std::string_view text) const {
+    const auto matches = [&](const ValueFilter& filter) { return filter.matches(text); };
+    return !enabled ||
+           ((metrics_include.empty() || std::ranges::any_of(metrics_include, matches)) &&
+            std::ranges::none_of(metrics_exclude, matches));
   }
 };
 
@@ -216,9 +184,7 @@ class FileStats {
   void tell(const std::string& path, const struct stat& status, MetricsBuilder& builder) const {
     const ResourceAttributes& attributes = arguments_.resource_attributes;
     const std::string_view name = std::string_view(path).substr(path.rfind('/') + 1);
-    if (!attributes.name.admits(name).value_or(true) ||
-        !attributes.path.admits(path).value_or(true))
-      return;
+    if (!attributes.name.admits(name) || !attributes.path.admits(path)) return;
     builder.begin_resource({});
     if (attributes.name.enabled) builder.add_to_resource("file.name", name);
     if (attributes.path.enabled) builder.add_to_resource("file.path", path);

@@ -37,8 +37,10 @@ const ResourceAttributeKind* MetricCatalog::find_resource_attribute(std::string_
 }
 
 Result<> ValueFilter::validate() {
-  if (strict.empty() == regexp.empty())
-    return fail("a filter needs either strict or regexp", ErrorKind::invalid);
+  if (strict.empty() && regexp.empty())
+    return fail("must specify either strict or regexp", ErrorKind::invalid);
+  if (!strict.empty() && !regexp.empty())
+    return fail("strict and regexp are mutually exclusive", ErrorKind::invalid);
   if (regexp.empty()) return {};
   TRY(expression, SearchExpression::create(regexp));
   return {};
