@@ -1,12 +1,14 @@
 // A sender sends the request whose turn it is, halves one that is too large, and gives one that has
 // failed back to the schedule.
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/this_coro.hpp>
 
 #include "base/linux/crash_note.h"
+#include "components/shared/outgoing/halving_note.h"
 #include "components/shared/outgoing/http_destination.h"
 #include "components/shared/outgoing/sender.h"
 #include "components/shared/outgoing/storage/served_by.h"
@@ -54,6 +56,42 @@ bool take_next_part(Request& request) {
   request.retries = {};
   request.attempts = 0;
   return true;
+}
+
+// The first of the parts becomes the present one.
+void replace_by_parts(Request& request, std::vector<queue::Record> parts) {
+  for (; !parts.empty(); parts.pop_back()) {
+    parts.back().header.sequence = request.record.header.sequence;
+    parts.back().header.payload_bytes = static_cast<uint32_t>(parts.back().payload.size());
+    parts.back().log = request.record.log;
+    request.later_parts.push_back(std::move(parts.back()));
+  }
+  request.is_changed = true;
+  take_next_part(request);
+}
+
+// The note is named after the destination, so that a renamed component finds it.
+std::optional<HalvingNote> halving_note_of(const Request& request, const Transport& transport,
+                                           const std::string& crash_folder, std::string_view key) {
+  if (!request.source || crash_folder.empty()) return std::nullopt;
+  const DestinationIdentity to = destination_of_reader(key);
+  const std::string name =
+      fmt::format("{}\n{}\n{}\n{}\n{}\n{}", request.record.header.sequence, transport.items_name,
+                  to.address, to.tenant, to.account, to.secret);
+  return HalvingNote(std::filesystem::path(crash_folder).replace_filename("halves"),
+                     queue::checksum(name));
+}
+
+// Takes the steps of an earlier run again, without sending anything.
+void follow_note(const HalvingNote& note, Request& request, const Transport& transport) {
+  for (const HalvingNote::Entry& entry : note.read()) {
+    if (!entry.is_about(request.record)) return;
+    if (entry.step == HalvingNote::Step::done) {
+      take_next_part(request);
+    } else if (auto parts = transport.listener().halve(request.record, nullptr); !parts.empty()) {
+      replace_by_parts(request, std::move(parts));
+    }
+  }
 }
 
 }  // namespace
@@ -158,6 +196,13 @@ Task<std::optional<Answer>> Sender::try_part(Request* request, const Transport* 
   if (has_crashed_too_often(*request))
     co_return harmful("the program has ended twice while it worked on this request");
   try {
+    if (request->source && request->attempts == 0 && !request->is_changed &&
+        request->reader->is_of_earlier_process(request->record.header.sequence)) {
+      MutexLock lock(mutex_);
+      const auto note = halving_note_of(*request, *way, options_.crash_folder, key_);
+      lock.unlock();
+      if (note) follow_note(*note, *request, *way);
+    }
     const queue::RecordInfo before = request->record.header.info;
     if (way->listener().drop_outdated(request->record)) co_return std::nullopt;
     request->is_endpoint_up = false;
@@ -242,16 +287,14 @@ bool Sender::halve(Request& request, const Answer& answer, const Transport& tran
   options_.logger.log(request.is_changed ? LogLevel::debug : LogLevel::info,
                       "the endpoint doesn't take a request of this size; it is sent in halves",
                       {{"url", transport.shown_url}, {"bytes", bytes}, {"err", answer.error}});
-  for (; !parts.empty(); parts.pop_back()) {
-    parts.back().header.sequence = request.record.header.sequence;
-    parts.back().header.payload_bytes = static_cast<uint32_t>(parts.back().payload.size());
-    parts.back().log = request.record.log;
-    request.later_parts.push_back(std::move(parts.back()));
-  }
-  request.is_changed = true;
+  MutexLock lock(mutex_);
+  const auto note = halving_note_of(request, transport, options_.crash_folder, key_);
+  lock.unlock();
+  if (note && !request.is_changed) note->clear();
+  if (note) note->add(HalvingNote::Step::halved, request.record);
   // The halves go on with the pauses of the whole.
   const Retries so_far = request.retries;
-  take_next_part(request);
+  replace_by_parts(request, std::move(parts));
   if (!is_too_large) request.retries = so_far;
   return true;
 }
@@ -288,7 +331,7 @@ void Sender::conclude_part(Request& request, Answer answer, const Transport& tra
   if (is_delivered) schedule_.note_delivery(request, options_.clock.steady());
   // A delivery with an error says that the endpoint has refused one of several pieces.
   const bool is_kept = !is_delivered || !answer.error.empty();
-  const std::string key = is_kept ? key_ : std::string();
+  const std::string key = is_kept || request.is_changed ? key_ : std::string();
   lock.unlock();
   if (is_delivered) count_cost(request.record, transport);
   if (is_delivered && request.note && request.later_parts.empty()) request.note->clear();
@@ -298,6 +341,11 @@ void Sender::conclude_part(Request& request, Answer answer, const Transport& tra
   } catch (const std::bad_alloc&) {
     options_.logger.warn("there is no memory to keep a refused request");
   }
+  if (const auto note = request.is_changed
+                            ? halving_note_of(request, transport, options_.crash_folder, key)
+                            : std::nullopt)
+    request.later_parts.empty() ? note->clear()
+                                : note->add(HalvingNote::Step::done, request.record);
   if (is_delivered) return transport.listener().on_sent(request.record);
   answer.progress = request.progress;
   transport.listener().on_refused(request.record, answer);

@@ -183,7 +183,9 @@ std::vector<uint64_t> RequestTransport::order_keys(const queue::Record& record,
 std::vector<queue::Record> RequestTransport::halve(const queue::Record& record,
                                                    const std::shared_ptr<void>& progress) const {
   // The halves begin anew, so the backend must not have any part yet.
-  const Progress& so_far = *static_cast<const Progress*>(progress.get());
+  const Progress before_any_attempt;
+  const Progress& so_far =
+      progress ? *static_cast<const Progress*>(progress.get()) : before_any_attempt;
   const bool has_begun = so_far.has_finished_parts() || so_far.kept;
   if (has_begun && !(so_far.left_out.is_all() && so_far.refusal.is_too_large)) return {};
   const QueueRecord content = decode_queue_record(record);

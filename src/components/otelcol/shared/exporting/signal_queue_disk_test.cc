@@ -1,6 +1,8 @@
 // Tests what a sending queue has on its disk after stops, kills, damage and loss of power, and
 // whose data it joins.
 
+#include <filesystem>
+
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
@@ -22,7 +24,8 @@ class NotingBackend final : public RequestSender {
   Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
     ++attempts;
     while (is_holding && !stop.stop_requested()) co_await real_clock().sleep(1ms, stop);
-    if (is_away || request.encoded.contains("[poison]")) co_return Refusal{.message = "away"};
+    if (is_away || request.encoded.contains("[poison]") || notes().size() >= requests_max)
+      co_return Refusal{.message = "away"};
     if (request.encoded.size() > bytes_max)
       co_return Refusal{.message = "too large", .is_permanent = true, .is_too_large = true};
     std::string note;
@@ -45,6 +48,7 @@ class NotingBackend final : public RequestSender {
   std::atomic<bool> is_holding = false;  // Requests get their answer when this ends.
   std::atomic<int> attempts = 0;
   size_t bytes_max = SIZE_MAX;
+  size_t requests_max = SIZE_MAX;  // It is away once it has taken so many.
 
  private:
   mutable Mutex mutex_;
@@ -62,8 +66,10 @@ SignalQueue::Output output_to(std::string name, std::shared_ptr<NotingBackend> b
 
 // One life of a queue, on the files that an earlier one has left.
 struct QueueLife final : SendingObserver {
-  explicit QueueLife(queue::MemoryFileSystem left = {}, unsigned threads = 2)
-      : files(std::move(left)), executor(threads) {}
+  // By default, it keeps nothing that is refused.
+  explicit QueueLife(queue::MemoryFileSystem left = {}, unsigned threads = 2,
+                     std::string storage = "/dev/null")
+      : files(std::move(left)), stored({.path = std::move(storage)}, clock), executor(threads) {}
   ~QueueLife() override { stop(); }
 
   void start() {
@@ -124,7 +130,7 @@ struct QueueLife final : SendingObserver {
   std::atomic<int> acknowledged = 0;
   std::atomic<size_t> lost = 0;
   ManualClock clock;
-  outgoing::StoredData stored{{.path = "/dev/null"}, clock};  // It keeps nothing that is refused.
+  outgoing::StoredData stored;
   Executor executor;
   std::unique_ptr<SignalQueue> queue;
   StopSource over;
@@ -352,6 +358,26 @@ TEST_CASE("a request that is too large for the backend arrives in halves, in ord
   life.finish();
   CHECK(life.backend->notes() == Notes{"01", "23", "4", "67"});
   CHECK(life.lost == 1);
+}
+
+TEST_CASE("the next start only sends the half of a request that hasn't arrived") {
+  std::string storage = std::filesystem::temp_directory_path() / "alloy-halves-XXXXXX";
+  REQUIRE(::mkdtemp(storage.data()) != nullptr);
+  QueueLife first({}, 2, storage);
+  first.backend->bytes_max = 2500;
+  first.backend->requests_max = 1;
+  first.start();
+  std::string encoded;
+  for (int i = 0; i < 4; ++i) encoded += encode_log(fmt::format("[[{}]{:1000}", i, ""));
+  REQUIRE(first.offer(encoded));
+  REQUIRE(wait_until([&] { return first.backend->attempts >= 3; }));
+  first.stop();
+  QueueLife second(first.files.snapshot(), 2, storage);
+  second.start();
+  second.finish();
+  CHECK(first.backend->notes() == Notes{"01"});
+  CHECK(second.backend->notes() == Notes{"23"});
+  std::filesystem::remove_all(storage);
 }
 
 TEST_CASE("what is damaged in a sending queue is counted") {
