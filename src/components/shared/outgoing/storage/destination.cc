@@ -122,8 +122,15 @@ bool is_same_destination(const KnownDestination& former, const KnownDestination&
 bool is_unchanged(const KnownDestination& former, const KnownDestination& next) {
   return former == next;
 }
+// A name such as "default" says nothing about an account.
+bool has_other_server_and_token(const DestinationIdentity& former,
+                                const DestinationIdentity& next) {
+  return former.account.empty() && !former.secret.empty() && former.secret != next.secret &&
+         former.address != next.address;
+}
 bool has_kept_name(const KnownDestination& former, const KnownDestination& next) {
-  return !former.name.empty() && former.name == next.name && has_same_owner(former, next);
+  return !former.name.empty() && former.name == next.name && has_same_owner(former, next) &&
+         (former.is_released || !has_other_server_and_token(former, next));
 }
 bool has_new_secret(const KnownDestination& former, const KnownDestination& next) {
   const bool has_other_name =
@@ -291,7 +298,9 @@ bool changes_owner(const OutputIdentity& former, const OutputIdentity& next) {
       // A token that is only renewed stays with its name.
       const bool is_other_token =
           gone.account.empty() && gone.secret != added.secret && gone.name != added.name;
-      if (is_other_token || !has_same_owner({gone}, {added})) return true;
+      if (is_other_token || has_other_server_and_token(gone, added) ||
+          !has_same_owner({gone}, {added}))
+        return true;
     }
   }
   return false;

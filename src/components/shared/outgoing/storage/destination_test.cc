@@ -99,6 +99,16 @@ TEST_CASE("a backlog stays with an output whose address or secret is corrected")
   CHECK(heirs_of({{destination_at("http://x")}}, {{destination_at("http://ann:1@x")}}) == "0");
 }
 
+TEST_CASE("a name takes no backlog along to another server with another token") {
+  const DestinationIdentity vendor = destination_at("http://x", "", "A", "default");
+  const DestinationIdentity other = destination_at("http://y", "", "B", "default");
+  CHECK(heirs_of({{vendor}}, {{other}}) == "-");
+  CHECK(changes_owner({vendor}, {other}));
+  CHECK(heirs_of({{vendor}}, {{destination_at("http://y", "", "A", "default")}}) == "0");
+  CHECK(heirs_of({{vendor}}, {{destination_at("http://x", "", "B", "default")}}) == "0");
+  CHECK(heirs_of({{destination_at("http://x", "", "", "default")}}, {{other}}) == "0");
+}
+
 TEST_CASE("an ambiguous match is no match") {
   CHECK(heirs_of({{for_a}},
                  {{destination_at("http://x", "a")}, {destination_at("http://y", "a")}}) == "-");
