@@ -1,5 +1,6 @@
 // otelcol.auth.headers sets headers of requests, also from what the sender of the telemetry sent.
 #include <algorithm>
+#include <map>
 
 #include "base/file.h"
 #include "base/text.h"
@@ -71,7 +72,8 @@ struct HeaderRule {
         optional<&T::from_attribute>(
             "from_attribute", "Copies the value from this attribute of the authenticated client."),
         optional<&T::value_file>("value_file",
-                                 "Path of a file with the value, which is read for each request.")
+                                 "Path of a file with the value. It is read for each request, or "
+                                 "each second if it names a tenant.")
             .ours(),
         optional<&T::default_value>("default_value",
                                     "Value for clients that have no such header or attribute.")
@@ -114,9 +116,36 @@ struct Arguments {
   bool operator==(const Arguments&) const = default;
 };
 
+Result<std::string> read_value(const std::string& path) {
+  constexpr size_t value_bytes_max = 64 << 10;
+  TRY(const std::string content, read_file(path, value_bytes_max));
+  return std::string(trim(content));
+}
+
+// The key is the path of a file that names a tenant.
+using Tenants = std::map<std::string, std::string>;
+
+bool has_tenant_file(const HeaderRule& rule) {
+  outgoing::DestinationIdentity destination;
+  destination.add_header(rule.key, "any");
+  return rule.value_file && !destination.tenant.empty();
+}
+
+// A file that is missing or empty may be in the middle of a change, so its tenant stays.
+Tenants read_tenants(const Arguments& arguments, Tenants tenants) {
+  for (const HeaderRule& rule : arguments.headers) {
+    if (!has_tenant_file(rule)) continue;
+    if (std::string tenant = read_value(*rule.value_file).value_or(""); !tenant.empty())
+      tenants[*rule.value_file] = std::move(tenant);
+  }
+  return tenants;
+}
+
+// It keeps the tenants that it was made with, because a backlog belongs to these.
 class Handler final : public AuthHandler, public otlp::ReadsClient {
  public:
-  explicit Handler(Arguments arguments) : arguments_(std::move(arguments)) {}
+  Handler(Arguments arguments, Tenants tenants)
+      : arguments_(std::move(arguments)), tenants_(std::move(tenants)) {}
 
   bool serves_clients() const override { return true; }
   bool serves_grpc() const override { return !next() || next()->serves_grpc(); }
@@ -138,8 +167,7 @@ class Handler final : public AuthHandler, public otlp::ReadsClient {
       if (rule.default_value && value_of(rule, nullptr).empty())
         destination.add_header(rule.key, rule.default_value->value);
       if (rule.value_file)
-        destination.add_header(rule.key,
-                               trim(read_file(*rule.value_file, value_bytes_max).value_or("")));
+        destination.add_header(rule.key, value_in(*rule.value_file).value_or(""));
     }
     if (next()) next()->identify(destination);
   }
@@ -155,8 +183,7 @@ class Handler final : public AuthHandler, public otlp::ReadsClient {
                  (action == Action::update && is_there) || action == Action::upsert) {
         std::string value = value_of(rule, request.client);
         if (rule.value_file) {
-          CO_TRY(const std::string content, read_file(*rule.value_file, value_bytes_max));
-          value = trim(content);
+          CO_TRY(value, value_in(*rule.value_file));
         }
         if (value.empty() && rule.default_value) value = rule.default_value->value;
         headers.set(rule.key, value);
@@ -167,9 +194,11 @@ class Handler final : public AuthHandler, public otlp::ReadsClient {
   }
 
  private:
-  static constexpr size_t value_bytes_max = 64 << 10;
-
   const AuthHandlerPointer& next() const { return arguments_.additional_auth; }
+  Result<std::string> value_in(const std::string& path) const {
+    const auto tenant = tenants_.find(path);
+    return tenant != tenants_.end() ? tenant->second : read_value(path);
+  }
 
   static std::string value_of(const HeaderRule& rule, const otlp::ClientContext* client) {
     if (rule.value) return rule.value->value;
@@ -187,6 +216,7 @@ class Handler final : public AuthHandler, public otlp::ReadsClient {
   }
 
   const Arguments arguments_;
+  const Tenants tenants_;
 };
 
 class HeadersAuth final : public ComponentWith<Arguments, AuthExports> {
@@ -195,9 +225,29 @@ class HeadersAuth final : public ComponentWith<Arguments, AuthExports> {
   Result<> update(Arguments arguments) override {
     if (arguments.additional_auth && !arguments.additional_auth->serves_clients())
       return fail("additional_auth is not a client authenticator", ErrorKind::invalid);
-    set_exports({.handler = std::make_shared<Handler>(std::move(arguments))});
+    arguments_ = std::move(arguments);
+    tenants_ = read_tenants(arguments_, {});
+    set_exports({.handler = std::make_shared<Handler>(arguments_, tenants_)});
+    updated_.notify();
     return {};
   }
+
+  // Another tenant gets another handler, so exporters treat it as they would at a reload.
+  Task<> run(StopToken stop) override {
+    constexpr Duration look_interval = 1s;
+    while (!stop.stop_requested()) {
+      const bool has_files = std::ranges::any_of(arguments_.headers, has_tenant_file);
+      co_await updated_.wait(stop, has_files ? look_interval : Duration::max());
+      const Tenants former = std::exchange(tenants_, read_tenants(arguments_, tenants_));
+      if (!std::ranges::includes(tenants_, former))
+        set_exports({.handler = std::make_shared<Handler>(arguments_, tenants_)});
+    }
+  }
+
+ private:
+  Arguments arguments_;
+  Tenants tenants_;
+  Event updated_;
 };
 
 }  // namespace
