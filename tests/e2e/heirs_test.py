@@ -233,6 +233,18 @@ class SmallDisk(Writers):
         self.disk.free()
         self.check_arrivals({"hosted": client.acknowledged})
 
+    def test_a_renamed_exporter_sends_its_backlog_first_while_the_disk_stays_full(self):
+        client = Client("points")
+        config = lambda label: client.receiver(f"{EXPORTER}.{label}") + exporter(label, self.backend.url("hosted"))
+        self.start(config("a"))
+        client.send(ITEMS)
+        self.restart(config("a"))
+        eventually(lambda: (self.disk.path / "refused_reserve").stat().st_blocks > 0)
+        self.disk.fill()
+        self.reload(config("b"))
+        client.offer()
+        self.check_arrivals({"hosted": client.acknowledged})
+
     def test_a_backlog_without_an_heir_is_reported_when_room_returns(self):
         client = Client("points")
         config = lambda tenant: client.receiver(f"{EXPORTER}.out") + exporter("out", self.backend.url(f"hosted/{tenant}"))

@@ -1,11 +1,13 @@
-"""Changes the tenant behind failover and the load balancer during an outage, and uses `storage send` beside a queue
-that is in an otelcol.storage.file."""
+"""Changes the tenant or the way to it during an outage, and uses `alloy tools storage` on what is left."""
+import re
 import unittest
 
 from peers import Alloy, eventually, free_port
 from stores import FLAGS, Client, StoreStory, exporter, processor
 
 BALANCER = "otelcol.exporter.loadbalancing"
+FAILOVER = "otelcol.connector.failover"
+IDENTITY = "otelcol.exporter.otlphttp.e"
 
 
 def for_tenant(text, tenant):
@@ -84,6 +86,61 @@ class Tenants(StoreStory):
         client.send(3)
         eventually(lambda: self.listed() == {identity: 3}, what="the list to show the backlog")
         self.restart(config)
+        self.check_arrivals({"site": client.acknowledged})
+
+    def test_delete_removes_the_queue_in_a_storage_too(self):
+        client = Client("points")
+        config = (client.receiver(IDENTITY) + f'otelcol.storage.file "s" {{\ndirectory = "{self.folder}/queues"\n}}\n' +
+                  exporter("e", self.backend.url("site"), "storage = otelcol.storage.file.s.handler"))
+        self.start(config)
+        client.send(3)
+        self.assertEqual(self.alloy.stop(), 0)
+        self.assertEqual(self.tool("delete", IDENTITY), (0, f"Deleted {IDENTITY} with 3 waiting items.\n"))
+        self.alloy.start()
+        client.send(1)
+        self.check_arrivals({"site": client.acknowledged[3:]})
+
+    def test_send_gives_refused_requests_to_no_later_tenant_of_their_component(self):
+        client = Client("points")
+        config = lambda tenant: client.receiver(IDENTITY) + for_tenant(exporter("e", self.backend.url("site")), tenant)
+        self.backend.status = 400
+        self.start(config("a"))
+        client.send(1)
+        eventually(lambda: self.listed() == {f"refused/{IDENTITY}": 1}, what="the refusal")
+        self.backend.status = 200
+        self.reload(config("b"))
+        status, text = self.send_folder(f"refused/{IDENTITY}", IDENTITY)
+        self.assertEqual(status, 1, text)
+        self.assertEqual(self.backend.taken, {})
+        (left,) = self.listed()
+        self.reload(config("a"))
+        status, text = self.send_folder(left, IDENTITY)
+        self.assertEqual(status, 0, text)
+        self.check_arrivals({"site/a": client.acknowledged})
+
+    def test_a_backlog_stays_with_the_tenant_that_a_file_has_named(self):
+        client, path = Client("points"), self.folder / "tenant"
+        path.write_text("a")
+        self.start(client.receiver(IDENTITY)
+                   + f'otelcol.auth.headers "h" {{\nheader {{\nkey = "X-Scope-OrgID"\nvalue_file = "{path}"\n}}\n}}\n'
+                   + exporter("e", self.backend.url("site")).replace("client {", "client {\nauth = otelcol.auth.headers.h.handler"))
+        client.send(3)
+        path.write_text("b")
+        eventually(lambda: self.flow("lost_total", "output_removed") == 3, what="the backlog to be set aside")
+        client.send(1)
+        self.check_arrivals({"site/b": client.acknowledged[3:]})
+
+    def test_points_stay_in_order_when_failover_is_put_in_front_of_a_backlog(self):
+        client, own = Client("points"), exporter("e", self.backend.url("site"))
+        self.start(client.receiver(IDENTITY) + own)
+        client.send(8)
+        failover = client.receiver(FAILOVER + ".f") + processor(FAILOVER, "f", "points", [IDENTITY])
+        self.restart(failover + re.sub(r'"\d+ms"', '"1h"', own))
+        eventually(lambda: "Will retry" in self.alloy.log().rpartition("Alloy is starting")[2], what="an attempt of this run")
+        self.backend.status = 200
+        client.send(8)
+        eventually(lambda: self.backend.taken or "a level is down" in self.alloy.log(), what="an attempt of failover")
+        self.reload(failover + own)
         self.check_arrivals({"site": client.acknowledged})
 
 

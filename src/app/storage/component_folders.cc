@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "component/component.h"
 #include "component/registry.h"
+#include "components/shared/outgoing/storage/queue_store.h"
 #include "components/shared/outgoing/storage/refused_requests.h"
 #include "queue/inspect.h"
 
@@ -118,6 +119,20 @@ Result<FolderContents> inspect_folder(const std::string& path) {
     contents.waiting_items += items;
   }
   return contents;
+}
+
+Result<> remove_queues_elsewhere(const std::string& path) {
+  std::error_code problem;
+  for (fs::recursive_directory_iterator entry(path, problem), end; !problem && entry != end;
+       entry.increment(problem)) {
+    if (entry->path().extension() != ".storage") continue;
+    TRY(std::string folder, read_file(entry->path()));
+    if (folder.empty()) continue;
+    outgoing::QueueStore store({std::move(folder), real_clock()});
+    TRY(store.open());
+    store.destroy();
+  }
+  return problem ? fail(fmt::format("read {}: {}", path, problem.message())) : Result<>();
 }
 
 Result<> remove_component_folder(const std::string& storage_path, const std::string& folder) {

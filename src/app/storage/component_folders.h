@@ -40,6 +40,8 @@ struct FolderContents {
 
 Result<FolderContents> inspect_folder(const std::string& path);
 
+// Removes the queues that a component's folder has in the directory of an otelcol.storage.file.
+Result<> remove_queues_elsewhere(const std::string& path);
 // Removes the folder of a component, and those of its modules if nothing else is in them.
 Result<> remove_component_folder(const std::string& storage_path, const std::string& folder);
 

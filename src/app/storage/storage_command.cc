@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 
 #include <fmt/format.h>
 
@@ -17,6 +18,7 @@
 #include "components/shared/file_tail/log_file.h"
 #include "components/shared/incoming/held_files.h"
 #include "components/shared/outgoing/storage/queue_place.h"
+#include "components/shared/outgoing/storage/served_by.h"
 
 namespace alloy::app {
 namespace {
@@ -97,6 +99,7 @@ Result<int> delete_folder(const StorageOptions& options, const Invocation& call)
   const std::string& folder = call.arguments[0];
   TRY(const StorageLock lock, claim_folder(storage, folder));
   const auto contents = inspect_folder(fs::path(storage) / folder);
+  TRY(remove_queues_elsewhere(fs::path(storage) / folder));
   TRY(remove_component_folder(storage, folder));
   call.console.out(
       contents ? fmt::format("Deleted {} with {} waiting items.\n", folder, contents->waiting_items)
@@ -119,6 +122,10 @@ Result<std::string> move_to_own_storage(const fs::path& storage, const std::stri
   if (!problem) fs::rename(storage / folder, target, problem);
   if (problem) return fail(fmt::format("move {}: {}", folder, problem.message()));
   if (is_refused) TRY(queue_refused(target, fs::path(own) / id));
+  // A component's own refused requests may be those of any tenant that it has ever had.
+  if (is_refused && folder.ends_with("/" + id) &&
+      !std::ofstream(fs::path(own) / id / outgoing::keeps_owners_mark))
+    return fail(fmt::format("can't write in {}, where the requests now wait", own));
   return (fs::path(sending_folder) / fs::path(own).filename()).string();
 }
 

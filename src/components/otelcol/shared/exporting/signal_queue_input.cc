@@ -29,6 +29,11 @@ bool is_from_store(const otlp::Batch& batch) {
   return batch.is_stored || (batch.delivery && batch.delivery->is_stored());
 }
 
+// The few requests that another source has just stored are no backlog.
+bool is_backlog(const outgoing::Sender& sender, const queue::Log& log) {
+  return sender.is_failing() || sender.queued().records_pending > log.stats().records_appended;
+}
+
 // A source that follows the branches of a delivery does so for its next attempt.
 Waiter waiter_for(const otlp::Batch& batch) {
   if (bypasses_queues(batch)) return Waiter::failover;
@@ -65,9 +70,16 @@ Result<> SignalQueue::take(const otlp::Batch& batch) {
   if (batch.is_stored && settings_.sender && queue_.has_undecided_backlog())
     return fail(context_.component_id + " is changing its destination");
   const bool is_shared = batch.delivery && batch.delivery->is_shared();
-  // Such a source passes on the next points before these have an answer.
-  const bool needs_order = batch.signal == otlp::Signal::metrics && is_from_store(batch);
+  const bool has_older_points = batch.signal == otlp::Signal::metrics && log_ && settings_.sender &&
+                                !outlets_.empty() &&
+                                (!settings_.queue.enabled || bypasses_queues(batch)) &&
+                                outlets_.front().sender->queued().records_pending > 0;
+  // A source with a store passes on the next points before these have an answer.
+  const bool needs_order =
+      has_older_points || (batch.signal == otlp::Signal::metrics && is_from_store(batch));
   if (bypasses_queues(batch)) {
+    if (has_older_points && is_backlog(*outlets_.front().sender, *log_))
+      return fail(context_.component_id + " has older points to send first");
     for (const BypassingPart& part : cut_for_bypass(batch, settings_, options_.place.own()))
       send_unqueued(part.batch, part.output);
   } else if (settings_.queue.enabled || is_shared || needs_order) {

@@ -2,11 +2,13 @@
 #include "components/shared/outgoing/storage/durable_queue.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <map>
 #include <utility>
 
 #include "base/contains.h"
 #include "base/formats/url_credentials.h"
+#include "components/shared/outgoing/storage/refused_reserve.h"
 #include "components/shared/outgoing/storage/served_by.h"
 #include "services/cost/meter.h"
 
@@ -55,6 +57,14 @@ bool is_token_of_another(const QueueContext& context, const QueuePlace& place,
     });
   }
   return is_found;
+}
+
+// A backlog that can't move would be overtaken by newer data, and never give its room back.
+void make_room_for_move(const QueueContext& context) {
+  constexpr uint64_t cursors_bytes = 64 << 10;
+  if (context.stored == nullptr) return;
+  const std::filesystem::path in_storage = context.stored->crash_folder();
+  (void)make_room_from_reserve(in_storage.parent_path(), cursors_bytes);
 }
 
 RefusedRequest refused_request_of(const queue::Record& record, const Answer& answer,
@@ -182,6 +192,7 @@ void DurableQueue::take_over(const std::string& folder, const std::vector<NextOu
   const std::vector<std::string> former = QueueStore::peek_reader_keys(*context_.files, folder);
   auto heirs = find_heirs(former, next, Inheritance::same_destination);
   if (folder == store_->folder() || std::ranges::all_of(heirs, &std::vector<size_t>::empty)) return;
+  make_room_for_move(context_);
   const auto other = make_store(folder);
   Result<> moved = other->open();
   for (size_t i = 0; i < former.size(); ++i) {
@@ -359,8 +370,10 @@ std::vector<DurableQueue::Outlet> DurableQueue::set_outputs(const std::vector<Ou
   for (const std::string& key : present)
     if (!contains(former, key)) former.push_back(key);
   const bool is_command = context_.stored != nullptr && context_.stored->sends_by_command();
+  const bool is_free =
+      is_command && context_.files->is_missing(place_.component + "/" + keeps_owners_mark);
   const Heirs heirs =
-      find_heirs(former, next, is_command ? Inheritance::by_command : Inheritance::same_owner);
+      find_heirs(former, next, is_free ? Inheritance::by_command : Inheritance::same_owner);
   MutexLock lock(mutex_);
   if (claim_) context_.stored->note_outputs(*claim_, place_, keys);
   awaits_end_of_load_ |=

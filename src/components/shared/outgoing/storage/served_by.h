@@ -21,6 +21,9 @@ bool has_replacement(const std::vector<std::string>& former, const std::vector<s
 // data that a processor hasn't passed on yet may go to any other successor.
 bool changes_owner(const OutputIdentity& former, const OutputIdentity& next);
 
+// If a component's folder has this file, not even a command gives its data to another owner.
+inline constexpr const char* keeps_owners_mark = "keeps_owners";
+
 // Returns the name of the only reader for these destinations.
 std::string reader_key_of(const OutputIdentity& output);
 // Returns the first destination of a reader. Writers and exporters have only one per reader.
