@@ -264,8 +264,8 @@ class DatadogExporter final : public ExporterComponent<Arguments> {
 
   Result<BoundedSender> make_sender(const Arguments& arguments) override {
     const Identity& identity = options().services.get<Identity>();
-    TRY(auto client, net::HttpClient::create(options().executor.any(),
-                                             arguments.client.options(identity.user_agent)));
+    TRY(auto client_options, arguments.client.options(identity.user_agent));
+    TRY(auto client, net::HttpClient::create(options().executor.any(), std::move(client_options)));
     deltas_->set_lifetime(std::chrono::seconds(arguments.metrics.delta_ttl));
     sender_ = std::make_shared<DatadogSender>(
         DatadogSender::Parts{

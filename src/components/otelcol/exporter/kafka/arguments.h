@@ -1,6 +1,7 @@
 // The arguments of otelcol.exporter.kafka.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -118,6 +119,7 @@ struct Arguments {
   Duration timeout = 5s;
   Duration conn_idle_timeout = 9min;
   std::vector<std::string> include_metadata_keys;
+  std::map<std::string, Secret> record_headers;
   std::optional<SignalArguments> logs;
   std::optional<SignalArguments> metrics;
   std::optional<SignalArguments> traces;
@@ -160,6 +162,7 @@ struct Arguments {
         optional<&T::conn_idle_timeout>("conn_idle_timeout", "How long a connection may be idle."),
         optional<&T::include_metadata_keys>("include_metadata_keys",
                                             "Headers of the sender's request to add to messages."),
+        optional<&T::record_headers>("record_headers", "Headers to add to every message.").ours(),
         block<&T::logs>("logs", "Topic and encoding for logs."),
         block<&T::metrics>("metrics", "Topic and encoding for metrics."),
         block<&T::traces>("traces", "Topic and encoding for traces."),

@@ -79,6 +79,8 @@ TEST_CASE("topics come from the sender, the resource or the arguments, in this o
   const std::vector<std::pair<std::string, std::string>> headers = {{"X-Tenant", "t"},
                                                                     {"X-Tenant", "u"}};
   CHECK(made.headers == headers);
+  arguments.record_headers["team"].value = "red";
+  CHECK(messages_of(arguments, otlp::Signal::logs, encoded).headers.at(0).second == "red");
 }
 
 TEST_CASE("spans can have the form of Jaeger") {

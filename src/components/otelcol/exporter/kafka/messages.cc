@@ -209,7 +209,8 @@ Result<MessageSettings> message_settings_of(const Arguments& arguments, otlp::Si
                            .topic_from_metadata_key = given.topic_from_metadata_key,
                            .topic_from_attribute = arguments.topic_from_attribute,
                            .key_from_metadata_key = given.message_key_from_metadata_key,
-                           .headers = arguments.include_metadata_keys};
+                           .headers = arguments.include_metadata_keys,
+                           .constant_headers = arguments.record_headers};
   TRY(settings.encoding, parse_encoding(first_of(given.encoding, arguments.encoding), signal));
   if (const int64_t bytes = arguments.producer.value_or(ProducerArguments()).max_message_bytes;
       bytes > 0)
@@ -234,6 +235,8 @@ Result<MessageSettings> message_settings_of(const Arguments& arguments, otlp::Si
 Result<KafkaMessages> make_messages(const ExportRequest& request, const MessageSettings& settings,
                                     OutputBudget& budget) {
   KafkaMessages made;
+  for (const auto& [name, secret] : settings.constant_headers)
+    made.headers.emplace_back(name, secret.value);
   for (const std::string& name : settings.headers) {
     for (std::string& value : all_metadata_of(request, name)) {
       made.headers.emplace_back(name, std::move(value));

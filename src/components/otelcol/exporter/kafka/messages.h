@@ -31,6 +31,7 @@ struct MessageSettings {
   enum class Key : unsigned char { none, trace, resource };
   Key key = Key::none;
   std::vector<std::string> headers;
+  std::map<std::string, Secret> constant_headers = {};
   size_t message_bytes_max = SIZE_MAX;
 
   // Tells whether each span or trace has a copy of its resource.

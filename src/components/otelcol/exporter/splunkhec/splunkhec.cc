@@ -212,8 +212,9 @@ class SplunkHecExporter final : public ExporterComponent<Arguments> {
     const std::string version = arguments.splunk.splunk_app_version.empty()
                                     ? options().services.get<Identity>().version
                                     : arguments.splunk.splunk_app_version;
-    net::HttpClientOptions client_options = arguments.client.common.options(
-        fmt::format("{}/{}", arguments.splunk.splunk_app_name, version));
+    TRY(net::HttpClientOptions client_options,
+        arguments.client.common.options(
+            fmt::format("{}/{}", arguments.splunk.splunk_app_name, version)));
     client_options.enable_http2 = arguments.client.force_attempt_http2;
     std::string url = arguments.client.endpoint;
     TRY(const net::Url parsed, net::parse_url(url));

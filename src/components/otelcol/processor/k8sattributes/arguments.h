@@ -204,6 +204,7 @@ struct ExcludeBlock {
 
 struct Arguments {
   std::string auth_type = "serviceAccount";
+  std::string context;
   bool passthrough = false;
   ExtractBlock extract;
   FilterBlock filter;
@@ -222,6 +223,8 @@ struct Arguments {
         optional<&T::auth_type>("auth_type",
                                 "serviceAccount uses the credentials of this program's pod, and "
                                 "kubeConfig those of the command line."),
+        optional<&T::context>("context", "Context of the kubeconfig; by default the current one.")
+            .ours(),
         optional<&T::passthrough>(
             "passthrough", "Whether to add only the sender's address, for a processor further on."),
         block<&T::extract>("extract", "What to add."),
@@ -258,7 +261,7 @@ struct Arguments {
   }
   // The arguments that decide what is known about the cluster.
   auto about_cluster() const {
-    return std::tie(auth_type, passthrough, extract, filter, associations, exclude,
+    return std::tie(auth_type, context, passthrough, extract, filter, associations, exclude,
                     pod_delete_grace_period);
   }
 };

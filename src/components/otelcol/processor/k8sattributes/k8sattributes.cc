@@ -92,7 +92,7 @@ class PodAttributes final : public Processor<Arguments> {
     if (std::exchange(has_no_client_, false)) health_.set_own("");
     if (arguments.passthrough) co_return release(directory);
     auto client = arguments.auth_type == "kubeConfig"
-                      ? kubernetes::ApiClient::create_from_environment(options())
+                      ? kubernetes::ApiClient::create_from_environment(options(), arguments.context)
                       : kubernetes::ApiClient::create(kubernetes::ClientArguments(), options());
     if (!client) {
       options().logger.error("the cluster can't be reached", {{"err", client.error()}});

@@ -274,10 +274,21 @@ Result<Matches> simple(const SimplePolicy& policy, const PolicyContext& around) 
   return fail(fmt::format("unknown sampling policy type {}", type));
 }
 
-Result<Matches> all_of(const std::vector<SimplePolicy>& policies, const PolicyContext& around) {
+Result<Matches> simple_or_not(const SimplePolicy& policy,
+                              const std::optional<NotArguments>& opposite,
+                              const PolicyContext& around) {
+  if (policy.type != "not") return simple(policy, around);
+  TRY(Matches matches, simple(opposite.value_or(NotArguments()).policy, around));
+  return Matches([matches](Trace& trace) -> Result<bool> {
+    TRY(const bool is_match, matches(trace));
+    return !is_match;
+  });
+}
+
+Result<Matches> all_of(const std::vector<JoinedPolicy>& policies, const PolicyContext& around) {
   std::vector<Matches> parts;
-  for (const SimplePolicy& policy : policies) {
-    TRY(Matches part, simple(policy, around));
+  for (const auto& [policy, opposite] : policies) {
+    TRY(Matches part, simple_or_not(policy, opposite, around));
     parts.push_back(std::move(part));
   }
   return Matches([parts](Trace& trace) -> Result<bool> {
@@ -347,14 +358,7 @@ Result<Matches> any_type(const PolicyArguments& arguments, const PolicyContext& 
   }
   if (type == "and") return all_of(arguments.all.value_or(AndArguments()).policies, around);
   if (type == "drop") return all_of(arguments.drop.value_or(DropArguments()).policies, around);
-  if (type == "not") {
-    TRY(Matches matches, simple(arguments.opposite.value_or(NotArguments()).policy, around));
-    return Matches([matches](Trace& trace) -> Result<bool> {
-      TRY(const bool is_match, matches(trace));
-      return !is_match;
-    });
-  }
-  return simple(arguments.policy, around);
+  return simple_or_not(arguments.policy, arguments.opposite, around);
 }
 
 }  // namespace

@@ -223,8 +223,30 @@ struct SimplePolicy {
   bool operator==(const SimplePolicy&) const = default;
 };
 
+struct NotArguments {
+  SimplePolicy policy;
+
+  static constexpr auto schema() {
+    return fields(
+        required_block<&NotArguments::policy>("not_sub_policy", "Policy that must not match."));
+  }
+  bool operator==(const NotArguments&) const = default;
+};
+
+struct JoinedPolicy {
+  SimplePolicy policy;
+  std::optional<NotArguments> opposite;
+
+  static constexpr auto schema() {
+    return fields(
+        inlined<&JoinedPolicy::policy>(),
+        block<&JoinedPolicy::opposite>("not", "Matches traces that don't match a policy.").ours());
+  }
+  bool operator==(const JoinedPolicy&) const = default;
+};
+
 struct AndArguments {
-  std::vector<SimplePolicy> policies;
+  std::vector<JoinedPolicy> policies;
 
   static constexpr auto schema() {
     return fields(required_blocks<&AndArguments::policies>("and_sub_policy",
@@ -234,23 +256,13 @@ struct AndArguments {
 };
 
 struct DropArguments {
-  std::vector<SimplePolicy> policies;
+  std::vector<JoinedPolicy> policies;
 
   static constexpr auto schema() {
     return fields(required_blocks<&DropArguments::policies>("drop_sub_policy",
                                                             "Policies that must all match."));
   }
   bool operator==(const DropArguments&) const = default;
-};
-
-struct NotArguments {
-  SimplePolicy policy;
-
-  static constexpr auto schema() {
-    return fields(
-        required_block<&NotArguments::policy>("not_sub_policy", "Policy that must not match."));
-  }
-  bool operator==(const NotArguments&) const = default;
 };
 
 struct CompositePart {

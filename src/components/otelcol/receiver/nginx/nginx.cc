@@ -1,8 +1,9 @@
 // otelcol.receiver.nginx reads metrics off NGINX's status page.
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/receiving/metrics_builder.h"
+#include "components/otelcol/shared/arguments/client_arguments.h"
 #include "components/otelcol/shared/receiving/scraping_receiver.h"
+#include "components/otelcol/shared/receiving/switched_metrics_builder.h"
 #include "net/http/client/http_client.h"
 #include "net/url.h"
 #include "services/identity.h"
@@ -11,10 +12,36 @@
 namespace alloy::otelcol::receiver_nginx {
 namespace {
 
+using enum MetricKind::Type;
+constexpr MetricKind metric_kinds[] = {
+    {"nginx.requests", "Total number of requests made to the server since it started", "{requests}",
+     counter},
+    {"nginx.connections_accepted", "The total number of accepted client connections",
+     "{connections}", counter},
+    {"nginx.connections_handled",
+     "The total number of handled connections. Generally, the parameter value is the same as "
+     "nginx.connections_accepted unless some resource limits have been reached (for example, the "
+     "worker_connections limit).",
+     "{connections}", counter},
+    {.name = "nginx.connections_current",
+     .description = "The current number of nginx connections by state",
+     .unit = "{connections}",
+     .type = sum,
+     .attributes = "state"}};
+constexpr MetricCatalog catalog = {
+    "github.com/open-telemetry/opentelemetry-collector-contrib/receiver/nginxreceiver",
+    metric_kinds};
+
 struct Arguments {
   std::string endpoint = "http://localhost:80/status";
   Duration collection_interval = 10s;
   Duration initial_delay = 1s;
+  Duration timeout = 0s;
+  std::map<std::string, Secret> headers;
+  std::string proxy_url;
+  std::optional<TlsClientArguments> tls;
+  AuthHandlerPointer auth;
+  std::map<std::string, MetricSwitch> metrics;
   std::optional<DebugMetricsArguments> debug_metrics;
   OutputArguments output;
 
@@ -24,30 +51,22 @@ struct Arguments {
         required<&T::endpoint>("endpoint", "URL of the page with `stub_status`."),
         optional<&T::collection_interval>("collection_interval", "How often to read the page."),
         optional<&T::initial_delay>("initial_delay", "Delay before the first request."),
+        optional<&T::timeout>("timeout", "Timeout for a request; 0 means the interval.").ours(),
+        optional<&T::headers>("headers", "Headers of the request.").ours(),
+        optional<&T::proxy_url>("proxy_url", "URL of a proxy.").hidden(Secrecy::url).ours(),
+        block<&T::tls>("tls", "TLS settings of the client.").ours(),
+        optional<&T::auth>("auth", "Credentials: the handler of an otelcol.auth component.").ours(),
+        optional<&T::metrics>(
+            "metrics", "[Switches](../reference/metric-switches.md) of metrics, by their names.")
+            .ours(),
         block<&T::debug_metrics>("debug_metrics", "The receiver's own metrics."),
         required_block<&T::output>("output", "Components that receive the metrics."));
   }
+  Result<> validate() const { return Switches{.metrics = metrics}.check(catalog); }
   bool operator==(const Arguments&) const = default;
 
   ScrapeSchedule schedule() const { return {collection_interval, initial_delay}; }
 };
-
-using enum MetricKind::Type;
-constexpr MetricKind requests = {"nginx.requests",
-                                 "Total number of requests made to the server since it started",
-                                 "{requests}", counter};
-constexpr MetricKind accepted = {"nginx.connections_accepted",
-                                 "The total number of accepted client connections", "{connections}",
-                                 counter};
-constexpr MetricKind handled = {
-    "nginx.connections_handled",
-    "The total number of handled connections. Generally, the parameter value is the same as "
-    "nginx.connections_accepted unless some resource limits have been reached (for example, the "
-    "worker_connections limit).",
-    "{connections}", counter};
-constexpr MetricKind current = {"nginx.connections_current",
-                                "The current number of nginx connections by state", "{connections}",
-                                sum};
 
 // The numbers of the page, in its order:
 //   Active connections: 291
@@ -93,20 +112,11 @@ class StatusPage {
 
   StatusPage(const Options& options, Arguments arguments)
       : options_(options), arguments_(std::move(arguments)), start_(options.clock.wall()) {
-    if (const auto* identity = options.services.find<Identity>()) version_ = identity->version;
+    if (const auto* identity = options.services.find<Identity>()) identity_ = *identity;
   }
 
   Task<Scraped> scrape(StopToken stop) {
-    if (client_ == nullptr) {
-      auto client = net::HttpClient::create(options_.executor.any(), {});
-      if (!client) co_return failed(std::string(client.error().message()));
-      client_ = *std::move(client);
-    }
-    constexpr size_t page_bytes_max = 64 << 10;
-    const auto response = co_await client_->fetch({.url = arguments_.endpoint,
-                                                   .timeout = arguments_.collection_interval,
-                                                   .body_size_max = page_bytes_max},
-                                                  std::move(stop));
+    const auto response = co_await fetch_page(std::move(stop));
     if (!response) co_return failed(std::string(response.error().message()));
     if (response->status != 200)
       co_return failed(fmt::format("expected 200 response, got {}", response->status));
@@ -120,16 +130,37 @@ class StatusPage {
     return {.metrics = {}, .problem = std::move(problem), .failures = 1};
   }
 
+  Task<Result<net::Response>> fetch_page(StopToken stop) {
+    if (client_ == nullptr) {
+      const HttpClientArguments client{
+          .proxy_url = arguments_.proxy_url, .tls = arguments_.tls, .auth = arguments_.auth};
+      CO_TRY(auto settings, client.options(identity_));
+      settings.proxy.from_environment = false;  // The page is usually closed to a proxy.
+      CO_TRY(client_, net::HttpClient::create(options_.executor.any(), std::move(settings)));
+    }
+    constexpr size_t page_bytes_max = 64 << 10;
+    net::Request request{
+        .url = arguments_.endpoint,
+        .timeout = arguments_.timeout > 0s ? arguments_.timeout : arguments_.collection_interval,
+        .body_size_max = page_bytes_max};
+    for (const auto& [name, secret] : arguments_.headers) request.headers.set(name, secret.value);
+    if (arguments_.auth) {
+      CO_TRY(co_await arguments_.auth->authorize(
+          request.headers, {.method = request.method, .url = request.url, .body = request.body},
+          stop));
+    }
+    co_return co_await client_->fetch(std::move(request), std::move(stop));
+  }
+
   otlp::Part tell(const std::array<int64_t, 7>& numbers) const {
-    MetricsBuilder builder(
-        {.scope =
-             "github.com/open-telemetry/opentelemetry-collector-contrib/receiver/nginxreceiver",
-         .version = version_,
-         .start = start_},
-        options_.clock.wall());
-    builder.add(accepted, numbers[1]);
-    builder.add(handled, numbers[2]);
-    builder.add(requests, numbers[3]);
+    const Switches switches{.metrics = arguments_.metrics};
+    SwitchedMetricsBuilder builder(catalog, switches,
+                                   {identity_.version, start_, options_.clock.wall()});
+    builder.begin_resource();
+    builder.add("nginx.connections_accepted", numbers[1]);
+    builder.add("nginx.connections_handled", numbers[2]);
+    builder.add("nginx.requests", numbers[3]);
+    constexpr std::string_view current = "nginx.connections_current";
     builder.add(current, numbers[0], {{"state", "active"}});
     builder.add(current, numbers[4], {{"state", "reading"}});
     builder.add(current, numbers[5], {{"state", "writing"}});
@@ -140,7 +171,7 @@ class StatusPage {
   const Options& options_;
   const Arguments arguments_;
   const WallTime start_;
-  std::string version_;
+  Identity identity_;
   std::unique_ptr<net::HttpClient> client_;
 };
 

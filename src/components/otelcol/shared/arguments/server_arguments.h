@@ -1,6 +1,7 @@
 // The settings of gRPC and HTTP servers in otelcol receivers.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -141,6 +142,7 @@ struct HttpServerArguments {
   Duration read_timeout = 0s;
   Duration write_timeout = 30s;
   Duration read_header_timeout = 1min;
+  std::map<std::string, std::string> response_headers = {};
 
   static constexpr auto schema() {
     using T = HttpServerArguments;
@@ -164,7 +166,8 @@ struct HttpServerArguments {
         optional<&T::read_timeout>("read_timeout", "Timeout for receiving a request."),
         optional<&T::write_timeout>("write_timeout", "Timeout for sending a response."),
         optional<&T::read_header_timeout>("read_header_timeout",
-                                          "Timeout for receiving the headers of a request."));
+                                          "Timeout for receiving the headers of a request."),
+        optional<&T::response_headers>("response_headers", "Headers to add to responses.").ours());
   }
   bool operator==(const HttpServerArguments&) const = default;
 

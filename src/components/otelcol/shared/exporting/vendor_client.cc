@@ -11,10 +11,16 @@
 
 namespace alloy::otelcol {
 
-net::HttpClientOptions VendorClientArguments::options(std::string user_agent) const {
+Result<net::HttpClientOptions> VendorClientArguments::options(std::string user_agent) const {
   net::HttpClientOptions options;
-  options.tls.insecure_skip_verify = insecure_skip_verify;
-  options.proxy.from_environment = true;
+  if (tls) {
+    TRY(options.tls, tls->options());
+    options.checks_tls_at_once = true;
+  }
+  options.tls.insecure_skip_verify |= insecure_skip_verify;
+  options.proxy.url = proxy_url;
+  options.proxy.from_environment = proxy_url.empty();
+  for (const auto& [name, secret] : headers) options.headers.add(name, secret.value);
   options.user_agent = std::move(user_agent);
   if (disable_keep_alives) options.headers.add("Connection", "close");
   return options;

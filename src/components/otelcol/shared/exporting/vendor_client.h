@@ -2,9 +2,12 @@
 // of responses.
 #pragma once
 
+#include <map>
+#include <optional>
 #include <span>
 #include <string>
 
+#include "components/otelcol/shared/arguments/tls_arguments.h"
 #include "net/http/client/http_client.h"
 #include "schema/fields.h"
 #include "services/identity.h"
@@ -22,6 +25,9 @@ struct VendorClientArguments {
   Duration idle_conn_timeout = 90s;
   bool disable_keep_alives = false;
   bool insecure_skip_verify = false;
+  std::string proxy_url = {};
+  std::map<std::string, Secret> headers = {};
+  std::optional<TlsClientArguments> tls = {};
 
   static constexpr auto schema() {
     using T = VendorClientArguments;
@@ -45,11 +51,17 @@ struct VendorClientArguments {
         optional<&T::disable_keep_alives>("disable_keep_alives",
                                           "Whether to open a new connection for each request."),
         optional<&T::insecure_skip_verify>("insecure_skip_verify",
-                                           "Whether to accept any certificate of the server."));
+                                           "Whether to accept any certificate of the server."),
+        optional<&T::proxy_url>("proxy_url",
+                                "URL of the proxy; by default, the proxy in the environment.")
+            .hidden(Secrecy::url)
+            .ours(),
+        optional<&T::headers>("headers", "Headers to send with every request.").ours(),
+        block<&T::tls>("tls", "TLS settings of the client.").ours());
   }
   bool operator==(const VendorClientArguments&) const = default;
 
-  net::HttpClientOptions options(std::string user_agent) const;
+  Result<net::HttpClientOptions> options(std::string user_agent) const;
 };
 
 // Returns the reason for a request without a response. It is temporary.

@@ -6,13 +6,31 @@
 #include "components/shared/incoming/admitted_http.h"
 
 namespace alloy::otelcol {
+namespace {
+
+// As in the Collector, a header that the receiver sets itself takes precedence.
+Task<net::ServerResponse> add_response_headers(Task<net::ServerResponse> answering,
+                                               std::map<std::string, std::string> headers) {
+  net::ServerResponse response = co_await std::move(answering);
+  for (const auto& [name, value] : headers)
+    if (!response.headers.contains(name)) response.headers.add(name, value);
+  co_return response;
+}
+
+}  // namespace
 
 Result<std::unique_ptr<net::HttpServer>> ReceiverServers::open_http(
     const HttpServerArguments& arguments, net::Handler handler) {
   TRY(auto server, arguments.options());
   incoming::count_rejections(admission_, server);
-  return net::HttpServer::create(options_.executor.any(), std::move(server),
-                                 incoming::admitted(admission_, std::move(handler)));
+  handler = incoming::admitted(admission_, std::move(handler));
+  if (!arguments.response_headers.empty()) {
+    handler = [inner = std::move(handler),
+               headers = arguments.response_headers](net::ServerRequest request) {
+      return add_response_headers(inner(std::move(request)), headers);
+    };
+  }
+  return net::HttpServer::create(options_.executor.any(), std::move(server), std::move(handler));
 }
 
 Result<std::unique_ptr<net::grpc::Server>> ReceiverServers::open_grpc(
