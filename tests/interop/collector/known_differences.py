@@ -12,11 +12,11 @@ LEFT_OUT = {
     "deltatocumulative": ["point/exemplars", "point/flags"],
 }
 MISSING_METRICS = "|".join([
-    "otelcol_cumulativetodelta_datapoints$", "otelcol_exporter_prometheusremotewrite_", "otelcol_process_runtime_total_"])
+    "otelcol_exporter_prometheusremotewrite_", "otelcol_process_runtime_total_alloc_bytes"])
 OTHER_VALUES = "|".join([
     # These depend on the machine, or on a timer.
     "^otelcol_process_", "^otelcol_processor_(batch|tail_sampling)_", 'exporter="otlp_http/(batch|tail_sampling)',
-    # Ours counts samples instead of points, and its queue has no capacity.
+    # Ours counts samples instead of points, also in its queue.
     'exporter="prometheusremotewrite',
     # Ours is there for a queue that is switched off, too.
     "^otelcol_exporter_queue_capacity",

@@ -10,6 +10,7 @@ struct Counterpart {
   std::string_view theirs;
   std::string_view role = {};  // This label gets the id of the component.
   std::pair<std::string_view, std::string_view> label = {};
+  std::string_view factor = {};  // Each value is multiplied by that of this family.
 };
 
 constexpr std::string_view sent_points = "otelcol_exporter_sent_metric_points_total";
@@ -18,6 +19,9 @@ constexpr Counterpart counterparts[] = {
     {"process_cpu_seconds_total", "otelcol_process_cpu_seconds"},
     {"process_resident_memory_bytes", "otelcol_process_memory_rss"},
     {"go_memstats_heap_inuse_bytes", "otelcol_process_runtime_heap_alloc_bytes"},
+    {"process_resident_memory_bytes", "otelcol_process_runtime_total_sys_memory_bytes"},
+    {"otelcol_processor_cumulativetodelta_datapoints_total",
+     "otelcol_cumulativetodelta_datapoints_total"},
     {"otelcol_processor_cumulativetodelta_streams_tracked",
      "otelcol_cumulativetodelta_streams_tracked"},
     {"otelcol_processor_cumulativetodelta_datapoints_dropped_total",
@@ -32,6 +36,12 @@ constexpr Counterpart counterparts[] = {
      "otelcol_exporter_queue_size",
      "exporter",
      {"data_type", "metrics"}},
+    // Dashboards divide the size by this. Beyond it, Prometheus' own queue would be full.
+    {"prometheus_remote_storage_shard_capacity",
+     "otelcol_exporter_queue_capacity",
+     "exporter",
+     {"data_type", "metrics"},
+     "prometheus_remote_storage_shards_max"},
     {"otelcol_exporter_prometheus_endpoint_points_total", sent_points, "exporter"},
     {"otelcol_exporter_prometheus_endpoint_dropped_points_total", failed_points, "exporter"},
     {"loki_write_sent_entries_total", "otelcol_exporter_sent_log_records_total", "exporter"},
@@ -81,7 +91,12 @@ void add_counterpart(const Counterpart& counterpart, MetricFamilies& families) {
           .first->second;
   for (MetricSample sample : source->second.samples) {
     sample.name = name;
-    std::erase_if(sample.labels, std::not_fn(names_component));
+    if (const auto factors = families.find(counterpart.factor); factors != families.end())
+      for (const MetricSample& factor : factors->second.samples)
+        if (factor.labels == sample.labels) sample.value *= factor.value;
+    std::erase_if(sample.labels, [](const MetricLabel& label) {
+      return !names_component(label) && label.first != "metric_type";
+    });
     if (!counterpart.role.empty()) sample.labels.emplace_back(counterpart.role, "");
     if (!counterpart.label.first.empty()) sample.labels.emplace_back(counterpart.label);
     std::ranges::sort(sample.labels);

@@ -1,6 +1,7 @@
 // otelcol.processor.cumulativetodelta turns cumulative sums and histograms into deltas.
 #include <algorithm>
 #include <cmath>
+#include <map>
 #include <mutex>
 
 #include <fmt/format.h>
@@ -213,6 +214,20 @@ class CumulativeToDelta final : public Processor<Arguments> {
       return !becomes_difference(context, metric, point, steps);
     });
     dropped_.add(erased - without_value);
+    count_converted(otlp::type_of(metric), changed.points.size());
+  }
+
+  void count_converted(MetricType type, size_t points) {
+    Counter*& counter = converted_[type];
+    if (counter == nullptr) {
+      const char* const name = type == MetricType::sum         ? "sum"
+                               : type == MetricType::histogram ? "histogram"
+                                                               : "exponential_histogram";
+      counter =
+          &options().metrics.counter("otelcol_processor_cumulativetodelta_datapoints_total",
+                                     "Points that became differences", {{"metric_type", name}});
+    }
+    counter->add(static_cast<double>(points));
   }
 
   // A restarted process begins new series, with another start.
@@ -264,6 +279,7 @@ class CumulativeToDelta final : public Processor<Arguments> {
   std::shared_ptr<const Settings> settings_;
   SeriesKeys keys_;  // For the current batch.
   SeriesTable<LastPoint> table_;
+  std::map<MetricType, Counter*> converted_;
 };
 
 }  // namespace
