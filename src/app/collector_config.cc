@@ -1,6 +1,7 @@
 #include "app/collector_config.h"
 
 #include <cstdlib>
+#include <glob.h>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -12,9 +13,11 @@
 #include "base/file.h"
 #include "component/registry.h"
 #include "convert/conversion_budget.h"
+#include "convert/otelcol/environment.h"
 #include "convert/otelcol/structure.h"
 #include "convert/otelcol/surroundings.h"
 #include "convert/otelcol/translation.h"
+#include "convert/source_file.h"
 #include "net/http/client/http_client.h"
 #include "runtime/validation/validate.h"
 #include "text/saved_text.h"
@@ -71,6 +74,7 @@ Result<CollectorConfig> translate_and_check(const convert::otelcol::MergedSource
       .replacements = translation.replacements(),
       .guards = translation.guards(),
       .has_unfinished_source = merged.has_unfinished_source,
+      .log_paths = translation.log_paths(),
       .describe = [translation](const syntax::Diagnostic& mistake) {
         return translation.describe(mistake.range.start.line, mistake.message);
       }};
@@ -112,6 +116,58 @@ std::string take_wal_directory(YamlNode& root) {
     return directory;
   }
   return "";
+}
+
+void move_to_line(YamlNode& node, size_t line) {
+  node.line = line;
+  for (YamlNode& item : node.items) move_to_line(item, line);
+  for (YamlMember& member : node.members) move_to_line(member.value, member.line = line);
+}
+
+// Prometheus reads these files itself, so they have no references. A pattern may match nothing.
+Result<> add_jobs_from_files(const YamlNode& pattern, std::vector<YamlNode>& jobs) {
+  glob_t found{};
+  (void)::glob(pattern.text.c_str(), 0, nullptr, &found);
+  const std::vector<std::string> paths(found.gl_pathv, found.gl_pathv + found.gl_pathc);
+  ::globfree(&found);
+  for (const std::string& path : paths) {
+    TRY(const std::string text, read_file(path));
+    TRY(convert::otelcol::check_unmarked(text));
+    auto file = convert::read_source_file(text);
+    if (!file) return fail(fmt::format("{}: {}", path, file.error().message()));
+    if (file->is_null()) continue;
+    move_to_line(*file, pattern.line);
+    const YamlNode* const more = file->find("scrape_configs");
+    if (more == nullptr || file->members.size() > 1 || !(more->is_list() || more->is_null()))
+      return fail(fmt::format("{}: it must have a list scrape_configs, and nothing else", path));
+    jobs.insert(jobs.end(), more->items.begin(), more->items.end());
+  }
+  return {};
+}
+
+void include_scrape_config_files(convert::otelcol::MergedSources& merged) {
+  using namespace convert::otelcol;
+  YamlNode* const receivers = convert::Settings(merged.root).find("receivers");
+  if (receivers == nullptr) return;
+  for (YamlMember& each : receivers->members) {
+    if (type_of(each.key) != "prometheus" ||
+        !is_in_service(merged.root, Section::receiver, each.key))
+      continue;
+    convert::Settings(each.value).if_given("config", [&](convert::Settings config) {
+      const YamlNode* const patterns = config.find("scrape_config_files");
+      const YamlNode* const given = config.find("scrape_configs");
+      YamlNode jobs = given == nullptr ? YamlNode() : *given;
+      if (patterns == nullptr || !patterns->is_list() || !(jobs.is_list() || jobs.is_null()))
+        return;
+      jobs.kind = YamlNode::Kind::list;
+      for (const YamlNode& pattern : patterns->items)
+        if (const auto added = add_jobs_from_files(pattern, jobs.items); !added)
+          merged.diagnostics.add(convert::Severity::critical, added.error().message(),
+                                 pattern.line);
+      config.remove("scrape_config_files");
+      config.set("scrape_configs", std::move(jobs));
+    });
+  }
 }
 
 std::string with_escaped_references(std::string_view text) {
@@ -164,6 +220,7 @@ Result<CollectorConfig> read_collector_config(const CollectorSources& sources,
       convert::otelcol::merge_sources(sources.locations, sources.settings, real_providers()));
   merged.former_guards = sources.former_guards;
   convert::otelcol::apply_feature_gates(merged.root, sources.feature_gates, merged.diagnostics);
+  include_scrape_config_files(merged);
   const std::string wal_directory = take_wal_directory(merged.root);
   auto config = translate_and_check(merged, check, OwnTelemetry::pushed);
   if (!config) {

@@ -26,6 +26,7 @@ struct CollectorConfig {
   convert::otelcol::GuardNames guards;
   bool has_unfinished_source = false;  // Only then do the former guards matter.
   std::string wal_directory;  // An exporter names this as a lasting place. It may be empty.
+  std::vector<std::string> log_paths;
   // Returns an error in the source as one at its place in the YAML.
   std::function<std::string(const syntax::Diagnostic&)> describe;
 };

@@ -157,7 +157,7 @@ class Program {
   std::shared_ptr<const net::TlsPeerContext> cluster_tls_;  // Null: plain connections.
   const MemoryLimit memory_limit_;
   Signals& signals_;
-  std::shared_ptr<LogSink> log_sink_ = std::make_shared<LogSink>(masked_log(references_));
+  std::shared_ptr<LogSink> log_sink_ = std::make_shared<LogSink>(options_.write_log);
   Logger logger_{log_sink_};
   StopWatchdog watchdog_;
   const std::unique_ptr<Executor> threads_;

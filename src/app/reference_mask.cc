@@ -264,14 +264,6 @@ std::function<std::string(std::string)> masking_log(const ReferenceMask* mask) {
   return [mask](const std::string& line) { return mask->apply_to_log(line); };
 }
 
-LogSink::Write masked_log(const ReferenceMask* mask) {
-  if (mask == nullptr) return nullptr;
-  return [mask](std::string_view line) {
-    const std::string shown = mask->apply_to_log(line);
-    (void)std::fwrite(shown.data(), 1, shown.size(), stderr);
-  };
-}
-
 void MaskingSink::add(const MetricView& metric) {
   const auto with_references = [&](std::span<const MetricLabel> labels) {
     std::vector<MetricLabel> copy;

@@ -41,7 +41,6 @@ std::vector<syntax::SourcePointer> masked(const ReferenceMask* mask,
 std::function<std::string(std::string)> masking(const ReferenceMask* mask);
 std::function<std::string(std::string)> masking_lines(const ReferenceMask* mask);
 std::function<std::string(std::string)> masking_log(const ReferenceMask* mask);
-LogSink::Write masked_log(const ReferenceMask* mask);
 
 // Passes metrics on, with references in all labels but those with the program's own words.
 class MaskingSink final : public MetricSink {

@@ -83,6 +83,8 @@ struct RunOptions {
   bool storage_is_synced = false;
   // `alloy otel` brings a service of its own.
   std::function<void(Services&)> add_services = [](Services&) {};
+  // It gets the lines of the log instead of standard error, if it is set.
+  std::function<void(std::string_view line)> write_log = {};
   bool empties_queues = false;  // Nobody has chosen the storage, so a stop delivers what it can.
   Duration shutdown_deadline = 10min;
   bool direct_fanout = false;  // There is no label store to go around.

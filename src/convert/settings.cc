@@ -12,7 +12,14 @@ YamlNode text_node(std::string text) {
   return node;
 }
 
-Settings::Settings(YamlNode& map) : map_(&map) {
+void note_use(const YamlNode& value, UsedLines* used) {
+  if (used == nullptr) return;
+  used->insert(value.line);
+  for (const YamlNode& item : value.items) note_use(item, used);
+  for (const YamlMember& member : value.members) note_use(member.value, used);
+}
+
+Settings::Settings(YamlNode& map, UsedLines* used) : map_(&map), used_(used) {
   if (map.is_null()) map.kind = YamlNode::Kind::map;
 }
 
@@ -20,19 +27,19 @@ YamlNode* Settings::find(std::string_view name) { return const_cast<YamlNode*>(m
 
 Settings Settings::at(std::string_view name) {
   if (!has(name)) map_->members.push_back({std::string(name), map_->line, {}});
-  return Settings(*find(name));
+  return Settings(*find(name), used_);
 }
 
 void Settings::if_given(std::string_view name, const std::function<void(Settings)>& change) {
   YamlNode* found = find(name);
-  if (found != nullptr && (found->is_null() || found->is_map())) change(Settings(*found));
+  if (found != nullptr && (found->is_null() || found->is_map())) change(Settings(*found, used_));
 }
 
 void Settings::each(std::string_view name, const std::function<void(Settings)>& change) {
   YamlNode* list = find(name);
   if (list == nullptr) return;
   for (YamlNode& item : list->items)
-    if (item.is_map()) change(Settings(item));
+    if (item.is_map()) change(Settings(item, used_));
 }
 
 void Settings::rename(std::string_view from, std::string_view to) {
@@ -44,10 +51,16 @@ void Settings::remove(std::string_view name) {
   std::erase_if(map_->members, [&](const YamlMember& member) { return member.key == name; });
 }
 
-void Settings::set(std::string_view name, YamlNode value) {
-  value.line = map_->line;
+void Settings::use_up(std::string_view name) {
+  if (const YamlNode* found = find(name)) note_use(*found, used_);
   remove(name);
-  map_->members.push_back({std::string(name), map_->line, std::move(value)});
+}
+
+void Settings::set(std::string_view name, YamlNode value) {
+  if (value.line == 0) value.line = map_->line;
+  const size_t line = value.line;
+  remove(name);
+  map_->members.push_back({std::string(name), line, std::move(value)});
 }
 
 void Settings::set_default(std::string_view name, std::string text) {

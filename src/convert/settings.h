@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <initializer_list>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -13,11 +14,16 @@ namespace alloy::convert {
 
 YamlNode text_node(std::string text);
 
+// It has the lines of the values that have found their way into the result of a conversion.
+using UsedLines = std::set<size_t>;
+// Adds the value and everything within it. `used` may be null.
+void note_use(const YamlNode& value, UsedLines* used);
+
 // The members of a map, to be moved about. What is null counts as an empty map. The object holds
 // until the map around its own gets another member.
 class Settings {
  public:
-  explicit Settings(YamlNode& map);
+  explicit Settings(YamlNode& map, UsedLines* used = nullptr);
 
   YamlNode* find(std::string_view name);
   bool has(std::string_view name) { return find(name) != nullptr; }
@@ -29,7 +35,10 @@ class Settings {
   void each(std::string_view name, const std::function<void(Settings)>& change);
 
   void rename(std::string_view from, std::string_view to);
+  // Unless it has been copied, a setting that is removed or replaced counts as lost.
   void remove(std::string_view name);
+  // Removes a setting whose meaning the caller has kept in another way.
+  void use_up(std::string_view name);
   // Sets the value only if there is none.
   void set_default(std::string_view name, std::string text);
   void set(std::string_view name, YamlNode value);
@@ -48,6 +57,7 @@ class Settings {
 
  private:
   YamlNode* map_;
+  UsedLines* used_;
 };
 
 }  // namespace alloy::convert

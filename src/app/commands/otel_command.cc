@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "app/collector/listings.h"
+#include "app/collector/log_outputs.h"
 #include "app/collector/unchosen_storage.h"
 #include "app/collector_config.h"
 #include "app/commands/commands.h"
@@ -100,6 +101,16 @@ class StoredGuards {
   Names before_;
 };
 
+// Returns false if the storage stays. An earlier run may have left data in either folder.
+bool move_storage_into(const std::string& folder, const OtelOptions& options, RunOptions& run) {
+  const std::string inside = folder + "/" + run.storage_path;
+  const bool moves =
+      options.storage_path.empty() &&
+      (::access(inside.c_str(), F_OK) == 0 || ::access(run.storage_path.c_str(), F_OK) != 0);
+  if (moves) run.storage_path = inside;
+  return moves;
+}
+
 Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
   TRY(std::optional<CollectorConfig> first, read_first_config(options));
   RunOptions run = options.run;
@@ -109,16 +120,9 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
   run.add_services = [&](Services& services) { services.add<otelcol::PortRetries>(retries); };
   run.empties_queues = options.storage_path.empty();
   std::vector<std::string> warnings;
-  if (!first->wal_directory.empty()) {
-    // An earlier run may have left data in either folder.
-    const std::string in_wal = first->wal_directory + "/" + run.storage_path;
-    if (options.storage_path.empty() &&
-        (::access(in_wal.c_str(), F_OK) == 0 || ::access(run.storage_path.c_str(), F_OK) != 0)) {
-      run.storage_path = in_wal;
-    } else {
-      warnings.emplace_back(
-          "wal.directory isn't used, because there is --storage.path or a folder data-alloy/");
-    }
+  if (!first->wal_directory.empty() && !move_storage_into(first->wal_directory, options, run)) {
+    warnings.emplace_back(
+        "wal.directory isn't used, because there is --storage.path or a folder data-alloy/");
   }
   std::optional<UnchosenStorage> storage;
   if (options.storage_path.empty() && storage.emplace(run.storage_path).is_temporary()) {
@@ -132,6 +136,8 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
   if (first->has_unfinished_source && !guards.names().empty()) first.reset();
   ReferenceMask references;
   run.source.references = &references;
+  LogOutputs log;
+  run.write_log = [&](std::string_view line) { log.write(references.apply_to_log(line)); };
   std::function<std::string(const syntax::Diagnostic&)> describe;
   Mutex reading;  // A signal and a request may ask for a reload at the same time.
   // The first load takes what has just been checked.
@@ -146,6 +152,7 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
     if (const auto stored = guards.replace(config->guards); !stored)
       warnings.push_back("the list of guards isn't kept: " + stored.error().message());
     references.add(config->replacements);
+    std::ranges::copy(log.open(config->log_paths), std::back_inserter(warnings));
     std::ranges::copy(std::exchange(warnings, {}), std::back_inserter(config->warnings));
     if (warn)
       for (const std::string& warning : config->warnings) warn(warning);

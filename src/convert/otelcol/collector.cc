@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "convert/otelcol/older_settings.h"
 #include "convert/otelcol/own_pipelines.h"
+#include "convert/otelcol/settings_account.h"
 #include "convert/otelcol/sources.h"
 #include "convert/otelcol/structure.h"
 #include "convert/otelcol/substitutes.h"
@@ -208,6 +209,7 @@ void CollectorConverter::connect(std::string_view connector, std::span<const Yam
                                  Draft& output) {
   std::map<std::string_view, std::vector<std::string>> references;  // The keys are signals.
   for (const YamlNode& id : pipelines) {
+    note_use(id, used_);
     bool is_found = false;
     for (const PipelineGroup& group : groups_) {
       const auto pipeline = std::ranges::find(group.pipelines, id.text, &Pipeline::id);
@@ -240,7 +242,7 @@ void CollectorConverter::drop_lost(const Kind& kind, std::string_view what, Yaml
 
 // A token in a file is followed by a component of its own.
 void CollectorConverter::add_token_file(YamlNode& settings, const std::string& label) {
-  Settings bearer(settings);
+  Settings bearer(settings, used_);
   const YamlNode* name = bearer.find("filename");
   if (name != nullptr && name->tag == empty_reference_tag) {
     diagnostics_->add(Severity::critical, "the reference for filename is empty", name->line);
@@ -252,7 +254,7 @@ void CollectorConverter::add_token_file(YamlNode& settings, const std::string& l
   file.arguments.label = label;
   file.arguments.set("filename", Value::string(name->text));
   file.arguments.set("is_secret", Value::boolean(true));
-  bearer.remove("filename");
+  bearer.use_up("filename");
   bearer.remove("token");
   components_->push_back(std::move(file));
 }
@@ -296,9 +298,40 @@ void CollectorConverter::convert_instance(const Instance& instance) {
   const bool is_first = converted_.emplace(instance.section, instance.id).second;
   if (!is_first && (is_shared(kind) || instance.section == Section::receiver)) return;
   const size_t before = components_->size();
-  write_instance(instance, kind);
+  const YamlNode& source = *settings_of(instance.section, instance.id);
+  // The user hasn't written these settings, or hears that all of them are left out.
+  const bool is_exempt = kind.type.starts_with('@') || (kind.is_substitute && is_left_out(kind));
+  if (options_.wiring == Wiring::as_collector && !is_exempt) {
+    write_with_account(instance, kind, source);
+  } else {
+    write_instance(instance, kind, source);
+  }
   for (const Component& made : std::span(*components_).subspan(before))
     origins_[made.id()] = {instance.section, instance.id};
+}
+
+void CollectorConverter::write_with_account(const Instance& instance, const Kind& kind,
+                                            const YamlNode& source) {
+  const SettingsAccount account(source);
+  UsedLines used;
+  Diagnostics messages;
+  SourceReader earlier = std::exchange(reader_, {});
+  Diagnostics* const all = std::exchange(diagnostics_, &messages);
+  used_ = &used;
+  write_instance(instance, kind, account.numbered());
+  used_ = nullptr;
+  diagnostics_ = all;
+  UsedLines reported;
+  for (const auto& [number, what] : std::exchange(reader_, std::move(earlier)).errors()) {
+    reported.insert(number);
+    reader_.mistake(number == 0 ? source.line : account.line_of(number), what);
+  }
+  for (const Diagnostic& message : messages.all()) {
+    reported.insert(message.line);
+    all->add(message.severity, message.summary, account.line_of(message.line));
+  }
+  account.report_rest(fmt::format("{}/{}", name_of(instance.section), instance.id), used, reported,
+                      *all);
 }
 
 YamlNode CollectorConverter::reshaped(const Kind& kind, std::string_view what, YamlNode settings) {
@@ -306,46 +339,46 @@ YamlNode CollectorConverter::reshaped(const Kind& kind, std::string_view what, Y
   flatten_authenticators(settings);
   if (is_as_collector) {
     update_older_settings(kind, what, settings, *diagnostics_);
-    if (kind.section == Section::exporter)
-      Settings(settings).if_given("sending_queue", reshape_queue);
+    if (kind.section == Section::exporter) reshape_sections(Settings(settings, used_));
   } else if (options_.purpose == Purpose::text) {
     drop_lost(kind, what, settings);
   }
   if (kind.section == Section::receiver)
     show_grpc_metadata_to_routes(options_.root, Settings(settings));
-  if (kind.reshape != nullptr) kind.reshape(Settings(settings));
-  if (kind.reshape_further != nullptr && is_as_collector) kind.reshape_further(Settings(settings));
+  if (kind.reshape != nullptr) kind.reshape(Settings(settings, used_));
+  if (kind.reshape_further != nullptr && is_as_collector)
+    kind.reshape_further(Settings(settings, used_));
   return settings;
 }
 
-void CollectorConverter::write_instance(const Instance& instance, const Kind& kind) {
+void CollectorConverter::write_instance(const Instance& instance, const Kind& kind,
+                                        const YamlNode& source) {
   const std::string group = instance.group == nullptr ? "" : instance.group->name;
   Component component{std::string(kind.component), {}};
   component.arguments.label = label_of(kind, group, instance.id);
   const std::string what = fmt::format("{}/{}", name_of(instance.section), instance.id);
   const Schema* schema = find_arguments(options_.catalogue, kind.component);
-  const YamlNode* source = settings_of(instance.section, instance.id);
   if (kind.is_substitute && (options_.wiring == Wiring::by_name || is_left_out(kind)))
-    report_substitute(kind, what, source->line);
+    report_substitute(kind, what, source.line);
   if (is_left_out(kind)) return;
   if (kind.type.starts_with('@') && kind.build == nullptr) {
-    if (!options_.fill) return reader_.mistake(source->line, what + ": the type is unknown");
-    options_.fill(*source, component);
+    if (!options_.fill) return reader_.mistake(source.line, what + ": the type is unknown");
+    options_.fill(source, component);
     if (!kind.signals.empty()) add_outputs(instance, kind, component.arguments);
     components_->push_back(std::move(component));
     return;
   }
   if (schema == nullptr)
-    return reader_.mistake(source->line,
+    return reader_.mistake(source.line,
                            fmt::format("{}: this program has no {}", what, kind.component));
-  YamlNode settings = reshaped(kind, what, *source);
+  YamlNode settings = reshaped(kind, what, source);
   const size_t before = components_->size();
   if (kind.component == "otelcol.auth.bearer") add_token_file(settings, component.arguments.label);
   const bool has_token_file = components_->size() > before;
   const auto read = [&](const YamlNode& map) {
     SettingsReader(
         reader_, *diagnostics_, what, [this](std::string_view id) { return handler_of(id); },
-        options_.wiring)
+        options_.wiring, used_)
         .read(map, *schema, component.arguments);
   };
   if (kind.build != nullptr) {
@@ -354,7 +387,7 @@ void CollectorConverter::write_instance(const Instance& instance, const Kind& ki
                 [&](std::span<const YamlNode> pipelines, Draft& output) {
                   connect(instance.id, pipelines, output);
                 },
-                read, options_.references});
+                read, options_.references, used_});
   } else {
     read(settings);
   }

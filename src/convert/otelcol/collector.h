@@ -50,7 +50,8 @@ class CollectorConverter {
 
   void convert_group(const PipelineGroup& group);
   void convert_instance(const Instance& instance);
-  void write_instance(const Instance& instance, const Kind& kind);
+  void write_with_account(const Instance& instance, const Kind& kind, const YamlNode& source);
+  void write_instance(const Instance& instance, const Kind& kind, const YamlNode& source);
   YamlNode reshaped(const Kind& kind, std::string_view what, YamlNode settings);
   const Kind* kind_of(Section section, std::string_view type) const;
   bool is_shared(const Kind& kind) const;
@@ -83,6 +84,7 @@ class CollectorConverter {
   Origins origins_;
   std::vector<Component>* components_ = nullptr;
   Diagnostics* diagnostics_ = nullptr;
+  UsedLines* used_ = nullptr;  // It is null unless an account is kept.
 };
 
 }  // namespace alloy::convert::otelcol

@@ -53,7 +53,7 @@ void reshape_cloud_id(Settings settings) {
   if (!decoded || !decoded->contains('$') || settings.has("endpoint")) return;
   const auto parts = split(*decoded, '$');
   settings.set("endpoint", text_node(fmt::format("https://{}.{}", parts[1], parts[0])));
-  settings.remove("cloudid");
+  settings.use_up("cloudid");
 }
 
 void reshape_elasticsearch(Settings settings) {
@@ -91,7 +91,7 @@ void reshape_debug(Settings settings) {
 // The debug exporter was called "logging" at first, and had a level instead of a verbosity.
 void reshape_logging(Settings settings) {
   const std::string level = ascii::lower(settings.node().text_of("loglevel"));
-  settings.remove("loglevel");
+  settings.use_up("loglevel");
   if (level == "debug") settings.set_default("verbosity", "detailed");
   if (level == "info") settings.set_default("verbosity", "normal");
   reshape_debug(settings);
@@ -101,7 +101,7 @@ void reshape_load_balancer(Settings settings) {
   settings.at("sending_queue");  // Without it, ours has none.
   settings.if_given("protocol", [](Settings protocol) {
     protocol.if_given("otlp", [](Settings otlp) {
-      otlp.remove("endpoint");  // The resolver says where.
+      otlp.use_up("endpoint");  // The resolver says where.
       otlp.rename("sending_queue", "queue");
       otlp.rename("retry_on_failure", "retry");
       otlp.gather("client", {"timeout", "queue", "retry"});
@@ -132,8 +132,8 @@ void reshape_kafka_exporter(Settings settings) {
     of_signal.set_default("topic", common_topic.empty() ? std::string(topic) : common_topic);
     of_signal.set_default("encoding", common_encoding.empty() ? "otlp_proto" : common_encoding);
   }
-  settings.remove("topic");
-  settings.remove("encoding");
+  settings.use_up("topic");
+  settings.use_up("encoding");
 }
 
 // With the block `http`, the Collector ignores the client's settings beside it.
@@ -150,7 +150,8 @@ void reshape_project(Settings settings) { settings.rename("project_id", "project
 
 // Settings that these two exporters accept at the top level in the Collector, while ours have them
 // in a block.
-constexpr std::array<std::string_view, 12> client_settings = {"endpoint",
+constexpr std::array<std::string_view, 13> client_settings = {"endpoint",
+                                                              "proxy_url",
                                                               "timeout",
                                                               "read_buffer_size",
                                                               "write_buffer_size",
@@ -166,24 +167,24 @@ constexpr std::array<std::string_view, 12> client_settings = {"endpoint",
 // Moves what both have in common into `client`.
 void gather_client(Settings settings, std::span<const std::string_view> names) {
   YamlNode client;
-  Settings inner(client);
   for (const std::string_view name : names) {
     const auto given = std::ranges::find(settings.node().members, name, &YamlMember::key);
     if (given == settings.node().members.end()) continue;
     client.members.push_back(std::move(*given));
     settings.node().members.erase(given);
   }
-  // Of TLS, ours can only leave out the check. The rest stays, for the reader to name it.
+  Settings inner = settings.at("client");
+  std::ranges::move(client.members, std::back_inserter(inner.node().members));
+  // Of TLS, Grafana Alloy can only leave out the check. The rest stays in its block.
   if (inner.has("tls")) {
     Settings tls = inner.at("tls");
     const bool is_unchecked =
         tls.node().is_true("insecure") || tls.node().is_true("insecure_skip_verify");
-    tls.remove("insecure");
-    tls.remove("insecure_skip_verify");
+    tls.use_up("insecure");
+    tls.use_up("insecure_skip_verify");
     if (tls.node().members.empty()) inner.remove("tls");
     if (is_unchecked) inner.set("insecure_skip_verify", text_node("true"));
   }
-  settings.set("client", std::move(client));
 }
 
 void reshape_datadog(Settings settings) {

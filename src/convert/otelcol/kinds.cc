@@ -77,7 +77,7 @@ void reshape_remote_sampling(Settings settings) {
 }
 
 // The check of pipelines has no effect in the Collector either, whose documentation warns of it.
-void reshape_health_check(Settings settings) { settings.remove("check_collector_pipeline"); }
+void reshape_health_check(Settings settings) { settings.use_up("check_collector_pipeline"); }
 
 constexpr Kind extensions[] = {
     {.section = Section::extension,
@@ -213,8 +213,17 @@ void reshape_grpc_client(Settings client) {
   client.set_default("balancer_name", "round_robin");
 }
 
-void reshape_queue(Settings queue) {
-  queue.if_given("batch", [](Settings batch) { batch.set_default("max_size", "0"); });
+void reshape_sections(Settings exporter) {
+  exporter.if_given("sending_queue", [](Settings queue) {
+    queue.if_given("batch", [](Settings batch) { batch.set_default("max_size", "0"); });
+  });
+  // The Collector ignores `insecure` beside an authority, and still checks the server.
+  exporter.if_given("tls", [](Settings tls) {
+    if (!tls.node().text_of("ca_file").empty() || !tls.node().text_of("ca_pem").empty())
+      tls.use_up("insecure");
+  });
+  if (const YamlNode* cookies = exporter.find("cookies"); cookies != nullptr && cookies->is_map())
+    exporter.at("cookies").set_default("enabled", "true");
 }
 
 }  // namespace alloy::convert::otelcol

@@ -55,8 +55,8 @@ std::string suggest_types(Section section, std::string_view type);
 void reshape_grpc_server(Settings server, std::string_view endpoint);
 void reshape_http_server(Settings server, std::string_view endpoint);
 void reshape_grpc_client(Settings client);
-// Gives the `sending_queue` of an exporter batches without a limit, as in the Collector.
-void reshape_queue(Settings queue);
+// Gives an exporter's `batch`, `tls` and `cookies` the meaning that they have in the Collector.
+void reshape_sections(Settings exporter);
 
 // The kinds by what they are.
 extern const std::span<const Kind> extension_kinds;

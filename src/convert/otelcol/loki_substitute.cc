@@ -37,7 +37,7 @@ void build_loki_exporter(const Substitution& s) {
   s.others.push_back(std::move(writer));
 
   std::vector<std::string_view> unwanted;
-  for (const YamlMember& label : member_or_null(s.settings, "default_labels_enabled").members) {
+  for (const YamlMember& label : s.use(s.settings, "default_labels_enabled").members) {
     const auto is_enabled = label.value.boolean();
     if (!is_enabled) s.reader.mistake(label.line, s.what + ": expected true or false");
     if (is_enabled == false) unwanted.push_back(label.key);

@@ -27,6 +27,11 @@ constexpr MissingSettings missing_settings[] = {
      "max_connections max_conns_per_host max_idle_conns max_idle_conns_per_host middlewares "
      "read_buffer_size reload_client_ca_file timeout transport write_buffer_size"},
     {"receiver", "storage"},
+    {"receiver/filelog receiver/syslog receiver/tcplog", "connection_idle_timeout id type"},
+    {"processor/cumulativetodelta processor/filter", "regexp"},
+    {"exporter/kafka", "rack_id use_leader_epoch"},
+    {"exporter/prometheus extension/healthcheck",
+     "compression_algorithms include_metadata keep_alives_enabled max_request_body_size"},
     {"exporter connector", "sending_queue"},
     {"receiver processor exporter connector extension",
      "add_resource_attributes connection_pool expiry_window initial_buffer_size "
@@ -59,6 +64,7 @@ constexpr MissingSettings missing_settings[] = {
     {"receiver/filelog", "on_truncate", "a truncated file is read from its beginning"},
     {"receiver/kafka", "on_permanent_error", "message_marking.on_error decides alone"},
     {"receiver/splunkhec", "ack extension", "senders get no ids of acknowledgements"},
+    {"exporter/prometheus", "cors", "pages from other origins can't read the metrics"},
     {"processor/transform", "flatten_data", "the records of a resource share the changes to it"},
     {"exporter/datadog", "orchestrator_explorer", "objects of Kubernetes are sent as logs"},
     {"exporter/kafka", "record_headers", "records lack these headers"},

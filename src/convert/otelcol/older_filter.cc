@@ -162,7 +162,7 @@ void reshape_choice(Settings settings, const FilteredSignal& signal, std::string
   if (choice == nullptr) return;
   const auto conditions = conditions_of_choice(*choice, signal.properties);
   if (conditions.empty()) return;
-  settings.at(signal.theirs).remove(name);
+  settings.at(signal.theirs).use_up(name);
   if (of_signal->members.empty()) settings.remove(signal.theirs);
   Settings ours = settings.at(signal.ours);
   if (!ours.has(signal.context)) ours.set(signal.context, {.kind = YamlNode::Kind::list});

@@ -20,14 +20,6 @@ std::vector<YamlMember> pairs_of(const YamlNode& node) {
   return pairs;
 }
 
-void report_others(const YamlNode& map, std::initializer_list<std::string_view> known,
-                   Diagnostics& diagnostics) {
-  for (const YamlMember& member : map.members) {
-    if (!contains(known, member.key))
-      diagnostics.add_ignored(fmt::format("{} in service.telemetry", member.key), member.line);
-  }
-}
-
 // `otlp` has the settings of OpenTelemetry's SDKs, and the result has those of our exporter.
 YamlNode own_exporter_settings(const YamlNode& otlp, std::string_view signal, bool is_grpc) {
   YamlNode node{.line = otlp.line};
@@ -71,6 +63,7 @@ bool add_own_pipeline(Settings root, const OwnSignal& signal, const YamlNode& en
   const bool is_grpc = protocol.starts_with("grpc");
   if (!is_grpc && protocol != "http/protobuf") return false;
   report_others(sender, {"exporter", "interval"}, diagnostics);
+  report_others(member_or_null(sender, "exporter"), {"otlp"}, diagnostics);
   report_others(otlp,
                 {"protocol", "endpoint", "insecure", "certificate", "client_certificate",
                  "client_key", "headers", "compression", "timeout"},
@@ -100,6 +93,14 @@ Draft& config_block(std::vector<Component>& components, const std::string& name)
 }
 
 }  // namespace
+
+void report_others(const YamlNode& map, std::initializer_list<std::string_view> known,
+                   Diagnostics& diagnostics) {
+  for (const YamlMember& member : map.members) {
+    if (!contains(known, member.key))
+      diagnostics.add_ignored(fmt::format("{} in service.telemetry", member.key), member.line);
+  }
+}
 
 void add_own_pipelines(YamlNode& root, Diagnostics& diagnostics) {
   YamlNode telemetry = member_or_null(*root.find("service"), "telemetry");

@@ -7,6 +7,10 @@
 
 namespace alloy::convert::otelcol {
 
+// Warns of the members of a map in `service.telemetry` that the caller doesn't read.
+void report_others(const YamlNode& map, std::initializer_list<std::string_view> known,
+                   Diagnostics& diagnostics);
+
 // What has become a pipeline is no longer in `service.telemetry`. `root` must have pipelines.
 void add_own_pipelines(YamlNode& root, Diagnostics& diagnostics);
 

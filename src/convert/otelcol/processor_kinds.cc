@@ -115,7 +115,7 @@ void reshape_kubernetes(Settings settings) {
     filter.rename("labels", "label");
     if (const YamlNode* variable = filter.find("node_from_env_var")) {
       filter.set_default("node", marked_variable(variable->text));
-      filter.remove("node_from_env_var");
+      filter.use_up("node_from_env_var");
     }
   });
   settings.each("pod_association",
@@ -145,9 +145,10 @@ void reshape_detection(Settings settings) {
   settings.if_given("consul", [](Settings consul) {
     YamlNode* meta = consul.find("meta");
     if (meta == nullptr || !meta->is_map()) return;
-    meta->kind = YamlNode::Kind::list;
-    for (const YamlMember& member : std::exchange(meta->members, {}))
-      meta->items.push_back(text_node(member.key));
+    YamlNode keys{.kind = YamlNode::Kind::list};
+    for (const YamlMember& member : meta->members) keys.items.push_back(text_node(member.key));
+    consul.use_up("meta");
+    consul.set("meta", std::move(keys));
   });
 }
 
@@ -166,7 +167,7 @@ void forget_stale_series(Settings settings) { settings.set_default("max_stalenes
 // Ours always decides on whole traces.
 void accept_usual_strategy(Settings settings) {
   if (settings.node().text_of("sampling_strategy") == "trace-complete")
-    settings.remove("sampling_strategy");
+    settings.use_up("sampling_strategy");
 }
 
 constexpr Kind resource_by_statements = {.section = Section::processor,
@@ -263,7 +264,8 @@ void reshape_span_metrics(Settings settings) {
   settings.rename("calls_dimensions", "calls_dimension");
   Settings histogram = settings.at("histogram");
   histogram.rename("dimensions", "dimension");
-  if (!histogram.has("exponential")) histogram.at("explicit");
+  if (!histogram.has("exponential") || histogram.find("exponential")->says("enabled", false))
+    histogram.at("explicit");
   settings.if_given("exemplars",
                     [](Settings exemplars) { exemplars.set_default("max_per_data_point", "5"); });
   Settings events = settings.at("events");

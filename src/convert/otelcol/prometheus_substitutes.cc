@@ -30,7 +30,7 @@ constexpr Outline writer_outlines[] = {
      "resource_to_telemetry_conversion target_info disable_scope_info retry_on_failure "
      "protobuf_message translation_strategy send_metadata convert_explicit_histograms_to_nhcb "
      "keep_classic_histograms include_metadata_keys @keep_underscores",
-     "remote_write_queue max_batch_size_bytes max_batch_request_parallelism "
+     "remote_write_queue max_batch_size_bytes max_batch_request_parallelism compression_params "
      "export_created_metric compression read_buffer_size write_buffer_size max_idle_conns "
      "max_idle_conns_per_host max_conns_per_host idle_conn_timeout disable_keep_alives "
      "http2_read_idle_timeout http2_ping_timeout force_attempt_http2"},
@@ -62,7 +62,7 @@ constexpr std::string_view to_native = "convert_explicit_histograms_to_nhcb";
 YamlNode tenant_settings(const Substitution& s, const YamlNode& rule, const YamlNode& endpoint,
                          YamlNode& header) {
   header = member_or_null(rule, "from_context");
-  const YamlNode& keys = member_or_null(s.settings, "include_metadata_keys");
+  const YamlNode& keys = s.use(s.settings, "include_metadata_keys");
   const bool is_constant = std::ranges::any_of(member_or_null(endpoint, "headers").members,
                                                is_tenant_header, &YamlMember::key);
   for (const YamlNode& key : s.reader.items(&keys, "string")) {
@@ -103,7 +103,7 @@ YamlNode remote_write_settings(const Substitution& s, YamlNode& header_of_tenant
 }
 
 void apply_translation_strategy(const Substitution& s, Settings exporter) {
-  const YamlNode& strategy = member_or_null(s.settings, "translation_strategy");
+  const YamlNode& strategy = s.use(s.settings, "translation_strategy");
   if (strategy.text == "UnderscoreEscapingWithoutSuffixes") {
     exporter.set("add_metric_suffixes", text_node("false"));
   } else if (strategy.text == "UnderscoreEscapingWithSuffixes") {
@@ -199,7 +199,8 @@ std::string add_job_label(const Substitution& s, std::string_view name,
 void build_prometheus_receiver(const Substitution& s) {
   s.check(receiver_outlines);
   const YamlNode& config = member_or_null(s.settings, "config");
-  const YamlNode& global = member_or_null(config, "global");
+  // The converter for Prometheus' own files refuses the keys that it doesn't know.
+  const YamlNode& global = s.use(config, "global");
   s.reader.check_names(global, "config.plain", prometheus::global_fields());
   if (const YamlNode* given = s.settings.find("target_allocator"))
     s.refuse("target_allocator config", given->line);
@@ -212,7 +213,7 @@ void build_prometheus_receiver(const Substitution& s) {
   for (const Component& other : s.others)
     if (other.name == "prometheus.scrape") labels.insert(other.arguments.label);
   for (const YamlNode& job :
-       s.reader.items(config.find("scrape_configs"), "*config.ScrapeConfig")) {
+       s.reader.items(&s.use(config, "scrape_configs"), "*config.ScrapeConfig")) {
     const std::string_view name = job.text_of("job_name");
     if (!jobs.insert(name).second)
       s.reader.mistake(job.line, fmt::format("{}: the job {} is there twice", s.what, quote(name)));
@@ -230,11 +231,11 @@ void build_prometheus_receiver(const Substitution& s) {
     auto& [scrape, summary] = blocks.scrapes.back();
     prometheus::check_scrape(complete_scrape(s, job, global, scrape), Purpose::run, s.diagnostics);
   }
+  const bool has_extra = s.use(s.settings, "report_extra_scrape_metrics").boolean() == true;
   for (auto& [scrape, summary] : blocks.scrapes) {
     // Without metadata, counters and histograms would become gauges.
     scrape.arguments.set("honor_metadata", Value::boolean(true));
-    if (s.settings.is_true("report_extra_scrape_metrics"))
-      scrape.arguments.set("extra_metrics", Value::boolean(true));
+    if (has_extra) scrape.arguments.set("extra_metrics", Value::boolean(true));
   }
   if (s.wiring == Wiring::by_name)
     s.diagnostics.add(Severity::warning,

@@ -121,6 +121,10 @@ void reshape_solace(Settings settings) {
 
 void reshape_cloudflare(Settings settings) { settings.lift("logs"); }
 
+void reshape_nginx(Settings settings) {
+  settings.set_default("endpoint", "http://localhost:80/status");
+}
+
 void reshape_vcenter(Settings settings) { settings.set_default("max_query_metrics", "0"); }
 
 void reshape_fluent(Settings settings) { settings.rename("listenAddress", "endpoint"); }
@@ -248,7 +252,7 @@ constexpr Kind receivers[] = {
     {Section::receiver, "awss3", "otelcol.receiver.awss3", "mlt", reshape_s3},
     {Section::receiver, "googlecloudpubsub", "otelcol.receiver.googlecloudpubsub", "mlt"},
     {Section::receiver, "cloudflare", "otelcol.receiver.cloudflare", "l", reshape_cloudflare},
-    {Section::receiver, "nginx", "otelcol.receiver.nginx", "m"},
+    {Section::receiver, "nginx", "otelcol.receiver.nginx", "m", reshape_nginx},
     {Section::receiver, "solace", "otelcol.receiver.solace", "t", reshape_solace},
     {Section::receiver, "vcenter", "otelcol.receiver.vcenter", "mt", reshape_vcenter},
 };

@@ -54,9 +54,8 @@ bool reads_grpc_metadata(const YamlNode& route) {
          route.text_of("statement").contains(path);
 }
 
-void copy_text(const YamlNode& from, std::string_view name, Draft& into) {
-  const std::string_view text = from.text_of(name);
-  if (!text.empty()) into.set(name, Value::string(std::string(text)));
+void copy_text(const Substitution& s, const YamlNode& from, std::string_view name, Draft& into) {
+  if (!from.text_of(name).empty()) into.set(name, Value::string(s.use(from, name).text));
 }
 
 }  // namespace
@@ -64,17 +63,18 @@ void copy_text(const YamlNode& from, std::string_view name, Draft& into) {
 void build_routing_connector(const Substitution& s) {
   s.check(routing_outlines);
   Draft& arguments = s.component.arguments;
-  copy_text(s.settings, "error_mode", arguments);
+  copy_text(s, s.settings, "error_mode", arguments);
   for (const YamlNode& item : s.reader.items(s.settings.find("table"), "RoutingTableItem")) {
     Draft& route = arguments.add("route");
     // Older Collectors had this one switch for all routes.
-    if (s.settings.says("match_once", false)) route.set("action", Value::string("copy"));
+    if (s.use(s.settings, "match_once").boolean() == false)
+      route.set("action", Value::string("copy"));
     for (const std::string_view name : {"context", "condition", "action"})
-      copy_text(item, name, route);
-    if (const YamlNode* statement = item.find("statement");
-        statement != nullptr &&
-        (route.has("condition") || !convert_route_statement(trim(statement->text), route))) {
-      s.reader.mistake(statement->line,
+      copy_text(s, item, name, route);
+    if (const YamlNode& statement = s.use(item, "statement");
+        !statement.is_null() &&
+        (route.has("condition") || !convert_route_statement(trim(statement.text), route))) {
+      s.reader.mistake(statement.line,
                        s.what + ": a route has either a condition or `CALL where CONDITION`");
     }
     const auto pipelines = s.reader.items(item.find("pipelines"), "pipeline.ID");

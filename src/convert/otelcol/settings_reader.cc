@@ -66,6 +66,11 @@ void SettingsReader::read(const YamlNode& map, const Schema& schema, Draft& into
   if (!map.is_map())
     return reader_.mistake(map.line, fmt::format("{}: expected a map, got {}", component_,
                                                  stdlib::describe_yaml(map)));
+  // Renaming may have brought two settings to one place.
+  if (const YamlMember* twice = map.find_repeated(); twice != nullptr && used_ != nullptr)
+    diagnostics_.add(Severity::warning,
+                     fmt::format("{}: {} is set in two places", component_, twice->key),
+                     twice->line);
   for (const YamlMember& member : map.members) read_member(member, schema, into);
 }
 
@@ -73,6 +78,7 @@ void SettingsReader::read_member(const YamlMember& member, const Schema& schema,
                                  Draft& into) const {
   if (member.key.empty()) {  // The name of a block.
     into.label = member.value.text;
+    note_use(member.value, used_);
     return;
   }
   FoundField found = find_field(schema, nullptr, member.key);
@@ -82,18 +88,33 @@ void SettingsReader::read_member(const YamlMember& member, const Schema& schema,
     found = find_field(schema, nullptr, "server_name");
   if (!found) return report_missing(member);
   const Field& field = *found.field;
+  // Grafana Alloy lacks it, and has to run a result with this wiring.
+  if (field.is_ours && wiring_ == Wiring::by_name &&
+      find_missing_setting(component_, member.key).fate == MissingSetting::Fate::left_out)
+    return report_missing(member);
   if (field.kind == FieldKind::attribute) return read_attribute(member, field, into);
   if (field.kind == FieldKind::blocks) return read_blocks(member.value, field, into);
   const MemberType& type = without_optional(*field.type);
-  if (type.kind != MemberKind::structure) {
-    if (const Value values = reader_.value(member.value, type); values.is_object())
-      for (const auto& [name, value] : values.as_object()->members())
-        into.block(field.name).set(name, value);
-    return;
+  if (type.kind == MemberKind::structure) return read_section(member.value, field, into);
+  note_use(member.value, used_);
+  if (const Value values = reader_.value(member.value, type); values.is_object())
+    for (const auto& [name, value] : values.as_object()->members())
+      into.block(field.name).set(name, value);
+}
+
+// The Collector lets `enabled` switch any section that may be absent. The TLS settings of a client
+// are no such section: they have `insecure` instead.
+void SettingsReader::read_section(YamlNode map, const Field& field, Draft& into) const {
+  const Schema& schema = without_optional(*field.type).schema();
+  const bool is_optional = field.type->kind == MemberKind::optional;
+  if (is_optional && !find_field(schema, nullptr, "enabled") &&
+      !find_field(schema, nullptr, "insecure")) {
+    if (map.says("enabled", false)) return note_use(map, used_);
+    if (map.is_true("enabled")) Settings(map, used_).use_up("enabled");
   }
   Draft& block = into.block(field.name);
-  block.is_kept = field.type->kind == MemberKind::optional;
-  read(member.value, type.schema(), block);
+  block.is_kept = is_optional;
+  read(map, schema, block);
 }
 
 void SettingsReader::report_missing(const YamlMember& member) const {
@@ -110,6 +131,7 @@ void SettingsReader::report_missing(const YamlMember& member) const {
 void SettingsReader::read_attribute(const YamlMember& member, const Field& field,
                                     Draft& into) const {
   const YamlNode& node = member.value;
+  note_use(node, used_);
   const MemberType& type = without_optional(*field.type);
   if (field.is_guard && node.text.empty() && (node.is_null() || node.is_scalar()))
     return read_empty_guard(member, field, into);

@@ -7,6 +7,7 @@
 
 #include "convert/diagnostics.h"
 #include "convert/otelcol/pipelines.h"
+#include "convert/settings.h"
 #include "convert/source_fields.h"
 
 namespace alloy::convert::otelcol {
@@ -28,17 +29,20 @@ class SettingsReader {
   // Settings that the Collector knows and we don't are warnings. With the Collector's own wiring,
   // those that protect or select data are errors, because nobody reads the result before it runs.
   SettingsReader(SourceReader& reader, Diagnostics& diagnostics, std::string_view component,
-                 FindHandler find_handler, Wiring wiring = Wiring::by_name)
+                 FindHandler find_handler, Wiring wiring = Wiring::by_name,
+                 UsedLines* used = nullptr)
       : reader_(reader),
         diagnostics_(diagnostics),
         component_(component),
         wiring_(wiring),
+        used_(used),
         find_handler_(std::move(find_handler)) {}
 
   void read(const YamlNode& map, const Schema& schema, Draft& into) const;
 
  private:
   void read_member(const YamlMember& member, const Schema& schema, Draft& into) const;
+  void read_section(YamlNode map, const Field& field, Draft& into) const;
   void report_missing(const YamlMember& member) const;
   void read_attribute(const YamlMember& member, const Field& field, Draft& into) const;
   void read_empty_guard(const YamlMember& member, const Field& field, Draft& into) const;
@@ -48,6 +52,7 @@ class SettingsReader {
   Diagnostics& diagnostics_;
   std::string_view component_;
   Wiring wiring_;
+  UsedLines* used_;
   FindHandler find_handler_;
 };
 

@@ -36,14 +36,14 @@ void add_headers(const Substitution& s, const YamlNode& setter, Settings headers
 }
 
 void reshape_writer_tls(Settings tls) {
-  tls.remove("insecure");  // The scheme of the URL decides about TLS.
+  tls.use_up("insecure");  // The scheme of the URL decides about TLS.
   if (YamlNode* lowest = tls.find("min_version");
       lowest != nullptr && lowest->text.starts_with("1."))
     lowest->text.replace(0, 2, "TLS1");
   // These two stay, to be refused, where they would make a difference.
-  if (tls.node().text_of("max_version") == "1.3") tls.remove("max_version");
+  if (tls.node().text_of("max_version") == "1.3") tls.use_up("max_version");
   constexpr std::string_view pool = "include_system_ca_certs_pool";
-  if (!tls.node().is_true(pool) || !(tls.has("ca_file") || tls.has("ca_pem"))) tls.remove(pool);
+  if (!tls.node().is_true(pool) || !(tls.has("ca_file") || tls.has("ca_pem"))) tls.use_up(pool);
 }
 
 // Returns an empty text if there is no such extension.
@@ -109,6 +109,12 @@ const YamlNode& member_or_null(const YamlNode& map, std::string_view key) {
   return found == nullptr ? none : *found;
 }
 
+const YamlNode& Substitution::use(const YamlNode& map, std::string_view key) const {
+  const YamlNode& value = member_or_null(map, key);
+  note_use(value, used);
+  return value;
+}
+
 YamlNode list_node(std::initializer_list<std::string_view> texts, size_t line) {
   YamlNode list{.kind = YamlNode::Kind::list, .line = line};
   for (const std::string_view text : texts)
@@ -130,7 +136,7 @@ void read_into(const Substitution& s, const YamlNode& settings, Component& compo
   const Schema* schema = find_arguments(s.catalogue, component.name);
   if (schema == nullptr) return s.reader.refuse("this program has no " + component.name);
   SettingsReader(
-      s.reader, s.diagnostics, s.what, [](std::string_view) { return ""; }, s.wiring)
+      s.reader, s.diagnostics, s.what, [](std::string_view) { return ""; }, s.wiring, s.used)
       .read(settings, *schema, component.arguments);
 }
 
@@ -142,18 +148,19 @@ YamlNode writer_endpoint(const Substitution& s, YamlNode* tenant_rule) {
   if (s.settings.text_of("endpoint").empty())
     s.reader.mistake(s.settings.line, s.what + ": endpoint is missing");
   YamlNode node{.line = s.settings.line};
-  Settings endpoint(node);
+  Settings endpoint(node, s.used);
   copy_setting(s.settings, "endpoint", endpoint, "url");
   copy_setting(s.settings, "timeout", endpoint, "remote_timeout");
   copy_setting(s.settings, "tls", endpoint, "tls_config");
   copy_setting(s.settings, "proxy_url", endpoint, "proxy_url");
-  if (const YamlNode* headers = s.settings.find("headers"))
-    endpoint.set("headers", as_map_of_texts(*headers));
+  if (const YamlNode& headers = s.use(s.settings, "headers"); !headers.is_null())
+    endpoint.set("headers", as_map_of_texts(headers));
   endpoint.if_given("tls_config", reshape_writer_tls);
   const YamlNode& retry = member_or_null(s.settings, "retry_on_failure");
-  if (retry.says("enabled", false))
-    s.diagnostics.add_ignored("retry_on_failure.enabled", retry.line);
+  if (const YamlNode& enabled = s.use(retry, "enabled"); enabled.boolean() == false)
+    s.diagnostics.add_ignored("retry_on_failure.enabled", enabled.line);
   const YamlNode* id = s.settings.find("auth");
+  if (id != nullptr) note_use(*id, s.used);
   if (id != nullptr && type_of_extension(s, *id) == "headerssetter") {
     const YamlNode& setter = *s.root.find("extensions")->find(id->text);
     add_headers(s, setter, endpoint.at("headers"), tenant_rule);

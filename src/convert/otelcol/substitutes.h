@@ -30,7 +30,10 @@ struct Substitution {
   std::function<void(const YamlNode& map)> read;
   // An id is shown everywhere, so a setting only becomes part of one through these. May be null.
   const ReferenceIndex* references;
+  UsedLines* used;  // May be null.
 
+  // Returns the value, or a null one, for a builder that keeps its meaning without copying it.
+  const YamlNode& use(const YamlNode& map, std::string_view key) const;
   void check(std::span<const Outline> outlines) const {
     check_outlines(settings, outlines, Purpose::text, reader, diagnostics);
   }

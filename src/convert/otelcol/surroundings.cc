@@ -63,8 +63,13 @@ void print_real_lines(const YamlNode& root, YamlNode& debug) {
   if (!is_logged || !has_lines || logs.text_of("encoding") == "json" ||
       debug.says("use_internal_logger", false))
     return;
+  YamlNode paths = member_or_null(logs, "output_paths");
+  if (paths.items.empty()) paths = list_node({"stderr"}, debug.line);
+  // Only the log writes to its files, since the exporter would fail if one were unusable.
+  for (const YamlNode& path : paths.items)
+    if (path.text != "stderr" && path.text != "stdout") return;
   Settings(debug).set("use_internal_logger", text_node("false"));
-  Settings(debug).set("output_paths", list_node({"stderr"}, debug.line));
+  Settings(debug).set("output_paths", std::move(paths));
 }
 
 bool lacks_port(std::string_view endpoint) {
@@ -86,7 +91,8 @@ void report_useless(YamlNode& root, Diagnostics& diagnostics) {
                           std::string_view problem) {
     for (const YamlMember* each : all_of_type(root, section, type)) {
       const YamlNode& given = member_or_null(each->value, key);
-      if (given.members.empty() && given.items.empty())
+      const auto is_off = [](const YamlMember& part) { return part.value.says("enabled", false); };
+      if (std::ranges::all_of(given.members, is_off) && given.items.empty())
         report(section, *each, problem, section == Section::processor);
     }
   };

@@ -8,6 +8,7 @@
 #include "base/ascii.h"
 #include "base/contains.h"
 #include "convert/otelcol/environment.h"
+#include "convert/otelcol/own_pipelines.h"
 #include "convert/pipeline.h"
 
 namespace alloy::convert::otelcol {
@@ -101,6 +102,8 @@ std::vector<Draft> metrics_pages(const YamlNode& metrics, Diagnostics& diagnosti
   }
   if (!readers->is_list() && !readers->is_null())
     diagnostics.add(Severity::warning, "readers is no list, and is left out", readers->line);
+  if (const YamlNode* older = metrics.find("address"); older != nullptr && !older->text.empty())
+    diagnostics.add_ignored("address beside readers", older->line);
   std::vector<Draft> pages;
   for (const YamlNode& reader : readers->items) {
     const YamlNode* served = find_path(reader, {"pull", "exporter", "prometheus"});
@@ -109,6 +112,9 @@ std::vector<Draft> metrics_pages(const YamlNode& metrics, Diagnostics& diagnosti
                               reader.line);
       continue;
     }
+    report_others(reader, {"pull"}, diagnostics);
+    report_others(*reader.find("pull"), {"exporter"}, diagnostics);
+    report_others(*find_path(reader, {"pull", "exporter"}), {"prometheus"}, diagnostics);
     Draft names;
     for (const YamlMember& member : served->members) {
       if (member.key == "host" || member.key == "port") continue;
@@ -154,6 +160,8 @@ void convert_telemetry(const YamlNode& root, Wiring wiring, std::vector<Componen
   if (const YamlNode* resource = telemetry.find("resource");
       resource != nullptr && wiring == Wiring::by_name)
     diagnostics.add_ignored("service.telemetry.resource", resource->line);
+  else if (resource != nullptr && resource->find("attributes") != nullptr)
+    report_others(*resource, {"attributes"}, diagnostics);
   const YamlNode* metrics = telemetry.find("metrics");
   if (wiring == Wiring::as_collector) {
     serve_metrics(metrics == nullptr ? YamlNode() : *metrics, components, diagnostics);

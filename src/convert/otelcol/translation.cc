@@ -93,10 +93,23 @@ void Translation::check_structure() {
   }
 }
 
+void Translation::take_log_paths() {
+  Settings(sources_.root).at("service").if_given("telemetry", [&](Settings telemetry) {
+    telemetry.if_given("logs", [&](Settings logs) {
+      const YamlNode* const given = logs.find("output_paths");
+      if (given == nullptr || given->is_map()) return;
+      const YamlNode list = given->is_scalar() ? split_at_commas(*given) : *given;
+      for (const YamlNode& path : list.items) log_paths_.push_back(path.text);
+      logs.remove("output_paths");
+    });
+  });
+}
+
 void Translation::translate(Catalogue catalogue, OwnTelemetry own) {
   Diagnostics& diagnostics = sources_.diagnostics;
   leave_out_wrong_exporters(sources_.root, diagnostics);
   fit_to_service(sources_.root, diagnostics);
+  take_log_paths();
   if (own == OwnTelemetry::pushed) add_own_pipelines(sources_.root, diagnostics);
   std::vector<Component> components;
   convert_telemetry(sources_.root, Wiring::as_collector, components, diagnostics);

@@ -24,6 +24,8 @@ class Translation {
   const std::string& text() const { return text_; }
   const GuardNames& guards() const { return guards_; }
   const std::vector<Replacement>& replacements() const { return sources_.replacements; }
+  // Returns the places for the log, which no block of the text can name.
+  const std::vector<std::string>& log_paths() const { return log_paths_; }
   // Returns what the translation leaves out, in the same form as errors.
   std::vector<std::string> warnings() const { return describe_all(Severity::warning); }
   // Returns a message about a line of text() as one about the YAML from which that line comes.
@@ -34,6 +36,7 @@ class Translation {
 
   void remove_unused();
   void check_structure();
+  void take_log_paths();
   void translate(Catalogue catalogue, OwnTelemetry own);
   bool has_errors() const { return sources_.diagnostics.forbid_output(false); }
   std::vector<std::string> describe_all(Severity severity) const;
@@ -44,6 +47,7 @@ class Translation {
   CollectorConverter::Origins origins_;
   GuardNames guards_;
   std::string text_;
+  std::vector<std::string> log_paths_;
 };
 
 }  // namespace alloy::convert::otelcol

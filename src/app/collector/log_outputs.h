@@ -1,0 +1,29 @@
+// Writes the log of `alloy otel` to the places that `service.telemetry.logs.output_paths` names.
+#pragma once
+
+#include <cstdio>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/mutex.h"
+
+namespace alloy::app {
+
+// It is thread-safe. Without any usable place, it writes to standard error.
+class LogOutputs {
+ public:
+  // Replaces the places, and opens files anew. Returns a warning for each one that is unusable.
+  std::vector<std::string> open(std::span<const std::string> paths);
+  void write(std::string_view line);
+
+ private:
+  using Stream = std::shared_ptr<std::FILE>;
+
+  Mutex mutex_;
+  std::vector<Stream> streams_ GUARDED_BY(mutex_);
+};
+
+}  // namespace alloy::app
