@@ -21,7 +21,7 @@ set_tests_properties(cluster.network PROPERTIES LABELS e2e TIMEOUT 1800
   ENVIRONMENT "ALLOY=$<TARGET_FILE:alloy>;QUICK=1")
 
 # This uses a recording of the Collector; `make interop` runs the real one.
-add_test(NAME e2e.collector_recording COMMAND ${Python3_EXECUTABLE} -B -m unittest -v comparison_test
+add_test(NAME e2e.collector_recording COMMAND ${Python3_EXECUTABLE} -B -m unittest -v comparison_test settings_test
          WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/collector)
 set_tests_properties(e2e.collector_recording PROPERTIES LABELS e2e TIMEOUT 1200
   ENVIRONMENT "ALLOY=$<TARGET_FILE:alloy>")
