@@ -73,7 +73,7 @@ struct HeaderRule {
             "from_attribute", "Copies the value from this attribute of the authenticated client."),
         optional<&T::value_file>("value_file",
                                  "Path of a file with the value. It is read for each request, or "
-                                 "each second if it names a tenant.")
+                                 "each second if it names a tenant or user.")
             .ours(),
         optional<&T::default_value>("default_value",
                                     "Value for clients that have no such header or attribute.")
@@ -122,21 +122,18 @@ Result<std::string> read_value(const std::string& path) {
   return std::string(trim(content));
 }
 
-// The key is the path of a file that names a tenant.
+// It has the values of the files that name a tenant or an account. The key is the path.
 using Tenants = std::map<std::string, std::string>;
-
-bool has_tenant_file(const HeaderRule& rule) {
-  outgoing::DestinationIdentity destination;
-  destination.add_header(rule.key, "any");
-  return rule.value_file && !destination.tenant.empty();
-}
 
 // A file that is missing or empty may be in the middle of a change, so its tenant stays.
 Tenants read_tenants(const Arguments& arguments, Tenants tenants) {
   for (const HeaderRule& rule : arguments.headers) {
-    if (!has_tenant_file(rule)) continue;
-    if (std::string tenant = read_value(*rule.value_file).value_or(""); !tenant.empty())
-      tenants[*rule.value_file] = std::move(tenant);
+    std::string value = rule.value_file ? read_value(*rule.value_file).value_or("") : "";
+    if (value.empty()) continue;
+    outgoing::DestinationIdentity named;
+    named.add_header(rule.key, value);
+    if (!named.tenant.empty() || !named.account.empty() || tenants.contains(*rule.value_file))
+      tenants[*rule.value_file] = std::move(value);
   }
   return tenants;
 }
@@ -236,7 +233,8 @@ class HeadersAuth final : public ComponentWith<Arguments, AuthExports> {
   Task<> run(StopToken stop) override {
     constexpr Duration look_interval = 1s;
     while (!stop.stop_requested()) {
-      const bool has_files = std::ranges::any_of(arguments_.headers, has_tenant_file);
+      const bool has_files = std::ranges::any_of(
+          arguments_.headers, [](const HeaderRule& rule) { return rule.value_file.has_value(); });
       co_await updated_.wait(stop, has_files ? look_interval : Duration::max());
       const Tenants former = std::exchange(tenants_, read_tenants(arguments_, tenants_));
       if (!std::ranges::includes(tenants_, former))
