@@ -117,7 +117,7 @@ void Forwarder::note_lost(uint64_t number) {
   has_lost_.notify();
 }
 
-// Stores a batch whose destination is gone. Then run() treats it like any other held batch.
+// Stores a batch that nobody has taken. Then run() treats it like any other held batch.
 Result<> Forwarder::leave_to(std::string owner, std::span<const LogEntry> entries) {
   TRY(const uint64_t number, held_.add({std::move(owner), write_held_batch(entries, store_)}));
   note_lost(number);
@@ -194,8 +194,14 @@ Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
     co_await clock.sleep(pause, stop);
     if (outgoing::has_replacement({*owner}, {self->route_.key()})) break;
   }
+  if (has_client) co_return fail("the destination has changed meanwhile", ErrorKind::full);
   co_return co_await run_blocking(self->executor_.blocking(),
                                   [&] { return self->leave_to(*owner, entries); });
+}
+
+Task<Result<>> Forwarder::keep(std::shared_ptr<Forwarder> self, std::span<const LogEntry> entries) {
+  co_return co_await run_blocking(self->executor_.blocking(),
+                                  [&] { return self->leave_to(self->route_.key(), entries); });
 }
 
 // Returns false if the batch can't be sent.

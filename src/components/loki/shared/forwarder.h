@@ -33,10 +33,13 @@ class Forwarder final {
 
   // Hands the batch on, again as long as receivers refuse it or lose it, for at most `timeout` or
   // until asked to stop; the last error then. `memory` keeps alive what the entries point to.
-  // If another tenant takes the place of one meanwhile, the batch is kept for the former one.
+  // If another tenant takes the place of one meanwhile, a client is refused; without a timeout,
+  // the batch is kept for the former tenant.
   static Task<Result<>> deliver(std::shared_ptr<Forwarder> self, std::span<const LogEntry> entries,
                                 std::shared_ptr<const void> memory, Duration timeout,
                                 StopToken stop);
+  // Stores a batch for the next start. It is for a source that stops and can't get it again.
+  static Task<Result<>> keep(std::shared_ptr<Forwarder> self, std::span<const LogEntry> entries);
 
  private:
   struct Attempt;

@@ -240,11 +240,14 @@ TEST_CASE_FIXTURE(Fixture, "a batch that waits at a full queue stays with its te
   {
     ManualClock clock;
     Life life(folder, receiver, clock);
-    auto delivered = std::async(std::launch::async, [&] { return life.deliver("of a"); });
-    REQUIRE(wait_until([&] { return receiver->calls == 1 && clock.sleepers() == 1; }));
+    auto delivered =
+        std::async(std::launch::async, [&] { return life.deliver("of a", Duration::max()); });
+    auto refused = std::async(std::launch::async, [&] { return life.deliver("of a client"); });
+    REQUIRE(wait_until([&] { return receiver->calls == 2 && clock.sleepers() == 2; }));
     receiver->change_tenant("b");
     clock.advance(1s);
     CHECK(delivered.get());
+    CHECK(refused.get().error().kind() == ErrorKind::full);
     CHECK(life.deliver("of b"));
   }
   CHECK(receiver->lines() == Lines{"of b"});

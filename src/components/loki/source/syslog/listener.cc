@@ -37,7 +37,10 @@ class MessageSink final : public incoming::LineSink {
 
   Task<Result<>> pass_on(Duration timeout, StopToken stop) override {
     const std::span<const LogEntry> entries = batch_->entries();
-    CO_TRY(co_await Forwarder::deliver(forwarder_, entries, batch_, timeout, std::move(stop)));
+    Result<> passed = co_await Forwarder::deliver(forwarder_, entries, batch_, timeout, stop);
+    if (!passed && passed.error().kind() == ErrorKind::full && stop.stop_requested())
+      passed = co_await Forwarder::keep(forwarder_, entries);
+    CO_TRY(std::move(passed));
     maker_.metrics().entries.add(static_cast<double>(entries.size()));
     batch_ = std::make_shared<LogBatchBuilder>();
     co_return Result<>();
