@@ -5,19 +5,37 @@
 #include <boost/asio/this_coro.hpp>
 
 #include "base/clock.h"
+#include "base/linux/socket_seal.h"
+#include "net/socket/listen.h"
 
 namespace alloy::net {
 namespace asio = boost::asio;
 using asio::ip::tcp;
 using boost::system::error_code;
 
+namespace {
+
+void take_backlog(tcp::acceptor& acceptor, const std::function<void(tcp::socket)>& take) {
+  seal_socket(acceptor.native_handle());
+  error_code error;
+  acceptor.non_blocking(true, error);
+  for (int count = 0; !error && count <= tcp::acceptor::max_listen_connections; ++count) {
+    tcp::socket socket = acceptor.accept(error);
+    if (!error) take(std::move(socket));
+  }
+  // A reload may have begun to keep the socket meanwhile.
+  if (is_kept_for_successor(acceptor.native_handle())) unseal_socket(acceptor.native_handle());
+}
+
+}  // namespace
+
 Task<> accept_connections(std::shared_ptr<void> owner, tcp::acceptor* acceptor,
-                          std::function<void(tcp::socket)> take, StopToken stop) {
+                          std::function<void(tcp::socket)> take, StopToken stop, Backlog backlog) {
   const AnyExecutor strand = co_await asio::this_coro::executor;
   std::stop_callback on_stop(stop, [owner, acceptor, strand] {
     asio::post(strand, [owner, acceptor] {
       error_code ignored;
-      acceptor->close(ignored);
+      acceptor->cancel(ignored);
     });
   });
   while (!stop.stop_requested()) {
@@ -31,6 +49,8 @@ Task<> accept_connections(std::shared_ptr<void> owner, tcp::acceptor* acceptor,
     }
     take(std::move(socket));
   }
+  if (backlog == Backlog::taken && !is_kept_for_successor(acceptor->native_handle()))
+    take_backlog(*acceptor, take);
   error_code ignored;
   acceptor->close(ignored);
 }

@@ -10,9 +10,14 @@
 
 namespace alloy::net {
 
+// Says what a stop does with the connections that the system has accepted and the server hasn't. A
+// client that waits for an answer notices a reset and tries again; others count their data as sent.
+enum class Backlog : unsigned char { reset, taken };
+
 // `owner` has the acceptor, which is closed in the end; `take` gets each connection.
 Task<> accept_connections(std::shared_ptr<void> owner, boost::asio::ip::tcp::acceptor* acceptor,
-                          std::function<void(boost::asio::ip::tcp::socket)> take, StopToken stop);
+                          std::function<void(boost::asio::ip::tcp::socket)> take, StopToken stop,
+                          Backlog backlog = Backlog::reset);
 
 // Gives the open connections of a stopped server this much time, unless they have ended before.
 Task<> request_stop_after(Duration time, StopSource source, StopToken cancelled);

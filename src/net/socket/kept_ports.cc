@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "base/mutex.h"
+#include "net/socket/listen.h"
 
 namespace alloy::net {
 namespace {
@@ -63,6 +64,13 @@ bool is_still_served(const KeptSocket& kept) {
 }
 
 }  // namespace
+
+bool is_kept_for_successor(int socket) {
+  const std::optional<BoundPort> where = listening_port_of(socket);
+  KeptSockets& kept = kept_sockets();
+  const MutexLock lock(kept.mutex);
+  return where && std::ranges::count(kept.all, *where, &KeptSocket::where) > 0;
+}
 
 KeptPorts::~KeptPorts() {
   KeptSockets& kept = kept_sockets();

@@ -22,6 +22,10 @@ Result<boost::asio::ip::tcp::acceptor> listen_unix(const AnyExecutor& executor,
 Result<boost::asio::ip::udp::socket> bind_udp(const AnyExecutor& executor,
                                               const std::string& address);
 
+// Tells whether KeptPorts holds this listening socket, with all that has arrived, for another
+// server.
+bool is_kept_for_successor(int socket);
+
 // Makes the system notice a peer that has vanished, and keeps the entries of firewalls alive. Every
 // TCP socket needs it.
 void keep_alive(int socket);

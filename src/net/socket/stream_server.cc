@@ -1,19 +1,40 @@
 #include "net/socket/stream_server.h"
 
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/this_coro.hpp>
 
+#include "base/linux/socket_seal.h"
 #include "net/http/server/http_server.h"
 #include "net/socket/accept_loop.h"
 #include "net/socket/listen.h"
+#include "net/socket/socket_stream.h"
 #include "net/tls/fresh_tls.h"
 
 namespace alloy::net {
 namespace asio = boost::asio;
 using asio::ip::tcp;
 using boost::system::error_code;
+
+namespace {
+
+// After a stop, the connections have this long to pass on what has arrived.
+constexpr Duration last_read_timeout = 5s;
+
+void close_connection(Transport& transport) {
+  if (transport.stream()->is_open()) unseal_socket(transport.stream()->socket().native_handle());
+  transport.close();
+}
+
+// Nothing that is sent after the stop gets in, since the next server may have stricter rules.
+void end_input(Transport& transport) {
+  const int socket = transport.stream()->socket().native_handle();
+  if (!seal_socket(socket) || ::shutdown(socket, SHUT_RD) != 0) close_connection(transport);
+}
+
+}  // namespace
 
 struct StreamServer::State : std::enable_shared_from_this<State> {
   State(AnyExecutor e, StreamServerOptions o, Serve s, tcp::acceptor a)
@@ -28,6 +49,7 @@ struct StreamServer::State : std::enable_shared_from_this<State> {
   tcp::acceptor acceptor;
   FreshTls tls;
   std::string address;
+  StopSource closing;  // It ends the connections that a stop has left open.
 
   void refuse(Rejection reason, std::string_view remote, std::string_view detail) const {
     if (options.on_refused) options.on_refused(rejection_name(reason), remote, detail);
@@ -44,20 +66,21 @@ Task<> StreamServer::State::serve_one(std::shared_ptr<State> self, tcp::socket s
                                       StopToken stop) {
   const AnyExecutor strand = co_await asio::this_coro::executor;
   const auto transport = Transport::create(strand, std::move(socket), self->current_tls());
-  std::stop_callback on_stop(stop, [weak = std::weak_ptr(transport), strand] {
-    asio::post(strand, [weak] {
-      if (const auto alive = weak.lock()) alive->close();
-    });
-  });
+  const auto on_strand = [weak = std::weak_ptr(transport), strand](void (*act)(Transport&)) {
+    return [weak, strand, act] {
+      asio::post(strand, [weak, act] {
+        if (const auto alive = weak.lock()) act(*alive);
+      });
+    };
+  };
+  const std::stop_callback on_stop(stop, on_strand(end_input));
+  const std::stop_callback on_closing(self->closing.get_token(), on_strand(close_connection));
   const auto done = co_await transport->handshake(self->options.handshake_timeout);
-  if (!stop.stop_requested()) {
-    if (done) {
-      co_await self->serve(transport, stop);
-    } else {
-      self->refuse(Rejection::tls_handshake, transport->remote_address(), done.error().message());
-    }
-  }
-  transport->close();
+  if (done)
+    co_await self->serve(transport, stop);
+  else if (!stop.stop_requested())
+    self->refuse(Rejection::tls_handshake, transport->remote_address(), done.error().message());
+  close_connection(*transport);
 }
 
 void StreamServer::State::take(tcp::socket socket, TaskGroup& group, const StopToken& stop) {
@@ -101,8 +124,13 @@ Task<> StreamServer::run(StopToken stop) {
   });
   co_await accept_connections(
       state, &state->acceptor,
-      [&](tcp::socket socket) { state->take(std::move(socket), group, stop); }, stop);
+      [&](tcp::socket socket) { state->take(std::move(socket), group, stop); }, stop,
+      Backlog::taken);
+  TaskGroup timer(state->executor);
+  timer.spawn(request_stop_after(last_read_timeout, state->closing, state->closing.get_token()));
   co_await group.join();
+  state->closing.request_stop();
+  co_await timer.join();
 }
 
 }  // namespace alloy::net

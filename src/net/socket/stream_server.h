@@ -29,8 +29,8 @@ struct StreamServerOptions {
 
 class StreamServer {
  public:
-  // Runs for each connection, on a strand of its own, after the handshake; returns when asked to
-  // stop, at which time reads fail.
+  // Runs for each connection, on a strand of its own, after the handshake; after a stop,
+  // reads give what had arrived by then, and then the end.
   using Serve = std::function<Task<>(std::shared_ptr<Transport>, StopToken)>;
 
   // Binds and listens; connections wait until run().
@@ -43,7 +43,7 @@ class StreamServer {
   // "127.0.0.1:41234" or the path of the socket: where it really listens.
   std::string address() const;
 
-  // Serves until asked to stop; then closes all connections and waits for who serves them.
+  // Serves until asked to stop; then waits for a few seconds until what has arrived is served.
   Task<> run(StopToken stop);
 
  private:

@@ -17,6 +17,16 @@ Task<> greet(std::shared_ptr<Transport> transport, StopToken) {
   std::ignore = co_await transport->write("hello", "", 10s);
 }
 
+// Reads to the end, lets the client send more, and reads again.
+Task<> read_around(std::shared_ptr<Transport> transport, RawConnection* client, std::string* text) {
+  for (int ends = 0; ends < 2;) {
+    char bytes[64];
+    const size_t size = (co_await transport->read(bytes, sizeof bytes, 100s)).value_or(0);
+    text->append(bytes, size);
+    if (size == 0 && ++ends == 1) client->send("after");
+  }
+}
+
 TEST_CASE("connections beyond the limit are refused, and somebody hears why") {
   Executor executor(2);
   std::mutex mutex;
@@ -39,6 +49,26 @@ TEST_CASE("connections beyond the limit are refused, and somebody hears why") {
     executor.run(tasks.join());
   }
   CHECK(refused == std::vector<std::string>{"too_many_connections"});
+}
+
+TEST_CASE("a stopped server reads what had arrived, and nothing that is sent later") {
+  Executor executor(2);
+  std::optional<RawConnection> client;
+  std::string text;
+  const auto serve = [&](std::shared_ptr<Transport> transport, StopToken) {
+    return read_around(std::move(transport), &*client, &text);
+  };
+  const auto server = StreamServer::create(executor.any(), {}, serve);
+  REQUIRE(server);
+  const std::string address = (*server)->address();
+  client.emplace(static_cast<uint16_t>(std::stoi(address.substr(address.rfind(':') + 1))));
+  client->send("before");
+  StopSource stop;
+  stop.request_stop();
+  TaskGroup tasks(executor.any());
+  tasks.spawn((*server)->run(stop.get_token()));
+  executor.run(tasks.join());
+  CHECK(text == "before");
 }
 
 TEST_CASE("the unix socket of a process that was killed is replaced, that of a living one isn't") {

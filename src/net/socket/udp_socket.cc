@@ -4,6 +4,7 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/this_coro.hpp>
 
+#include "base/linux/socket_seal.h"
 #include "net/socket/listen.h"
 #include "net/socket/system_error.h"
 
@@ -17,6 +18,7 @@ struct UdpSocket::State {
   udp::socket socket;
   std::string address;
   udp::endpoint sender;  // The sender of the last datagram.
+  bool is_sealed = false;
 };
 
 namespace {
@@ -32,7 +34,10 @@ std::string sender_text(const udp::endpoint& sender) {
 }  // namespace
 
 UdpSocket::UdpSocket(std::shared_ptr<State> state) : state_(std::move(state)) {}
-UdpSocket::~UdpSocket() = default;
+// A reload may have begun to keep the socket since it was sealed.
+UdpSocket::~UdpSocket() {
+  if (state_->is_sealed) unseal_socket(state_->socket.native_handle());
+}
 
 Result<std::unique_ptr<UdpSocket>> UdpSocket::open(AnyExecutor executor, const std::string& address,
                                                    int buffer_bytes) {
@@ -57,14 +62,22 @@ Task<Result<UdpSocket::Datagram>> UdpSocket::receive(char* data, size_t size, St
       state->socket.cancel(ignored);
     });
   });
-  if (stop.stop_requested()) co_return fail("stopped", ErrorKind::stopped);
+  if (stop.stop_requested()) co_return receive_rest(data, size);
   error_code error;
   const size_t got = co_await state->socket.async_receive_from(
       asio::buffer(data, size), state->sender, asio::redirect_error(asio::use_awaitable, error));
-  if (error && stop.stop_requested()) co_return fail("stopped", ErrorKind::stopped);
+  if (error && stop.stop_requested()) co_return receive_rest(data, size);
   if (error && got == 0) co_return fail("read udp: " + errno_text(error.value()));
   co_return Datagram{
       .size = got, .sender = sender_text(state->sender), .sender_port = state->sender.port()};
+}
+
+Result<UdpSocket::Datagram> UdpSocket::receive_rest(char* data, size_t size) {
+  const int socket = state_->socket.native_handle();
+  if (!state_->is_sealed) state_->is_sealed = !is_kept_for_successor(socket) && seal_socket(socket);
+  Datagram datagram = state_->is_sealed ? receive_now(data, size) : Datagram();
+  if (datagram.sender.empty()) return fail("stopped", ErrorKind::stopped);
+  return datagram;
 }
 
 UdpSocket::Datagram UdpSocket::receive_now(char* data, size_t size) {

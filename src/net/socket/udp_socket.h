@@ -27,8 +27,8 @@ class UdpSocket {
     std::string sender;  // The address alone.
     uint16_t sender_port = 0;
   };
-  // Waits for the next one; what is beyond `size` is lost. Kind stopped when asked to stop. One
-  // call at a time, from a coroutine on a strand.
+  // Waits for the next one; what is beyond `size` is lost. After a stop, it returns those that had
+  // arrived, and then the kind stopped. One call at a time, from a coroutine on a strand.
   Task<Result<Datagram>> receive(char* data, size_t size, StopToken stop);
   // Returns a datagram that has already arrived, without waiting. Its size is 0 and it has no
   // sender if there is none.
@@ -39,6 +39,7 @@ class UdpSocket {
  private:
   struct State;
   explicit UdpSocket(std::shared_ptr<State> state);
+  Result<Datagram> receive_rest(char* data, size_t size);
   std::shared_ptr<State> state_;
 };
 

@@ -234,8 +234,9 @@ class DatagramFeeder final : public SinkFeeder {
     const size_t size = used->datagram_bytes_max;
     const auto buffer = std::make_unique_for_overwrite<char[]>(size);
     Ends ends{.peer = {}, .local = end_of(address())};
-    while (!stop.stop_requested()) {
+    while (true) {
       auto datagram = co_await socket_->receive(buffer.get(), size, stop);
+      if (!datagram && datagram.error().kind() == ErrorKind::stopped) break;
       if (!datagram) {
         co_await sleep_for(pause_after_error, stop);
         continue;

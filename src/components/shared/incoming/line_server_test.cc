@@ -120,6 +120,36 @@ TEST_CASE_FIXTURE(LineFixture, "a connection waits while memory is short, and lo
   CHECK(wait_until([&] { return passed == 1; }));
 }
 
+TEST_CASE_FIXTURE(LineFixture, "a stop passes on the datagrams that have arrived") {
+  open(LineServerOptions::Protocol::udp);
+  for (int i = 0; i < 20; ++i) send_datagram("a\n");
+  stop.request_stop();
+  start();
+  end();
+  CHECK(passed == 20);
+}
+
+TEST_CASE_FIXTURE(LineFixture, "a stop reads the connections that only the system has accepted") {
+  open(LineServerOptions::Protocol::tcp);
+  for (int i = 0; i < 20; ++i) {
+    connection.close();
+    connection.connect({asio::ip::address_v4::loopback(), port});
+    asio::write(connection, asio::buffer(std::string_view("a\nb\n")));
+  }
+  stop.request_stop();
+  start();
+  end();
+  CHECK(passed == 40);
+}
+
+TEST_CASE_FIXTURE(LineFixture, "a stop passes on what a held-back connection has brought") {
+  use(95 * mib);
+  connect_and_send("a\n");
+  REQUIRE(wait_until([&] { return health == HealthState::unhealthy; }));
+  end();
+  CHECK(passed == 1);
+}
+
 TEST_CASE_FIXTURE(LineFixture, "what no receiver takes at the end is counted") {
   is_receiver_full = true;
   connect_and_send("a\nb\n");
