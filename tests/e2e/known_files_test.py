@@ -197,6 +197,17 @@ class KnownFiles(Story):
             self.start(self.source("a", "*/app.log"))
             self.stop()
 
+    def test_logs_that_have_only_the_same_header_hide_no_rotation(self):
+        self.shell("echo header > a.log; cp a.log b.log")
+        self.expected["header"] += 1
+        self.start(self.filelog("*.log"))
+        self.stop()
+        for name in ("a.log", "b.log"):
+            self.write(name)
+            self.shell(f"mv {name} {name}.1; sleep 0.03; echo header > {name}")
+        self.expected["header"] += 3
+        self.start(self.filelog("*.log"))
+
     def test_a_file_that_no_longer_ranks_first_is_read_to_its_end(self):
         config = self.filelog("*.log", """ordering_criteria {
               regex = `(?P<day>\\d+)[.]log$`

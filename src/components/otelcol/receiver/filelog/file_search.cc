@@ -72,6 +72,13 @@ bool ends_within_any(const std::string& path, const std::vector<std::string>& ot
          });
 }
 
+// Tells whether a file is a log that has been rotated, and may have no more than its header yet.
+bool has_own_past(const std::string& path, file_tail::Directories& directories) {
+  const auto info = inspect(path);
+  return info && info->size < file_tail::header_bytes_max &&
+         file_tail::count_rotated(directories, path) > 0;
+}
+
 }  // namespace
 
 Result<FileSearch> FileSearch::create(const Arguments& arguments) {
@@ -253,6 +260,7 @@ void FileSearch::remove_doubles(std::vector<std::string>& paths,
   // A log that has only its header yet must not yield to its rotated files, since it knows them.
   enum class Rank : unsigned char { followed, other, rotated };
   std::map<std::string, Rank> ranks;
+  file_tail::Directories directories;
   const auto is_found = [&](const std::string& log) {
     return std::ranges::binary_search(paths, log);
   };
@@ -270,7 +278,8 @@ void FileSearch::remove_doubles(std::vector<std::string>& paths,
       std::string beginning = read_beginning(path, fingerprint_bytes_);
       if (beginning.empty()) return false;
       std::vector<std::string>& alike = by_beginning[std::move(beginning)];
-      if (!is_followed && !alike.empty() && (beginning_decides || ends_within_any(path, alike)))
+      if (!is_followed && !alike.empty() &&
+          (beginning_decides || (ends_within_any(path, alike) && !has_own_past(path, directories))))
         return true;
       alike.push_back(path);
       return false;
