@@ -119,6 +119,7 @@ class TailedTargets {
   void leave_out_quiet(Labels& wanted, Duration age_max, const HangingMounts& hanging) const;
   bool leave_out_second_names(Labels& wanted, const HangingMounts& hanging);
   void take_over_marks(Labels& wanted, const HangingMounts& hanging);
+  void retire_at_once(const std::string& path);
   bool is_undecided() const;
   void leave_table();
   std::vector<Glob> exclusions_of(const FileSearch& search) const;
@@ -150,7 +151,8 @@ class TailedTargets {
   std::set<PositionKey> second_names_;  // Only for reconcile().
   SearchedFolders searched_;
   std::map<PositionKey, SteadyTime> awaited_;  // These wait for their former readers, since then.
-  bool has_found_left_ = false;                // Only for reconcile().
+  std::set<uint64_t> unknown_;   // The keys of the last claims, which quiet files make each time.
+  bool has_found_left_ = false;  // Only for reconcile().
   const int64_t begun_ns_ = file_time_now();
   // Folders with vanished files changed at these times. Only wake_returned() uses them.
   std::map<std::string, int64_t, std::less<>> folders_;

@@ -79,7 +79,12 @@ bool TailedTargets::leave_out_second_names(Labels& wanted, const HangingMounts& 
   for (const auto& [key, labels] : wanted) {
     std::error_code ignored;
     if (hanging.concern(key.path)) continue;
-    if (find_target(key) || options_.positions->get(key) || !options_.marks->find(key).empty())
+    const auto has_position = [&] {
+      const std::vector<ReadMark> marks = options_.marks->find(key);
+      return marks.empty() ? options_.positions->get(key).has_value()
+                           : marks.back().handed_on_ns() == 0;
+    };
+    if (find_target(key) || has_position())
       names.emplace(Rank::known, key);
     else
       names.emplace(std::filesystem::is_symlink(key.path, ignored) ? Rank::link : Rank::file, key);

@@ -26,6 +26,13 @@ void TailedTargets::announce(std::function<bool(const std::string& path)> asks_f
     const std::lock_guard lock(mutex_);
     return has_path(tails_) || has_path(retired_) || (is_undecided() && is_known(path, options_));
   };
+  const auto paths = [this] {
+    std::set<std::string> followed;
+    const std::lock_guard lock(mutex_);
+    for (const auto& [key, tail] : tails_) followed.insert(followed.end(), key.path);
+    for (const auto& [key, tail] : retired_) followed.insert(key.path);
+    return followed;
+  };
   const auto gives_up = [this](const std::string& path) {
     const std::lock_guard lock(mutex_);
     const auto first = retired_.lower_bound({path, ""});
@@ -44,6 +51,7 @@ void TailedTargets::announce(std::function<bool(const std::string& path)> asks_f
                                       .positions = options_.positions,
                                       .folder = options_.data_folder,
                                       .reads = reads,
+                                      .paths = paths,
                                       .gives_up = gives_up,
                                       .begun_ns = begun_ns_,
                                       .announced_ns = announced_ns});
@@ -76,6 +84,18 @@ void TailedTargets::leave_table() {
   if (section != nullptr) options_.table->leave(*section);
 }
 
+// The targets of the path neither linger nor read on, since another one takes the rest.
+void TailedTargets::retire_at_once(const std::string& path) {
+  const std::lock_guard lock(mutex_);
+  for (auto at = tails_.lower_bound({path, ""}); at != tails_.end() && at->first.path == path;)
+    retired_.insert(tails_.extract(at++));
+  for (auto at = retired_.lower_bound({path, ""}); at != retired_.end() && at->first.path == path;
+       ++at) {
+    at->second->retire();
+    queue_.wake(at->second);
+  }
+}
+
 // Targets that have to wait for their former readers are taken out of `wanted`.
 void TailedTargets::take_over_marks(Labels& wanted, const HangingMounts& hanging) {
   std::unique_lock lock(mutex_);
@@ -84,13 +104,15 @@ void TailedTargets::take_over_marks(Labels& wanted, const HangingMounts& hanging
   if (section == nullptr) return;
   const SteadyTime now = options_.clock.steady();
   auto since = std::exchange(awaited_, {});
+  const auto unknown = std::exchange(unknown_, {});
   std::vector<FileTable::Claim> claims;
   const auto claim = [&](const PositionKey& key) {
     if (is_known(key.path, options_) || section->reads(key.path)) return;
     const auto file = inspect(key.path);
     claims.push_back({.key = key,
                       .file = file ? std::optional(*file) : std::nullopt,
-                      .waited = now - since.try_emplace(key, now).first->second});
+                      .waited = now - since.try_emplace(key, now).first->second,
+                      .is_repeated = unknown.contains(ReadMarks::key_of(key.path))});
   };
   // A rotated file needs the marks of its log, even if that has no file just now.
   std::map<PositionKey, std::vector<PositionKey>> rotated;
@@ -110,11 +132,22 @@ void TailedTargets::take_over_marks(Labels& wanted, const HangingMounts& hanging
       if (!since.contains(key) && previous_->find_pattern(key, table)) claim(key);
     }
   }
-  if (!claims.empty()) options_.table->hand_over(*section, claims);
+  if (claims.empty()) return;
+  FileTable::Heir heir{*section, directories_, {}, [this](const PositionKey& key) {
+                         return previous_->asks_for(key.path) ||
+                                previous_->find_pattern(key, options_.table);
+                       }};
+  for (const auto& [key, labels] : wanted) heir.wanted.insert(heir.wanted.end(), key.path);
+  for (const FileTable::Claim& each : claims) heir.wanted.insert(each.key.path);
+  options_.table->hand_over(heir, claims);
   for (const FileTable::Claim& each : claims) {
     if (!each.from.empty())
-      options_.logger.info("going on where another component has stopped",
+      options_.logger.info(each.from == options_.data_folder
+                               ? "going on where another path to the log has stopped"
+                               : "going on where another component has stopped",
                            {{"path", each.key.path}, {"positions", each.from}});
+    if (!each.awaited.empty()) retire_at_once(each.awaited);
+    if (!each.has_to_wait) unknown_.insert(ReadMarks::key_of(each.key.path));
     if (!each.has_to_wait) continue;
     awaited_.emplace(each.key, now - each.waited);
     wanted.erase(each.key);

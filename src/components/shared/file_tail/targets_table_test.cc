@@ -176,6 +176,90 @@ TEST_CASE("a renamed component goes on with files that have left their paths dur
   CHECK(read_as(folder, "b", "two") == "two ");
 }
 
+TEST_CASE("a log goes on under any other path, also in a rotated file and in another component") {
+  namespace fs = std::filesystem;
+  using Move = std::function<void(const fs::path& from, const fs::path& to)>;
+  const auto each_file = [](const Move& move) -> Move {
+    return [move](const fs::path& from, const fs::path& to) {
+      fs::create_directory(to);
+      for (const char* name : {"a.log.1", "a.log"})
+        if (fs::exists(from / name)) move(from / name, to / name);
+    };
+  };
+  const Move rename = [](auto& from, auto& to) { fs::rename(from, to); };
+  const std::map<std::string, Move> moves = {
+      {"linked folder", [](auto& from, auto& to) { fs::create_symlink(from, to); }},
+      {"links", each_file([](auto& from, auto& to) { fs::create_symlink(from, to); })},
+      {"hard links", each_file([](auto& from, auto& to) { fs::create_hard_link(from, to); })},
+      {"moved folder", rename},
+      {"moved files", each_file(rename)},
+      {"other disk", each_file([](auto& from, auto& to) {
+         fs::copy_file(from, to);
+         fs::last_write_time(to, fs::last_write_time(from));
+         fs::remove(from);
+       })}};
+  const std::string first = std::string(Head::size_max, '1');
+  for (const auto& move : moves) {
+    for (const std::string_view events : {"", "r", "s", "sr", "snr"}) {
+      INFO(move.first, ", with rotation (r), stop (s), new name and labels (n): ", events);
+      const TestFolder folder;
+      const std::string log = folder.path + "/d/a.log";
+      fs::create_directory(folder.path + "/d");
+      std::ofstream(log) << first << "\n";
+      std::optional<FileTable> table(std::in_place, folder.path);
+      std::optional<Source> source(std::in_place, folder, *table, "a");
+      source->ask_for(folder.path + "/d/*.log");
+      source->read_until(first);
+      if (events.contains('s')) source.reset();
+      std::ofstream(log, std::ios::app) << "two\n";
+      if (events.contains('r')) fs::rename(log, log + ".1");
+      std::ofstream(log, std::ios::app) << "three\n";
+      // A running reader has the originals of copies open, and may be anywhere in them.
+      if (source && move.first == "other disk") source->read_until("three");
+      folder.let_time_pass();
+      move.second(folder.path + "/d", folder.path + "/e");
+      const std::string before = source ? first + " " : "";
+      if (!source) source.emplace(folder, table.emplace(folder.path), events == "snr" ? "b" : "a");
+      source->ask_for(folder.path + "/e/a.log", events == "snr" ? "k" : "j");
+      REQUIRE(source->work_until([&] {
+        const auto states = source->targets.states();
+        return !states.empty() && states[0].key.path.contains("/e/");
+      }));
+      std::ofstream(folder.path + "/e/a.log", std::ios::app) << "four\n";
+      CHECK(source->read_until("four") == before + "two three four ");
+      CHECK(source->targets.losses().bytes == 0);
+    }
+  }
+}
+
+TEST_CASE("a new log with the name and the text of a deleted one is read whole") {
+  const TestFolder folder;
+  const std::string text = std::string(Head::size_max, '1');
+  for (const std::string run : {"/1", "/2"}) {
+    std::filesystem::create_directory(folder.path + run);
+    std::ofstream(folder.path + run + "/a.log") << text << "\n" << (run == "/2" ? "end\n" : "");
+    {
+      FileTable table(folder.path);
+      Source source(folder, table, "a");
+      source.ask_for(folder.path + "/*/a.log");
+      CHECK(source.read_until(run == "/2" ? "end" : text).starts_with(text));
+    }
+    std::filesystem::remove_all(folder.path + run);
+  }
+}
+
+TEST_CASE("a position of Grafana Alloy counts for other labels and for another link") {
+  const TestFolder folder;
+  folder.write("sent\nnew\n");
+  std::string path = folder.log;
+  SUBCASE("other labels") {}
+  SUBCASE("another link") { std::filesystem::create_symlink(folder.log, path += "-link"); }
+  std::filesystem::create_directory(folder.path + "/loki.source.file.a");
+  std::ofstream(folder.path + "/loki.source.file.a/positions.yml")
+      << write_positions({{{path, "{}"}, "5"}});
+  CHECK(read_as(folder, "a", "new") == "new ");
+}
+
 TEST_CASE("a log that has lost its file before a stop is finished or counted by the next run") {
   for (const bool is_rotated : {true, false}) {
     CAPTURE(is_rotated);

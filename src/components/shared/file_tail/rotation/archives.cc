@@ -38,18 +38,6 @@ bool has_rotated(const RotationContext& around, const Listing& listing, std::str
   return !around.pick(listing, original, is_rotated).empty();
 }
 
-// Returns the path that a link leads to, even if no file is there, as in the middle of a rotation.
-std::string behind_links(std::string path) {
-  constexpr int links_max = 8;
-  for (int i = 0; i < links_max; ++i) {
-    std::error_code error;
-    const std::filesystem::path target = std::filesystem::read_symlink(path, error);
-    if (error) break;
-    path = target.is_absolute() ? target.string() : folder_of(path) + target.string();
-  }
-  return path;
-}
-
 bool is_named_for_rotated(std::string_view folder) {
   return std::ranges::any_of(std::array{"old", "archive", "rotate", "backup"},
                              [&](const char* word) { return folder.starts_with(word); });
@@ -139,6 +127,17 @@ std::vector<Archive> find_archives(const RotationContext& around, int64_t writte
   std::ranges::sort(found, {},
                     [](const Archive& archive) { return archive.file.info.modified_ns; });
   return found;
+}
+
+std::string behind_links(std::string path) {
+  constexpr int links_max = 8;
+  for (int i = 0; i < links_max; ++i) {
+    std::error_code error;
+    const std::filesystem::path target = std::filesystem::read_symlink(path, error);
+    if (error) break;
+    path = target.is_absolute() ? target.string() : folder_of(path) + target.string();
+  }
+  return path;
 }
 
 bool is_in_unproven_folder(const std::string& path, const RotationContext& around) {

@@ -22,6 +22,8 @@ struct Archive {
 std::vector<Archive> find_archives(const RotationContext& around, int64_t written_after_ns,
                                    int64_t or_made_after_ns = no_time_limit);
 
+// Returns the path that a link leads to, even if no file is there, as in the middle of a rotation.
+std::string behind_links(std::string path);
 // Searches the folder of the path, and the one that a link leads to, and the folders inside that
 // one which have rotated files but no such log.
 RotationContext find_context(Directories& directories, const std::string& path);

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "components/shared/file_tail/rotation/archives.h"
+#include "components/shared/file_tail/rotation/log_traces.h"
 #include "components/shared/file_tail/start_position.h"
 #include "components/shared/file_tail/tail.h"
 
@@ -71,6 +72,13 @@ bool FileChain::load_from_other_labels() {
   PositionsFile& positions = turn_.environment.positions;
   for (const auto& [other, position] : positions.all_of(turn_.key.path)) {
     if (other.labels == turn_.key.labels || turn_.environment.is_target_key(other)) continue;
+    // Grafana Alloy leaves no marks.
+    if (marks.find_path(other.path).empty() && !positions.get(turn_.key) &&
+        stored_position(turn_) == 0) {
+      positions.put(turn_.key, position);
+      positions.remove(other);
+      return false;
+    }
     const std::vector<ReadMark> known = marks.find(other);
     if (known.empty() || !marks.agree(known.back(), published_position(positions, other))) continue;
     for (const ReadMark mark : known) marks.move(mark, turn_.key);
@@ -93,13 +101,19 @@ bool FileChain::open(LogFile& file, FoundFile found) {
   }
   turn_.environment.open_files.set_open(file.mark(), true);
   // Nothing reports changes of the path before the file was watched.
-  if (found.path == turn_.key.path && !turn_.state.is_at_path(found.info.inode))
-    turn_.has_news = true;
+  if (found.path == turn_.key.path && !note_place(found.info.inode)) turn_.has_news = true;
   turn_.logger().debug("start tailing file", {{"path", turn_.key.path},
                                               {"found_at", found.path},
                                               {"inode", found.info.inode.number},
                                               {"position", file.position()},
                                               {"size", found.info.size}});
+  return true;
+}
+
+bool FileChain::note_place(Inode at_path) {
+  const uint64_t place = place_of(turn_.key.path);
+  if (!turn_.state.is_at_path(at_path)) return false;
+  turn_.marks().set_place(turn_.key.path, place);
   return true;
 }
 

@@ -38,6 +38,8 @@ class FileChain {
 
   // Opens the file that a mark refers to.
   bool open(LogFile& file, FoundFile found);
+  // Stores where the log really lies. Returns false if this file has left the path.
+  bool note_place(Inode at_path);
   // Appends a file. `content` is what is known of it up to the offset, in case it changes before it
   // is opened.
   bool add(FoundFile found, int64_t offset, int64_t begun_ns, const Identity& content = {});

@@ -1,8 +1,9 @@
 // The table of the files that all components of the program read or ask for. A target consults it
 // before it takes a file for its own past, so that it sends no other log under its labels.
 //
-// Two components may send one file to different places, so each has marks of its own. When a file
-// leaves one component for another, as by a rename of the component, its marks follow it.
+// Two targets may send one file to different places, so each has marks of its own. A new target
+// goes on from the marks of its log if their reader has left it, whatever that reader's component,
+// path and labels were. log_traces.h says which marks those are.
 #pragma once
 
 #include <functional>
@@ -16,7 +17,7 @@
 #include "base/clock.h"
 #include "base/mutex.h"
 #include "components/shared/file_tail/mount_watch.h"
-#include "components/shared/file_tail/rotation/rotated_files.h"
+#include "components/shared/file_tail/rotation/log_traces.h"
 #include "components/shared/file_tail/rotation/stored_positions.h"
 #include "signals/targets.h"
 
@@ -38,6 +39,8 @@ class FileTable {
     std::string folder = {};
     // Tells whether a target still reads the path. It is only called until leave().
     std::function<bool(const std::string& path)> reads = {};
+    // Returns the paths of its targets, including removed ones that haven't ended.
+    std::function<std::set<std::string>()> paths = {};
     // Ends the removed targets of the path as a stop would, and tells whether there were any.
     std::function<bool(const std::string& path)> gives_up = {};
     int64_t begun_ns = 0;      // The component was made at this time,
@@ -53,15 +56,24 @@ class FileTable {
     PositionKey key;
     std::optional<FileInfo> file;
     Duration waited = Duration::zero();
+    bool is_repeated = false;  // The last search has found no marks for it.
     bool has_to_wait = false;
-    std::string from = {};  // It names the folder whose marks were taken.
+    std::string awaited = {};  // The heir's own target of this path has to end first.
+    std::string from = {};     // It names the folder whose marks were taken.
   };
   // Finds what earlier runs have left, before the first hand_over(). Returns the targets among it
   // that have no file any more, since no search finds these. Blocks.
   std::vector<PositionKey> find_left(const Section& heir, const HangingMounts& hanging);
-  // Gives `heir` the marks of components that have read these paths and no longer ask for them.
-  // Blocks.
-  void hand_over(const Section& heir, std::vector<Claim>& claims);
+  // The component that makes claims.
+  struct Heir {
+    const Section& section;
+    Directories& directories;
+    std::set<std::string> wanted;
+    // Tells whether a pattern would find the path if it had a file.
+    std::function<bool(const PositionKey& key)> would_find;
+  };
+  // Gives `heir` the marks of the targets that have read these logs and have left them. Blocks.
+  void hand_over(const Heir& heir, std::vector<Claim>& claims);
 
   // Like add(), for the patterns of a local.file_match, whose targets only name files that exist.
   [[nodiscard]] std::shared_ptr<const TargetList> add_patterns(TargetList patterns);
@@ -85,7 +97,8 @@ class FileTable {
       REQUIRES(handover_mutex_);
   void note_left(const std::string& folder, const StoredPositions& stored)
       REQUIRES(handover_mutex_);
-  std::vector<const Section*> open_left(Claim& claim, std::map<std::string, Section>& opened)
+  std::vector<const Section*> open_left(Claim& claim, const std::vector<uint64_t>& sought,
+                                        std::map<std::string, Section>& opened)
       REQUIRES(handover_mutex_);
 
   const std::string storage_;

@@ -1,4 +1,4 @@
-// This part of FileTable lets a component go on with a file where another one has stopped.
+// This part of FileTable lets a target go on with a log where another one has stopped.
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
@@ -20,9 +20,10 @@ constexpr Duration targets_skew_max = 250ms;
 // A component has its first targets within this time.
 constexpr int64_t first_targets_ns = 3 * second_ns;
 
-// What one target of another component knows of a log. Grafana Alloy leaves no marks.
+// What one target knows of a log. Grafana Alloy leaves no marks.
 struct Reading {
   const FileTable::Section* section;
+  PositionKey key;  // It is empty if positions.yml has no entry.
   std::vector<ReadMark> marks;
   int64_t position = ReadMark::unpublished;
   bool has_same_labels = false;
@@ -36,54 +37,50 @@ struct Reading {
   }
 };
 
-// The file may have been known through a link, or in a folder that was mounted elsewhere.
-std::string former_path(const FileTable::Section& section, const FileTable::Claim& claim) {
-  const std::string& path = claim.key.path;
-  if (!claim.file || !section.marks->find_path(path).empty()) return path;
-  for (const ReadMark mark : section.marks->find_inode(claim.file->inode)) {
-    if (mark.born_ns() != claim.file->born_ns) continue;
-    for (const auto& [key, position] : section.positions->all()) {
-      if (!section.marks->has_path(mark, key.path)) continue;
-      const auto there = inspect(key.path);
-      if (there ? there->inode == claim.file->inode
-                : !section.reads && name_in(key.path) == name_in(path))
-        return key.path;
-    }
-  }
-  return path;
-}
+// A path under which a component knows a log. Marks only have its key, so `text` may be empty.
+struct FormerPath {
+  const FileTable::Section* section;
+  uint64_t key;
+  std::string text;
+};
 
-std::vector<Reading> readings_of(const FileTable::Section& section, const PositionKey& key) {
+std::vector<Reading> readings_of(const FormerPath& path, const std::string& labels) {
+  const FileTable::Section& section = *path.section;
   ReadMarks& marks = *section.marks;
   std::vector<Reading> readings;
-  std::vector<ReadMark> unlisted = marks.find_path(key.path);
-  const auto add = [&](std::vector<ReadMark> found, int64_t position, bool has_same_labels) {
+  std::vector<ReadMark> unlisted = marks.find_key(path.key);
+  const auto add = [&](const PositionKey& key, std::vector<ReadMark> found, bool has_same_labels) {
+    const int64_t position = published_position(*section.positions, key);
     for (const ReadMark mark : found) std::erase(unlisted, mark);
     if (!found.empty() && !section.reads && !marks.agree(found.back(), position)) found.clear();
     if (!found.empty() || position > 0)
-      readings.push_back({&section, std::move(found), position, has_same_labels});
+      readings.push_back({&section, key, std::move(found), position, has_same_labels});
   };
-  Positions listed = section.positions->all_of(key.path);
-  listed.try_emplace(key);
-  for (const auto& [each, text] : listed)
-    add(marks.find(each), published_position(*section.positions, each), each == key);
-  // A kill may have come before positions.yml named their labels.
-  std::vector<ReadMark> last = unlisted;
-  std::erase_if(last, [&](ReadMark mark) { return !mark.has_labels_of(unlisted.back()); });
-  add(std::move(last), ReadMark::unpublished, false);
+  for (const auto& [each, text] : section.positions->all_of(path.text))
+    add(each, marks.find(each), each.labels == labels);
+  // A kill may have come before positions.yml named them, or their path has no file any more.
+  for (const uint64_t wanted :
+       {ReadMarks::key_of(labels), unlisted.empty() ? 0 : unlisted.back().labels_key()}) {
+    std::vector<ReadMark> found = unlisted;
+    std::erase_if(found, [&](ReadMark mark) { return mark.labels_key() != wanted; });
+    add({}, std::move(found), wanted == ReadMarks::key_of(labels));
+  }
   return readings;
 }
 
-// A file that a local.file_match leaves out for its age still belongs to its reader.
-bool is_only_quiet(const FileTable::Claim& claim, const std::vector<TargetList>& searches) {
+// A file that a local.file_match leaves out for its age, or that has been moved out of its pattern,
+// still belongs to its reader.
+bool is_still_searched(const FormerPath& path, const FileTable::Claim& claim,
+                       const std::vector<TargetList>& searches) {
+  const bool is_moved = path.text != claim.key.path && !inspect(path.text);
   for (const TargetList& patterns : searches) {
     for (const Target& pattern : patterns) {
       const std::string age(pattern.get(age_max_label));
-      if (age.empty() || !claim.file ||
-          file_time_now() - claim.file->modified_ns < std::strtoll(age.c_str(), nullptr, 10))
-        continue;
-      if (const auto glob = Glob::parse(pattern.get("__path__"));
-          glob && glob->matches(claim.key.path))
+      const bool is_quiet =
+          !age.empty() && claim.file &&
+          file_time_now() - claim.file->modified_ns >= std::strtoll(age.c_str(), nullptr, 10);
+      if (!is_moved && !is_quiet) continue;
+      if (const auto glob = Glob::parse(pattern.get("__path__")); glob && glob->matches(path.text))
         return true;
     }
   }
@@ -100,10 +97,19 @@ void forget_handed_on(const FileTable::Section& heir, const PositionKey& kept) {
   }
 }
 
+// Tells whether the last file only counts as finished because its path has lost it.
+bool has_lost_its_file(const Reading& reading, const FileTable::Claim& claim) {
+  if (reading.marks.empty()) return false;
+  const ReadMark last = reading.marks.back();
+  const std::vector<ReadMark> readers = reading.section->marks->find_inode(last.inode());
+  return last.offset() > 0 && last.path_key() != ReadMarks::key_of(claim.key.path) &&
+         !readers.empty() && readers.back().has_path_of(last);
+}
+
 // If the file had several readers, the heir can't know whose place it takes. It loses nothing by
-// following the slowest of those that have looked at the file last.
-void follow_slowest(std::vector<Reading> readings, const FileTable::Section& heir,
-                    FileTable::Claim& claim) {
+// following the slowest of those that have looked at the file last. Returns those.
+std::vector<Reading> follow_slowest(std::vector<Reading> readings, const FileTable::Section& heir,
+                                    FileTable::Claim& claim) {
   if (!std::ranges::all_of(readings, &Reading::handed_on_ns))
     std::erase_if(readings, std::mem_fn(&Reading::handed_on_ns));
   if (std::ranges::any_of(readings, &Reading::has_same_labels))
@@ -117,10 +123,12 @@ void follow_slowest(std::vector<Reading> readings, const FileTable::Section& hei
   const int64_t saved = slowest.section->marks->inherited_ns();
   const bool has_file =
       saved == heir.marks->inherited_ns() || (claim.file && claim.file->born_ns <= saved);
-  if (slowest.marks.empty() && (!has_file || !heir.marks->find(claim.key).empty())) return;
-  if (!heir.marks->copy(*slowest.section->marks, slowest.marks, claim.key)) return;
+  if (slowest.marks.empty() && (!has_file || !heir.marks->find(claim.key).empty())) return {};
+  const bool goes_on_in_last = has_lost_its_file(slowest, claim);
+  if (!heir.marks->copy(*slowest.section->marks, slowest.marks, claim.key)) return {};
   forget_handed_on(heir, claim.key);
-  const std::vector<ReadMark> copied = heir.marks->find(claim.key);
+  std::vector<ReadMark> copied = heir.marks->find(claim.key);
+  if (goes_on_in_last) copied.back().set_unfinished();
   heir.positions->put(claim.key,
                       std::to_string(copied.empty() ? slowest.position : copied.back().offset()));
   claim.from = slowest.section->folder;
@@ -131,7 +139,149 @@ void follow_slowest(std::vector<Reading> readings, const FileTable::Section& hei
     each.marks.back().set_handed_on_ns(file_time_now());
   }
   for (ReadMark mark : copied) mark.set_publishing(mark.offset());
+  return readings;
 }
+
+// Earlier releases and Grafana Alloy have stored no places.
+void note_places(const StoredPositions& stored, const HangingMounts& hanging) {
+  for (const auto& [key, position] : stored.positions->all())
+    if (!hanging.concern(key.path) && stored.marks->place(ReadMarks::key_of(key.path)) == 0)
+      stored.marks->set_place(key.path, place_of(key.path));
+}
+
+// The state of one call of hand_over().
+class Handover {
+ public:
+  Handover(const FileTable::Heir& heir, bool is_loading, std::vector<TargetList> searches)
+      : heir_(heir),
+        own_(heir.section),
+        followed_(own_.paths()),
+        is_loading_(is_loading),
+        searches_(std::move(searches)) {}
+
+  // Tells whether the path has a rotated name, whose log knows best what has been read of it.
+  bool is_past_of_a_log(const std::string& path) const {
+    return std::ranges::any_of(original_paths(path), [&](const std::string& log) {
+      return heir_.wanted.contains(log) || followed_.contains(log);
+    });
+  }
+
+  // Adds the paths under which a component knows the log, unless the heir goes on with them.
+  void find_paths(const FileTable::Section& section, const FileTable::Claim& claim, uint64_t place,
+                  LogTraces* traces, std::vector<FormerPath>& paths) {
+    const uint64_t own_key = ReadMarks::key_of(claim.key.path);
+    if (&section != &own_) paths.push_back({&section, own_key, claim.key.path});
+    std::set<uint64_t> keys;
+    if (traces != nullptr) keys = find_moved(section, claim, *traces);
+    for (const uint64_t key : section.marks->path_keys_at(place)) keys.insert(key);
+    keys.erase(own_key);
+    for (const uint64_t key : keys) {
+      const auto& texts = names_of(section).by_key;
+      FormerPath path{&section, key, texts.contains(key) ? texts.at(key) : ""};
+      if (path.text.empty() || !is_kept(path, claim)) paths.push_back(std::move(path));
+    }
+  }
+
+  void settle(FileTable::Claim& claim, const std::vector<FormerPath>& paths) {
+    const int64_t asked_ns = std::min(own_.announced_ns, file_time_now() - claim.waited / 1ns);
+    bool is_stopping_reader = false;
+    std::vector<Reading> readings;
+    for (const FormerPath& path : paths) {
+      const FileTable::Section& other = *path.section;
+      std::vector<Reading> found = readings_of(path, claim.key.labels);
+      // One change of the configuration may give a file to several components.
+      std::erase_if(found, [&](const Reading& each) {
+        return each.handed_on_ns() != 0 && (each.handed_on_ns() < asked_ns ||
+                                            (&other == &own_ && each.marks.back().is_finished()));
+      });
+      if (found.empty()) continue;
+      if (&other == &own_ && followed_.contains(path.text)) {
+        claim.has_to_wait = true;
+        claim.awaited = path.text;
+      } else if (&other != &own_ && other.reads) {
+        claim.has_to_wait |= is_loading_ || claim.waited < targets_skew_max;
+        if (other.asks_for(path.text) || is_still_searched(path, claim, searches_)) continue;
+        claim.has_to_wait |=
+            other.reads(path.text) || file_time_now() - other.begun_ns < first_targets_ns;
+      }
+      if (other.reads && claim.waited >= handover_wait_max)
+        is_stopping_reader |= other.gives_up(path.text);
+      std::ranges::move(found, std::back_inserter(readings));
+    }
+    claim.has_to_wait &= claim.waited < handover_wait_max * (is_stopping_reader ? 2 : 1);
+    if (claim.has_to_wait || !claim.awaited.empty() || readings.empty()) return;
+    for (Reading& each : follow_slowest(std::move(readings), own_, claim))
+      if (each.section == &own_) replaced_.push_back(std::move(each));
+  }
+
+  // If one of the heir's former paths gets a file again, it only has to know what was read.
+  void finish_replaced() {
+    for (Reading& each : replaced_) {
+      own_.positions->remove(each.key);
+      for (ReadMark mark : each.marks) {
+        mark.set_finished();
+        mark.set_published(ReadMark::unpublished);
+      }
+    }
+  }
+
+ private:
+  struct Names {
+    std::map<uint64_t, std::string> by_key;
+    std::multimap<std::string_view, uint64_t> by_file_name;  // by_key owns the names.
+  };
+
+  const Names& names_of(const FileTable::Section& section) {
+    const auto [entry, is_new] = names_.try_emplace(&section);
+    Names& names = entry->second;
+    if (!is_new) return names;
+    const auto add = [&](const std::string& path) {
+      const auto [added, is_first] = names.by_key.emplace(ReadMarks::key_of(path), path);
+      if (is_first && !heir_.wanted.contains(path))
+        names.by_file_name.emplace(name_in(added->second), added->first);
+    };
+    for (const auto& [key, position] : section.positions->all()) add(key.path);
+    if (section.paths) std::ranges::for_each(section.paths(), add);
+    std::ranges::for_each(heir_.wanted, add);
+    return names;
+  }
+
+  // Finds the paths whose files have come to the place of the claim.
+  std::set<uint64_t> find_moved(const FileTable::Section& section, const FileTable::Claim& claim,
+                                LogTraces& traces) {
+    const bool is_own = &section == &own_;
+    // The heir's own marks of these files are the later ones.
+    if (!is_own && !traces.find_readers(*own_.marks).empty()) return {};
+    std::set<uint64_t> keys = traces.find_readers(*section.marks);
+    if (!keys.empty() || (!is_own && section.reads)) return keys;
+    const Names& names = names_of(section);
+    const auto [begin, end] = names.by_file_name.equal_range(name_in(claim.key.path));
+    for (const auto& [name, key] : std::ranges::subrange(begin, end))
+      if (traces.are_copies_of(section.marks->find_key(key)) && !inspect(names.by_key.at(key)))
+        keys.insert(key);
+    return keys;
+  }
+
+  // Tells whether the heir reads the log under its former path, or will when that has a file.
+  bool is_kept(const FormerPath& path, const FileTable::Claim& claim) const {
+    const PositionKey key{path.text, claim.key.labels};
+    const bool is_wanted = heir_.wanted.contains(path.text);
+    if (is_wanted &&
+        (path.section != &own_ || followed_.contains(path.text) || own_.marks->find(key).empty()))
+      return true;
+    if (place_of(path.text) != path.section->marks->place(path.key)) return false;
+    if (is_wanted || inspect(path.text)) return is_wanted || own_.asks_for(path.text);
+    return heir_.would_find(key) && count_rotated(heir_.directories, path.text) > 0;
+  }
+
+  const FileTable::Heir& heir_;
+  const FileTable::Section& own_;
+  const std::set<std::string> followed_;
+  const bool is_loading_;
+  const std::vector<TargetList> searches_;
+  std::map<const FileTable::Section*, Names> names_;
+  std::vector<Reading> replaced_;
+};
 
 }  // namespace
 
@@ -139,56 +289,54 @@ std::vector<PositionKey> FileTable::find_left(const Section& heir, const Hanging
   const MutexLock lock(handover_mutex_);
   find_left_folders(storage_, hanging);
   if (!heir.folder.starts_with(storage_)) find_left_folders(folder_of(heir.folder), hanging);
+  for (const auto& section : sections())
+    if (section->positions) note_places({section->positions, section->marks}, hanging);
   std::vector<PositionKey> vanished;
   for (const Left& left : left_) std::ranges::copy(left.vanished, std::back_inserter(vanished));
   return vanished;
 }
 
-void FileTable::hand_over(const Section& heir, std::vector<Claim>& claims) {
+void FileTable::hand_over(const Heir& heir, std::vector<Claim>& claims) {
   const MutexLock lock(handover_mutex_);
-  const bool is_loading = stored_ != nullptr && stored_->is_loading();
   const auto running = sections();
   for (const auto& section : running)
     std::erase_if(left_, [&](const Left& left) { return left.folder == section->folder; });
   std::map<std::string, Section> opened;
-  for (Claim& claim : claims) {
-    std::vector<const Section*> others = open_left(claim, opened);
-    for (const auto& section : running)
-      if (section->marks != heir.marks) others.push_back(section.get());
-    const int64_t asked_ns = std::min(heir.announced_ns, file_time_now() - claim.waited / 1ns);
-    bool is_stopping_reader = false;
-    std::vector<Reading> readings;
-    for (const Section* other : others) {
-      const std::string path = former_path(*other, claim);
-      if (path != claim.key.path && heir.reads(path)) continue;
-      std::vector<Reading> found = readings_of(*other, {path, claim.key.labels});
-      // One change of the configuration may give a file to several components.
-      std::erase_if(found, [&](const Reading& each) {
-        return each.handed_on_ns() != 0 && each.handed_on_ns() < asked_ns;
-      });
-      if (found.empty()) continue;
-      if (other->reads) {
-        claim.has_to_wait |= is_loading || claim.waited < targets_skew_max;
-        if (other->asks_for(path) || is_only_quiet(claim, patterns())) continue;
-        claim.has_to_wait |=
-            other->reads(path) || file_time_now() - other->begun_ns < first_targets_ns;
-        if (claim.waited >= handover_wait_max) is_stopping_reader |= other->gives_up(path);
-      }
-      std::ranges::move(found, std::back_inserter(readings));
+  Handover handover(heir, stored_ != nullptr && stored_->is_loading(), patterns());
+  // A log mostly keeps its place. Its files are only looked at when the places are settled, since
+  // a rotation gives them to other names.
+  for (const bool looks_at_files : {false, true}) {
+    for (Claim& claim : claims) {
+      const std::string& path = claim.key.path;
+      if (looks_at_files && (claim.is_repeated || claim.has_to_wait || !claim.from.empty()))
+        continue;
+      std::optional<LogTraces> traces;
+      if (looks_at_files && !handover.is_past_of_a_log(path))
+        traces.emplace(heir.directories, path);
+      const uint64_t place = place_of(path);
+      std::vector<uint64_t> sought = traces ? traces->inodes() : std::vector<uint64_t>();
+      if (traces) sought.push_back(ReadMarks::key_of(name_in(path)));
+      sought.insert(sought.end(), {ReadMarks::key_of(path), place});
+      std::vector<const Section*> known = open_left(claim, sought, opened);
+      known.push_back(&heir.section);
+      for (const auto& section : running)
+        if (section->marks != heir.section.marks) known.push_back(section.get());
+      std::vector<FormerPath> paths;
+      for (const Section* section : known)
+        handover.find_paths(*section, claim, place, traces ? &*traces : nullptr, paths);
+      handover.settle(claim, paths);
     }
-    claim.has_to_wait &= claim.waited < handover_wait_max * (is_stopping_reader ? 2 : 1);
-    if (!claim.has_to_wait && !readings.empty()) follow_slowest(std::move(readings), heir, claim);
   }
+  handover.finish_replaced();
 }
 
 std::vector<const FileTable::Section*> FileTable::open_left(
-    Claim& claim, std::map<std::string, Section>& opened) {
+    Claim& claim, const std::vector<uint64_t>& sought, std::map<std::string, Section>& opened) {
   std::vector<const Section*> found;
-  const uint64_t path = ReadMarks::key_of(claim.key.path);
-  for (const auto& [folder, keys, vanished] : left_) {
-    if (!std::ranges::binary_search(keys, path) &&
-        !(claim.file && std::ranges::binary_search(keys, claim.file->inode.number)))
-      continue;
+  for (const Left& left : left_) {
+    const std::string& folder = left.folder;
+    const auto has = [&](uint64_t key) { return std::ranges::binary_search(left.keys, key); };
+    if (std::ranges::none_of(sought, has)) continue;
     if (!opened.contains(folder)) {
       // Lines that are under way keep the marks of a stopped component open.
       claim.has_to_wait |=
@@ -246,9 +394,15 @@ void FileTable::find_left_folders(const std::string& root, const HangingMounts& 
     if (ReadMarks::is_in_use(folder + "/read_marks")) continue;
     const auto stored = StoredPositions::open(folder, nullptr);
     if (!stored) continue;
+    note_places(*stored, hanging);
     note_left(folder, *stored);
-    for (const auto& [key, position] : stored->positions->all())
-      if (!hanging.concern(key.path) && !inspect(key.path)) left_.back().vanished.push_back(key);
+    Left& left = left_.back();
+    for (const auto& [key, position] : stored->positions->all()) {
+      if (hanging.concern(key.path) || inspect(key.path)) continue;
+      left.vanished.push_back(key);
+      left.keys.push_back(ReadMarks::key_of(name_in(key.path)));  // It may be on another disk now.
+    }
+    std::ranges::sort(left.keys);
   }
 }
 

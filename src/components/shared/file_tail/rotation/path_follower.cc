@@ -213,6 +213,7 @@ bool PathFollower::go_back_to(FoundFile& found) {
     if ((!file.is_open() && !file.is_let_go()) || file.has_ended() || !file.known().is(found))
       continue;
     if (!file.is_open() && !files_.open(file, std::move(found))) return true;
+    files_.note_place(file.open_inode());
     files_.make_last(i);
     is_waiting_ = was_missing_ = false;
     files_.show();

@@ -22,6 +22,8 @@ constexpr uint64_t magic = 0x31736b72616d6c61;  // "almarks1"
 // free. It goes from `offset` to `print_end`. `labels` is the sequence of its mark, and `device` is
 // the path of its mark.
 constexpr uint64_t range_magic = 0x3165676e61726c61;  // "alrange1"
+// A place is such a record too. `device` is its path, and `inode` is the place.
+constexpr uint64_t place_magic = 0x316563616c706c61;  // "alplace1"
 
 uint64_t hash(std::string_view text) { return XXH3_64bits(text.data(), text.size()); }
 
@@ -49,6 +51,7 @@ std::vector<uint64_t> ReadMarks::keys() {
   std::vector<uint64_t> keys;
   const std::lock_guard lock(mutex_);
   for (const auto& [path, record] : by_path_) keys.insert(keys.end(), {path, record->inode});
+  for (const auto& [place, record] : by_place_) keys.push_back(place);
   return keys;
 }
 
@@ -91,7 +94,10 @@ Result<> ReadMarks::load(std::optional<uint64_t> positions_text, uint64_t boot) 
     for (size_t j = i == 0 ? 1 : 0; j < block_records; ++j) {
       ReadMark::Record* record = &blocks_[i][j];
       if (record->sequence == 0) {
-        free_.push_back(record);
+        if (record->path == place_magic && places_.emplace(record->device, record).second)
+          by_place_.emplace(record->inode, record);
+        else
+          free_.push_back(record);
         continue;
       }
       // The system may have written a mark before the queue with its lines. A published position
@@ -118,6 +124,42 @@ void ReadMarks::load_delivered(bool is_valid) {
     range->path = 0;
     return false;
   });
+}
+
+void ReadMarks::set_place(std::string_view path, uint64_t place) {
+  const uint64_t key = hash(path);
+  if (place == 0 || place == this->place(key)) return;
+  const std::lock_guard lock(mutex_);
+  free_place(key);
+  if (free_.empty() && !add_free_block()) return;
+  ReadMark::Record* record = places_[key] = free_.back();
+  free_.pop_back();
+  ReadMark::store(record->device, key);
+  ReadMark::store(record->inode, place);
+  ReadMark::store_behind(record->path, place_magic);
+  by_place_.emplace(place, record);
+}
+
+void ReadMarks::free_place(uint64_t path_key) {
+  const auto found = places_.extract(path_key);
+  if (!found) return;
+  erase(by_place_, found.mapped()->inode, found.mapped());
+  ReadMark::store(found.mapped()->path, 0);
+  free_.push_back(found.mapped());
+}
+
+uint64_t ReadMarks::place(uint64_t path_key) {
+  const std::lock_guard lock(mutex_);
+  const auto found = places_.find(path_key);
+  return found == places_.end() ? 0 : found->second->inode;
+}
+
+std::vector<uint64_t> ReadMarks::path_keys_at(uint64_t place) {
+  std::vector<uint64_t> keys;
+  const std::lock_guard lock(mutex_);
+  const auto [begin, end] = by_place_.equal_range(place);
+  for (auto at = begin; at != end; ++at) keys.push_back(at->second->device);
+  return keys;
 }
 
 void ReadMarks::add_delivered(ReadMark mark, Range range) {
@@ -196,6 +238,7 @@ Result<> ReadMarks::copy(ReadMarks& other, const std::vector<ReadMark>& marks,
     for (const Range& range : other.delivered(mark)) add_delivered(added, range);
   }
   for (const ReadMark mark : replaced) free(mark);
+  if (!marks.empty()) set_place(key.path, other.place(marks.back().path_key()));
   return {};
 }
 
@@ -330,6 +373,7 @@ void ReadMarks::free(ReadMark mark) {
   free_delivered(mark, std::numeric_limits<int64_t>::max());
   erase(by_path_, mark.record_->path, mark.record_);
   erase(by_inode_, mark.record_->inode, mark.record_);
+  if (!by_path_.contains(mark.record_->path)) free_place(mark.record_->path);
   std::atomic_ref(mark.record_->sequence).store(0, std::memory_order_relaxed);
   free_.push_back(mark.record_);
 }
@@ -363,10 +407,10 @@ std::vector<ReadMark> ReadMarks::find(const PositionKey& key) {
   return found;
 }
 
-std::vector<ReadMark> ReadMarks::find_path(std::string_view path) {
+std::vector<ReadMark> ReadMarks::find_key(uint64_t path_key) {
   std::vector<ReadMark> found;
   const std::lock_guard lock(mutex_);
-  const auto [begin, end] = by_path_.equal_range(hash(path));
+  const auto [begin, end] = by_path_.equal_range(path_key);
   for (auto at = begin; at != end; ++at) found.push_back(ReadMark(at->second));
   std::ranges::sort(found, {}, &ReadMark::sequence);
   return found;

@@ -70,6 +70,9 @@ class ReadMark {
   // has.
   bool is_possible_copy() const { return is_only_known() && seen_ns() != 0; }
 
+  // These two are as ReadMarks::key_of() gives them.
+  uint64_t path_key() const { return load(record_->path); }
+  uint64_t labels_key() const { return load(record_->labels); }
   bool has_path_of(ReadMark other) const {
     return load(record_->path) == load(other.record_->path);
   }
@@ -104,9 +107,6 @@ class ReadMark {
   // that no file has, which earlier releases ignore.
   int64_t handed_on_ns() const { return publishing() < unpublished ? ~publishing() : 0; }
   void set_handed_on_ns(int64_t time) { set_publishing(~time); }
-  bool has_labels_of(ReadMark other) const {
-    return load(record_->labels) == load(other.record_->labels);
-  }
 
  private:
   friend class ReadMarks;
@@ -194,9 +194,15 @@ class ReadMarks {
   void succeed(ReadMarks& other);
   // Tells whether this process or another one has the file open. Blocks.
   static bool is_in_use(const std::string& path);
-  // Returns the hash of the path and the number of the inode of each mark.
+  // Returns the key of the path and the number of the inode of each mark, and all places.
   std::vector<uint64_t> keys();
   static uint64_t key_of(std::string_view path);
+
+  // Notes where the file of a path really lies, as place_of() says, until its last mark is freed.
+  void set_place(std::string_view path, uint64_t place);
+  // Returns 0 if it isn't known.
+  uint64_t place(uint64_t path_key);
+  std::vector<uint64_t> path_keys_at(uint64_t place);
 
   // Ranges beyond a mark's offset may have been delivered while a line before them is held back.
   // They are noted as far as there is room, so that a kill doesn't repeat them.
@@ -212,7 +218,8 @@ class ReadMarks {
   // The marks of a target, older ones first.
   std::vector<ReadMark> find(const PositionKey& key);
   // Returns the marks of a path with any labels.
-  std::vector<ReadMark> find_path(std::string_view path);
+  std::vector<ReadMark> find_path(std::string_view path) { return find_key(key_of(path)); }
+  std::vector<ReadMark> find_key(uint64_t path_key);
   // Returns the marks of a file under any path, with these labels or with any.
   std::vector<ReadMark> find_inode(Inode inode, std::optional<std::string_view> labels = {});
   bool has_path(ReadMark mark, std::string_view path) const;
@@ -254,6 +261,7 @@ class ReadMarks {
   Result<ReadMark> add_record(ReadMark::Record fresh);
   void load_delivered(bool is_valid);
   bool free_delivered(ReadMark mark, int64_t until);
+  void free_place(uint64_t path_key);
   void enter(ReadMark::Record* record);
   static void erase(Index& index, uint64_t key, const ReadMark::Record* record);
 
@@ -269,6 +277,8 @@ class ReadMarks {
   uint64_t next_sequence_ = 1;
   Index by_path_;
   Index by_inode_;
+  std::unordered_map<uint64_t, ReadMark::Record*> places_;  // The key is that of the path.
+  Index by_place_;
   // The records of the delivered ranges of each mark, by their beginnings.
   std::unordered_map<ReadMark::Record*, std::map<int64_t, ReadMark::Record*>> delivered_;
 };
