@@ -77,6 +77,22 @@ class Journal(Story):
         self.assertEqual(alloy.stop(), 0)
 
     @unittest.skipUnless(REMOTE.exists(), "needs systemd-journal-remote")
+    def test_a_renamed_source_goes_on_and_one_with_other_matches_begins_anew(self):
+        sink = self.enter(LogSink())
+        config = CONFIG.format(folder=self.folder, url=sink.url)
+        self.write("other", unit="b.service")
+        self.write("j")
+        alloy = self.enter(Alloy(self.folder, config))
+        eventually(lambda: "j" in sink.lines, what="the first entry")
+        for number, label in enumerate("kjk"):
+            self.assertEqual(alloy.reload(config.replace('journal "j"', f'journal "{label}"'))[0], 200)
+            self.write(str(number))
+            eventually(lambda: str(number) in sink.lines, what="the next entry")
+        self.assertEqual(alloy.reload(config.replace('journal "j"', 'journal "b"').replace("a.service", "b.service"))[0], 200)
+        eventually(lambda: "other" in sink.lines, what="the entry of the other unit")
+        self.assertEqual(sink.lines.total(), 5)
+
+    @unittest.skipUnless(REMOTE.exists(), "needs systemd-journal-remote")
     def test_the_users_job_is_kept(self):
         sink = self.enter(LogSink())
         self.write("one")

@@ -1,7 +1,10 @@
 #include "components/loki/shared/saved_positions.h"
 
+#include <unistd.h>
+
 #include <fmt/format.h>
 
+#include "base/linux/file_info.h"
 #include "base/system/private_storage.h"
 #include "components/shared/outgoing/storage/stored_data.h"
 
@@ -9,6 +12,9 @@ namespace alloy::loki {
 namespace {
 
 constexpr Duration save_interval = 1s;
+constexpr const char* positions_name = "/positions.yml";
+// This file says that another component has gone on from the positions beside it, and when.
+constexpr const char* handed_on_name = "/handed_on";
 
 }  // namespace
 
@@ -20,6 +26,79 @@ Task<Result<std::shared_ptr<PositionsFile>>> open_saved_positions(const Options&
         TRY(make_private_folder(folder));
         return PositionsFile::open(folder + "/positions.yml", stored);
       });
+}
+
+PositionsOwner::PositionsOwner(const Options& component)
+    : folder_(component.data_path),
+      stored_(component.services.find<outgoing::StoredData>()),
+      executor_(component.executor),
+      logger_(component.logger),
+      begun_ns_(file_time_now()) {
+  claim();
+}
+
+void PositionsOwner::claim() {
+  if (stored_ == nullptr || claim_ != nullptr) return;
+  auto claim = std::make_shared<outgoing::StoredData::Claim>([] {});
+  claim->note_settled();
+  stored_->claim(folder_ + positions_name, claim);
+  claim_ = std::shared_ptr<void>(claim.get(), [claim](void*) { claim->end(); });
+}
+
+Task<bool> PositionsOwner::inherit(std::vector<File> files, StopToken stop) {
+  claim();
+  const auto has_own = [this] {
+    return inspect(folder_ + positions_name) && !inspect(folder_ + handed_on_name);
+  };
+  if (stored_ == nullptr || co_await run_blocking(executor_.blocking(), has_own)) co_return false;
+  // The former reader may be in a module that the load hasn't stopped yet.
+  while (stored_->is_loading())
+    if (co_await sleep_for(10ms, stop) == Wake::stopped) co_return false;
+  const auto take_over = [&] {
+    const std::vector<std::string> folders = find_former_folders();
+    if (const auto taken = take(files, folders); !taken)
+      logger_.warn("can't take over the positions of another component", {{"err", taken.error()}});
+    return !folders.empty();
+  };
+  co_return co_await run_blocking(executor_.blocking(), take_over);
+}
+
+// Those that have stopped earlier come first, so that several readers of one log lose nothing.
+std::vector<std::string> PositionsOwner::find_former_folders() const {
+  std::multimap<int64_t, std::string> by_age;
+  stored_->note_new_folder();
+  for (const std::string& folder : stored_->relatives_of(folder_)) {
+    const auto saved = inspect(folder + positions_name);
+    // One change of the configuration may give a log to several components.
+    const auto handed_on = inspect(folder + handed_on_name);
+    if (!saved || (handed_on && handed_on->modified_ns < begun_ns_)) continue;
+    stored_->if_unclaimed(folder + positions_name,
+                          [&] { by_age.emplace(saved->modified_ns, folder); });
+  }
+  std::vector<std::string> folders;
+  for (const auto& [time, folder] : by_age) folders.push_back(folder);
+  return folders;
+}
+
+// After a kill, it is simply done again.
+Result<> PositionsOwner::take(const std::vector<File>& files,
+                              const std::vector<std::string>& folders) const {
+  for (const auto& [own, name] : folders.empty() ? std::vector<File>() : files) {
+    for (const auto& [key, position] : own->all()) own->remove(key);
+    for (const std::string& folder : folders) {
+      TRY(const auto former, PositionsFile::open(folder + "/" + name, nullptr));
+      Positions taken = former->all();
+      std::erase_if(taken, [&](const auto& each) { return !own->all_of(each.first.path).empty(); });
+      for (const auto& [key, position] : taken) own->put(key, position);
+    }
+    TRY(own->save());
+  }
+  ::unlink((folder_ + handed_on_name).c_str());
+  for (const std::string& folder : folders) {
+    logger_.info("going on where another component has stopped", {{"positions", folder}});
+    TRY(replace_private_file(folder + handed_on_name, ""));
+  }
+  return {};
 }
 
 Task<> keep_saving(std::shared_ptr<PositionsFile> positions, Executor& executor, Clock& clock,

@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/clock.h"
 #include "base/executor.h"
@@ -13,6 +14,37 @@ namespace alloy::loki {
 
 // Makes the component's directory, and reads its positions.yml.
 Task<Result<std::shared_ptr<PositionsFile>>> open_saved_positions(const Options& component);
+
+// Lets a source that has no positions go on from those of a removed component of its type, so that
+// it can be renamed or moved into a module. Each such source has one for all of its life.
+class PositionsOwner {
+ public:
+  explicit PositionsOwner(const Options& component);
+
+  struct File {
+    PositionsFile* positions;
+    std::string name = "positions.yml";
+  };
+  // A source calls this before it reads, with positions.yml last. Returns whether it took any.
+  Task<bool> inherit(std::vector<File> files, StopToken stop);
+  Task<bool> inherit(PositionsFile& positions, StopToken stop) {
+    return inherit(std::vector{File{&positions}}, std::move(stop));
+  }
+  // A source calls this after its last save.
+  void leave() { claim_.reset(); }
+
+ private:
+  void claim();
+  std::vector<std::string> find_former_folders() const;
+  Result<> take(const std::vector<File>& files, const std::vector<std::string>& folders) const;
+
+  const std::string folder_;
+  outgoing::StoredData* const stored_;
+  Executor& executor_;
+  const Logger logger_;
+  const int64_t begun_ns_;
+  std::shared_ptr<void> claim_;
+};
 
 // Saves what has changed every second until asked to stop.
 Task<> keep_saving(std::shared_ptr<PositionsFile> positions, Executor& executor, Clock& clock,

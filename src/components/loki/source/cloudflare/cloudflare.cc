@@ -131,6 +131,7 @@ class Cloudflare final : public AwaitingComponentWith<Arguments> {
   Counter& entries_;
   Counter& skipped_;
   Gauge& last_end_;
+  PositionsOwner owner_{options()};
   std::shared_ptr<PositionsFile> positions_;
   std::shared_ptr<net::HttpClient> client_;
   Event changed_;
@@ -181,6 +182,7 @@ Task<Result<>> Cloudflare::update(Arguments arguments) {
 }
 
 Task<> Cloudflare::run(StopToken stop) {
+  co_await owner_.inherit(*positions_, stop);
   TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
   tasks.spawn(Forwarder::run(forwarder_, stop));
   tasks.spawn(save_positions(stop));
@@ -197,6 +199,7 @@ Task<> Cloudflare::run(StopToken stop) {
   co_await tasks.join();
   (void)co_await run_blocking(options().executor.blocking(),
                               [positions = positions_] { return positions->save(); });
+  owner_.leave();
 }
 
 // The end of the next window; nothing if none was ever pulled.

@@ -10,6 +10,7 @@
 
 #include "component/component.h"
 #include "components/loki/shared/forwarder.h"
+#include "components/loki/shared/saved_positions.h"
 #include "components/loki/source/docker/log_stream.h"
 #include "components/shared/docker_engine.h"
 #include "components/shared/positions.h"
@@ -57,6 +58,9 @@ class Places {
   // The position file has the same format as Grafana Alloy's, with whole seconds.
   std::string text(const std::string& container_id, const std::string& labels) const;
   Result<> save();
+  std::vector<PositionsOwner::File> files() const {
+    return {{exact_.get(), "positions_exact.yml"}, {seconds_.get()}};
+  }
 
  private:
   Places(std::unique_ptr<PositionsFile> seconds, std::unique_ptr<PositionsFile> exact)

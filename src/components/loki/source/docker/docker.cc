@@ -144,6 +144,7 @@ class Docker final : public AwaitingComponentWith<Arguments> {
   const std::shared_ptr<Forwarder> forwarder_;
   Counter& entries_;
   Counter& parsing_errors_;
+  PositionsOwner owner_{options()};
   std::shared_ptr<Places> places_;
   std::shared_ptr<const Arguments> arguments_;
   std::shared_ptr<DockerEngine> engine_;
@@ -262,6 +263,7 @@ Task<> Docker::follow(Followed* followed) {
 }
 
 Task<> Docker::run(StopToken stop) {
+  co_await owner_.inherit(places_->files(), stop);
   TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
   tasks.spawn(Forwarder::run(forwarder_, stop));
   tasks.spawn(save_places(stop));
@@ -275,6 +277,7 @@ Task<> Docker::run(StopToken stop) {
   co_await tasks.join();
   (void)co_await run_blocking(options().executor.blocking(),
                               [places = places_] { return places->save(); });
+  owner_.leave();
 }
 
 Task<> Docker::save_places(StopToken stop) {

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "component/component.h"
 #include "components/loki/shared/forwarder.h"
+#include "components/loki/shared/saved_positions.h"
 #include "components/loki/source/journal/journal_reader.h"
 #include "components/shared/outgoing/storage/stored_data.h"
 #include "components/shared/positions.h"
@@ -86,6 +87,11 @@ struct Batch {
   uint64_t without_labels = 0;
 };
 
+// The cursor is also stored under this key, which doesn't change with the name of the component.
+PositionKey selection_key(const Arguments& arguments) {
+  return {fmt::format("cursor-journal:{}:{}", arguments.path, arguments.matches), ""};
+}
+
 class SourceJournal final : public AwaitingComponentWith<Arguments> {
  public:
   explicit SourceJournal(Options options);
@@ -111,6 +117,7 @@ class SourceJournal final : public AwaitingComponentWith<Arguments> {
   const std::shared_ptr<Forwarder> forwarder_;
   Counter& lines_;
   const PositionKey key_;
+  PositionsOwner owner_{options()};
   std::shared_ptr<PositionsFile> positions_;
   std::shared_ptr<const Arguments> arguments_;
   int64_t last_timestamp_ns_ = 0;
@@ -161,8 +168,9 @@ Task<Result<>> SourceJournal::update(Arguments arguments) {
 
 Task<std::shared_ptr<JournalReader>> SourceJournal::open(
     std::shared_ptr<const Arguments> arguments) {
+  if (const auto own = positions_->get(key_)) positions_->put(selection_key(*arguments), *own);
   JournalOptions wanted{.path = arguments->path,
-                        .cursor = positions_->get(key_).value_or(""),
+                        .cursor = positions_->get(selection_key(*arguments)).value_or(""),
                         .max_age = arguments->max_age};
   for (const std::string_view match : split(arguments->matches, ' '))
     if (!match.empty()) wanted.matches.emplace_back(match);
@@ -178,6 +186,10 @@ Task<std::shared_ptr<JournalReader>> SourceJournal::open(
 }
 
 Task<> SourceJournal::run(StopToken stop) {
+  // Only a cursor for the same journal and the same matches counts.
+  if (co_await owner_.inherit(*positions_, stop))
+    for (const auto& [key, cursor] : positions_->all())
+      if (key != selection_key(*arguments_)) positions_->remove(key);
   TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
   tasks.spawn(Forwarder::run(forwarder_, stop));
   tasks.spawn(save_positions(stop));
@@ -193,6 +205,7 @@ Task<> SourceJournal::run(StopToken stop) {
   co_await tasks.join();
   (void)co_await run_blocking(options().executor.blocking(),
                               [positions = positions_] { return positions->save(); });
+  owner_.leave();
 }
 
 // Until there are new arguments, or it is asked to stop; false when the journal can't be read.
@@ -217,7 +230,8 @@ Task<bool> SourceJournal::follow(std::shared_ptr<JournalReader> reader,
     lines_.add(static_cast<double>(batch->builder.entries().size()));
     count_errors("no_message", batch->without_message);
     count_errors("empty_labels", batch->without_labels);
-    positions_->put(key_, batch->cursor);
+    for (const PositionKey& key : {key_, selection_key(*arguments)})
+      positions_->put(key, batch->cursor);
   }
   co_return true;
 }

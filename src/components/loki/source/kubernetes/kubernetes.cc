@@ -54,6 +54,7 @@ class SourceKubernetes final : public AwaitingComponentWith<Arguments> {
 
   const std::shared_ptr<Forwarder> forwarder_;
   PodTailers tailers_;
+  PositionsOwner owner_{options()};
   std::shared_ptr<PositionsFile> positions_;
   std::optional<Arguments> arguments_;
   Event cluster_changed_;
@@ -107,6 +108,7 @@ Task<> SourceKubernetes::follow_cluster(StopToken stop) {
 }
 
 Task<> SourceKubernetes::run(StopToken stop) {
+  co_await owner_.inherit(*positions_, stop);
   Cluster::Subscription subscription;
   if (auto* cluster = options().services.find<Cluster>())
     subscription = cluster->subscribe([this] { cluster_changed_.notify(); });
@@ -119,6 +121,7 @@ Task<> SourceKubernetes::run(StopToken stop) {
   tasks.spawn(follow_cluster(stop));
   co_await tailers_.run(stop);
   co_await tasks.join();
+  owner_.leave();
 }
 
 }  // namespace

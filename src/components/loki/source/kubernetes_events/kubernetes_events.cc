@@ -87,6 +87,7 @@ class Events final : public AwaitingComponentWith<Arguments> {
 
   SeriesStore& store_;
   const std::shared_ptr<Forwarder> forwarder_;
+  PositionsOwner owner_{options()};
   std::shared_ptr<PositionsFile> positions_;
   std::shared_ptr<const Setup> setup_;
   std::shared_ptr<const Setup> running_setup_;  // The settings of the running followers.
@@ -140,6 +141,7 @@ std::set<std::string> Events::own_namespaces() const {
 }
 
 Task<> Events::run(StopToken stop) {
+  co_await owner_.inherit(*positions_, stop);
   Cluster::Subscription subscription;
   if (auto* cluster = options().services.find<Cluster>())
     subscription = cluster->subscribe([this] { changed_.notify(); });
@@ -151,6 +153,7 @@ Task<> Events::run(StopToken stop) {
   co_await tasks_.join();
   co_await upkeep.join();
   co_await save_at_last(positions_, options().executor);
+  owner_.leave();
 }
 
 // Ends those that are not wanted, or not in this way, and starts the others.

@@ -107,6 +107,7 @@ class SourcePodLogs final : public AwaitingComponentWith<Arguments> {
 
   const std::shared_ptr<Forwarder> forwarder_;
   PodTailers tailers_;
+  PositionsOwner owner_{options()};
   std::shared_ptr<PositionsFile> positions_;
   std::shared_ptr<const Setup> setup_;
   std::atomic<bool> is_clustered_ = false;
@@ -147,6 +148,7 @@ Task<Result<>> SourcePodLogs::update(Arguments arguments) {
 }
 
 Task<> SourcePodLogs::run(StopToken stop) {
+  co_await owner_.inherit(*positions_, stop);
   Cluster::Subscription subscription;
   if (auto* cluster = options().services.find<Cluster>())
     subscription = cluster->subscribe([this] { changed_.notify(); });
@@ -159,6 +161,7 @@ Task<> SourcePodLogs::run(StopToken stop) {
   tasks.spawn(follow(stop));
   co_await tailers_.run(stop);
   co_await tasks.join();
+  owner_.leave();
 }
 
 // Follows the cluster, and restarts whenever different objects have to be followed.
