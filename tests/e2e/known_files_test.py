@@ -208,6 +208,16 @@ class KnownFiles(Story):
         self.expected["header"] += 3
         self.start(self.filelog("*.log"))
 
+    def test_a_record_stays_open_when_only_the_search_for_files_changes(self):
+        more = 'force_flush_period = "1h"\nmultiline { line_start_pattern = "^#" }\n'
+        self.shell("printf '#a\\n#b\\n' > app.log")
+        self.expected["#a"] += 1
+        self.start(self.filelog(more=more))
+        self.reload(self.filelog("*.log", more + 'poll_interval = "100ms"'))
+        self.shell("printf 'more\\n#c\\n' >> app.log")
+        self.expected["#b\nmore"] += 1
+        self.check()
+
     def test_a_file_that_no_longer_ranks_first_is_read_to_its_end(self):
         config = self.filelog("*.log", """ordering_criteria {
               regex = `(?P<day>\\d+)[.]log$`

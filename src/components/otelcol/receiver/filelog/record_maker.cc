@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "components/shared/line_joiner.h"
+#include "schema/encode.h"
 
 namespace alloy::otelcol::receiver_filelog {
 namespace {
@@ -57,6 +58,12 @@ RecordMaker::RecordMaker(const Options& options, std::shared_ptr<Forwarder> forw
           "Records that were passed on before their end was known, for lack of memory.")) {}
 
 Result<> RecordMaker::update(const Arguments& arguments) {
+  // Records that wait for their end stay open if only the search for files changes.
+  Arguments given = arguments;
+  given.include = given.exclude = {};
+  given.exclude_older_than = given.poll_interval = {};
+  given.ordering_criteria.reset();
+  if (given_ && equal(given, *given_)) return {};
   const operators::OperatorContext around{options_.clock, options_.logger,
                                           options_.services.find<MemoryBudget>(), &failures_};
   auto rules = std::make_shared<Rules>();
@@ -70,6 +77,7 @@ Result<> RecordMaker::update(const Arguments& arguments) {
   TRY(rules->attributes, compile_all(arguments.attributes));
   TRY(rules->resource, compile_all(arguments.resource));
   rules->has_memory = rules->pattern || rules->chain->flush_interval();
+  given_ = std::move(given);
   RulesPointer former;
   Sources sources;
   {

@@ -125,6 +125,7 @@ class RecordMaker final : public LogsReceiver {
   const std::shared_ptr<Forwarder> forwarder_;
   Counter& ended_early_;
   operators::OperatorFailures failures_{options_.metrics};
+  std::optional<Arguments> given_;  // Only update() uses them.
 
   // Shared by those that make records: the rules and sources stay the same until they are done.
   std::shared_mutex making_;
