@@ -70,11 +70,15 @@ void Tail::open() {
 }
 
 Tail::Next Tail::work(ReadBuffers& buffers) {
-  if (is_given_up()) {
+  if (!is_given_up() && !is_open_ && wants_open_.exchange(false)) open();
+  const bool awaits_folder = wants_open_ && turn_.has_lost_folder;
+  if (awaits_folder) begin_turn();
+  if (is_given_up() || (awaits_folder && is_retired())) {
+    // Whoever goes on may free the marks, so late answers must leave them alone.
+    for (size_t i = 0; i < files_.size(); ++i) files_[i].ledger()->abandon();
     forget(Position::stays);
     return {.is_over = true};
   }
-  if (!is_open_ && wants_open_.exchange(false)) open();
   if (!is_open_) return {.after = wants_open_ ? hindered_interval : takeover_interval};
   begin_turn();
   if (turn_.now() < begin_at_) return next(false);
@@ -96,7 +100,7 @@ Tail::Next Tail::work(ReadBuffers& buffers) {
 
 void Tail::begin_turn() {
   News news = take_news();
-  turn_.is_hindered = false;
+  turn_.is_hindered = turn_.has_lost_folder = false;
   turn_.settings = std::move(news.settings);
   series_ = std::move(news.labels);
   wanted_ = news.asked_for;
@@ -299,7 +303,8 @@ void Tail::finish_files() {
 // A folder is no problem, and neither is a file that doesn't exist yet, unless it never will.
 void Tail::show_problem() {
   const bool has_failed = turn_.failed && turn_.failed->is_regular && !turn_.is_missing;
-  const bool is_stuck = turn_.is_hindered || path_.is_locked_out() || has_failed;
+  const bool is_stuck =
+      (turn_.is_hindered && !turn_.has_lost_folder) || path_.is_locked_out() || has_failed;
   const std::string& path = turn_.key.path;
   const std::string_view hint = turn_.settings->pattern_hint;
   if (turn_.is_missing && !has_begun() && !hint.empty() &&

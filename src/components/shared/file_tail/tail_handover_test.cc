@@ -69,6 +69,27 @@ TEST_CASE("a file that an earlier run has read as that of a target that is gone 
   CHECK(read_both(run, *other) == "two three new ");
 }
 
+TEST_CASE("a start that doesn't find the folder of a log gives none of its files up") {
+  const TestFolder folder;
+  const PositionKey key{folder.path + "/d/a.log", "{}"};
+  fs::create_directory(folder.path + "/d");
+  std::ofstream(key.path) << "one\n";
+  {
+    Run run(folder);
+    CHECK(run.read_with(*run.make_tail(key)) == "one ");
+  }
+  std::ofstream(key.path, std::ios::app) << "two\n";
+  fs::rename(key.path, key.path + ".1");
+  std::ofstream(key.path) << "three\n";
+  fs::rename(folder.path + "/d", folder.path + "/e");
+  Run run(folder);
+  const auto tail = run.make_tail(key);
+  CHECK(read_both(run, *tail) == "");
+  CHECK(tail->problem() == "");
+  fs::rename(folder.path + "/e", folder.path + "/d");
+  CHECK(read_both(run, *tail) == "two three ");
+}
+
 TEST_CASE("a file of another file system is another file, though it has the same inode number") {
   const TestFolder folder;
   folder.write("one\n");

@@ -24,8 +24,9 @@ struct Turn {
   bool is_missing = false;  // There is no file under the path.
   // Something has to be tried again: files can't be read or opened, or a search was cut short.
   bool is_hindered = false;
-  bool is_behind = false;                         // The last read has left text unread.
-  bool has_news = false;                          // The path leads to another file already.
+  bool has_lost_folder = false;  // This hinders it: the folder has been moved or removed.
+  bool is_behind = false;        // The last read has left text unread.
+  bool has_news = false;         // The path leads to another file already.
   std::optional<FileInfo> failed = std::nullopt;  // This file can't be read until it changes.
   std::string reported = {};                      // The last error that was logged.
 

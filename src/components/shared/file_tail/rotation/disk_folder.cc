@@ -55,7 +55,15 @@ bool is_in_foreign_folder(const FoundFile& found, const RotationContext& around,
 
 }  // namespace
 
+// The files of a folder that has been moved aren't gone, so their marks have to stay as they are.
+bool DiskFolder::is_cut_short() const {
+  const auto folder = inspect(folder_of(behind_links(turn_.key.path)));
+  turn_.has_lost_folder = !folder && folder.error().kind() == ErrorKind::not_found;
+  return turn_.is_hindered |= turn_.has_lost_folder;
+}
+
 bool DiskFolder::prepare_search() {
+  if (is_cut_short() && turn_.has_lost_folder) return false;
   constexpr size_t needed = 48;  // As many rotated files as there may be beside one.
   std::vector<Descriptor> probes;
   while (probes.size() < needed) {

@@ -51,7 +51,7 @@ class DiskFolder final : public Folder {
   std::vector<Unread> unpack_unread(const Window& window, const UnreadPart& part) override;
   std::optional<int64_t> changed_ns() override;
   int64_t now_ns() override { return file_time_now(); }
-  bool is_cut_short() const override { return turn_.is_hindered; }
+  bool is_cut_short() const override;
 
  private:
   void count_lost(const FoundFile& file, int64_t bytes, std::string_view why);

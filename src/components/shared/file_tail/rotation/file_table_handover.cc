@@ -102,8 +102,8 @@ bool has_lost_its_file(const Reading& reading, const FileTable::Claim& claim) {
   if (reading.marks.empty()) return false;
   const ReadMark last = reading.marks.back();
   const std::vector<ReadMark> readers = reading.section->marks->find_inode(last.inode());
-  return last.offset() > 0 && last.path_key() != ReadMarks::key_of(claim.key.path) &&
-         !readers.empty() && readers.back().has_path_of(last);
+  return last.path_key() != ReadMarks::key_of(claim.key.path) && !readers.empty() &&
+         readers.back().has_path_of(last);
 }
 
 // If the file had several readers, the heir can't know whose place it takes. It loses nothing by
@@ -186,13 +186,15 @@ class Handover {
     const int64_t asked_ns = std::min(own_.announced_ns, file_time_now() - claim.waited / 1ns);
     bool is_stopping_reader = false;
     std::vector<Reading> readings;
+    std::vector<Reading> obsolete;
     for (const FormerPath& path : paths) {
       const FileTable::Section& other = *path.section;
       std::vector<Reading> found = readings_of(path, claim.key.labels);
+      for (const Reading& each : found)
+        if (&other == &own_ && each.handed_on_ns() != 0) obsolete.push_back(each);
       // One change of the configuration may give a file to several components.
       std::erase_if(found, [&](const Reading& each) {
-        return each.handed_on_ns() != 0 && (each.handed_on_ns() < asked_ns ||
-                                            (&other == &own_ && each.marks.back().is_finished()));
+        return each.handed_on_ns() != 0 && each.handed_on_ns() < asked_ns;
       });
       if (found.empty()) continue;
       if (&other == &own_ && followed_.contains(path.text)) {
@@ -211,18 +213,18 @@ class Handover {
     claim.has_to_wait &= claim.waited < handover_wait_max * (is_stopping_reader ? 2 : 1);
     if (claim.has_to_wait || !claim.awaited.empty() || readings.empty()) return;
     for (Reading& each : follow_slowest(std::move(readings), own_, claim))
-      if (each.section == &own_) replaced_.push_back(std::move(each));
+      if (each.section == &own_) obsolete.push_back(std::move(each));
+    if (claim.from.empty()) return;
+    for (const Reading& each : obsolete) {
+      replaced_keys_.insert(each.key);
+      for (const ReadMark mark : each.marks) replaced_.emplace(mark.sequence(), mark);
+    }
   }
 
-  // If one of the heir's former paths gets a file again, it only has to know what was read.
-  void finish_replaced() {
-    for (Reading& each : replaced_) {
-      own_.positions->remove(each.key);
-      for (ReadMark mark : each.marks) {
-        mark.set_finished();
-        mark.set_published(ReadMark::unpublished);
-      }
-    }
+  // The heir's marks under its former paths would count as those of other files that were read.
+  void forget_replaced() {
+    for (const PositionKey& key : replaced_keys_) own_.positions->remove(key);
+    for (const auto& [sequence, mark] : replaced_) own_.marks->free(mark);
   }
 
  private:
@@ -280,7 +282,8 @@ class Handover {
   const bool is_loading_;
   const std::vector<TargetList> searches_;
   std::map<const FileTable::Section*, Names> names_;
-  std::vector<Reading> replaced_;
+  std::set<PositionKey> replaced_keys_;
+  std::map<uint64_t, ReadMark> replaced_;  // The key is the sequence.
 };
 
 }  // namespace
@@ -327,7 +330,7 @@ void FileTable::hand_over(const Heir& heir, std::vector<Claim>& claims) {
       handover.settle(claim, paths);
     }
   }
-  handover.finish_replaced();
+  handover.forget_replaced();
 }
 
 std::vector<const FileTable::Section*> FileTable::open_left(

@@ -251,7 +251,7 @@ void PathFollower::add_passed(const FoundFile* at_path) {
   const auto is_moved = [](const Unread& each) {
     return each.file.info.changed_ns > each.file.info.modified_ns;
   };
-  if (!turn_.is_hindered && (at_path != nullptr || std::ranges::all_of(unread, is_moved)))
+  if (!folder_.is_cut_short() && (at_path != nullptr || std::ranges::all_of(unread, is_moved)))
     files_.add_all(std::move(unread));
 }
 
@@ -271,7 +271,7 @@ void PathFollower::add_unseen(const Window& window) {
   if (!unread.empty() && !turn_.state.is_at_path(at_path->info.inode))
     std::erase_if(unread,
                   [&](const Unread& each) { return each.file.info.born_ns > window.before_ns; });
-  if (unread.empty() || turn_.is_hindered) return;
+  if (folder_.is_cut_short() || unread.empty()) return;
   files_.insert_before_last(std::move(unread), *std::move(at_path));
 }
 

@@ -53,7 +53,7 @@ void PathFollower::resume_rotated(std::vector<FoundFile>& rewritten, Copies& cop
   for (size_t i = 0; i + 1 < files_.size();) {
     const ReadHistory history = files_.history();
     auto there = find_rotated_file(history, history.files[i], rewritten, folder_);
-    if (turn_.is_hindered) break;
+    if (folder_.is_cut_short()) break;
     if (there && resume_in(files_[i], *std::move(there), copies))
       ++i;
     else
