@@ -122,6 +122,22 @@ TEST_CASE("at a stop, a line is left in its file only if that may go on") {
         (state != SourceState::ended));
 }
 
+TEST_CASE("a removed target finds the lines that were refused in the copy of its file") {
+  const TestFolder folder;
+  folder.write("one\n");
+  Run run(folder);
+  run.collector->is_full = true;
+  run.read();
+  run.tail->retire();
+  run.read();
+  folder.rotate_by_copy();
+  run.collector->is_full = false;
+  run.clock.advance(2s);
+  run.read();
+  run.clock.advance(2s);
+  CHECK(run.read() == "one ");
+}
+
 TEST_CASE("a target that is removed while it lags reads the rest") {
   const TestFolder folder;
   folder.write("first\n");

@@ -31,6 +31,7 @@ void TailedTargets::announce(std::function<bool(const std::string& path)> asks_f
     const std::lock_guard lock(mutex_);
     for (const auto& [key, tail] : tails_) followed.insert(followed.end(), key.path);
     for (const auto& [key, tail] : retired_) followed.insert(key.path);
+    for (const auto& [key, since] : departed_) followed.insert(key.path);
     return followed;
   };
   const auto gives_up = [this](const std::string& path) {

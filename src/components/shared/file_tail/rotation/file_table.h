@@ -39,7 +39,7 @@ class FileTable {
     std::string folder = {};
     // Tells whether a target still reads the path. It is only called until leave().
     std::function<bool(const std::string& path)> reads = {};
-    // Returns the paths of its targets, including removed ones that haven't ended.
+    // Returns the paths of its targets, including those that have been removed lately.
     std::function<std::set<std::string>()> paths = {};
     // Ends the removed targets of the path as a stop would, and tells whether there were any.
     std::function<bool(const std::string& path)> gives_up = {};

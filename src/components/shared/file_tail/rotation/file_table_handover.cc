@@ -157,7 +157,9 @@ class Handover {
         own_(heir.section),
         followed_(own_.paths()),
         is_loading_(is_loading),
-        searches_(std::move(searches)) {}
+        searches_(std::move(searches)) {
+    std::erase_if(followed_, std::not_fn(std::cref(own_.reads)));
+  }
 
   // Tells whether the path has a rotated name, whose log knows best what has been read of it.
   bool is_past_of_a_log(const std::string& path) const {
@@ -278,7 +280,7 @@ class Handover {
 
   const FileTable::Heir& heir_;
   const FileTable::Section& own_;
-  const std::set<std::string> followed_;
+  std::set<std::string> followed_;  // The heir has targets for these that haven't ended.
   const bool is_loading_;
   const std::vector<TargetList> searches_;
   std::map<const FileTable::Section*, Names> names_;

@@ -279,7 +279,8 @@ void PathFollower::add_unseen(const Window& window) {
 void PathFollower::check_content(WaitMode wait_mode) {
   if (files_.empty() || !files_.last().is_open()) return;
   LogFile& last = files_.last();
-  if (last.has_ended() && !turn_.is_compressed() && !last.is_doubtful()) return;
+  if (last.has_ended() && last.is_settled() && !turn_.is_compressed() && !last.is_doubtful())
+    return;
   const int64_t modified_before = last.modified_ns();
   const int64_t whole_at = last.mark().modified_ns();
   const bool was_doubtful = last.is_doubtful();
