@@ -123,8 +123,12 @@ void TailedTargets::take_over_marks(Labels& wanted, const HangingMounts& hanging
     for (const std::string& path : original_paths(key.path))
       rotated[{path, key.labels}].push_back(key);
   }
-  for (const auto& [log, files] : rotated)
-    if (!wanted.contains(log) && previous_->find_pattern(log, options_.table)) claim(log);
+  for (const auto& [log, files] : rotated) {
+    if (wanted.contains(log)) continue;
+    // begin_vanished() would otherwise go on from marks that have been handed on since.
+    const bool has_vanished = !options_.marks->find(log).empty() && !inspect(log.path);
+    if (has_vanished || previous_->find_pattern(log, options_.table)) claim(log);
+  }
   if (!std::exchange(has_found_left_, true)) {
     for (const PositionKey& key : options_.table->find_left(*section, hanging)) {
       // The patterns of a local.file_match don't say which component they serve.
