@@ -54,7 +54,7 @@ class HabitWriter(TortureWriter):
         super().__init__(folder, index, seed, sink, "app.log")
         if reach == "by a link":
             self.target = root / f"logs/{index}.log"
-            self.target.symlink_to(self.path)
+            self.target.symlink_to(f"../pods/{index}/app.log")
         elif reach == "by two names":
             (folder / "current.log").symlink_to("app.log")
         self.offset = 0

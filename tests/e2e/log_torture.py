@@ -6,6 +6,7 @@ import bz2
 import collections
 import gzip
 import hashlib
+import itertools
 import os
 import pathlib
 import random
@@ -294,8 +295,8 @@ class LogrotateWriter(TortureWriter):
 
 
 class KubeletWriter(TortureWriter):
-    """Rotates as the kubelet does, which compresses a file at the next rotation. alloy only knows a
-    link to the log, in another folder."""
+    """Rotates as the kubelet does, which compresses a file at the next rotation. alloy knows the log
+    or a link to it, in another folder."""
 
     def __init__(self, folder, index, seed, sink, ending):
         self.ending = ending
@@ -303,7 +304,7 @@ class KubeletWriter(TortureWriter):
         pod.mkdir(parents=True)
         super().__init__(pod, index, seed, sink, "0.log")
         self.target = pathlib.Path(folder) / f"{index}.log"
-        self.target.symlink_to(self.path)
+        self.target.symlink_to(f"../pods/{index}/0.log")
 
     def actions(self):
         return {self.append: 70, self.append_in_halves: 8, self.rotate: 10, self.write_beside: 4}
@@ -320,12 +321,48 @@ class KubeletWriter(TortureWriter):
         self.path.touch()
 
 
+class Paths:
+    """Moves the folder of all logs during a stop, and gives alloy other links to it and to the logs of pods."""
+
+    def __init__(self, folder):
+        self.names = (folder / f"tree{n}" for n in itertools.count())
+        self.real = self.given = next(self.names)
+        self.real.mkdir()
+        self.pods = ["containers/*.log", "pods/*/0.log"]
+        self.descriptor = os.open(self.real, os.O_RDONLY)
+        # The writers use this path, which stays valid when the folder moves.
+        self.root = pathlib.Path(f"/proc/{os.getpid()}/fd/{self.descriptor}")
+
+    def close(self):
+        os.close(self.descriptor)
+
+    def change(self, chance, *possible):
+        kinds = chance.sample(possible, chance.choice((0, 1, 1, 2)))
+        if "move" in kinds:
+            self.real = self.given = self.real.rename(next(self.names))
+        if "link" in kinds:
+            self.given = next(self.names)
+            self.given.symlink_to(self.real)
+        if "pods" in kinds:
+            self.pods.reverse()
+
+    def fill_in(self, config):
+        return config.replace("<tree>", str(self.given)).replace("<pods>", self.pods[0])
+
+    def as_written(self, labels):
+        """Returns the labels with the writers' path in place of the one that alloy was given."""
+        return re.sub(re.escape(f'"{self.real.parent}/tree') + r"\d+/", f'"{self.root}/', labels)
+
+
 class Tormentor:
     """Stops or kills alloy, starts it again, and makes the sink fail, until it is told to stop."""
 
-    def __init__(self, alloy, sink, seed, sink_modes=("503", "500", "429", "reset", "silent", "slow"), configs=None):
+    def __init__(self, alloy, sink, seed, sink_modes=("503", "500", "429", "reset", "silent", "slow"), configs=None, paths=None):
         self.sink_modes = sink_modes
         self.configs = configs  # If there are any, alloy is also frozen for a while and reloaded.
+        self.config = configs and next(configs)
+        self.paths = paths
+        self.path_chances = random.Random(f"{seed} paths")
         self.alloy = alloy
         self.sink = sink
         self.random = random.Random(seed)
@@ -362,7 +399,9 @@ class Tormentor:
             self.alloy.child.send_signal(signal.SIGSTOP)
             time.sleep(chance.random())
             self.alloy.child.send_signal(signal.SIGCONT)
-            assert self.alloy.reload(next(self.configs))[0] == 200
+            self.config = next(self.configs)
+            self.paths.change(self.path_chances, "link", "pods")
+            assert self.alloy.reload(self.paths.fill_in(self.config))[0] == 200
             time.sleep(chance.random())
         begin = time.monotonic()
         is_kill = chance.random() < 0.65
@@ -373,6 +412,11 @@ class Tormentor:
             assert status == 0, f"ended with {status}:\n{self.alloy.log()[-2000:]}"
         ended = time.monotonic()
         time.sleep(chance.choice((0, 0, 0.3, 1, 3)) * chance.random())
+        if self.configs:
+            if self.path_chances.random() < 0.3:
+                self.config = next(self.configs)
+            self.paths.change(self.path_chances, "move", "link", "pods")
+            self.alloy.config_path.write_text(self.paths.fill_in(self.config))
         self.alloy.start()
         (self.kills if is_kill else self.stops).append((begin, ended, time.monotonic()))
 

@@ -1,5 +1,5 @@
 """Writes, rotates, truncates, removes and replaces log files while alloy is killed, stopped, frozen, reloaded
-and started again and the sink fails. Each line must arrive, under the labels of its own file; only
+and started again, gets other paths to the logs, and the sink fails. Each line must arrive, under the labels of its own file; only
 those that were on their way at a kill may arrive twice. No line of a neighbour that is no target may
 arrive.
 
@@ -16,7 +16,7 @@ import time
 import unittest
 
 from log_habits import STEP_SECONDS, HabitWriter, stepping
-from log_torture import COMPRESSIONS, KubeletWriter, LogrotateWriter, TortureSink, TortureWriter, Tormentor
+from log_torture import COMPRESSIONS, KubeletWriter, LogrotateWriter, Paths, TortureSink, TortureWriter, Tormentor
 from peers import Alloy, Story, eventually
 
 SECONDS = float(os.environ.get("ALLOY_TORTURE_SECONDS", "15"))
@@ -33,6 +33,7 @@ PATIENCE = float(os.environ.get("ALLOY_TORTURE_PATIENCE", "60"))
 TARGETS = """[
     {{"__path__" = "{folder}/logs/*.log", "__path_exclude__" = "{folder}/logs/*-8443.log", "job" = "torture"}},
     {{"__path__" = "{folder}/logs/*/*.log", "__path_exclude__" = "{folder}/logs/*/*-8443.log", "job" = "logrotate"}},
+    {{"__path__" = "{folder}/<pods>", "job" = "pods"}},
     {{"__path__" = "{folder}/all/**/*.log*", "__path_exclude__" = "{folder}/all/**/*{{-8443.log,.9100}}", "job" = "all"}},
   ]"""
 FILE_MATCH = """
@@ -58,7 +59,7 @@ loki.source.file "files" {{
 """
 FILELOG = """
 otelcol.receiver.filelog "files" {{
-  include                       = ["{folder}/logs/*.log", "{folder}/logs/*/*.log", "{folder}/all/**/*.log*"]
+  include                       = ["{folder}/logs/*.log", "{folder}/logs/*/*.log", "{folder}/all/**/*.log*", "{folder}/<pods>"]
   exclude                       = ["{folder}/**/*-8443.log", "{folder}/all/*.9100"]
   compression                   = "auto"
   start_at                      = "beginning"
@@ -131,12 +132,14 @@ class LogTorture(Story):
 
     def torture(self, source, files_metric):
         sink = self.enter(TortureSink(FILES + FILES_WITH_HABITS))
-        writers = self.make_writers(sink)
-        with_habits = [HabitWriter(self.folder, FILES + i, SEED, sink) for i in range(FILES_WITH_HABITS)]
+        paths = Paths(self.folder)
+        self.addCleanup(paths.close)
+        writers = self.make_writers(paths.root, sink)
+        with_habits = [HabitWriter(paths.root, FILES + i, SEED, sink) for i in range(FILES_WITH_HABITS)]
         if source != FILELOG:
-            self.inherit([writer for writer in with_habits if writer.habits.is_inherited])
-        config = (source + WRITER).format(folder=self.folder, url=sink.url, level="debug" if KEEP else "info") + REFUSER
-        alloy = self.enter(Alloy(self.folder, config, ["--stability.level=public-preview"]))
+            self.inherit(paths, [writer for writer in with_habits if writer.habits.is_inherited])
+        config = (source + WRITER).format(folder="<tree>", url=sink.url, level="debug" if KEEP else "info") + REFUSER
+        alloy = self.enter(Alloy(self.folder, paths.fill_in(config), ["--stability.level=public-preview"]))
         # alloy doesn't read files that were rotated before it first saw the log.
         eventually(lambda: alloy.metric_sum(files_metric) >= FILES, 60, "all files to be followed")
         begun = writers + [writer for writer in with_habits if writer.needs_known_text() and not writer.events]
@@ -146,15 +149,15 @@ class LogTorture(Story):
         refused = (config.replace("[otelcol.exporter.loki.sink", "[otelcol.processor.memory_limiter.full") if source == FILELOG
                    else config.replace("[loki.write.sink", "[otelcol.receiver.loki.full", 1))
         renamed = re.sub(r'(source.file|filelog) "files"', r'\1 "renamed"', config)
-        configs = itertools.cycle((refused, renamed, config.replace("*-8443", "*-844[3]"), config))
-        with Tormentor(alloy, sink, SEED, configs=configs) as tormentor, stepping(with_habits):
+        configs = itertools.cycle((config, refused, renamed, config.replace("*-8443", "*-844[3]")))
+        with Tormentor(alloy, sink, SEED, configs=configs, paths=paths) as tormentor, stepping(with_habits):
             end = time.monotonic() + SECONDS
             while time.monotonic() < end and tormentor.error is None:
                 tormentor.random.choice(writers).act()
                 time.sleep(0.004)
         if tormentor.error is not None:
             raise tormentor.error
-        self.assertEqual(alloy.reload(config)[0], 200)
+        self.assertEqual(alloy.reload(paths.fill_in(config))[0], 200)
         writers += with_habits
         self.settle(writers, sink)
         self.assertEqual(alloy.stop(60), 0)  # Nothing can arrive from now on.
@@ -168,18 +171,22 @@ class LogTorture(Story):
         for writer in writers:
             # Rotated files that are targets have their own names.
             name = f'{writer.target}"'
-            if self.folder / "all" in writer.target.parents:
+            if paths.root / "all" in writer.target.parents:
                 name = f"{writer.target.parent}/" if writer.habits else writer.target
             for labels in sink.labels[writer.index]:
+                labels = paths.as_written(labels)
+                if isinstance(writer, KubeletWriter):
+                    labels = labels.replace(f'"{writer.path}"', f'"{writer.target}"')
                 self.assertIn(f'filename="{name}', labels)
         self.assertEqual(repeated["without a reason"], 0)
 
-    def inherit(self, writers):
+    def inherit(self, paths, writers):
         """Leaves positions as Grafana Alloy does, and lets the logs go on without a reader."""
         jobs = {"with rotated files": "all", "by a link": "torture"}
         positions = self.folder / "storage/loki.source.file.files/positions.yml"
         positions.parent.mkdir(parents=True)
-        text = "".join(f"""  ? path: {writer.target}\n    labels: '{{job="{jobs.get(writer.habits.reach, "logrotate")}"}}'\n"""
+        text = "".join(f"""  ? path: {paths.given / writer.target.relative_to(paths.root)}\n"""
+                       f"""    labels: '{{job="{jobs.get(writer.habits.reach, "logrotate")}"}}'\n"""
                        f'  : "{writer.inherit()}"\n' for writer in writers)
         positions.write_text("positions:\n" + text)
         for step in range(12):
@@ -188,25 +195,25 @@ class LogTorture(Story):
                 if step < writer.index % 12:
                     writer.act()
 
-    def make_writers(self, sink):
+    def make_writers(self, root, sink):
         """Makes the writers. logrotate rotates a fifth of the files. A tenth each has rotated files
         that are targets too, has such archives, is behind a link, and is named like a rotated file of its neighbour."""
-        logs = self.folder / "logs"
-        logs.mkdir()
-        (self.folder / "all").mkdir()
+        logs = root / "logs"
+        for name in ("logs", "all", "containers"):
+            (root / name).mkdir()
         kinds = itertools.cycle(LogrotateWriter.CONFIGURATIONS)
         matched_kinds = itertools.cycle(("nginx", "compressed at once", "copied", "copied, compressed at once"))
         endings = itertools.cycle(COMPRESSIONS)
 
         def make(i):
             if i % 10 == 5:
-                return LogrotateWriter(self.folder / "all", i, SEED, sink, next(matched_kinds))
+                return LogrotateWriter(root / "all", i, SEED, sink, next(matched_kinds))
             if i % 5 == 4:
                 return LogrotateWriter(logs, i, SEED, sink, next(kinds))
             if i % 10 == 7:
-                return KubeletWriter(logs, i, SEED, sink, next(endings))
+                return KubeletWriter(root / "containers", i, SEED, sink, next(endings))
             name = f"{i - 1}-5433.log" if i % 10 == 2 else None
-            return TortureWriter(self.folder / "all" if i % 10 == 0 else logs, i, SEED, sink, name)
+            return TortureWriter(root / "all" if i % 10 == 0 else logs, i, SEED, sink, name)
 
         return [make(i) for i in range(FILES)]
 
