@@ -1,6 +1,7 @@
 #include "components/shared/file_tail/tail.h"
 
 #include <algorithm>
+#include <sys/resource.h>
 #include <utility>
 
 #include <fmt/format.h>
@@ -37,6 +38,22 @@ constexpr Duration continuation_timeout = 10s;
 // kubelet's files are smaller.
 constexpr int64_t last_read_bytes_max = int64_t{64} << 20;
 
+constexpr Duration closed_interval = 1s;
+
+// The system gives out the lowest free descriptor, so a number tells how few are left.
+struct DescriptorLimits {
+  int64_t kept = 0;    // A file with a higher one is closed whenever it has been read.
+  int64_t opened = 0;  // Higher ones are left to connections, queues and searches.
+};
+
+DescriptorLimits descriptor_limits() {
+  rlimit limit = {.rlim_cur = RLIM_INFINITY, .rlim_max = RLIM_INFINITY};
+  ::getrlimit(RLIMIT_NOFILE, &limit);
+  const auto all = static_cast<int64_t>(std::min<rlim_t>(limit.rlim_cur, rlim_t{1} << 31));
+  const int64_t reserve = std::min(std::clamp<int64_t>(all / 8, 64, 2048), all / 4);
+  return {.kept = all - 2 * reserve, .opened = all - reserve};
+}
+
 // Tells whether reading has stopped before the end, for a reason that will pass.
 bool is_interrupted(LogFile& file) {
   if (file.awaits_text()) return file.text_size() == file.size();
@@ -63,6 +80,11 @@ Tail::Tail(const TailEnvironment& environment, const PositionKey& key, SeriesRef
 void Tail::load() { had_marks_ = files_.load() || stored_position(turn_) > 0; }
 
 void Tail::open() {
+  if (const auto next = open_file("/dev/null"); next && next->get() >= descriptor_limits().opened) {
+    set_problem("files wait for their turn, since the limit of open files is nearly reached");
+    wants_open_ = true;
+    return;
+  }
   const bool is_started = path_.start();
   show_problem();
   // From now on it belongs to work(), which tries again if necessary.
@@ -70,6 +92,7 @@ void Tail::open() {
 }
 
 Tail::Next Tail::work(ReadBuffers& buffers) {
+  if (!is_given_up() && stays_closed()) return {.after = closed_interval};
   if (!is_given_up() && !is_open_ && wants_open_.exchange(false)) open();
   const bool awaits_folder = wants_open_ && turn_.has_lost_folder;
   if (awaits_folder) begin_turn();
@@ -95,7 +118,50 @@ Tail::Next Tail::work(ReadBuffers& buffers) {
   path_.look_back();
   files_.show();
   show_problem();
-  return next(has_more);
+  return give_way() ? Next{.after = closed_interval} : next(has_more);
+}
+
+bool Tail::has_scarce_descriptor() const {
+  constexpr int always_kept = 16;
+  const int descriptor = files_.empty() ? -1 : files_.last().descriptor();
+  return descriptor >= always_kept && descriptor >= descriptor_limits().kept;
+}
+
+// Closes a file that has been read. When it changes, the target goes on as after a restart.
+bool Tail::give_way() {
+  if (files_.size() != 1 || turn_.is_behind || turn_.is_hindered || turn_.has_news ||
+      is_retired() || !has_scarce_descriptor())
+    return false;
+  const LogFile& file = files_.last();
+  const bool awaits_line_end = !file.has_ended() && file.position() < file.text_size() &&
+                               turn_.settings->partial_line_timeout > Duration::zero();
+  const auto info = inspect(turn_.key.path);
+  if (!is_current(file) || !file.is_settled() || file.is_doubtful() || awaits_line_end ||
+      (file.awaits_text() && file.text_size() == file.size()) || !info ||
+      info->inode != file.inode() || info->size != file.size() ||
+      info->modified_ns != file.modified_ns() ||
+      file_time_now() - info->changed_ns < file_time_grain_ns)
+    return false;
+  closed_ = *info;
+  files_.close_last();
+  is_open_ = false;
+  return true;
+}
+
+bool Tail::stays_closed() {
+  if (!closed_) return false;
+  begin_turn();
+  begin_look();
+  const auto now = inspect(turn_.key.path);
+  if (!is_retired() && now && now->inode == closed_->inode && now->size == closed_->size &&
+      now->changed_ns == closed_->changed_ns) {
+    complete_look();
+    return true;
+  }
+  closed_.reset();
+  has_read_ = false;
+  wants_open_ = true;
+  return false;
 }
 
 void Tail::begin_turn() {
@@ -343,7 +409,8 @@ Duration Tail::next_pause() {
   refused_pause_ = is_refused_ ? grown_pause(refused_pause_, refused_pause_min, refused_pause_max)
                                : Duration::zero();
   if (is_refused_) at_most(refused_pause_);
-  if (turn_.is_hindered) at_most(hindered_interval);
+  if (turn_.is_hindered || path_.awaits_permission()) at_most(hindered_interval);
+  if (has_scarce_descriptor()) at_most(takeover_interval);
   if (last != nullptr && last->is_doubtful()) at_most(doubtful_interval);
   poll_pause_ = has_progress_ ? settings.poll_min
                               : grown_pause(poll_pause_, settings.poll_min, settings.poll_max);

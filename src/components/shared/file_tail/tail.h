@@ -39,6 +39,9 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
 
  private:
   void begin_turn();
+  bool has_scarce_descriptor() const;
+  bool give_way();
+  bool stays_closed();
   bool read_files(ReadBuffers& buffers);
   bool read_file(LogFile& file, ReadBuffers& buffers, int& budget);
   void read_rest(LogFile& file, const LogFile* successor, ReadBuffers& buffers);
@@ -63,6 +66,7 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
   SeriesRef series_;  // The labels of lines in flight must not change under them.
   Inode wanted_;      // The file that another target waits for in this turn.
   const SteadyTime begin_at_;
+  std::optional<FileInfo> closed_;  // The file was like this when it gave its descriptor up.
   bool had_marks_ = false;
   bool has_read_ = false;
   bool is_refused_ = false;

@@ -1,6 +1,7 @@
 // Files, disks and limits at their worst: what looks like the same file and isn't, what can't be
 // read or opened for a while.
 #include <fcntl.h>
+#include <sys/fsuid.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -50,6 +51,94 @@ void make_reborn(const TestFolder& folder) {
 }
 
 }  // namespace
+
+TEST_CASE("files leave descriptors to others, and those that are read give way") {
+  const TestFolder folder;
+  folder.write("first\n");
+  Run run(folder);
+  rlimit before = {};
+  REQUIRE(::getrlimit(RLIMIT_NOFILE, &before) == 0);
+  const rlimit few = {256, before.rlim_max};
+  REQUIRE(::setrlimit(RLIMIT_NOFILE, &few) == 0);
+  std::vector<std::shared_ptr<Tail>> tails;
+  for (int i = 0; i < 300; ++i) {
+    const std::string path = fmt::format("{}/n{}x.log", folder.path, i);
+    std::ofstream(path) << "a\n";
+    tails.push_back(run.make_tail(PositionKey{path, "{}"}));
+  }
+  CHECK(open_file("/dev/null"));
+  const auto count_after_reading = [&](char line, int wanted) {
+    const SteadyTime end = real_clock().steady() + 60s;
+    while (std::ranges::count(run.collector->lines, line) < wanted && real_clock().steady() < end)
+      for (const auto& tail : tails) run.read_with(*tail);
+    return std::ranges::count(run.collector->lines, line);
+  };
+  CHECK(count_after_reading('a', 300) == 300);
+  for (const auto& tail : tails) {
+    const std::string path = tail->key().path;
+    std::ofstream(path, std::ios::app) << "b\n";
+    if (path.ends_with("0x.log")) std::filesystem::rename(path, path + ".1");
+  }
+  CHECK(count_after_reading('b', 300) == 300);
+  CHECK(count_after_reading('a', 300) == 300);
+  ::setrlimit(RLIMIT_NOFILE, &before);
+}
+
+TEST_CASE("a rotated file that can't be opened is counted, and read once it can") {
+  namespace fs = std::filesystem;
+  const TestFolder folder;
+  fs::permissions(folder.path, fs::perms::all);
+  std::ofstream(folder.log + ".1").close();
+  folder.write("one\n");
+  Run run(folder);
+  CHECK(run.read() == "one ");
+  for (const char* line : {"two\n", "three\n"}) {
+    folder.let_time_pass();
+    folder.rotate_by_rename();
+    folder.write(line);
+  }
+  // Root may open any file.
+  const auto read_with = [&](fs::perms permissions) {
+    fs::permissions(folder.log + ".1", permissions);
+    const int user = ::setfsuid(65534);
+    const std::string lines = run.read();
+    ::setfsuid(static_cast<uid_t>(user));
+    return lines;
+  };
+  fs::permissions(folder.log, fs::perms::all);
+  fs::permissions(folder.log + ".2", fs::perms::all);
+  CHECK(read_with(fs::perms::none) == "one three ");
+  CHECK(run.tail->counters().lost_bytes == 4);
+  CHECK(read_with(fs::perms::all) == "one three two ");
+  folder.write("four\n");
+  CHECK(run.read() == "one three two four ");
+}
+
+TEST_CASE("a folder for old logs doesn't make another log's files this one's") {
+  namespace fs = std::filesystem;
+  const TestFolder folder;
+  fs::create_directory(folder.path + "/old");
+  folder.write("one\n");
+  CHECK(Run(folder).read() == "one ");
+  folder.write("two\n");
+  folder.let_time_pass();
+  const std::string foreign = folder.path + "/foreign";
+  std::ofstream(foreign) << "foreign\n";
+  folder.let_time_pass(foreign);
+  fs::rename(foreign, folder.path + "/old/a.log-20240101");
+  uint64_t lost = 0;
+  SUBCASE("if the log is rotated elsewhere") { fs::rename(folder.log, folder.log + "-20240102"); }
+  SUBCASE("if a log of the same name may share it") {
+    fs::create_directory(folder.path + "/b");
+    std::ofstream(folder.path + "/b/a.log") << "other\n";
+    fs::rename(folder.log, folder.path + "/old/a.log-20240102");
+    lost = 8;
+  }
+  folder.write("three\n");
+  Run run(folder);
+  CHECK(run.read() == "two three ");
+  CHECK(run.tail->counters().lost_bytes == lost);
+}
 
 TEST_CASE("the times of lines rise, but don't stay ahead when the clock is set back") {
   constexpr int64_t second = 1'000'000'000;

@@ -140,11 +140,16 @@ std::string behind_links(std::string path) {
   return path;
 }
 
-bool is_in_unproven_folder(const std::string& path, const RotationContext& around) {
+bool is_in_inner_folder(const std::string& path, const RotationContext& around) {
   const std::string folder = folder_of(path);
   const std::string& own = around.paths.front();
   return std::ranges::count(around.paths, folder, folder_of) > 0 && folder != folder_of(own) &&
-         folder != folder_of(behind_links(own)) &&
+         folder != folder_of(behind_links(own));
+}
+
+bool is_in_unproven_folder(const std::string& path, const RotationContext& around) {
+  const std::string folder = folder_of(path);
+  return is_in_inner_folder(path, around) &&
          !is_named_for_rotated(name_in(folder.substr(0, folder.size() - 1)));
 }
 

@@ -27,7 +27,9 @@ std::string behind_links(std::string path);
 // Searches the folder of the path, and the one that a link leads to, and the folders inside that
 // one which have rotated files but no such log.
 RotationContext find_context(Directories& directories, const std::string& path);
-// Tells whether a file is in one of those inner folders, and its name doesn't say what it is for.
+// Tells whether a file is in one of those inner folders.
+bool is_in_inner_folder(const std::string& path, const RotationContext& around);
+// The same, if the name of that folder doesn't say what it is for.
 bool is_in_unproven_folder(const std::string& path, const RotationContext& around);
 
 // Returns the paths that a file may have been rotated away from, in its folder or the one above.

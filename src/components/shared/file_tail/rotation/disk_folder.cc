@@ -8,6 +8,8 @@
 namespace alloy::file_tail {
 namespace {
 
+constexpr std::string_view unproven_reason =
+    "nothing shows whether it is this log's or another one's";
 constexpr std::string_view unknown_endings[] = {".xz", ".zip", ".lz4", ".lzma", ".lzo", ".Z"};
 
 // logrotate, Logback and log4j make app.1.log, while workers are rather called app-1.log.
@@ -35,22 +37,6 @@ std::vector<Archive> archives_since(const KnownFile& file, const RotationContext
       file.identity.born_ns != 0 && file.begun_ns() <= file_time_now() + second_ns;
   const int64_t since = (has_births ? file.begun_ns() : file.first_change_ns()) - 1;
   return find_archives(around, since, since);
-}
-
-// A folder below may hold the logs of another host or tenant. Unless its name says otherwise, it
-// only counts if the log's last file has gone there.
-bool is_in_foreign_folder(const FoundFile& found, const RotationContext& around,
-                          std::optional<ReadMark> last) {
-  if (!is_in_unproven_folder(found.path, around)) return false;
-  if (!last) return true;
-  const std::string path = folder_of(found.path) + std::string(name_in(around.paths.back()));
-  const RotationContext below{around.directories, {path}, around.proven_name};
-  const Identity identity = last->identity();
-  for (Archive& archive : find_archives(below, last->begun_ns() - 1, last->begun_ns() - 1))
-    if (ArchiveReader(std::move(archive)).has_content_of(identity)) return false;
-  return !find_renamed(below, identity) && !find_copy(below, {}, [&](const FoundFile& copy) {
-    return has_content_of(copy, identity);
-  });
 }
 
 }  // namespace
@@ -138,7 +124,8 @@ bool DiskFolder::is_named_after_other(const std::string& path) const {
       return own == other || is_clearly_rotated_name(own, other);
     };
     return other.size() > own_size && std::ranges::none_of(own_names(), is_its) &&
-           inspect(folder_of(path) + other);
+           (inspect(folder_of(path) + other) ||
+            inspect(folder_of(behind_links(turn_.key.path)) + other));
   });
 }
 
@@ -267,11 +254,16 @@ bool DiskFolder::is_excluded(const FoundFile& found) {
   const auto excludes = [&](const Glob& pattern) {
     return pattern.matches(found.path) && !pattern.matches(turn_.key.path);
   };
-  return std::ranges::any_of(turn_.settings->excluded, excludes) || is_of_other_log(found);
+  if (std::ranges::any_of(turn_.settings->excluded, excludes) || is_of_other_log(found))
+    return true;
+  if (!is_in_shared_folder(found.path)) return false;
+  if (!is_packed(found) && is_clearly_rotated(name_in(found.path), *this))
+    count_lost(found, found.info.size, unproven_reason);
+  return true;
 }
 
 bool DiskFolder::is_of_other_log(const FoundFile& found) {
-  if (is_in_foreign_folder(found, around(), turn_.state.current())) {
+  if (is_in_foreign_folder(found.path)) {
     report_neighbour(found);
     return true;
   }
@@ -356,7 +348,8 @@ std::vector<Unread> DiskFolder::unpack_unread(const Window& window, const Unread
     const FoundFile content = reader.content(environment.is_stopped);
     const auto offset = part(content);
     if (offset && is_unwanted) {
-      count_lost(content, content.info.size - *offset, "it is excluded");
+      count_lost(content, content.info.size - *offset,
+                 is_in_shared_folder(content.path) ? unproven_reason : "it is excluded");
     } else if (offset) {
       auto unpacked = reader.unpack(turn_.settings->read.reads_earlier ? 0 : *offset,
                                     environment.data_folder, environment.is_stopped);
@@ -393,6 +386,7 @@ void DiskFolder::count_unknown_archives(const KnownFile& last) {
 
 void DiskFolder::count_unattributed(const KnownFile& last, const Window& window,
                                     const UnreadPart& part) {
+  note_unreadable(window);
   const auto moved =
       turn_.state.is_at_path(last.identity.inode) ? std::nullopt : find_renamed(last.identity);
   // A name without the log's own or without a number proves no form, but gives a hint.
@@ -442,8 +436,7 @@ void DiskFolder::count_unattributed(const KnownFile& last, const Window& window,
     if (is_packed(file)) unpacked = archive.emplace(file).content(turn_.environment.is_stopped);
     const FoundFile& content = unpacked ? *unpacked : file;
     if (const auto offset = part(content))
-      count_lost(file, content.text_size() - *offset,
-                 "nothing shows whether it is this log's or another one's");
+      count_lost(file, content.text_size() - *offset, unproven_reason);
   }
 }
 

@@ -2,6 +2,7 @@
 // Everything blocks.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -32,6 +33,10 @@ class DiskFolder final : public Folder {
   // Between these two calls, find_renamed() needs no new listing for files that are still there.
   void keep_listing() { neighbours_ = std::make_unique<Neighbours>(around()); }
   void drop_listing() { neighbours_.reset(); }
+  // Tells whether searches have met files that they weren't allowed to open.
+  bool has_unreadable() const { return !unreadable_.empty(); }
+  // Returns the window of such a search once its file can be opened.
+  std::optional<Window> take_readable();
 
   std::vector<std::string> own_names() const override;
   std::string proven_name() const override { return turn_.state.proven_name(); }
@@ -62,11 +67,16 @@ class DiskFolder final : public Folder {
   bool may_be_copy(const FoundFile& file, const Identity& text);
   bool is_banner(const Identity& text, const FoundFile& file);
   bool is_of_other_log(const FoundFile& found);
+  bool is_in_foreign_folder(const std::string& path) const;
+  bool is_in_shared_folder(const std::string& path) const;
+  std::vector<FoundFile> list_rotated() const;
+  void note_unreadable(const Window& window);
 
   Turn& turn_;
   std::vector<std::string> paths_;  // As in RotationContext.
   std::unique_ptr<Neighbours> neighbours_;
   std::string reported_neighbour_;
+  std::map<uint64_t, Window> unreadable_;  // The key is the inode.
   // The time and the unread size of each lost file, which renaming and compression leave alone.
   std::set<std::pair<int64_t, int64_t>> counted_;
 };

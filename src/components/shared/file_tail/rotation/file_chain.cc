@@ -202,6 +202,13 @@ void FileChain::let_go(LogFile& file) {
   turn_.environment.open_files.set_open(file.mark(), false);
 }
 
+void FileChain::close_last() {
+  const ReadMark mark = last().mark();
+  turn_.environment.open_files.remove(mark);
+  files_.pop_back();
+  append(mark);
+}
+
 void FileChain::finish(LogFile& file) {
   turn_.logger().debug(
       "stopped tailing file",

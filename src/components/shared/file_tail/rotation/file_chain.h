@@ -54,6 +54,8 @@ class FileChain {
 
   // Closes a file that will get no more lines.
   void let_go(LogFile& file);
+  // Closes the only file, which is settled, and leaves it as load() does.
+  void close_last();
   // Takes a file out of the chain. Its mark stays for a while, to recognise it.
   void finish(LogFile& file);
   // The same for a file that can't be found.

@@ -82,6 +82,7 @@ void PathFollower::follow() {
 }
 
 void PathFollower::look_back() {
+  add_readable();
   find_continuations();
   note_folder();
   note_outgrown_copies();

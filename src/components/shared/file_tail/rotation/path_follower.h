@@ -33,6 +33,8 @@ class PathFollower {
   bool awaits_delivery() const {
     return copied_at_ > unsearched && !files_.empty() && files_.last().position() != *copied_at_;
   }
+  // Tells whether a rotated file is left out until it can be opened.
+  bool awaits_permission() const { return folder_.has_unreadable(); }
   bool is_link() const { return is_link_; }
   // Tells whether there may be a file under the path that can't be opened.
   bool is_locked_out() const { return is_locked_out_; }
@@ -58,6 +60,8 @@ class PathFollower {
   void resume_rotated(std::vector<FoundFile>& rewritten, Copies& copies);
   void resume_new_content(Finding finding, std::optional<FoundFile> found, Copies& copies);
   bool resume_in(LogFile& file, FoundFile found, Copies& copies);
+
+  void add_readable();
 
   void check_content(WaitMode wait_mode);
   void begin_content_anew(WaitMode wait_mode);

@@ -1,4 +1,4 @@
-// This part of PathFollower goes on where an earlier run has stopped.
+// This part of PathFollower goes on where an earlier run, or an earlier search, has stopped.
 #include <algorithm>
 
 #include "components/shared/file_tail/rotation/path_follower.h"
@@ -91,6 +91,19 @@ void PathFollower::resume_new_content(Finding finding, std::optional<FoundFile> 
   begin_next(*std::move(found), finding.begun_ns);
   const bool is_begun = !files_.empty() && files_.last().inode() == at_path;
   if (is_begun && finding.seen_ns) files_.last().mark().set_seen_ns(*finding.seen_ns);
+}
+
+// Repeats a search that has met a file which it couldn't open then.
+void PathFollower::add_readable() {
+  if (!folder_.has_unreadable() || files_.empty() || turn_.is_hindered || turn_.state.is_retired())
+    return;
+  const std::optional<FoundFile> at_path = reopen_last();
+  const std::optional<Window> window = at_path ? folder_.take_readable() : std::nullopt;
+  if (!window) return;
+  const size_t last = files_.size() - 1;
+  files_.add_all(find_all_unread(files_.history(), *window, &*at_path, {}, folder_));
+  files_.make_last(last);
+  turn_.has_news = true;
 }
 
 }  // namespace alloy::file_tail

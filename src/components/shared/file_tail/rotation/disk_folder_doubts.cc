@@ -1,0 +1,109 @@
+// This part of DiskFolder deals with rotated files that can't simply be read: those in a folder
+// below, which may be another log's, and those that can't be opened.
+#include <algorithm>
+
+#include "components/shared/file_tail/rotation/archives.h"
+#include "components/shared/file_tail/rotation/disk_folder.h"
+#include "components/shared/file_tail/rotation/rotation_evidence.h"
+
+namespace alloy::file_tail {
+namespace {
+
+bool has_gone_to(const RotationContext& folder, ReadMark last) {
+  const Identity identity = last.identity();
+  for (Archive& archive : find_archives(folder, last.begun_ns() - 1, last.begun_ns() - 1))
+    if (ArchiveReader(std::move(archive)).has_content_of(identity)) return true;
+  return find_renamed(folder, identity) || find_copy(folder, {}, [&](const FoundFile& copy) {
+           return has_content_of(copy, identity);
+         });
+}
+
+}  // namespace
+
+// Returns the files with clearly rotated names, without opening them.
+std::vector<FoundFile> DiskFolder::list_rotated() const {
+  std::vector<FoundFile> files;
+  const auto is_rotated = [this](std::string_view name) {
+    return is_clearly_rotated(name_before_compression(name), *this);
+  };
+  for (const std::string& own : paths_) {
+    const auto listing = turn_.environment.directories.list(folder_of(own));
+    for (const DirectoryEntry& entry : around().pick(*listing, name_in(own), is_rotated)) {
+      std::string path = folder_of(own) + entry.name;
+      if (const auto info = inspect(path); info && info->is_regular)
+        files.push_back({std::move(path), Descriptor(), *info});
+    }
+  }
+  return files;
+}
+
+// A folder below may hold the logs of another host or tenant. It counts if the log's last file has
+// gone there. Its name only has to do as long as no rotation has put a file beside the log.
+bool DiskFolder::is_in_foreign_folder(const std::string& path) const {
+  const RotationContext context = around();
+  if (!is_in_inner_folder(path, context)) return false;
+  const std::vector<ReadMark> marks = turn_.marks().find(turn_.key);
+  int64_t known_since = no_time_limit;
+  for (const ReadMark mark : marks)
+    if (!mark.is_only_known() || mark == marks.back())
+      known_since = std::min(known_since, mark.begun_ns());
+  const auto is_rotated_beside = [&](const FoundFile& file) {
+    return file.info.changed_ns > known_since && !is_in_inner_folder(file.path, context);
+  };
+  if (!is_in_unproven_folder(path, context) &&
+      std::ranges::none_of(list_rotated(), is_rotated_beside))
+    return false;
+  const std::optional<ReadMark> last = turn_.state.current();
+  const std::string own = folder_of(path) + std::string(name_in(paths_.back()));
+  return !last || !has_gone_to({context.directories, {own}, context.proven_name}, *last);
+}
+
+// A log of the same name in another folder below may be rotated to this one too, unless it has
+// rotated files of its own. Only their content then tells the files of the two apart.
+bool DiskFolder::is_in_shared_folder(const std::string& path) const {
+  if (!is_in_inner_folder(path, around())) return false;
+  Directories& directories = turn_.environment.directories;
+  const std::string log = behind_links(turn_.key.path);
+  const auto listing = directories.list(folder_of(log));
+  return std::ranges::any_of(*listing, [&](const DirectoryEntry& entry) {
+    if (!entry.is_folder) return false;
+    const std::string namesake = fmt::format("{}{}/{}", folder_of(log), entry.name, name_in(log));
+    return inspect(namesake) && count_rotated(directories, namesake) == 0;
+  });
+}
+
+// The log goes on without such files, since they may stay as they are.
+void DiskFolder::note_unreadable(const Window& window) {
+  for (const FoundFile& file : list_rotated()) {
+    const FileInfo& info = file.info;
+    const bool is_in_window =
+        compression_by_name(file.path) == Compression::none
+            ? info.born_ns >= window.begun_ns && info.born_ns <= window.before_ns
+            : info.modified_ns >= window.written_ns;
+    if (!is_in_window || info.size == 0) continue;
+    const auto opened = open_file(file.path);
+    if (opened || opened.error().kind() == ErrorKind::not_found) continue;
+    const auto is_it = [&](ReadMark mark) { return mark.born_ns() == info.born_ns; };
+    if (std::ranges::any_of(turn_.marks().find_inode(info.inode, turn_.key.labels), is_it) ||
+        is_in_foreign_folder(file.path))
+      continue;
+    if (unreadable_.emplace(info.inode.number, window).second)
+      count_lost(file, info.size, opened.error().message());
+  }
+}
+
+std::optional<Window> DiskFolder::take_readable() {
+  std::optional<Window> window;
+  const auto before = std::exchange(unreadable_, {});
+  for (const FoundFile& file : list_rotated()) {
+    const auto found = before.find(file.info.inode.number);
+    if (found == before.end()) continue;
+    if (!window && open_file(file.path))
+      window = found->second;
+    else
+      unreadable_.insert(*found);
+  }
+  return window;
+}
+
+}  // namespace alloy::file_tail
