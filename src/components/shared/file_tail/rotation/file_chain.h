@@ -38,6 +38,8 @@ class FileChain {
 
   // Opens the file that a mark refers to.
   bool open(LogFile& file, FoundFile found);
+  // Stores where the log really lies. Returns false if this file has left the path.
+  bool note_place(Inode at_path);
   // Appends a file. `content` is what is known of it up to the offset, in case it changes before it
   // is opened.
   bool add(FoundFile found, int64_t offset, int64_t begun_ns, const Identity& content = {});
@@ -52,6 +54,8 @@ class FileChain {
 
   // Closes a file that will get no more lines.
   void let_go(LogFile& file);
+  // Closes the only file, which is settled, and leaves it as load() does.
+  void close_last();
   // Takes a file out of the chain. Its mark stays for a while, to recognise it.
   void finish(LogFile& file);
   // The same for a file that can't be found.

@@ -82,6 +82,7 @@ void PathFollower::follow() {
 }
 
 void PathFollower::look_back() {
+  add_readable();
   find_continuations();
   note_folder();
   note_outgrown_copies();
@@ -213,6 +214,7 @@ bool PathFollower::go_back_to(FoundFile& found) {
     if ((!file.is_open() && !file.is_let_go()) || file.has_ended() || !file.known().is(found))
       continue;
     if (!file.is_open() && !files_.open(file, std::move(found))) return true;
+    files_.note_place(file.open_inode());
     files_.make_last(i);
     is_waiting_ = was_missing_ = false;
     files_.show();
@@ -250,7 +252,7 @@ void PathFollower::add_passed(const FoundFile* at_path) {
   const auto is_moved = [](const Unread& each) {
     return each.file.info.changed_ns > each.file.info.modified_ns;
   };
-  if (!turn_.is_hindered && (at_path != nullptr || std::ranges::all_of(unread, is_moved)))
+  if (!folder_.is_cut_short() && (at_path != nullptr || std::ranges::all_of(unread, is_moved)))
     files_.add_all(std::move(unread));
 }
 
@@ -270,7 +272,7 @@ void PathFollower::add_unseen(const Window& window) {
   if (!unread.empty() && !turn_.state.is_at_path(at_path->info.inode))
     std::erase_if(unread,
                   [&](const Unread& each) { return each.file.info.born_ns > window.before_ns; });
-  if (unread.empty() || turn_.is_hindered) return;
+  if (folder_.is_cut_short() || unread.empty()) return;
   files_.insert_before_last(std::move(unread), *std::move(at_path));
 }
 
@@ -278,7 +280,8 @@ void PathFollower::add_unseen(const Window& window) {
 void PathFollower::check_content(WaitMode wait_mode) {
   if (files_.empty() || !files_.last().is_open()) return;
   LogFile& last = files_.last();
-  if (last.has_ended() && !turn_.is_compressed() && !last.is_doubtful()) return;
+  if (last.has_ended() && last.is_settled() && !turn_.is_compressed() && !last.is_doubtful())
+    return;
   const int64_t modified_before = last.modified_ns();
   const int64_t whole_at = last.mark().modified_ns();
   const bool was_doubtful = last.is_doubtful();
