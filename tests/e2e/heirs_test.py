@@ -1,11 +1,13 @@
 """Tests who gets stored and held data when writers change, also on a full disk, and that one tenant leaves room to others."""
 import json
 import os
+import socket
 import subprocess
 import unittest
 
 from backlogs_test import BATCH, ITEMS, LARGE_BYTES, LOKI, file_source, noise, write_lines
 from collector_test import CollectorStory
+from log_sink import LogSink
 from peers import ALLOY, Alloy, eventually, free_port, http
 from simulated_disk import Disk
 from simulated_graph import block
@@ -66,6 +68,21 @@ class Changes(Writers):
         self.reload(config("b"))
         self.restart(config("a"))
         self.check_arrivals({"hosted/a": client.acknowledged})
+
+    def test_syslog_that_waits_at_a_full_queue_survives_a_stop(self):
+        sink, port = self.enter(LogSink()), free_port()
+        sink.status = 503
+        config = (block("loki.source.syslog", "in", f'listener {{\naddress = "127.0.0.1:{port}"\n}}\nforward_to = [{LOKI}.out.receiver]')
+                  + block(LOKI, "out", f'endpoint {{\nurl = "{sink.url}"\nbatch_wait = "20ms"\nqueue_config {{ capacity = "1KiB" }}\n}}'))
+        self.start(config)
+        lines = [os.urandom(2000).hex() for _ in range(3)]
+        with socket.create_connection(("127.0.0.1", port)) as connection:
+            connection.sendall(f"<13>1 - - - - - - {lines[0]}\n".encode())
+            eventually(lambda: self.alloy.metric_sum("loki_write_batch_retries_total") > 0)
+            connection.sendall("".join(f"<13>1 - - - - - - {line}\n" for line in lines[1:]).encode())
+            self.restart(config)
+        sink.status = 204
+        eventually(lambda: not sink.missing(lines))
 
     def test_a_renamed_file_exporter_goes_on_with_its_file(self):
         client, path = Client("spans"), self.folder / "spans.json"
