@@ -459,6 +459,32 @@ class Yaml(DoorStory):
         self.hang_up(collector)
         self.assert_open(doors, True)
 
+    def test_a_guard_of_an_empty_source_stays_with_its_port(self):
+        doors = [door for door in self.doors if door.yaml_path and door.guard == "auth" and ".receiver." in door.component]
+        flags = [self.write_base(doors), f"--config={self.empty}"]
+        self.write(doors[1:], {"authenticator": "bearertokenauth"})
+        overlay = json.loads((self.folder / "c.yaml").read_text())
+        overlay["extensions"]["bearertokenauth"] = {"token": "a"}
+        overlay["service"]["extensions"].append("bearertokenauth")
+        self.empty.write_text(json.dumps(overlay))
+        collector = self.start(*flags)
+        base = json.loads((self.folder / "base.yaml").read_text())
+        names = {name: name + ("x" if "/" in name else "/x") for name in base["receivers"]}
+        base["receivers"] = {names[name]: settings for name, settings in base["receivers"].items()}
+        for pipeline in base["service"]["pipelines"].values():
+            pipeline["receivers"] = [names[name] for name in pipeline["receivers"]]
+        (self.folder / "base.yaml").write_text(json.dumps(base))
+        self.empty.write_text("")
+        self.hang_up(collector)
+        self.assert_open(doors[:1], True)
+        self.assert_open(doors[1:], False)
+
+    def test_an_error_shows_no_reference_in_another_spelling(self):
+        text = "{receivers: {nop: }, exporters: {debug: {verbosity: '${env:V}'}}, service: {pipelines: {logs: {receivers: [nop], exporters: [debug]}}}}"
+        done = subprocess.run([ALLOY, "otel", f"--config=yaml:{text}", "--set=service.telemetry.metrics.level=none"], cwd=self.folder,
+                              env={"V": "ZQ9SecretVal"}, capture_output=True, text=True, timeout=60 * BUSY, check=False)
+        self.assertIn('invalid verbosity "${env:V}"', done.stderr)
+
     def test_an_empty_source_shuts_receivers_at_the_first_start_if_an_authenticator_is_idle(self):
         doors = [door for door in self.doors if door.guard == "auth" and ".receiver." in door.component]
         self.start(self.write_base(doors, bearertokenauth={"token": "a"}), f"--config={self.empty}")

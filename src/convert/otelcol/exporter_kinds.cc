@@ -84,8 +84,9 @@ void reshape_faro(Settings settings) {
 void reshape_debug(Settings settings) {
   settings.set_default("verbosity", "basic");
   std::string& verbosity = settings.find("verbosity")->text;
-  verbosity = ascii::lower(verbosity);
-  if (!verbosity.empty()) verbosity[0] = ascii::to_upper(verbosity[0]);
+  // A wrong word stays as it is: in another spelling, an error wouldn't hide it as a reference.
+  for (const std::string_view known : {"None", "Basic", "Normal", "Detailed"})
+    if (ascii::lower(verbosity) == ascii::lower(known)) verbosity = known;
 }
 
 // The debug exporter was called "logging" at first, and had a level instead of a verbosity.

@@ -63,6 +63,7 @@ std::string find_idle_authenticator(const YamlNode& root,
 
 struct DraftedBlock {
   std::string name;  // "receiver/otlp: http"
+  std::string kind;  // "otelcol.receiver.otlp: http"
   const Schema& schema;
   Draft& draft;
   const YamlNode& settings;
@@ -73,10 +74,26 @@ struct DraftedBlock {
       const Schema* inside = field->kind == FieldKind::block ? schema_inside(*field) : nullptr;
       if (inside == nullptr || !draft.has(field->name)) continue;
       const YamlNode* own = find_at_any_depth(settings, field->name);
-      blocks.push_back({fmt::format("{}: {}", name, field->name), *inside, draft.block(field->name),
+      blocks.push_back({fmt::format("{}: {}", name, field->name),
+                        fmt::format("{}: {}", kind, field->name), *inside, draft.block(field->name),
                         own != nullptr ? *own : settings});
     }
     return blocks;
+  }
+
+  bool is_server() const {
+    return std::ranges::any_of(flat_fields(schema.fields), &Field::is_listening_address);
+  }
+
+  // Returns a name that a server keeps when it is renamed, or an empty text if any port will do.
+  std::string port_name() const {
+    for (const Field* field : flat_fields(schema.fields)) {
+      const Value address = field->is_listening_address ? draft.value(field->name) : Value();
+      if (!address.is_string()) continue;
+      const std::string port(address.as_string().substr(address.as_string().rfind(':') + 1));
+      return port == "0" ? "" : "port " + port;
+    }
+    return "default port of " + kind;
   }
 
   void add_guards(GuardNames& names) const {
@@ -87,16 +104,29 @@ struct DraftedBlock {
   }
 };
 
+// Returns the guards of all servers in a block, by the names of the servers and by their ports.
+GuardNames guards_of_servers(const DraftedBlock& block) {
+  GuardNames names;
+  if (!block.is_server()) {
+    for (const DraftedBlock& inner : block.inner_blocks()) names.merge(guards_of_servers(inner));
+    return names;
+  }
+  if (!find_field(block.schema, nullptr, "tls")) return names;
+  block.add_guards(names);
+  if (const std::string port = block.port_name(); !port.empty())
+    DraftedBlock{port, block.kind, block.schema, block.draft, block.settings}.add_guards(names);
+  return names;
+}
+
 struct ServerReview {
   MergedSources& sources;
   std::string idle_authenticator;
-  GuardNames guards = {};
+  GuardNames guards = {};  // These are of all servers: two on other hosts may share a port.
 
   // Returns an empty text if the server may run as it is written.
   std::string reason_to_shut(const DraftedBlock& server) {
     GuardNames own;
     server.add_guards(own);
-    guards.insert(own.begin(), own.end());
     // The settings of Cloudflare's server are below `logs`.
     const bool is_incomplete =
         has_lost_base(&server.settings) || has_lost_base(server.settings.find("logs"));
@@ -104,12 +134,13 @@ struct ServerReview {
         has_lost_tls(server.settings))
       return "a reference for a whole section is empty";
     if (!sources.has_unfinished_source) return "";
-    const std::string prefix = server.name + ": ";
-    for (const std::string& former : sources.former_guards)
-      if (former.starts_with(prefix) && !own.contains(former))
-        return fmt::format("a source {} and {} is gone",
-                           sources.has_empty_source ? "is empty" : "ends without a value",
-                           former.substr(prefix.size()));
+    for (const std::string& prefix : {server.name + ": ", server.port_name() + ": "}) {
+      for (const std::string& former : sources.former_guards)
+        if (former.starts_with(prefix) && !guards.contains(former))
+          return fmt::format("a source {} and {} is gone",
+                             sources.has_empty_source ? "is empty" : "ends without a value",
+                             former.substr(prefix.size()));
+    }
     if (!sources.has_empty_source || idle_authenticator.empty() || !own.empty() ||
         !server.name.starts_with("receiver/") || !find_field(server.schema, nullptr, "auth"))
       return "";
@@ -118,8 +149,7 @@ struct ServerReview {
 
   // Returns false if a server can only be shut by leaving its receiver out.
   bool review(const DraftedBlock& block) {
-    const std::vector<const Field*> fields = flat_fields(block.schema.fields);
-    if (std::ranges::none_of(fields, &Field::is_listening_address)) {
+    if (!block.is_server()) {
       return std::ranges::all_of(block.inner_blocks(),
                                  [&](const DraftedBlock& inner) { return review(inner); });
     }
@@ -132,6 +162,7 @@ struct ServerReview {
         fmt::format("{} refuses every client, because {}; write {{}} for what is meant to be empty",
                     block.name, reason),
         block.settings.line);
+    const std::vector<const Field*> fields = flat_fields(block.schema.fields);
     const auto guard = std::ranges::find_if(fields, &Field::is_guard);
     if (guard == fields.end()) return false;
     if (has_lost_tls(block.settings)) block.draft.remove("tls");
@@ -146,18 +177,23 @@ GuardNames shut_where_guards_are_missing(std::vector<Component>& components,
                                          const CollectorConverter::Origins& origins,
                                          Catalogue catalogue, MergedSources& sources) {
   ServerReview servers{sources, find_idle_authenticator(sources.root, origins)};
-  if (sources.has_unfinished_source) servers.guards = sources.former_guards;
-  std::set<std::string> left_out;
+  std::vector<std::pair<std::string, DraftedBlock>> blocks;  // Each has the id of its component.
   for (Component& component : components) {
     const auto origin = origins.find(component.id());
     const Schema* schema = find_arguments(catalogue, component.name);
     if (origin == origins.end() || schema == nullptr) continue;
     const auto& [section, id] = origin->second;
-    if (!servers.review({fmt::format("{}/{}", name_of(section), id), *schema, component.arguments,
-                         *sources.root.find(key_of(section))->find(id)}))
-      left_out.insert(component.id());
+    const DraftedBlock block{fmt::format("{}/{}", name_of(section), id), component.name, *schema,
+                             component.arguments, *sources.root.find(key_of(section))->find(id)};
+    servers.guards.merge(guards_of_servers(block));
+    blocks.emplace_back(component.id(), block);
   }
+  std::set<std::string> left_out;
+  for (const auto& [id, block] : blocks)
+    if (!servers.review(block)) left_out.insert(id);
   std::erase_if(components, [&](const Component& each) { return left_out.contains(each.id()); });
+  if (sources.has_unfinished_source)
+    servers.guards.insert(sources.former_guards.begin(), sources.former_guards.end());
   return std::move(servers.guards);
 }
 
