@@ -5,11 +5,14 @@
 
 #include <fmt/format.h>
 
+#include "base/memory/memory_ceiling.h"
 #include "lsp/text_changes.h"
 #include "text/json/json_parser.h"
 
 namespace alloy::lsp {
 namespace {
+
+constexpr uint64_t request_bytes_max = uint64_t{1} << 30;
 
 struct Method {
   std::string_view name;
@@ -106,11 +109,17 @@ bool Server::work() {
   if (!waiting_.empty()) {
     const auto message = std::move(waiting_.front());
     waiting_.pop_front();
-    answer(*message);
+    const auto done = under_ceiling(request_bytes_max, [&] { answer(*message); });
+    if (done) return true;
+    if (const JsonValue id = find_inside(message->content, {"id"}); is_id(id))
+      respond(id, refuse(ErrorCode::request_failed, done.error().message()), message->scratch);
+    else
+      complain(done.error().message());
     return true;
   }
   if (!diagnosis_.has_work()) return false;
-  diagnosis_.work();
+  if (const auto done = under_ceiling(request_bytes_max, [&] { diagnosis_.work(); }); !done)
+    complain("a configuration isn't checked: " + done.error().message());
   return true;
 }
 

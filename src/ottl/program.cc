@@ -196,12 +196,7 @@ Result<> Group::run(Context& context, ErrorMode mode, Tally& tally) const {
 Result<> Group::run_statements(Context& context, ErrorMode mode, Tally& tally) const {
   KeyIndex* const keys = context.keys;
   const auto counts = tally.counts_of(*this).subspan(conditions_.size());
-  // The budget of a batch is only asked between its items, and each statement can double a value.
-  constexpr size_t item_bytes_max = 256 << 20;
-  const size_t scratch_max = context.scratch.bytes() + item_bytes_max;
   for (size_t i = 0; i < statements_.size(); ++i) {
-    if (context.scratch.bytes() > scratch_max)
-      return fail("the statements take more than 256 MiB for one item", ErrorKind::invalid);
     const Compiled& each = statements_[i];
     Result<bool> holds = each.condition ? is_true(*each.condition, context) : true;
     if (holds && *holds) {

@@ -1,9 +1,12 @@
 #include "app/commands/command.h"
 
 #include <algorithm>
+#include <cstdlib>
+#include <optional>
 
 #include <fmt/format.h>
 
+#include "app/commands/command_watchdog.h"
 #include "base/formats/closest_name.h"
 #include "base/text.h"
 
@@ -71,6 +74,13 @@ Result<int> run(const Command& root, Command command, const FoundCommand& found,
   }
   TRY(check_count(command.arguments, arguments.size()));
   TRY(command.flags.check_required());
+  std::optional<CommandWatchdog> watchdog;
+  if (!command.is_long_running) {
+    watchdog.emplace([&](const std::string& reason) {
+      console.err(fmt::format("Error: {}\n", reason));
+      std::_Exit(command.status_without_memory);
+    });
+  }
   return command.run({console, std::move(arguments), root, command, found.path});
 }
 

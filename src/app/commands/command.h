@@ -49,6 +49,9 @@ struct Command {
   bool parses_flags = true;     // No: every argument is passed on as it is.
   bool usage_on_error = false;  // Prints the usage behind an error.
   std::string version;          // Printed by --version; only set for the root command.
+  // Other commands end when they take too much memory (command_watchdog.h), with this status.
+  bool is_long_running = false;
+  int status_without_memory = 1;
 
   std::string_view name() const { return std::string_view(use).substr(0, use.find(' ')); }
   bool is_called(std::string_view word) const;

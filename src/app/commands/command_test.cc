@@ -124,6 +124,17 @@ TEST_CASE("completion proposes commands, flags and the values of flags") {
   CHECK(execute({"__complete", "run", ""}).out == ":0\n");
 }
 
+TEST_CASE("only the commands that serve or send are without the watchdog of memory") {
+  std::vector<std::string_view> exempt;
+  const Command root = root_command("alloy");
+  const auto visit = [&](this const auto& self, const Command& command) -> void {
+    if (command.is_long_running) exempt.push_back(command.name());
+    for (const Command& inner : command.subcommands) self(inner);
+  };
+  visit(root);
+  CHECK(exempt == std::vector<std::string_view>{"lsp", "otel", "run", "send"});
+}
+
 TEST_CASE("a completion script names the program it completes") {
   const auto outcome = execute({"completion", "bash"});
   CHECK(outcome.status == 0);

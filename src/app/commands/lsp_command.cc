@@ -128,7 +128,8 @@ Command lsp_command() {
           "diagnostics while typing, completion, documentation, definitions and formatting.",
       .flags = std::move(flags),
       .arguments = {0, 0},
-      .run = [options](const Invocation& call) { return run_server(*options, call.console); }};
+      .run = [options](const Invocation& call) { return run_server(*options, call.console); },
+      .is_long_running = true};
 }
 
 }  // namespace alloy::app

@@ -242,7 +242,8 @@ Command otel_command(const std::string& name) {
           .run = [options](const Invocation& call) { return run_collector(*options, call); },
           .subcommands = {otel_components_command(), otel_gates_command(), otel_print_command(),
                           otel_validate_command()},
-          .version = version_text(name)};
+          .version = version_text(name),
+          .is_long_running = true};
 }
 
 }  // namespace alloy::app

@@ -26,7 +26,8 @@ Command run_command() {
               "that\ncan't be loaded then leaves the running one as it is.",
           .flags = run_flags(*options),
           .arguments = {1, 1},
-          .run = [options](const Invocation& call) { return run(*options, call); }};
+          .run = [options](const Invocation& call) { return run(*options, call); },
+          .is_long_running = true};
 }
 
 }  // namespace alloy::app

@@ -62,7 +62,8 @@ Command test_command() {
               "process.\n\nExits with 0 if all tests pass, with 1 if one fails, and with 2 if a "
               "file can't be tested.",
           .flags = std::move(flags),
-          .run = [options](const Invocation& call) { return run_test_command(*options, call); }};
+          .run = [options](const Invocation& call) { return run_test_command(*options, call); },
+          .status_without_memory = 2};
 }
 
 }  // namespace alloy::app

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/memory/memory_ceiling.h"
+#include "base/memory/memory_limit.h"
 #include "base/text.h"
 #include "net/url.h"
 
@@ -13,6 +15,14 @@ net::ServerResponse redirect_to(std::string path, std::string_view query) {
   net::ServerResponse response{.status = 301};
   response.headers.set("Location", std::move(path));
   return response;
+}
+
+// Many handlers make their whole answer during the call. A page may copy what the program holds.
+Task<net::ServerResponse> begin_answer(const net::Handler& handler, net::ServerRequest request) {
+  constexpr uint64_t handler_bytes_base = uint64_t{1} << 30;
+  auto answer = under_ceiling(handler_bytes_base + resident_bytes(),
+                              [&] { return handler(std::move(request)); });
+  return answer ? *std::move(answer) : ready(net::text_response(500, answer.error().message()));
 }
 
 }  // namespace
@@ -38,7 +48,7 @@ Task<net::ServerResponse> HttpRouter::handle(net::ServerRequest request) const {
     return ready(redirect_to(std::move(clean), request.query));
   for (const Route& route : routes_) {
     if (!route.matches(request.path)) continue;
-    if (route.allows(request.method)) return route.handler(std::move(request));
+    if (route.allows(request.method)) return begin_answer(route.handler, std::move(request));
     if (wrong_method_ == WrongMethod::refused) return ready({.status = 405});
   }
   return ready(page_not_found());

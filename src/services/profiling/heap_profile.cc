@@ -6,11 +6,13 @@
 #include <cmath>
 #include <cstdlib>
 #include <execinfo.h>
+#include <malloc.h>
 #include <mutex>
 #include <new>
 #include <unordered_map>
 #include <utility>
 
+#include "base/memory/memory_ceiling.h"
 #include "services/profiling/pprof_profile.h"
 
 namespace alloy {
@@ -164,8 +166,12 @@ std::string heap_profile() {
 #if !__has_feature(address_sanitizer) && !__has_feature(thread_sanitizer)
 
 void* operator new(size_t bytes) {
+  using alloy::MemoryCeiling;
+  const bool has_ceiling = MemoryCeiling::is_set();
+  if (has_ceiling && !alloy::thread_state.is_sampling) MemoryCeiling::require(bytes);
   void* memory = std::malloc(bytes > 0 ? bytes : 1);
   if (memory == nullptr) throw std::bad_alloc();
+  if (has_ceiling) MemoryCeiling::count(static_cast<int64_t>(::malloc_usable_size(memory)));
   if ((alloy::thread_state.bytes_left -= static_cast<int64_t>(bytes)) < 0) [[unlikely]]
     alloy::take_sample(memory, bytes);
   return memory;
@@ -174,6 +180,8 @@ void* operator new(size_t bytes) {
 void operator delete(void* memory) noexcept {
   if (alloy::filter.may_have(memory)) [[unlikely]]
     alloy::forget_sample(memory);
+  if (alloy::MemoryCeiling::is_set())
+    alloy::MemoryCeiling::count(-static_cast<int64_t>(::malloc_usable_size(memory)));
   std::free(memory);
 }
 

@@ -1,6 +1,7 @@
 // Measures where the process has allocated its memory. About one allocation per 512 KiB from
 // operator new is remembered with its stack until it is freed. Linking this file replaces operator
-// new and delete in the whole program, except with sanitizers, which have their own.
+// new and delete in the whole program, except with sanitizers, which have their own. These
+// two also keep the ceilings of base/memory/memory_ceiling.h.
 #pragma once
 
 #include <string>

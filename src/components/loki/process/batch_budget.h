@@ -22,6 +22,7 @@ class BatchBudget {
 
   void begin_batch() {
     charged_ = 0;
+    batch_begin_ = taken();
     batch_end_ = line_end_ = taken() + batch_bytes_base;
   }
   // A line brings its own share, and gets less than half of the rest. Lines that are too costly
@@ -36,6 +37,9 @@ class BatchBudget {
   // Text that is only compared or hashed takes time, but no memory.
   void charge_reading(size_t bytes) { charged_ += bytes / 8; }
   bool is_exceeded() const { return taken() > line_end_; }
+  void spend_line() { charged_ += line_end_ + 1 - std::min(line_end_ + 1, taken()); }
+  // A stage that doesn't ask, or takes other memory than the scratch, is ended at this much.
+  size_t ceiling_bytes() const { return 2 * (batch_end_ - batch_begin_); }
 
  private:
   static constexpr size_t empty_line_bytes = 16;
@@ -44,6 +48,7 @@ class BatchBudget {
 
   const Scratch& scratch_;
   size_t charged_ = 0;
+  size_t batch_begin_ = 0;
   size_t batch_end_ = 0;
   size_t line_end_ = 0;
 };

@@ -11,6 +11,7 @@
 
 #include "base/log.h"
 #include "base/memory/memory_budget.h"
+#include "base/memory/memory_ceiling.h"
 #include "base/metrics.h"
 #include "components/loki/process/run.h"
 #include "text/template/allowance.h"
@@ -60,7 +61,11 @@ class Stage {
 
   void accept(Line& line, Run& run) {
     ++in_;
-    if (!run.budget.is_exceeded()) return process(line, run);
+    if (!run.budget.is_exceeded()) {
+      // Each stage has its own, so that a line which fails leaves the stages before it in order.
+      if (under_ceiling(run.budget.ceiling_bytes(), [&] { process(line, run); })) return;
+      run.budget.spend_line();
+    }
     ++run.too_costly;
     note_drop("the stages before it made too much of the line");
   }

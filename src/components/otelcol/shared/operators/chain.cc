@@ -35,6 +35,7 @@ std::vector<size_t> sort_by_outputs(const std::vector<std::vector<size_t>>& outp
 Result<std::unique_ptr<Chain>> Chain::create(const OperatorList& settings,
                                              const OperatorContext& around) {
   auto chain = std::make_unique<Chain>();
+  chain->logger_ = around.logger;
   for (const auto& each : settings) {
     std::vector<Object::Member> members;
     for (const auto& [key, value] : each) members.push_back({key, value});
@@ -101,12 +102,30 @@ void Chain::process(std::span<Entry> entries, Batch& batch) {
   }
   std::unique_lock lock(mutex_, std::defer_lock);
   if (has_state_) lock.lock();
-  for (Entry& entry : entries) operators_.front()->process(entry, batch);
+  constexpr size_t operators_growth_max = 64;
+  batch.bytes_max = batch.scratch.bytes() + Batch::operators_bytes_base;
+  for (Entry& entry : entries) {
+    const bool has_text = entry.body.is(AnyKind::text) || entry.body.is(AnyKind::bytes);
+    const size_t text_bytes = has_text ? entry.body.as_text().size() : 0;
+    batch.bytes_max += operators_growth_max * (sizeof(Entry) + text_bytes);
+    Operator::pass(operators_.front().get(), entry, batch);
+  }
+  report_too_large(batch);
 }
 
 void Chain::flush(SteadyTime now, Batch& batch) {
   const std::lock_guard lock(mutex_);
+  batch.bytes_max = batch.scratch.bytes() + Batch::operators_bytes_base;
   for (Operator* each : in_order_) each->flush(now, batch);
+  report_too_large(batch);
+}
+
+void Chain::report_too_large(Batch& batch) const {
+  if (batch.too_large == 0) return;
+  logger_.error(
+      "dropped records: the operators may take 512 MiB for a batch, plus 64 times its size, "
+      "and half of what is left for one record",
+      {{"records", std::exchange(batch.too_large, 0)}});
 }
 
 void Chain::take_over(Chain& former) {

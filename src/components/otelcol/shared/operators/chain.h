@@ -35,7 +35,9 @@ class Chain {
  private:
   Result<> name_operators();
   Result<> connect();
+  void report_too_large(Batch& batch) const;
 
+  Logger logger_;
   std::vector<OperatorPointer> operators_;
   std::vector<Operator*> in_order_;  // Each before those that it outputs to.
   bool has_state_ = false;

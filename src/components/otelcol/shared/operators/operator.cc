@@ -2,10 +2,48 @@
 
 #include <fmt/format.h>
 
+#include "base/memory/memory_ceiling.h"
 #include "components/otelcol/shared/operators/operator_failures.h"
 #include "components/otelcol/shared/operators/operator_types.h"
 
 namespace alloy::otelcol::operators {
+namespace {
+
+size_t text_bytes_in(const AnyValue& value);
+
+size_t text_bytes_in(const Attributes& map) {
+  size_t bytes = 0;
+  for (const otlp::KeyValue& each : map) bytes += each.key.size() + text_bytes_in(each.value);
+  return bytes;
+}
+
+size_t text_bytes_in(const AnyValue& value) {
+  if (value.is(AnyKind::text) || value.is(AnyKind::bytes)) return value.as_text().size();
+  if (value.is(AnyKind::map)) return text_bytes_in(value.as_map());
+  size_t bytes = 0;
+  if (value.is(AnyKind::array))
+    for (const AnyValue& each : value.as_array()) bytes += text_bytes_in(each);
+  return bytes;
+}
+
+}  // namespace
+
+void Operator::pass(Operator* next, Entry& entry, Batch& batch) {
+  const size_t room = (batch.bytes_max - std::min(batch.bytes_max, batch.scratch.bytes())) / 2;
+  if (next != nullptr) {
+    if (under_ceiling(room, [&] { next->process(entry, batch); })) return;
+  } else {
+    // Copies share their texts, and only take memory when the batch is encoded.
+    const size_t bytes =
+        text_bytes_in(entry.body) + text_bytes_in(entry.attributes) + text_bytes_in(entry.resource);
+    if (bytes <= room) {
+      batch.bytes_max -= bytes;
+      return batch.entries.push_back(entry);
+    }
+  }
+  ++batch.dropped;
+  ++batch.too_large;
+}
 
 Transformer::Transformer(Settings& settings, std::string_view type, const OperatorContext& around)
     : Operator(settings, type), around_(around) {

@@ -30,6 +30,9 @@ struct Batch {
   std::vector<DeliveryPointer> released;
   size_t dropped = 0;                             // Because an operator failed.
   std::vector<std::shared_ptr<const void>> kept;  // Texts of entries may lie in them.
+  static constexpr size_t operators_bytes_base = size_t{512} << 20;
+  size_t bytes_max = operators_bytes_base;  // It limits the scratch and the finished texts.
+  size_t too_large = 0;                     // These are among the dropped, and not logged yet.
 };
 
 class Operator {
@@ -57,6 +60,9 @@ class Operator {
   }
   // In the order of outputs(); null: out of the chain.
   virtual void connect(std::span<Operator* const> next) { next_.assign(next.begin(), next.end()); }
+  // Gives a record to an operator, or out of the chain. A record that takes more than half of the
+  // memory that is left for the batch is dropped.
+  static void pass(Operator* next, Entry& entry, Batch& batch);
 
  protected:
   // Takes from the settings what all operators have.
@@ -69,9 +75,6 @@ class Operator {
       pass(next_[i], copy, batch);
     }
     pass(next_.back(), entry, batch);
-  }
-  static void pass(Operator* next, Entry& entry, Batch& batch) {
-    next ? next->process(entry, batch) : void(batch.entries.push_back(entry));
   }
 
  private:

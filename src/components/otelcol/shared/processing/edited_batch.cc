@@ -3,6 +3,7 @@
 #include <functional>
 #include <utility>
 
+#include "base/memory/memory_ceiling.h"
 #include "components/otelcol/shared/processing/data_error.h"
 
 namespace alloy::otelcol {
@@ -54,10 +55,15 @@ Result<> EditedBatch::visit(ottl::Level level, const ottl::Telemetry::Visit& vis
     if (budget_.is_exceeded()) TRY(budget_.check());
     return visit(item);
   };
-  const auto visited = telemetry_.visit(level, context, std::cref(within_budget), hollow, used);
+  // The budget is only asked between items, and the work on one of them can multiply too.
+  const size_t bytes_max = 2 * scratch_max - std::min(scratch().bytes(), scratch_max);
+  const auto visited = under_ceiling(bytes_max, [&] {
+    return telemetry_.visit(level, context, std::cref(within_budget), hollow, used);
+  });
+  if (!visited) budget_.add_bytes(bytes_max);
   if (scratch().bytes() > scratch_max) budget_.add_bytes(scratch().bytes());
   TRY(budget_.check());
-  if (!visited) return data_error(batch_, visited.error().message());
+  if (!*visited) return data_error(batch_, visited->error().message());
   return {};
 }
 

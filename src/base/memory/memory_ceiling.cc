@@ -1,0 +1,27 @@
+#include "base/memory/memory_ceiling.h"
+
+#include <exception>
+
+#include <fmt/format.h>
+
+namespace alloy {
+
+Error MemoryCeiling::refusal(uint64_t bytes_max) {
+  return Error(fmt::format("the work takes more than {} MiB of memory", bytes_max >> 20),
+               ErrorKind::invalid);
+}
+
+// Destructors and libraries make small allocations in places that no exception may leave. So these
+// have a reserve, and nearly all work fails where a text, a list or an arena grows.
+void MemoryCeiling::refuse(size_t bytes) {
+  constexpr size_t small_bytes_max = 32 << 10;
+  constexpr int64_t reserve_bytes = 16 << 20;
+  constexpr int64_t reporting_bytes = 1 << 20;
+  if (std::uncaught_exceptions() > 0) return;
+  if (bytes <= small_bytes_max && held_ <= end_ + reserve_bytes) return;
+  // The work may keep its memory, and the code that catches this needs a little too.
+  end_ = std::max(end_, held_ - reserve_bytes + reporting_bytes);
+  throw Reached();
+}
+
+}  // namespace alloy
