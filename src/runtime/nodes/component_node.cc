@@ -4,6 +4,7 @@
 #include "component/role.h"
 #include "net/socket/stopping_servers.h"
 #include "net/socket/system_error.h"
+#include "runtime/nodes/apply_arguments.h"
 #include "runtime/reload/preparation.h"
 #include "schema/decode.h"
 #include "schema/encode.h"
@@ -13,15 +14,6 @@
 
 namespace alloy::runtime {
 namespace {
-
-// Lets no exception of a component or of a library below it out.
-Task<Result<>> apply(Component* component, std::shared_ptr<const void> arguments) {
-  try {
-    co_return co_await component->apply(std::move(arguments));
-  } catch (const std::exception& thrown) {
-    co_return fail(thrown.what());
-  }
-}
 
 Outcome outcome_of(std::string_view doing, const Result<>& result) {
   if (result) return {};
@@ -184,10 +176,13 @@ Task<> ComponentNode::build_copy(Environment* copies) const {
 
 Task<Result<>> ComponentNode::apply_to(Instance* instance, Arguments arguments) {
   Component* const component = instance->component.get();
-  if (!is_running_) return apply(component, std::move(arguments));
+  const Preparation* const preparation = environment_.preparation;
+  const bool is_plan = preparation != nullptr && preparation->committing == nullptr;
+  auto applying = apply_arguments(component, std::move(arguments),
+                                  is_plan ? preparation->resident_bytes_before : resident_bytes());
+  if (!is_running_) return applying;
   // A running component may be in the middle of something on its strand.
-  return boost::asio::co_spawn(strand_, apply(component, std::move(arguments)),
-                               boost::asio::use_awaitable);
+  return boost::asio::co_spawn(strand_, std::move(applying), boost::asio::use_awaitable);
 }
 
 Task<Result<>> ComponentNode::build_instance(Arguments arguments) {
