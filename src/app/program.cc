@@ -231,8 +231,7 @@ class Program {
              configuration_api_.add_routes(router, api, validation_, clients_);
              cost::add_routes(router, api, cost_meter_, cluster_costs_, clients_);
              add_trial_routes(router, api, series_, clients_);
-             add_refused_route(router, api, options_.storage_path, executor_.blocking(),
-                               masking(references_));
+             add_refused_route(router, api, options_.storage_path, clients_, masking(references_));
              plan::add_routes(router, clients_,
                               {controller_, schema_of_block, validation_, options_.storage_path,
                                executor_, stored_data_, references_});

@@ -168,7 +168,7 @@ class CostlyWork(Story):
         body = json.dumps({"resourceLogs": [{"scopeLogs": [{"logRecords": [record]}]}]}).encode()
         self.assertEqual(eventually(lambda: post(port, "/v1/logs", body, {"Content-Type": "application/json"})), 200)
 
-    def test_a_page_that_repeats_a_long_label_meets_the_limit_of_answers(self):
+    def test_a_page_that_repeats_a_long_label_is_made_while_it_is_read(self):
         target = self.enter(CountingTarget(series=3000))
         config = ('locals { long = string.format("%0999999d", 1) }\n'
                   'discovery.relabel "steps" {\ntargets = [{b = locals.long}]\ndynamic "rule" {\nfor_each = range(2000)\n'
@@ -181,10 +181,13 @@ class CostlyWork(Story):
         for method, path in (("GET", "discovery/steps?component=discovery.relabel.steps&index=0"), ("GET", "discovery"),
                              ("GET", "components/discovery.relabel.list?with=values"),
                              ("POST", f"targets/fetch?component=prometheus.scrape.s&target={key}")):
-            with self.subTest(path), self.assertRaises(urllib.error.HTTPError) as refusal:
-                urllib.request.urlopen(urllib.request.Request(alloy.url(f"/api/v1/{path}"), method=method), timeout=60 * BUSY)
-            self.assertIn(b"the answer would have more than 128 MiB", refusal.exception.read())
-        self.assertLess(peak_bytes(alloy.child.pid), 1200 << 20)
+            request = urllib.request.Request(alloy.url(f"/api/v1/{path}"), method=method)
+            with self.subTest(path), urllib.request.urlopen(request, timeout=60 * BUSY) as page:
+                self.assertEqual(len(page.read(3_000_000)), 3_000_000)
+        shown = json.loads(http(alloy.url("/api/v1/discovery?limit=3"))[1])["list"]
+        self.assertEqual([len(item["after"]["b"]) for item in shown["items"]], [999_999] * 3)
+        self.assertEqual(shown["total"], 71)
+        self.assertLess(peak_bytes(alloy.child.pid), 400 << 20)
 
     def test_the_lines_of_a_test_do_not_repeat_their_labels_without_limit(self):
         (self.folder / "a.alloy").write_text('loki.echo "e" { }')

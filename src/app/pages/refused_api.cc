@@ -1,6 +1,5 @@
 #include "app/pages/refused_api.h"
 
-#include <boost/asio/strand.hpp>
 #include <fmt/format.h>
 
 #include "app/storage/component_folders.h"
@@ -42,30 +41,24 @@ net::ServerResponse list_refused(const std::string& storage_path, const pages::L
     for (RefusedGroup& group : *groups) rows.push_back({component, std::move(group)});
   }
   pages::JsonWriter json;
-  pages::write_list(json, rows, query, searched_text_of, write_refused_row);
-  return pages::json_answer(json);
-}
-
-Task<net::ServerResponse> answer_refused(std::string storage_path, AnyExecutor turns,
-                                         std::function<std::string(std::string)> restate,
-                                         net::ServerRequest request) {
-  const auto query = pages::ListQuery::parse(request.query, std::move(restate));
-  if (!query) co_return pages::error_answer(400, query.error().message());
-  co_return co_await run_blocking(turns, [&] { return list_refused(storage_path, *query); });
+  pages::write_list(json, rows, query, searched_text_of,
+                    [](pages::JsonWriter& out, const RefusedRow& row) {
+                      pages::write_later(out, row, write_refused_row);
+                    });
+  return pages::json_answer(json, query.stop);
 }
 
 }  // namespace
 
 void add_refused_route(HttpRouter& router, const std::string& api, std::string storage_path,
-                       const AnyExecutor& blocking,
+                       const pages::ClientEvaluations& clients,
                        std::function<std::string(std::string)> restate) {
-  // Clients take turns, so that many of them don't read more of the disk at a time than one.
-  router.add(api + "refused",
-             [restate = std::move(restate), path = std::move(storage_path),
-              turns = AnyExecutor(boost::asio::make_strand(blocking))](net::ServerRequest request) {
-               return answer_refused(path, turns, restate, std::move(request));
-             },
-             {"GET"});
+  const auto answer = [restate = std::move(restate), path = std::move(storage_path)](
+                          const net::ServerRequest& request, const StopToken& stop) {
+    const auto query = pages::ListQuery::parse(request.query, restate, stop);
+    return query ? list_refused(path, *query) : pages::error_answer(400, query.error().message());
+  };
+  router.add(api + "refused", clients.page(answer), {"GET"});
 }
 
 }  // namespace alloy::app

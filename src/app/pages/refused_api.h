@@ -3,14 +3,14 @@
 
 #include <string>
 
-#include "base/executor.h"
 #include "services/http/http_router.h"
+#include "services/pages/client_evaluations.h"
 
 namespace alloy::app {
 
-// Adds the route below `api`, which ends with a slash. The folders are read on `blocking`.
+// Adds the route below `api`, which ends with a slash.
 void add_refused_route(HttpRouter& router, const std::string& api, std::string storage_path,
-                       const AnyExecutor& blocking,
+                       const pages::ClientEvaluations& clients,
                        std::function<std::string(std::string)> restate);
 
 }  // namespace alloy::app

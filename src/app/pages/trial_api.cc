@@ -132,7 +132,7 @@ Result<std::string> try_rules(std::string_view body, EvaluationBudget& budget) {
     if (bytes > labels_bytes_max || !budget.look())
       return fail("this is too much to try at once: take fewer rules or shorter labels");
     const pages::RuleStep step =
-        pages::RelabelTrace(RelabelRules({rule}), LabelNameRules::utf8).steps(labels).front();
+        pages::RelabelTrace(RelabelRules({rule}), LabelNameRules::utf8).step(0, labels);
     json.open('{').key("rule").text(pages::describe_rule(rule));
     json.key("dropped").flag(step.is_dropped).key("labels");
     write_labels(json, step.labels);

@@ -7,7 +7,9 @@
 #include <fmt/format.h>
 
 #include "base/ascii.h"
+#include "base/memory/memory_ceiling.h"
 #include "base/text.h"
+#include "services/http/served_page.h"
 
 namespace alloy::pages {
 namespace {
@@ -17,15 +19,32 @@ constexpr size_t limit_max = 1000;
 constexpr ptrdiff_t search_words_max = 32;
 constexpr size_t search_bytes_max = 2 << 10;
 
+Result<std::string> next_piece_of(JsonWriter& json, const StopToken& stop) {
+  if (stop.stop_requested()) return fail("the request was stopped");
+  // Only the first pieces are made under the ceiling of the request.
+  TRY(std::string piece, under_ceiling(4 * JsonWriter::bytes_max, [&] { return json.take(); }));
+  if (piece.size() <= JsonWriter::bytes_max) return piece;
+  return fail("the answer, or one item of it, would have more than 128 MiB");
+}
+
 }  // namespace
 
-net::ServerResponse json_answer(JsonWriter& json) {
-  std::string body = json.take();
-  if (body.size() > JsonWriter::bytes_max)
-    return error_answer(500, "the answer would have more than 128 MiB");
-  return {.headers = {{"Content-Type", "application/json"}, {"Cache-Control", "no-store"}},
-          .body = std::move(body),
-          .compress = true};
+net::ServerResponse json_answer(JsonWriter& json, const StopToken& stop) {
+  net::ServerResponse response{.compress = true};
+  if (json.is_whole()) {
+    auto body = next_piece_of(json, stop);
+    if (!body) return error_answer(500, body.error().message());
+    response.body = *std::move(body);
+    response.headers.set("Content-Type", "application/json");
+  } else {
+    const auto rest = std::make_shared<JsonWriter>(std::move(json));
+    response = answer_in_pieces(
+        "application/json", [rest, stop] { return next_piece_of(*rest, stop); },
+        rest->kept_bytes());
+    if (response.status != 200) return error_answer(response.status, trim(response.body));
+  }
+  response.headers.set("Cache-Control", "no-store");
+  return response;
 }
 
 net::ServerResponse error_answer(int status, std::string_view message) {
@@ -57,8 +76,11 @@ Result<uint64_t> number_parameter(std::string_view query, std::string_view name,
 }
 
 Result<ListQuery> ListQuery::parse(std::string_view query,
-                                   std::function<std::string(std::string)> restate) {
-  ListQuery out{.words = query_parameter(query, "q").value_or(""), .restate = std::move(restate)};
+                                   std::function<std::string(std::string)> restate,
+                                   StopToken stop) {
+  ListQuery out{.words = query_parameter(query, "q").value_or(""),
+                .restate = std::move(restate),
+                .stop = std::move(stop)};
   if (out.words.size() > search_bytes_max || std::ranges::count(out.words, ' ') >= search_words_max)
     return fail("q can have 32 words and 2 KiB at most");
   std::ranges::transform(out.words, out.words.begin(), ascii::to_lower);

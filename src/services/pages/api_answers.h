@@ -13,7 +13,8 @@
 
 namespace alloy::pages {
 
-net::ServerResponse json_answer(JsonWriter& json);
+// The parts that are written later leave in pieces, as fast as the client reads and until `stop`.
+net::ServerResponse json_answer(JsonWriter& json, const StopToken& stop = {});
 // {"error": "…"}
 net::ServerResponse error_answer(int status, std::string_view message);
 // An answer that is there already, for a handler.
@@ -34,10 +35,13 @@ struct ListQuery {
   size_t limit = 100;
   // It changes the answer before it is shown. A search mustn't tell what it hides.
   std::function<std::string(std::string)> restate = nullptr;
+  // It ends the list early, so json_answer() needs it too.
+  StopToken stop = {};
 
   // Errors name the parameter.
   static Result<ListQuery> parse(std::string_view query,
-                                 std::function<std::string(std::string)> restate = nullptr);
+                                 std::function<std::string(std::string)> restate = nullptr,
+                                 StopToken stop = {});
 
   bool matches(std::string_view text) const;
 };
@@ -50,11 +54,21 @@ void write_list(JsonWriter& json, const List& list, const ListQuery& query, Text
   size_t total = 0;
   json.open('{').key("items").open('[');
   for (const auto& item : list) {
+    if (query.stop.stop_requested()) break;
     if (!query.words.empty() && !query.matches(text_of(item))) continue;
     if (total >= query.offset && total - query.offset < query.limit) write(json, item);
     ++total;
   }
   json.close(']').key("offset").count(query.offset).key("total").count(total).close('}');
+}
+
+// Lets `write` write its own copy of the item when the client has read what comes before it.
+template <class Item, class Write>
+void write_later(JsonWriter& json, Item item, Write write) {
+  json.later([item = std::move(item), write = std::move(write)](JsonWriter& out) {
+    write(out, item);
+    return false;
+  });
 }
 
 }  // namespace alloy::pages

@@ -5,6 +5,8 @@
 #include <boost/asio/strand.hpp>
 #include <boost/asio/this_coro.hpp>
 
+#include "base/memory/memory_ceiling.h"
+#include "base/memory/memory_limit.h"
 #include "net/http/server/peer_watch.h"
 #include "services/pages/api_answers.h"
 
@@ -29,9 +31,23 @@ struct EvaluatingRoute {
   }
 };
 
-Task<> stop_when_client_leaves(const net::ServerRequest* request, StopSource stop) {
-  while (co_await sleep_for(100ms, stop.get_token()) == Wake::elapsed)
+Task<> stop_when_client_leaves(const net::ServerRequest* request, Duration patience,
+                               StopToken answered, StopSource stop) {
+  if (patience > 0s) co_await sleep_for(patience, answered);
+  while (co_await sleep_for(100ms, answered) == Wake::elapsed)
     if (net::has_client_left(*request)) stop.request_stop();
+}
+
+net::ServerResponse answer_under_ceiling(const std::function<net::ServerResponse()>& work) {
+  // A page may copy what the program holds.
+  constexpr uint64_t answering_bytes_base = uint64_t{512} << 20;
+  // The caller has tasks to wait for, so the failure of an allocation can't be left to the server.
+  try {
+    auto response = under_ceiling(answering_bytes_base + resident_bytes(), std::cref(work));
+    return response ? *std::move(response) : error_answer(500, response.error().message());
+  } catch (const std::bad_alloc&) {
+    return error_answer(503, "short of memory, try again later");
+  }
 }
 
 Task<net::ServerResponse> evaluate_request(std::shared_ptr<const EvaluatingRoute> route,
@@ -47,7 +63,7 @@ Task<net::ServerResponse> evaluate_request(std::shared_ptr<const EvaluatingRoute
 }
 
 struct PageRoute {
-  std::function<net::ServerResponse(const net::ServerRequest&)> answer;
+  ClientEvaluations::Page answer;
   AnyExecutor turns;
   StopToken program_stop;
   mutable std::atomic<int> waiting = 0;
@@ -56,41 +72,41 @@ struct PageRoute {
 Task<net::ServerResponse> show_page(std::shared_ptr<const PageRoute> route,
                                     net::ServerRequest request) {
   // Some clients close their side once they have asked. They look as if they had left, and only
-  // a crowd is worth that mistake.
-  const bool is_crowded = route->waiting++ > 0;
+  // a crowd or long work is worth that mistake.
+  const Duration patience = route->waiting++ > 0 ? 0s : 2s;
   const auto work = [&](const StopToken& stop) {
     --route->waiting;
-    if (route->program_stop.stop_requested() || (is_crowded && stop.stop_requested()))
-      return error_answer(503, "the request was stopped");
-    return route->answer(request);
+    if (stop.stop_requested()) return error_answer(503, "the request was stopped");
+    return route->answer(request, stop);
   };
-  co_return co_await answer_in_turn(route->turns, &request, route->program_stop, work);
+  co_return co_await answer_in_turn(route->turns, &request, route->program_stop, work, patience);
 }
 
 }  // namespace
 
-Task<net::ServerResponse> answer_in_turn(
-    AnyExecutor turns, const net::ServerRequest* request, StopToken program_stop,
-    std::function<net::ServerResponse(const StopToken&)> work) {
+Task<net::ServerResponse> answer_in_turn(AnyExecutor turns, const net::ServerRequest* request,
+                                         StopToken program_stop,
+                                         std::function<net::ServerResponse(const StopToken&)> work,
+                                         Duration patience) {
   StopSource stop;
-  const std::stop_callback on_end(program_stop, [&] { stop.request_stop(); });
+  const auto on_end = std::make_shared<std::stop_callback<std::function<void()>>>(
+      program_stop, [stop]() mutable { stop.request_stop(); });
+  StopSource answered;
   TaskGroup watching(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
-  watching.spawn(stop_when_client_leaves(request, stop));
-  net::ServerResponse response = co_await run_blocking(turns, [&] {
-    // The group must be waited for, so the failure of an allocation can't be left to the server.
-    try {
-      return work(stop.get_token());
-    } catch (const std::bad_alloc&) {
-      return error_answer(503, "short of memory, try again later");
-    }
-  });
-  stop.request_stop();
+  watching.spawn(stop_when_client_leaves(request, patience, answered.get_token(), stop));
+  net::ServerResponse response = co_await run_blocking(
+      turns, [&] { return answer_under_ceiling([&] { return work(stop.get_token()); }); });
+  answered.request_stop();
   co_await watching.join();
+  // Further pieces end with the program too. Writing them fails by itself if the client has left.
+  if (response.stream) {
+    response.stream = [on_end, stream = std::move(response.stream)](
+                          std::shared_ptr<net::BodyWriter> out) { return stream(std::move(out)); };
+  }
   co_return response;
 }
 
-net::Handler ClientEvaluations::page(
-    std::function<net::ServerResponse(const net::ServerRequest&)> answer) const {
+net::Handler ClientEvaluations::page(Page answer) const {
   const auto route = std::make_shared<const PageRoute>(
       std::move(answer), boost::asio::make_strand(blocking), program_stop);
   return [route](net::ServerRequest request) { return show_page(route, std::move(request)); };

@@ -15,11 +15,13 @@ namespace alloy::pages {
 // For a few blocks or a selector.
 inline constexpr EvaluationLimits snippet_limits = {.steps = 1'000'000, .bytes = 16 << 20};
 
-// Runs `work` on `turns`, a strand for blocking work. Its stop is requested when the client leaves
-// or the program stops, also while it waits for its turn. The request must outlive the task.
+// Runs `work` on `turns`, a strand for blocking work, under a ceiling of memory. Its stop is
+// requested when the program stops, or when the client has left and `patience` is over, also while
+// it waits for its turn. The request must outlive the task.
 Task<net::ServerResponse> answer_in_turn(AnyExecutor turns, const net::ServerRequest* request,
                                          StopToken program_stop,
-                                         std::function<net::ServerResponse(const StopToken&)> work);
+                                         std::function<net::ServerResponse(const StopToken&)> work,
+                                         Duration patience = {});
 
 struct ClientEvaluations {
   AnyExecutor blocking;
@@ -47,7 +49,8 @@ struct ClientEvaluations {
 
   // This is for a page that takes no text, but whose work grows with the configuration. Its
   // requests take turns too, and one whose client has left while it waited isn't begun.
-  net::Handler page(std::function<net::ServerResponse(const net::ServerRequest&)> answer) const;
+  using Page = std::function<net::ServerResponse(const net::ServerRequest&, const StopToken&)>;
+  net::Handler page(Page answer) const;
 };
 
 }  // namespace alloy::pages

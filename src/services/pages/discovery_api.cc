@@ -1,6 +1,7 @@
 #include "services/pages/discovery_api.h"
 
 #include <algorithm>
+#include <functional>
 
 #include <fmt/format.h>
 
@@ -29,12 +30,9 @@ struct Finder {
   std::string id;
   TargetList targets;         // Before its rules, if it has any.
   RelabelRulesPointer rules;  // Null: it only finds.
-
-  const RelabelRules& rules_or_none() const {
-    static const RelabelRules none;
-    return rules ? *rules : none;
-  }
+  RelabelTrace trace;
 };
+using FinderPointer = std::shared_ptr<const Finder>;
 
 bool is_relabelled(const ComponentInfo& info) {
   return std::ranges::any_of(info.data_flow_edges_to, [](std::string_view to) {
@@ -43,8 +41,9 @@ bool is_relabelled(const ComponentInfo& info) {
 }
 
 // Targets that another component relabels are shown there.
-std::vector<Finder> find_finders(const DiscoveryApi& api, std::string_view only) {
-  std::vector<Finder> finders;
+std::vector<FinderPointer> find_finders(const DiscoveryApi& api, std::string_view only) {
+  static const RelabelRules no_rules;
+  std::vector<FinderPointer> finders;
   const auto state = api.watch.look();
   for (const ComponentState& component : state->components) {
     const ComponentInfo& info = component.info;
@@ -56,32 +55,39 @@ std::vector<Finder> find_finders(const DiscoveryApi& api, std::string_view only)
     const ComponentDirectory* directory = api.directory_of(component.id);
     const auto values = directory == nullptr ? std::nullopt : directory->values_of(component.id);
     if (!values) continue;
-    finders.push_back({component.id,
-                       targets_in(has_rules ? values->arguments : values->exports, "targets"),
-                       has_rules ? exported_rules(values->exports) : nullptr});
+    const RelabelRulesPointer rules = has_rules ? exported_rules(values->exports) : nullptr;
+    finders.push_back(std::make_shared<const Finder>(
+        component.id, targets_in(has_rules ? values->arguments : values->exports, "targets"), rules,
+        RelabelTrace(rules ? *rules : no_rules, LabelNameRules::utf8)));
   }
   std::ranges::sort(finders, {}, &Finder::id);
   return finders;
 }
 
 struct Found {
-  const Finder* finder;
+  FinderPointer finder;
   size_t index;
-  std::optional<size_t> rule;  // The rule that dropped it.
-  LabelSet after;
+  std::optional<size_t> rule = {};  // The rule that dropped it.
+
+  std::optional<size_t> follow_rules(LabelBuilder& builder) const {
+    builder.reset(finder->targets[index].labels());
+    builder.erase_if([](const Label& label) { return label.value.empty(); });
+    return finder->trace.dropped_by(builder);
+  }
+  // Only a few targets are shown, so the labels after the rules are made again for each use.
+  LabelSet after() const {
+    LabelBuilder builder;
+    return rule || follow_rules(builder) ? LabelSet() : builder.build();
+  }
 };
 
-std::vector<Found> follow_rules(const std::vector<Finder>& finders) {
+std::vector<Found> find_targets(const std::vector<FinderPointer>& finders, const StopToken& stop) {
   std::vector<Found> all;
   LabelBuilder builder;
-  for (const Finder& finder : finders) {
-    const RelabelTrace trace(finder.rules_or_none(), LabelNameRules::utf8);
-    for (size_t i = 0; i < finder.targets.size(); ++i) {
-      const std::vector<Label> labels = finder.targets[i].labels();
-      builder.reset(labels);
-      builder.erase_if([](const Label& label) { return label.value.empty(); });
-      const auto rule = trace.dropped_by(builder);
-      all.push_back({&finder, i, rule, rule ? LabelSet() : builder.build()});
+  for (const FinderPointer& finder : finders) {
+    for (size_t i = 0; i < finder->targets.size() && !stop.stop_requested(); ++i) {
+      Found& found = all.emplace_back(finder, i);
+      found.rule = found.follow_rules(builder);
     }
   }
   return all;
@@ -95,16 +101,17 @@ void write_found(JsonWriter& json, const Found& found) {
     json.key("dropped_by").open('{').key("rule").count(*found.rule + 1).key("text");
     json.text(describe_rule(found.finder->rules->rules()[*found.rule])).close('}');
   } else {
-    write_labels(json.key("after"), found.after);
+    write_labels(json.key("after"), found.after());
   }
   json.close('}');
 }
 
-ServerResponse discovery_answer(const DiscoveryApi& api, const ServerRequest& request) {
-  const auto query = ListQuery::parse(request.query, api.restate);
+ServerResponse discovery_answer(const DiscoveryApi& api, const ServerRequest& request,
+                                const StopToken& stop) {
+  const auto query = ListQuery::parse(request.query, api.restate, stop);
   if (!query) return error_answer(400, query.error().message());
   const auto finders = find_finders(api, query_parameter(request.query, "component").value_or(""));
-  std::vector<Found> all = follow_rules(finders);
+  std::vector<Found> all = find_targets(finders, stop);
   const auto dropped = static_cast<size_t>(
       std::ranges::count_if(all, [](const Found& found) { return found.rule.has_value(); }));
   JsonWriter json;
@@ -117,37 +124,36 @@ ServerResponse discovery_answer(const DiscoveryApi& api, const ServerRequest& re
       json, all, *query,
       [](const Found& found) {
         return fmt::format("{} {} {}", found.finder->id,
-                           found.finder->targets[found.index].describe(), found.after.describe());
+                           found.finder->targets[found.index].describe(), found.after().describe());
       },
-      write_found);
-  json.close('}');
-  return json_answer(json);
+      [](JsonWriter& out, const Found& found) { write_later(out, found, write_found); });
+  return json_answer(json.close('}'), stop);
 }
 
 // One target, rule by rule.
-ServerResponse steps_answer(const DiscoveryApi& api, const ServerRequest& request) {
+ServerResponse steps_answer(const DiscoveryApi& api, const ServerRequest& request,
+                            const StopToken& stop) {
   const std::string component = query_parameter(request.query, "component").value_or("");
   const auto index = number_parameter(request.query, "index");
   if (!index) return error_answer(400, index.error().message());
-  const auto finders = component.empty() ? std::vector<Finder>() : find_finders(api, component);
-  if (finders.empty() || *index >= finders[0].targets.size())
+  const auto finders =
+      component.empty() ? std::vector<FinderPointer>() : find_finders(api, component);
+  if (finders.empty() || *index >= finders[0]->targets.size())
     return error_answer(404, "this target is no longer there");
-  const Finder& finder = finders[0];
-  const RelabelRules& rules = finder.rules_or_none();
+  const FinderPointer& finder = finders[0];
   JsonWriter json;
-  json.open('{').key("labels");
-  write_labels(json, finder.targets[*index]);
+  write_labels(json.open('{').key("labels"), finder->targets[*index]);
   json.key("steps").open('[');
-  size_t rule = 0;
-  for (const RuleStep& step :
-       RelabelTrace(rules, LabelNameRules::utf8).steps(finder.targets[*index])) {
-    json.open('{').key("rule").text(describe_rule(rules.rules()[rule++]));
-    json.key("dropped").flag(step.is_dropped).key("labels");
-    write_labels(json, step.labels);
-    json.close('}');
-  }
-  json.close(']').close('}');
-  return json_answer(json);
+  json.later([finder, labels = finder->targets[*index], rule = size_t{0}](JsonWriter& out) mutable {
+    if (finder->rules == nullptr || rule == finder->rules->rules().size()) return false;
+    const RuleStep step = finder->trace.step(rule, labels);
+    labels = step.labels;
+    out.open('{').key("rule").text(describe_rule(finder->rules->rules()[rule++]));
+    write_labels(out.key("dropped").flag(step.is_dropped).key("labels"), labels);
+    out.close('}');
+    return !step.is_dropped;
+  });
+  return json_answer(json.close(']').close('}'), stop);
 }
 
 }  // namespace
@@ -155,15 +161,8 @@ ServerResponse steps_answer(const DiscoveryApi& api, const ServerRequest& reques
 void DiscoveryApi::add_routes(HttpRouter& router, const std::string& api,
                               const ClientEvaluations& clients) const {
   const std::vector<std::string> reading = {"GET", "HEAD"};
-  const auto self = std::make_shared<const DiscoveryApi>(*this);
-  router.add(api + "discovery", clients.page([self](const ServerRequest& request) {
-    return discovery_answer(*self, request);
-  }),
-             reading);
-  router.add(api + "discovery/steps", clients.page([self](const ServerRequest& request) {
-    return steps_answer(*self, request);
-  }),
-             reading);
+  router.add(api + "discovery", clients.page(std::bind_front(discovery_answer, *this)), reading);
+  router.add(api + "discovery/steps", clients.page(std::bind_front(steps_answer, *this)), reading);
 }
 
 }  // namespace alloy::pages

@@ -4,6 +4,8 @@
 //   json.open('{').key("id").text(id).key("rates").open('[').number(1.5).close(']').close('}');
 #pragma once
 
+#include <functional>
+#include <list>
 #include <string>
 #include <string_view>
 
@@ -11,7 +13,7 @@ namespace alloy::pages {
 
 class JsonWriter {
  public:
-  // Beyond this it takes no more texts, and json_answer() answers with an error.
+  // While it holds more than this it takes no more texts, and json_answer() fails.
   static constexpr size_t bytes_max = 128 << 20;
 
   JsonWriter& open(char bracket);
@@ -24,13 +26,31 @@ class JsonWriter {
   JsonWriter& flag(bool value);
   // Appends text that is already JSON.
   JsonWriter& raw(std::string_view json);
+  // The same without a comma, for the parts of one value. It must not cut a string.
+  JsonWriter& raw_part(std::string_view json);
 
-  std::string take() { return std::move(out_); }
+  // Leaves values to be written while the answer is read. `write` is called until it returns false,
+  // each time for a small part. It must own what it reads, which takes `kept_bytes`.
+  using WriteMore = std::function<bool(JsonWriter& out)>;
+  JsonWriter& later(WriteMore write, size_t kept_bytes = 0);
+  bool is_whole() const { return parts_.empty(); }
+  size_t kept_bytes() const { return kept_bytes_ + out_.size(); }
+
+  // Removes a piece from the front, which is all of a whole text. It is empty if nothing is left.
+  std::string take();
 
  private:
-  void begin_value();
+  // The text comes before what is written later.
+  struct Part {
+    std::string text;
+    WriteMore write;
+    bool follows_value = false;
+  };
 
-  std::string out_;
+  std::list<Part> parts_;
+  std::string out_;  // It comes behind the parts.
+  bool follows_value_ = false;
+  size_t kept_bytes_ = 0;
 };
 
 }  // namespace alloy::pages

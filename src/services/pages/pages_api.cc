@@ -196,8 +196,9 @@ void write_component(JsonWriter& json, const ComponentState& component) {
   json.close('}');
 }
 
-ServerResponse components_answer(const PagesApi& api, const ServerRequest& request) {
-  const auto query = ListQuery::parse(request.query, api.restate);
+ServerResponse components_answer(const PagesApi& api, const ServerRequest& request,
+                                 const StopToken& stop) {
+  const auto query = ListQuery::parse(request.query, api.restate, stop);
   if (!query) return error_answer(400, query.error().message());
   const auto state = api.watch.look();
   const std::string order = query_parameter(request.query, "sort").value_or("concern");
@@ -224,8 +225,8 @@ ServerResponse components_answer(const PagesApi& api, const ServerRequest& reque
       [](const ComponentState* one) {
         return fmt::format("{} {} {}", one->id, name_of(one->info.health.state), one->why);
       },
-      [](JsonWriter& out, const ComponentState* one) { write_component(out, *one); });
-  return json_answer(json);
+      [](JsonWriter& out, const ComponentState* one) { write_later(out, *one, write_component); });
+  return json_answer(json, stop);
 }
 
 void write_ids(JsonWriter& json, std::string_view name, const ComponentInfo& info,
@@ -237,12 +238,19 @@ void write_ids(JsonWriter& json, std::string_view name, const ComponentInfo& inf
 }
 
 // Long lists are cut. Alloy's own API shows passwords within URLs; who looks at pages needs none.
-std::string shown_values(LazyJson json) {
-  return hide_url_credentials(shortened_json(std::move(json), list_items_max));
+void write_shown_values(JsonWriter& json, LazyJson values) {
+  const size_t kept_bytes = values.written_bytes();
+  auto write = [rest = ShortenedJson(std::move(values), list_items_max)](JsonWriter& out) mutable {
+    auto piece = rest.take_piece();
+    if (!piece) return false;
+    out.raw_part(hide_url_credentials(*std::move(piece)));
+    return true;
+  };
+  json.later(std::move(write), kept_bytes);
 }
 
 // Returns the arguments, exports and debug information of a component.
-ServerResponse values_answer(const PagesApi& api, std::string_view id) {
+ServerResponse values_answer(const PagesApi& api, std::string_view id, const StopToken& stop) {
   const ComponentDirectory* directory = api.directory_of(id);
   auto info = directory == nullptr ? std::nullopt : directory->find_component(id);
   if (!info && directory != nullptr) {
@@ -251,10 +259,10 @@ ServerResponse values_answer(const PagesApi& api, std::string_view id) {
   }
   if (!info) return error_answer(404, fmt::format("there is no component {}", id));
   JsonWriter json;
-  json.open('{').key("arguments").raw(shown_values(std::move(info->arguments)));
-  json.key("exports").raw(shown_values(std::move(info->exports)));
-  json.key("details").raw(shown_values(std::move(info->debug_info))).close('}');
-  return json_answer(json);
+  write_shown_values(json.open('{').key("arguments"), std::move(info->arguments));
+  write_shown_values(json.key("exports"), std::move(info->exports));
+  write_shown_values(json.key("details"), std::move(info->debug_info));
+  return json_answer(json.close('}'), stop);
 }
 
 // One component as it is now, what is beside it, and its log.
@@ -417,21 +425,23 @@ void PagesApi::add_routes(HttpRouter& router, const std::string& api,
         return ready(events_answer(self, overview, request));
       },
       reading);
-  router.add(api + "components", clients.page([self](const ServerRequest& request) {
-    return components_answer(*self, request);
-  }),
+  router.add(api + "components",
+             clients.page([self](const ServerRequest& request, const StopToken& stop) {
+               return components_answer(*self, request, stop);
+             }),
              reading);
-  router.add(api + "graph", clients.page([self](const ServerRequest& request) {
+  router.add(api + "graph", clients.page([self](const ServerRequest& request, const StopToken&) {
     return graph_answer(*self, request);
   }),
              reading);
   router.add(
       api + "cluster", [self](ServerRequest) { return ready(cluster_answer(*self)); }, reading);
   const std::string one = api + "components/";
-  const auto show_one = [self, size = one.size()](const ServerRequest& request) {
+  const auto show_one = [self, size = one.size()](const ServerRequest& request,
+                                                  const StopToken& stop) {
     const std::string_view id = std::string_view(request.path).substr(size);
     const bool wants_values = query_parameter(request.query, "with") == "values";
-    return wants_values ? values_answer(*self, id) : component_answer(*self, id);
+    return wants_values ? values_answer(*self, id, stop) : component_answer(*self, id);
   };
   router.add_prefix(one, clients.page(show_one));
 }

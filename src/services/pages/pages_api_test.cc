@@ -3,6 +3,8 @@
 #include <doctest/doctest.h>
 
 #include "base/executor.h"
+#include "base/memory/memory_ceiling.h"
+#include "services/pages/api_answers.h"
 #include "services/pages/discovery_api.h"
 #include "services/pages/targets_api.h"
 #include "signals/relabel.h"
@@ -142,6 +144,40 @@ struct PagesApiFixture {
     return *std::move(document);
   }
 };
+
+TEST_CASE("each route has a ceiling of memory without asking for one") {
+  PagesApiFixture f;
+  const auto take_all = [] {
+    MemoryCeiling::require(size_t{1} << 40);
+    return net::ServerResponse();
+  };
+  const ClientEvaluations clients{f.executor.blocking(), f.clock, f.end.get_token()};
+  f.router.add("/api/v1/at_once", [&](net::ServerRequest) { return ready(take_all()); });
+  f.router.add("/api/v1/in_turn",
+               clients.page([&](const auto&, const auto&) { return take_all(); }));
+  for (const char* path : {"at_once", "in_turn"}) {
+    const net::ServerResponse response = f.send("GET", path);
+    CHECK(response.status == 500);
+    CHECK(response.body.contains("MiB of memory"));
+  }
+}
+
+TEST_CASE("values that are written later get their commas, and end with a stop") {
+  StopSource stop;
+  int calls = 0;
+  const auto answer = [&](int calls_until_stop) {
+    JsonWriter json;
+    json.open('[').count(0).later([&](JsonWriter& out) {
+      if (++calls == calls_until_stop) stop.request_stop();
+      if (calls < 3) out.count(calls);
+      return calls < 3 || (calls_until_stop > 0 && calls < 1000);
+    });
+    return json_answer(json.count(3).close(']'), stop.get_token());
+  };
+  CHECK(answer(0).body == "[0,1,2,3]");
+  CHECK(answer(100).body.contains("the request was stopped"));
+  CHECK(calls < 200);
+}
 
 TEST_CASE("a search has a limit, and no list is begun when the program ends") {
   PagesApiFixture f;

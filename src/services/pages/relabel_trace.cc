@@ -3,8 +3,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "services/pages/json_writer.h"
-#include "signals/long_targets.h"
 #include "values/capsule.h"
 
 namespace alloy::pages {
@@ -26,21 +24,13 @@ std::optional<size_t> RelabelTrace::dropped_by(LabelBuilder& labels) const {
   return std::nullopt;
 }
 
-std::vector<RuleStep> RelabelTrace::steps(const LabelSet& labels) const {
+RuleStep RelabelTrace::step(size_t rule, const LabelSet& labels) const {
   LabelBuilder builder;
   builder.reset(labels.labels());
   builder.erase_if([](const Label& label) { return label.value.empty(); });
-  std::vector<RuleStep> steps;
-  size_t bytes = 0;
-  for (const RelabelRulesPointer& rule : rules_) {
-    const LabelSet before = builder.build();
-    const bool is_kept = rule->apply(builder, names_);
-    steps.push_back({.is_dropped = !is_kept, .labels = is_kept ? builder.build() : before});
-    // No answer has room for more steps.
-    bytes += bytes_of_labels(steps.back().labels);
-    if (!is_kept || bytes > JsonWriter::bytes_max) break;
-  }
-  return steps;
+  const LabelSet before = builder.build();
+  const bool is_kept = rules_[rule]->apply(builder, names_);
+  return {.is_dropped = !is_kept, .labels = is_kept ? builder.build() : before};
 }
 
 std::string describe_rule(const RelabelRule& rule) {

@@ -21,8 +21,8 @@ class RelabelTrace {
 
   // Returns the rule that drops the labels, or nothing if they are kept in `labels`.
   std::optional<size_t> dropped_by(LabelBuilder& labels) const;
-  // One for each rule until one drops the labels.
-  std::vector<RuleStep> steps(const LabelSet& labels) const;
+  // Applies the rule with this index alone.
+  RuleStep step(size_t rule, const LabelSet& labels) const;
 
  private:
   std::vector<RelabelRulesPointer> rules_;  // Each by itself.

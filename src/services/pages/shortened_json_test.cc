@@ -3,6 +3,16 @@
 #include <doctest/doctest.h>
 
 namespace alloy::pages {
+namespace {
+
+std::string shortened_json(LazyJson json, size_t items_max) {
+  std::string whole;
+  ShortenedJson shortened(std::move(json), items_max);
+  while (const auto piece = shortened.take_piece()) whole += *piece;
+  return whole;
+}
+
+}  // namespace
 
 TEST_CASE("long lists are cut at every depth, and say how much is missing") {
   CHECK(shortened_json("[1,2,3]", 3) == "[1,2,3]");

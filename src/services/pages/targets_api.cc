@@ -10,6 +10,7 @@
 #include "services/http/component_json.h"
 #include "services/pages/api_answers.h"
 #include "services/pages/relabel_trace.h"
+#include "signals/long_targets.h"
 #include "signals/targets.h"
 
 namespace alloy::pages {
@@ -54,8 +55,9 @@ void write_pools(JsonWriter& json, const TargetsState& all) {
   json.close(']');
 }
 
-ServerResponse targets_answer(const TargetsApi& api, const ServerRequest& request) {
-  const auto query = ListQuery::parse(request.query, api.restate);
+ServerResponse targets_answer(const TargetsApi& api, const ServerRequest& request,
+                              const StopToken& stop) {
+  const auto query = ListQuery::parse(request.query, api.restate, stop);
   if (!query) return error_answer(400, query.error().message());
   const std::string state = query_parameter(request.query, "state").value_or("");
   const std::string component = query_parameter(request.query, "component").value_or("");
@@ -76,9 +78,8 @@ ServerResponse targets_answer(const TargetsApi& api, const ServerRequest& reques
                            hide_url_credentials(one->target.url),
                            hide_url_secrets(one->target.last_error), one->target.labels.describe());
       },
-      [](JsonWriter& out, const ShownTarget* one) { write_target(out, *one); });
-  json.close('}');
-  return json_answer(json);
+      [](JsonWriter& out, const ShownTarget* one) { write_later(out, *one, write_target); });
+  return json_answer(json.close('}'), stop);
 }
 
 // The rules of the relabelling components that come right behind a scraper: they decide what is
@@ -107,27 +108,40 @@ std::vector<NextRules> rules_behind(const TargetsApi& api, std::string_view id) 
   return found;
 }
 
-void write_series(JsonWriter& json, const TargetAnswer& answer,
+void write_series(JsonWriter& json, const TargetAnswer::Series& series,
                   const std::vector<NextRules>& behind) {
-  json.key("series_total").count(answer.series.size()).key("series").open('[');
+  write_labels(json.open('{').key("labels"), series.labels);
+  json.key("value").text(fmt::format("{}", series.value)).key("dropped").open('[');
   LabelBuilder builder;
-  for (const auto& series : answer.series | std::views::take(shown_series_max)) {
-    json.open('{').key("labels");
-    write_labels(json, series.labels);
-    json.key("value").text(fmt::format("{}", series.value)).key("dropped").open('[');
-    for (const NextRules& next : behind) {
-      builder.reset(series.labels.labels());
-      const auto rule = next.trace.dropped_by(builder);
-      if (!rule) continue;
-      json.open('{').key("component").text(next.component).key("rule");
-      json.text(describe_rule(next.rules->rules()[*rule])).close('}');
-    }
-    json.close(']').close('}');
+  for (const NextRules& next : behind) {
+    builder.reset(series.labels.labels());
+    const auto rule = next.trace.dropped_by(builder);
+    if (!rule) continue;
+    json.open('{').key("component").text(next.component).key("rule");
+    json.text(describe_rule(next.rules->rules()[*rule])).close('}');
+  }
+  json.close(']').close('}');
+}
+
+void write_all_series(JsonWriter& json, std::vector<TargetAnswer::Series> all,
+                      std::vector<NextRules> behind) {
+  json.key("series_total").count(all.size()).key("series").open('[');
+  const auto rules = std::make_shared<const std::vector<NextRules>>(std::move(behind));
+  for (TargetAnswer::Series& series : all | std::views::take(shown_series_max)) {
+    // The scrape had no more room for labels.
+    if (series.labels.size() == 0) break;
+    const size_t kept_bytes = bytes_of_labels(series.labels);
+    auto write = [rules, one = std::move(series)](JsonWriter& out) {
+      write_series(out, one, *rules);
+      return false;
+    };
+    json.later(std::move(write), kept_bytes);
   }
   json.close(']');
 }
 
-Task<ServerResponse> fetch_answer(std::shared_ptr<const TargetsApi> api, ServerRequest request) {
+Task<ServerResponse> fetch_answer(std::shared_ptr<const TargetsApi> api, StopToken closing,
+                                  ServerRequest request) {
   const std::string component = query_parameter(request.query, "component").value_or("");
   const auto key = number_parameter(request.query, "target", {}, 16);
   if (!key) co_return error_answer(400, "target must be one of those that /targets lists");
@@ -137,7 +151,7 @@ Task<ServerResponse> fetch_answer(std::shared_ptr<const TargetsApi> api, ServerR
     if (id == component && !fetch) fetch = source.fetch_of(*key);
   });
   if (!fetch) co_return error_answer(404, "this target is not being scraped");
-  const auto answer = co_await fetch(request.stop);
+  auto answer = co_await fetch(request.stop);
   JsonWriter json;
   json.open('{');
   if (!answer) {
@@ -151,9 +165,8 @@ Task<ServerResponse> fetch_answer(std::shared_ptr<const TargetsApi> api, ServerR
       .text(hide_url_secrets(answer->error));
   json.key("bytes").count(answer->body.size());
   json.key("body").text(std::string_view(answer->body).substr(0, shown_body_bytes_max));
-  write_series(json, *answer, rules_behind(*api, component));
-  json.close('}');
-  co_return json_answer(json);
+  write_all_series(json, std::move(answer->series), rules_behind(*api, component));
+  co_return json_answer(json.close('}'), closing);
 }
 
 }  // namespace
@@ -161,12 +174,15 @@ Task<ServerResponse> fetch_answer(std::shared_ptr<const TargetsApi> api, ServerR
 void TargetsApi::add_routes(HttpRouter& router, const std::string& api,
                             const ClientEvaluations& clients) const {
   const auto self = std::make_shared<const TargetsApi>(*this);
-  router.add(api + "targets", clients.page([self](const ServerRequest& request) {
-    return targets_answer(*self, request);
-  }),
+  router.add(api + "targets",
+             clients.page([self](const ServerRequest& request, const StopToken& stop) {
+               return targets_answer(*self, request, stop);
+             }),
              {"GET", "HEAD"});
   router.add(api + "targets/fetch",
-             [self](ServerRequest request) { return fetch_answer(self, std::move(request)); },
+             [self, closing = clients.program_stop](ServerRequest request) {
+               return fetch_answer(self, closing, std::move(request));
+             },
              {"POST"});
 }
 

@@ -1,0 +1,93 @@
+"""Gives commands, updates, statements, stages and operators products that no budget has foreseen."""
+import json
+import subprocess
+import unittest
+
+from entrance_test import post
+from log_sink import LogSink
+from peers import ALLOY, BUSY, Alloy, Story, eventually, free_port
+from products_test import MIB, peak_bytes
+from stage_shapes_test import StageStory
+
+EXPERIMENTAL = ["--stability.level=experimental"]
+
+
+def relabelling(label, targets, label_bytes):
+    return (f'discovery.relabel "{label}" {{\ntargets = [for i in range({targets}) : {{}}]\n'
+            f'rule {{\ntarget_label = "b"\nreplacement = string.format("%0{label_bytes}d", 1)\n}}\n}}\n')
+
+
+# Each of them is within its own limit.
+MANY_COMPONENTS = "".join(relabelling(f"r{i}", 120, 999_999) for i in range(20))
+
+
+class Ceilings(Story):
+
+    def command(self, *arguments):
+        done = subprocess.run([ALLOY, *arguments], cwd=self.folder, capture_output=True, text=True, timeout=120 * BUSY, check=False)
+        return done.returncode, done.stderr
+
+    def test_a_command_ends_with_its_usual_status_and_names_the_limit(self):
+        (self.folder / "a.alloy").write_text(MANY_COMPONENTS)
+        (self.folder / "a_test.alloy").write_text('test "t" {\nwait { duration = "1s" }\n}\n')
+        for expected, arguments in ((1, ["validate", "--strict", "a.alloy"]), (2, ["test"])):
+            status, errors = self.command(*arguments)
+            self.assertIn("the command takes more than 1280 MiB", errors)
+            self.assertEqual(status, expected)
+
+    def test_the_components_of_a_plan_share_a_ceiling_and_an_update_has_one(self):
+        alloy = self.enter(Alloy(self.folder, "", EXPERIMENTAL))
+        (self.folder / "next.alloy").write_text(MANY_COMPONENTS)
+        errors = self.command("plan", f"--endpoint={alloy.url('')}", "next.alloy")[1]
+        self.assertIn("it takes more than 1 GiB of memory", errors)
+        self.assertLess(peak_bytes(alloy.child.pid), 1300 * MIB)
+        self.assertEqual(alloy.stop(), 0)
+        alloy.start()
+        self.assertIn("it takes more than 1 GiB of memory", alloy.reload(relabelling("r", 400_000, 4000))[1])
+        self.assertEqual(alloy.reload(relabelling("r", 10, 4000))[0], 200)
+
+    def test_one_statement_cannot_multiply_a_record(self):
+        port = free_port()
+        alloy = self.enter(Alloy(self.folder, (
+            f'otelcol.receiver.otlp "in" {{\nhttp {{ endpoint = "127.0.0.1:{port}" }}\noutput {{ logs = [otelcol.processor.transform.t.input] }}\n}}\n'
+            'otelcol.exporter.nop "end" { }\notelcol.processor.transform "t" {\nerror_mode = "ignore"\n'
+            'statements { log = [`set(log.body, Len(String([%s])))`] }\noutput { logs = [otelcol.exporter.nop.end.input] }\n}\n'
+            % ",".join(["log.body"] * 800)), EXPERIMENTAL))
+        for text, status in (("x" * 1_000_000, 400), ("x", 200)):
+            body = json.dumps({"resourceLogs": [{"scopeLogs": [{"logRecords": [{"body": {"stringValue": text}}]}]}]}).encode()
+            self.assertEqual(eventually(lambda: post(port, "/v1/logs", body, {"Content-Type": "application/json"})), status)
+        self.assertLess(peak_bytes(alloy.child.pid), 700 * MIB)
+
+    def test_the_neighbours_of_a_record_that_operators_multiply_arrive(self):
+        sink = self.enter(LogSink())
+        (self.folder / "a.log").write_text(f"before\nbad\n{'x' * 500_000}\nafter\n")
+        alloy = self.enter(Alloy(self.folder, (
+            f'otelcol.receiver.filelog "f" {{\ninclude = ["{self.folder}/a.log"]\nstart_at = "beginning"\n'
+            'operators = array.concat([{type = "add", field = "attributes.m.a", value = "a"}], [for i in range(24) :\n'
+            '{type = "copy", from = "attributes.m", to = "attributes.m.c" + to_string(i), "if" = `body == "bad"`}],\n'
+            '[for i in range(1000) : {type = "copy", from = "body", to = "attributes.b" + to_string(i), "if" = "len(body) > 9"}])\n'
+            'output { logs = [otelcol.exporter.loki.l.input] }\n}\notelcol.exporter.loki "l" { forward_to = [loki.write.w.receiver] }\n'
+            f'loki.write "w" {{\nendpoint {{\nurl = "{sink.url}"\nbatch_wait = "10ms"\n}}\n}}\n'), EXPERIMENTAL))
+        eventually(lambda: len(sink.lines) == 2, 60)
+        self.assertCountEqual([json.loads(line)["body"] for line in sink.lines], ["before", "after"])
+        self.assertEqual(alloy.metric_sum("alloy_data_lost_total"), 2)
+        self.assertIn("the operators may take 512 MiB", alloy.log())
+        self.assertLess(peak_bytes(alloy.child.pid), 400 * MIB)
+
+
+class Stages(StageStory):
+
+    def test_the_neighbours_of_a_line_that_one_stage_multiplies_arrive(self):
+        sink = self.enter(LogSink())
+        stages = ('stage.json { expressions = {for i in range(400) : "n" + to_string(i) => "a"} }\n'
+                  'stage.pack { labels = [for i in range(400) : "n" + to_string(i)] }')
+        alloy = self.confine(self.enter(Alloy(self.folder, self.config(stages, sink.url), EXPERIMENTAL)))
+        self.push({}, [["before"], [json.dumps({"a": "x" * 1_000_000})], ["after"]])
+        eventually(lambda: len(sink.lines) == 2)
+        self.assertCountEqual([json.loads(line)["_entry"] for line in sink.lines], ["before", "after"])
+        self.assertEqual(alloy.metric_sum("alloy_loki_process_too_costly_lines_total"), 1)
+        self.assertLess(peak_bytes(alloy.child.pid), 450 * MIB)
+
+
+if __name__ == "__main__":
+    unittest.main()
