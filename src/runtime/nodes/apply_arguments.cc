@@ -9,6 +9,7 @@
 
 #include "base/memory/memory_ceiling.h"
 #include "base/memory/memory_limit.h"
+#include "runtime/reload/preparation.h"
 
 namespace alloy::runtime {
 namespace {
@@ -20,8 +21,15 @@ struct Application {
   Event ended;
 };
 
-Error too_much_memory() {
-  return Error("it takes more than 1 GiB of memory, plus as much as the program had before");
+// Asking the system for each of many small components would slow a load down.
+uint64_t recent_resident_bytes() {
+  thread_local SteadyTime stale_at;
+  thread_local uint64_t bytes = 0;
+  if (const SteadyTime now = real_clock().steady(); now >= stale_at) {
+    bytes = resident_bytes();
+    stale_at = now + 2ms;
+  }
+  return bytes;
 }
 
 Task<> apply_into(Component* component, std::shared_ptr<const void> arguments,
@@ -29,7 +37,7 @@ Task<> apply_into(Component* component, std::shared_ptr<const void> arguments,
   try {
     application->result = co_await component->apply(std::move(arguments));
   } catch (const MemoryCeiling::Reached&) {
-    application->result = std::unexpected(too_much_memory());
+    application->result = std::unexpected(component_ceiling_error());
   } catch (const std::exception& thrown) {
     application->result = fail(thrown.what());
   }
@@ -38,16 +46,25 @@ Task<> apply_into(Component* component, std::shared_ptr<const void> arguments,
 
 }  // namespace
 
+uint64_t component_ceiling_bytes(const Preparation* preparation) {
+  const uint64_t now = recent_resident_bytes();
+  const bool is_plan = preparation != nullptr && preparation->committing == nullptr;
+  const uint64_t end = 2 * (is_plan ? preparation->resident_bytes_before : now) + update_bytes_base;
+  return end - std::min(end, now);
+}
+
+Error component_ceiling_error() {
+  return Error("it takes more than 1 GiB of memory, plus as much as the program had before");
+}
+
 Task<Result<>> apply_arguments(Component* component, std::shared_ptr<const void> arguments,
-                               uint64_t resident_bytes_before) {
-  const uint64_t end = 2 * resident_bytes_before + update_bytes_base;
-  const uint64_t room = end - std::min(end, resident_bytes());
-  if (room == 0) co_return std::unexpected(too_much_memory());
+                               uint64_t ceiling_bytes) {
+  if (ceiling_bytes == 0) co_return std::unexpected(component_ceiling_error());
   const AnyExecutor strand = co_await boost::asio::this_coro::executor;
   const auto application = std::make_shared<Application>();
   {
     // On the caller's own strand, a coroutine runs during this call until it first waits.
-    const MemoryCeiling ceiling(room);
+    const MemoryCeiling ceiling(ceiling_bytes);
     boost::asio::co_spawn(strand, apply_into(component, std::move(arguments), application),
                           boost::asio::detached);
   }

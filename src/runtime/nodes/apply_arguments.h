@@ -5,11 +5,16 @@
 
 namespace alloy::runtime {
 
-// Lets no exception of the component or of a library below it out. The program may double from
-// `resident_bytes_before`, because a component may copy all that it is given, and take 1 GiB more.
-// The ceiling ends when the component first waits, so it doesn't hold for reading stored data on
-// another thread.
+struct Preparation;
+
+// Returns the ceiling for decoding or applying the arguments of one component: 1 GiB, plus a copy
+// of all that the program holds. The components of a plan share it.
+uint64_t component_ceiling_bytes(const Preparation* preparation);
+Error component_ceiling_error();
+
+// Lets no exception of the component or of a library below it out. The ceiling ends when the
+// component first waits, so it doesn't hold for reading stored data on another thread.
 Task<Result<>> apply_arguments(Component* component, std::shared_ptr<const void> arguments,
-                               uint64_t resident_bytes_before);
+                               uint64_t ceiling_bytes);
 
 }  // namespace alloy::runtime

@@ -1,6 +1,7 @@
 #include "runtime/nodes/component_node.h"
 
 #include "base/formats/url_credentials.h"
+#include "base/memory/memory_ceiling.h"
 #include "component/role.h"
 #include "net/socket/stopping_servers.h"
 #include "net/socket/system_error.h"
@@ -61,7 +62,11 @@ ComponentNode::~ComponentNode() = default;
 Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   // A running component keeps its exports when its block fails, so its copy does too.
   const Arguments borrowed = environment_.preparation != nullptr ? borrow_from_running() : nullptr;
-  auto decoded = decode(*type_.arguments, context.block->body, context.evaluation());
+  auto bounded = under_ceiling(component_ceiling_bytes(environment_.preparation), [&] {
+    return decode(*type_.arguments, context.block->body, context.evaluation());
+  });
+  if (!bounded) co_return failed("decoding configuration: " + component_ceiling_error().message());
+  auto decoded = *std::move(bounded);
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
   is_singleton_ = context.singleton.is_inside;
   if (environment_.preparation != nullptr)
@@ -176,10 +181,8 @@ Task<> ComponentNode::build_copy(Environment* copies) const {
 
 Task<Result<>> ComponentNode::apply_to(Instance* instance, Arguments arguments) {
   Component* const component = instance->component.get();
-  const Preparation* const preparation = environment_.preparation;
-  const bool is_plan = preparation != nullptr && preparation->committing == nullptr;
   auto applying = apply_arguments(component, std::move(arguments),
-                                  is_plan ? preparation->resident_bytes_before : resident_bytes());
+                                  component_ceiling_bytes(environment_.preparation));
   if (!is_running_) return applying;
   // A running component may be in the middle of something on its strand.
   return boost::asio::co_spawn(strand_, std::move(applying), boost::asio::use_awaitable);

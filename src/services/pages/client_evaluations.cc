@@ -31,9 +31,9 @@ struct EvaluatingRoute {
   }
 };
 
-Task<> stop_when_client_leaves(const net::ServerRequest* request, Duration patience,
+Task<> stop_when_client_leaves(const net::ServerRequest* request, Duration watch_delay,
                                StopToken answered, StopSource stop) {
-  if (patience > 0s) co_await sleep_for(patience, answered);
+  if (watch_delay > 0s) co_await sleep_for(watch_delay, answered);
   while (co_await sleep_for(100ms, answered) == Wake::elapsed)
     if (net::has_client_left(*request)) stop.request_stop();
 }
@@ -73,13 +73,13 @@ Task<net::ServerResponse> show_page(std::shared_ptr<const PageRoute> route,
                                     net::ServerRequest request) {
   // Some clients close their side once they have asked. They look as if they had left, and only
   // a crowd or long work is worth that mistake.
-  const Duration patience = route->waiting++ > 0 ? 0s : 2s;
+  const Duration watch_delay = route->waiting++ > 0 ? 0s : 2s;
   const auto work = [&](const StopToken& stop) {
     --route->waiting;
     if (stop.stop_requested()) return error_answer(503, "the request was stopped");
     return route->answer(request, stop);
   };
-  co_return co_await answer_in_turn(route->turns, &request, route->program_stop, work, patience);
+  co_return co_await answer_in_turn(route->turns, &request, route->program_stop, work, watch_delay);
 }
 
 }  // namespace
@@ -87,13 +87,13 @@ Task<net::ServerResponse> show_page(std::shared_ptr<const PageRoute> route,
 Task<net::ServerResponse> answer_in_turn(AnyExecutor turns, const net::ServerRequest* request,
                                          StopToken program_stop,
                                          std::function<net::ServerResponse(const StopToken&)> work,
-                                         Duration patience) {
+                                         Duration watch_delay) {
   StopSource stop;
   const auto on_end = std::make_shared<std::stop_callback<std::function<void()>>>(
       program_stop, [stop]() mutable { stop.request_stop(); });
   StopSource answered;
   TaskGroup watching(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
-  watching.spawn(stop_when_client_leaves(request, patience, answered.get_token(), stop));
+  watching.spawn(stop_when_client_leaves(request, watch_delay, answered.get_token(), stop));
   net::ServerResponse response = co_await run_blocking(
       turns, [&] { return answer_under_ceiling([&] { return work(stop.get_token()); }); });
   answered.request_stop();

@@ -16,12 +16,12 @@ namespace alloy::pages {
 inline constexpr EvaluationLimits snippet_limits = {.steps = 1'000'000, .bytes = 16 << 20};
 
 // Runs `work` on `turns`, a strand for blocking work, under a ceiling of memory. Its stop is
-// requested when the program stops, or when the client has left and `patience` is over, also while
-// it waits for its turn. The request must outlive the task.
+// requested when the program stops, or when the client has left and `watch_delay` is over, also
+// while it waits for its turn. The request must outlive the task.
 Task<net::ServerResponse> answer_in_turn(AnyExecutor turns, const net::ServerRequest* request,
                                          StopToken program_stop,
                                          std::function<net::ServerResponse(const StopToken&)> work,
-                                         Duration patience = {});
+                                         Duration watch_delay = {});
 
 struct ClientEvaluations {
   AnyExecutor blocking;
