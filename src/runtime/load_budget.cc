@@ -4,12 +4,14 @@
 
 #include "base/clock.h"
 #include "base/linux/heap.h"
+#include "base/memory/memory_limit.h"
 
 namespace alloy::runtime {
 
 void LoadBudget::begin_load() {
   const MutexLock lock(mutex_);
   kept_bytes_ = 0;
+  resident_bytes_before_ = resident_bytes();
   growth_ = {};
 }
 
@@ -17,6 +19,11 @@ void LoadBudget::end_load() {
   const MutexLock lock(mutex_);
   kept_bytes_.reset();
   growth_ = {};
+}
+
+std::optional<uint64_t> LoadBudget::resident_bytes_before() const {
+  const MutexLock lock(mutex_);
+  return kept_bytes_ ? std::optional(resident_bytes_before_) : std::nullopt;
 }
 
 LoadBudget::Change LoadBudget::join_change() {

@@ -18,6 +18,8 @@ class LoadBudget {
  public:
   void begin_load();
   void end_load();
+  // Returns the size that the program had when the present load began, or nothing between loads.
+  std::optional<uint64_t> resident_bytes_before() const;
 
   // Between loads, the evaluations that one change sets off share a limit as long as one of them
   // holds this. Changes may overlap, so only what the heap grows by counts there.
@@ -43,6 +45,7 @@ class LoadBudget {
 
   mutable Mutex mutex_;
   std::optional<uint64_t> kept_bytes_ GUARDED_BY(mutex_);  // Nothing between loads.
+  uint64_t resident_bytes_before_ GUARDED_BY(mutex_) = 0;
   Growth growth_ GUARDED_BY(mutex_);
   std::weak_ptr<void> change_ GUARDED_BY(mutex_);
 };

@@ -260,13 +260,7 @@ std::expected<Value, OperandError> apply_binary(const Value& original_left, Toke
                               : left.as_boolean() && right.as_boolean());
   }
   if (left.is_string()) {
-    if (operation == TokenKind::plus) {
-      // A text that grows takes more for a moment than the budget has paid for.
-      std::string sum;
-      sum.reserve(left.as_string().size() + right.as_string().size());
-      sum.append(left.as_string()).append(right.as_string());
-      return Value::string(std::move(sum));
-    }
+    if (operation == TokenKind::plus) return Value::string(left.as_string() + right.as_string());
     return Value::boolean(compare(operation, left.as_string(), right.as_string()));
   }
   if (left.is_capsule()) {

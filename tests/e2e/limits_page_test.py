@@ -26,6 +26,7 @@ LIMITS = [
     ("a request that takes turns", "services/pages", "answering_bytes_base"),
     ("any other request", "services/http", "handler_bytes_base"),
     ("building or updating a component", "runtime/nodes", "update_bytes_base"),
+    ("all components of a load", "runtime/nodes", "load_bytes_base"),
     ("the operators of", "components/otelcol/shared/operators", "operators_bytes_base operators_growth_max"),
     ("texts in a list that a call spells out", "ottl", "texts_bytes_max"),
     ("one header of a response", "net/http/client", "head_line_bytes_max"),

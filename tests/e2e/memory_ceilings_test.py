@@ -18,33 +18,33 @@ def relabelling(label, targets, label_bytes):
 
 
 # Each of them is within its own limit.
-MANY_COMPONENTS = "".join(relabelling(f"r{i}", 120, 999_999) for i in range(20))
+MANY_COMPONENTS = "".join(relabelling(f"r{i}", 120, 999_999) for i in range(40))
 
 
 class Ceilings(Story):
 
     def command(self, *arguments):
-        done = subprocess.run([ALLOY, *arguments], cwd=self.folder, capture_output=True, text=True, timeout=120 * BUSY, check=False)
+        done = subprocess.run([ALLOY, *arguments], cwd=self.folder, capture_output=True, text=True, timeout=120 * BUSY, check=False,
+                              env={"GOMEMLIMIT": "1GiB"})
         return done.returncode, done.stderr
 
     def test_a_command_ends_with_its_usual_status_and_names_the_limit(self):
-        (self.folder / "a.alloy").write_text(MANY_COMPONENTS)
-        (self.folder / "a_test.alloy").write_text('test "t" {\nwait { duration = "1s" }\n}\n')
-        for expected, arguments in ((1, ["validate", "--strict", "a.alloy"]), (2, ["test"])):
-            status, errors = self.command(*arguments)
-            self.assertIn("the command takes more than 1280 MiB", errors)
-            self.assertEqual(status, expected)
+        (self.folder / "a.alloy").write_text('loki.echo "e" { }')
+        # Each block of lines is within its own limit.
+        lines = 'input.logs {\nat = "loki.echo.e"\nlabels = {a = string.format("%0999999d", 1)}\nlines = [for i in range(60) : "x"]\n}\n'
+        (self.folder / "a_test.alloy").write_text('test "t" {\n%s}\n' % (lines * 80))
+        status, errors = self.command("test")
+        self.assertIn("the command takes more than 3072 MiB", errors)
+        self.assertEqual(status, 2)
 
-    def test_the_components_of_a_plan_share_a_ceiling_and_an_update_has_one(self):
-        alloy = self.enter(Alloy(self.folder, "", EXPERIMENTAL))
-        (self.folder / "next.alloy").write_text(MANY_COMPONENTS)
-        errors = self.command("plan", f"--endpoint={alloy.url('')}", "next.alloy")[1]
-        self.assertIn("it takes more than 1 GiB of memory", errors)
-        self.assertLess(peak_bytes(alloy.child.pid), 1300 * MIB)
-        self.assertEqual(alloy.stop(), 0)
-        alloy.start()
+    def test_the_components_of_a_load_share_a_ceiling_and_each_has_one(self):
+        alloy = self.enter(Alloy(self.folder, "", EXPERIMENTAL, wrap=["env", "GOMEMLIMIT=2GiB"]))
         self.assertIn("it takes more than 1 GiB of memory", alloy.reload(relabelling("r", 400_000, 4000))[1])
         self.assertEqual(alloy.reload(relabelling("r", 10, 4000))[0], 200)
+        self.assertEqual(alloy.stop(), 0)
+        alloy.start()
+        self.assertIn("the load more than 3 GiB", alloy.reload(MANY_COMPONENTS)[1])
+        self.assertLess(peak_bytes(alloy.child.pid), 3500 * MIB)
 
     def test_one_statement_cannot_multiply_a_record(self):
         port = free_port()
@@ -71,6 +71,7 @@ class Ceilings(Story):
         eventually(lambda: len(sink.lines) == 2, 60)
         self.assertCountEqual([json.loads(line)["body"] for line in sink.lines], ["before", "after"])
         self.assertEqual(alloy.metric_sum("alloy_data_lost_total"), 2)
+        self.assertIn('reason="too_large"', "".join(name for name in alloy.metrics() if "dropped_log_records" in name))
         self.assertIn("the operators may take 512 MiB", alloy.log())
         self.assertLess(peak_bytes(alloy.child.pid), 400 * MIB)
 

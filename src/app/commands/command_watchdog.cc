@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <cstdlib>
 
 #include <fmt/format.h>
 
@@ -14,8 +13,8 @@
 namespace alloy::app {
 namespace {
 
-// The budgets of evaluation have better messages, so this lies above them.
-constexpr uint64_t command_bytes_base = uint64_t{1280} << 20;
+// A load may take as much. The budgets of evaluation lie below it, and have better messages.
+constexpr uint64_t command_bytes_base = uint64_t{3} << 30;
 // A file of nothing but small components takes about 200 times its size.
 constexpr uint64_t command_growth_max = 512;
 
@@ -29,18 +28,14 @@ uint64_t bytes_read_by_process() {
   return bytes;
 }
 
-uint64_t bytes_allowed_by_user() {
-  const char* const text = std::getenv("GOMEMLIMIT");
-  return text != nullptr ? parse_memory_limit(text).value_or(0) : 0;
-}
-
 }  // namespace
 
 CommandWatchdog::CommandWatchdog(std::function<void(const std::string& reason)> give_up) {
   // Sanitizers take many times the memory.
   if (is_sanitized) return;
-  auto started = start_thread([give_up = std::move(give_up), ended = end_.get_future(),
-                               base = std::max(command_bytes_base, bytes_allowed_by_user())] {
+  const MemoryLimit allowed = find_memory_limit(memory_limit_sources()).value_or(MemoryLimit());
+  const uint64_t base = std::max(command_bytes_base, allowed.bytes);
+  auto started = start_thread([give_up = std::move(give_up), ended = end_.get_future(), base] {
     uint64_t limit = base;
     while (ended.wait_for(std::chrono::milliseconds(10)) == std::future_status::timeout) {
       const uint64_t used = resident_bytes();

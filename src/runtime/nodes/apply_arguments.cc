@@ -9,12 +9,13 @@
 
 #include "base/memory/memory_ceiling.h"
 #include "base/memory/memory_limit.h"
-#include "runtime/reload/preparation.h"
+#include "runtime/environment.h"
 
 namespace alloy::runtime {
 namespace {
 
 constexpr uint64_t update_bytes_base = uint64_t{1} << 30;
+constexpr uint64_t load_bytes_base = uint64_t{3} << 30;
 
 struct Application {
   std::optional<Result<>> result;
@@ -46,15 +47,22 @@ Task<> apply_into(Component* component, std::shared_ptr<const void> arguments,
 
 }  // namespace
 
-uint64_t component_ceiling_bytes(const Preparation* preparation) {
+uint64_t component_ceiling_bytes(const Environment& environment) {
   const uint64_t now = recent_resident_bytes();
-  const bool is_plan = preparation != nullptr && preparation->committing == nullptr;
-  const uint64_t end = 2 * (is_plan ? preparation->resident_bytes_before : now) + update_bytes_base;
+  uint64_t end = 2 * now + update_bytes_base;
+  // Between loads, discoveries may bring any number of targets.
+  if (const auto before = environment.load_budget.resident_bytes_before()) {
+    static const uint64_t limit =
+        find_memory_limit(memory_limit_sources()).value_or(MemoryLimit()).bytes;
+    end = std::min(end, std::max(2 * *before + load_bytes_base, limit));
+  }
   return end - std::min(end, now);
 }
 
 Error component_ceiling_error() {
-  return Error("it takes more than 1 GiB of memory, plus as much as the program had before");
+  return Error(
+      "it takes more than 1 GiB of memory, or the load more than 3 GiB, plus as much as the "
+      "program had before; a higher GOMEMLIMIT allows a larger load");
 }
 
 Task<Result<>> apply_arguments(Component* component, std::shared_ptr<const void> arguments,

@@ -5,11 +5,11 @@
 
 namespace alloy::runtime {
 
-struct Preparation;
+struct Environment;
 
 // Returns the ceiling for decoding or applying the arguments of one component: 1 GiB, plus a copy
-// of all that the program holds. The components of a plan share it.
-uint64_t component_ceiling_bytes(const Preparation* preparation);
+// of all that the program holds. It is less if the other components of the load have taken much.
+uint64_t component_ceiling_bytes(const Environment& environment);
 Error component_ceiling_error();
 
 // Lets no exception of the component or of a library below it out. The ceiling ends when the

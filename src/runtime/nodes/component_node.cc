@@ -62,7 +62,7 @@ ComponentNode::~ComponentNode() = default;
 Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   // A running component keeps its exports when its block fails, so its copy does too.
   const Arguments borrowed = environment_.preparation != nullptr ? borrow_from_running() : nullptr;
-  auto bounded = under_ceiling(component_ceiling_bytes(environment_.preparation), [&] {
+  auto bounded = under_ceiling(component_ceiling_bytes(environment_), [&] {
     return decode(*type_.arguments, context.block->body, context.evaluation());
   });
   if (!bounded) co_return failed("decoding configuration: " + component_ceiling_error().message());
@@ -181,8 +181,8 @@ Task<> ComponentNode::build_copy(Environment* copies) const {
 
 Task<Result<>> ComponentNode::apply_to(Instance* instance, Arguments arguments) {
   Component* const component = instance->component.get();
-  auto applying = apply_arguments(component, std::move(arguments),
-                                  component_ceiling_bytes(environment_.preparation));
+  auto applying =
+      apply_arguments(component, std::move(arguments), component_ceiling_bytes(environment_));
   if (!is_running_) return applying;
   // A running component may be in the middle of something on its strand.
   return boost::asio::co_spawn(strand_, std::move(applying), boost::asio::use_awaitable);

@@ -8,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "base/memory/memory_limit.h"
 #include "net/socket/dry_run_ports.h"
 #include "runtime/graph/structure.h"
 #include "runtime/reload/copy_services.h"
@@ -59,7 +58,6 @@ struct Preparation {
   std::vector<net::DryRunPorts::RefusedBind> handed_over = {};  // These are those ports.
   // The key is the name of the service's block.
   std::map<std::string, std::shared_ptr<const void>, std::less<>> service_arguments = {};
-  const uint64_t resident_bytes_before = resident_bytes();
 
   // Returns null if no node of this kind runs under the id.
   template <class Kind>

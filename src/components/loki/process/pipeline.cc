@@ -133,7 +133,7 @@ void Pipeline::process(const LogBatch& batch, Run& run) {
     line->parsed = entry.parsed;
     line->extracted.clear(names_);
     line->extract_labels();
-    first_->accept(*line, run);
+    first_->accept_under_ceiling(*line, run);
   }
   report_too_costly(run);
 }

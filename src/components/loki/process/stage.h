@@ -61,15 +61,23 @@ class Stage {
 
   void accept(Line& line, Run& run) {
     ++in_;
-    if (!run.budget.is_exceeded()) {
-      // Each stage has its own, so that a line which fails leaves the stages before it in order.
-      if (under_ceiling(run.budget.ceiling_bytes(), [&] { process(line, run); })) return;
-      run.budget.spend_line();
-    }
-    ++run.too_costly;
-    note_drop("the stages before it made too much of the line");
+    if (!run.budget.is_exceeded()) return process(line, run);
+    note_too_costly(run);
   }
-  void set_next(Stage& next) { next_ = &next; }
+  // The same, but the line is dropped if this stage and the next ones take too much memory for it.
+  void accept_under_ceiling(Line& line, Run& run) {
+    try {
+      const MemoryCeiling ceiling(run.budget.ceiling_bytes());
+      accept(line, run);
+    } catch (const MemoryCeiling::Reached&) {
+      run.budget.spend_line();
+      note_too_costly(run);
+    }
+  }
+  void set_next(Stage& next) {
+    next_ = &next;
+    holds_lines_ = wait_min().has_value();
+  }
 
   // Lets go of lines that are held back and whose time has come; of all of them at the end.
   virtual void flush(SteadyTime /*now*/, Run& /*run*/) {}
@@ -89,7 +97,8 @@ class Stage {
 
   void pass(Line& line, Run& run) {
     ++out_;
-    next_->accept(line, run);
+    // No exception may leave a stage in the middle of giving up a line that it has held.
+    holds_lines_ ? next_->accept_under_ceiling(line, run) : next_->accept(line, run);
   }
   // The line ends here; the counter is the one of the reason.
   void drop(Counter& counter, std::string_view reason) {
@@ -113,8 +122,14 @@ class Stage {
   Stage& next() { return *next_; }
 
  private:
+  void note_too_costly(Run& run) {
+    ++run.too_costly;
+    note_drop("the stages before it made too much of the line");
+  }
+
   const std::string_view name_;
   Stage* next_ = nullptr;
+  bool holds_lines_ = false;
   uint64_t in_ = 0;
   uint64_t out_ = 0;
   uint64_t dropped_ = 0;

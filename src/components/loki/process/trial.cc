@@ -206,7 +206,7 @@ class Trial {
     line->extract_labels();
     allowance_.steps = template_steps_per_line;
     run_.budget.begin_line(text.size());
-    if (record_.may_go_on(*line, clock_.steady())) first_->accept(*line, run_);
+    if (record_.may_go_on(*line, clock_.steady())) first_->accept_under_ceiling(*line, run_);
     if (run_.too_costly > 0) record_.is_over = true;
   }
 

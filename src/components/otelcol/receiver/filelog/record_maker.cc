@@ -346,6 +346,7 @@ Result<> RecordMaker::receive(const LogBatch& lines) {
 // Components that keep nothing can get the same lines again. Otherwise, the records wait here.
 Result<> RecordMaker::pass_on(Batch& batch, bool has_memory) {
   if (batch.dropped > 0) forwarder_->count_dropped_records("unreadable", batch.dropped);
+  if (batch.too_large > 0) forwarder_->count_dropped_records("too_large", batch.too_large);
   if (batch.entries.empty()) return {};
   Refused made{.part = operators::encode(batch), .delivery = batch.delivery};
   if (!batch.released.empty()) {

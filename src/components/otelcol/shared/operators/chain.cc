@@ -103,6 +103,7 @@ void Chain::process(std::span<Entry> entries, Batch& batch) {
   std::unique_lock lock(mutex_, std::defer_lock);
   if (has_state_) lock.lock();
   constexpr size_t operators_growth_max = 64;
+  const size_t too_large = batch.too_large;
   batch.bytes_max = batch.scratch.bytes() + Batch::operators_bytes_base;
   for (Entry& entry : entries) {
     const bool has_text = entry.body.is(AnyKind::text) || entry.body.is(AnyKind::bytes);
@@ -110,22 +111,23 @@ void Chain::process(std::span<Entry> entries, Batch& batch) {
     batch.bytes_max += operators_growth_max * (sizeof(Entry) + text_bytes);
     Operator::pass(operators_.front().get(), entry, batch);
   }
-  report_too_large(batch);
+  report_too_large(batch.too_large - too_large);
 }
 
 void Chain::flush(SteadyTime now, Batch& batch) {
   const std::lock_guard lock(mutex_);
   batch.bytes_max = batch.scratch.bytes() + Batch::operators_bytes_base;
+  const size_t too_large = batch.too_large;
   for (Operator* each : in_order_) each->flush(now, batch);
-  report_too_large(batch);
+  report_too_large(batch.too_large - too_large);
 }
 
-void Chain::report_too_large(Batch& batch) const {
-  if (batch.too_large == 0) return;
+void Chain::report_too_large(size_t records) const {
+  if (records == 0) return;
   logger_.error(
       "dropped records: the operators may take 512 MiB for a batch, plus 64 times its size, "
       "and half of what is left for one record",
-      {{"records", std::exchange(batch.too_large, 0)}});
+      {{"records", records}});
 }
 
 void Chain::take_over(Chain& former) {

@@ -35,7 +35,7 @@ class Chain {
  private:
   Result<> name_operators();
   Result<> connect();
-  void report_too_large(Batch& batch) const;
+  void report_too_large(size_t records) const;
 
   Logger logger_;
   std::vector<OperatorPointer> operators_;

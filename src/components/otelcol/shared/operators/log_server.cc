@@ -120,6 +120,8 @@ class RecordSink final : public incoming::LineSink {
     otlp::Part part = encode(*batch_);
     if (batch_->dropped > 0)
       shared_->forwarder->count_dropped_records("unreadable", batch_->dropped);
+    if (batch_->too_large > 0)
+      shared_->forwarder->count_dropped_records("too_large", batch_->too_large);
     clear();
     return part;
   }

@@ -41,7 +41,6 @@ void Operator::pass(Operator* next, Entry& entry, Batch& batch) {
       return batch.entries.push_back(entry);
     }
   }
-  ++batch.dropped;
   ++batch.too_large;
 }
 

@@ -32,7 +32,7 @@ struct Batch {
   std::vector<std::shared_ptr<const void>> kept;  // Texts of entries may lie in them.
   static constexpr size_t operators_bytes_base = size_t{512} << 20;
   size_t bytes_max = operators_bytes_base;  // It limits the scratch and the finished texts.
-  size_t too_large = 0;                     // These are among the dropped, and not logged yet.
+  size_t too_large = 0;                     // These records were dropped because of it.
 };
 
 class Operator {
