@@ -305,6 +305,14 @@ class CostlyWork(Story):
             f'stage.replace {{\nexpression = "(line)"\nreplace = {endless}\n}}\n}}')))
         eventually(lambda: alloy.log().count("the template takes too long") == 2)
 
+    def test_a_template_pays_for_the_patterns_that_it_compiles(self):
+        (self.folder / "a.log").write_text("line\n")
+        template = r'`{{ range $i := until 30000 }}{{ regexMatch (printf "%d\\pL{50}" $i) "a" }}{{ end }}`'
+        alloy = self.enter(Alloy(self.folder, (
+            f'loki.source.file "f" {{\ntargets = [{{__path__ = "{self.folder}/a.log"}}]\nforward_to = [loki.process.p.receiver]\n}}\n'
+            f'loki.process "p" {{\nforward_to = []\nstage.template {{\nsource = "a"\ntemplate = {template}\n}}\n}}')))
+        eventually(lambda: "the template takes too long" in alloy.log(), 60)
+
     def test_a_stop_ends_a_load_that_waits_for_a_server(self):
         for block in ("remote.http", "import.http"):
             silent = self.enter(socket.create_server(("127.0.0.1", 0)))

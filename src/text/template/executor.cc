@@ -437,6 +437,7 @@ bool Executor::function(const Function& function, Operands rest, const Value& do
               convert(function, values, operands) && pay(values) &&
               (function.name != "set" || spend_on({&values.back(), 1})) &&
               allows(function, values) && function.call(values, out, failure_) && pay({&out, 1});
+    if (const size_t steps = take_compiling_steps(); steps > 0) is_fine = is_fine && spend(steps);
   }
   --depth_;
   return is_fine;

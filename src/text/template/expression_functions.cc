@@ -4,7 +4,9 @@
 #include <list>
 #include <mutex>
 #include <optional>
+#include <utility>
 
+#include "base/system/thread_time.h"
 #include "text/patterns/search_expression.h"
 #include "text/template/growth.h"
 
@@ -12,6 +14,9 @@ namespace alloy::go_template {
 namespace {
 
 constexpr size_t remembered_max = 64;
+
+// Functions know nothing of the execution that calls them, so it collects this after each call.
+thread_local Duration unpaid_compiling_time{};
 
 std::optional<SearchExpression> compiled(const std::string& source, Failure& failure) {
   static std::mutex mutex;
@@ -22,7 +27,9 @@ std::optional<SearchExpression> compiled(const std::string& source, Failure& fai
       if (known.source() == source) return known;
     }
   }
+  const Duration before = cpu_time_of_thread();
   auto made = SearchExpression::create(source);
+  unpaid_compiling_time += cpu_time_of_thread() - before;
   if (!made) {
     failure(made.error().message());
     return std::nullopt;
@@ -113,6 +120,10 @@ bool quote_meta(Arguments in, Value& out, Failure&) {
 }
 
 }  // namespace
+
+size_t take_compiling_steps() {
+  return std::exchange(unpaid_compiling_time, {}) / std::chrono::microseconds(4);
+}
 
 size_t growth_of_replacement(Arguments in) {
   constexpr size_t harmless_bytes = 16 << 10;

@@ -21,5 +21,8 @@ size_t bytes_within(Arguments values, size_t enough);
 size_t growth_of(const Function& function, Arguments in, size_t enough);
 // The same for regexReplaceAll, whose matches are counted if they could make much.
 size_t growth_of_replacement(Arguments in);
+// Returns the steps for the patterns that functions have compiled on this thread since the last
+// call.
+size_t take_compiling_steps();
 
 }  // namespace alloy::go_template
