@@ -1,9 +1,11 @@
 #include "runtime/nodes/component_node.h"
 
 #include "base/formats/url_credentials.h"
+#include "base/memory/memory_ceiling.h"
 #include "component/role.h"
 #include "net/socket/stopping_servers.h"
 #include "net/socket/system_error.h"
+#include "runtime/nodes/apply_arguments.h"
 #include "runtime/reload/preparation.h"
 #include "schema/decode.h"
 #include "schema/encode.h"
@@ -13,15 +15,6 @@
 
 namespace alloy::runtime {
 namespace {
-
-// Lets no exception of a component or of a library below it out.
-Task<Result<>> apply(Component* component, std::shared_ptr<const void> arguments) {
-  try {
-    co_return co_await component->apply(std::move(arguments));
-  } catch (const std::exception& thrown) {
-    co_return fail(thrown.what());
-  }
-}
 
 Outcome outcome_of(std::string_view doing, const Result<>& result) {
   if (result) return {};
@@ -69,7 +62,11 @@ ComponentNode::~ComponentNode() = default;
 Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   // A running component keeps its exports when its block fails, so its copy does too.
   const Arguments borrowed = environment_.preparation != nullptr ? borrow_from_running() : nullptr;
-  auto decoded = decode(*type_.arguments, context.block->body, context.evaluation());
+  auto bounded = under_ceiling(component_ceiling_bytes(environment_), [&] {
+    return decode(*type_.arguments, context.block->body, context.evaluation());
+  });
+  if (!bounded) co_return failed("decoding configuration: " + component_ceiling_error().message());
+  auto decoded = *std::move(bounded);
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
   is_singleton_ = context.singleton.is_inside;
   if (environment_.preparation != nullptr)
@@ -184,10 +181,11 @@ Task<> ComponentNode::build_copy(Environment* copies) const {
 
 Task<Result<>> ComponentNode::apply_to(Instance* instance, Arguments arguments) {
   Component* const component = instance->component.get();
-  if (!is_running_) return apply(component, std::move(arguments));
+  auto applying =
+      apply_arguments(component, std::move(arguments), component_ceiling_bytes(environment_));
+  if (!is_running_) return applying;
   // A running component may be in the middle of something on its strand.
-  return boost::asio::co_spawn(strand_, apply(component, std::move(arguments)),
-                               boost::asio::use_awaitable);
+  return boost::asio::co_spawn(strand_, std::move(applying), boost::asio::use_awaitable);
 }
 
 Task<Result<>> ComponentNode::build_instance(Arguments arguments) {

@@ -1,0 +1,83 @@
+#include "runtime/nodes/apply_arguments.h"
+
+#include <algorithm>
+#include <optional>
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <boost/asio/this_coro.hpp>
+
+#include "base/memory/memory_ceiling.h"
+#include "base/memory/memory_limit.h"
+#include "runtime/environment.h"
+
+namespace alloy::runtime {
+namespace {
+
+constexpr uint64_t update_bytes_base = uint64_t{1} << 30;
+constexpr uint64_t load_bytes_base = uint64_t{3} << 30;
+
+struct Application {
+  std::optional<Result<>> result;
+  Event ended;
+};
+
+// Asking the system for each of many small components would slow a load down.
+uint64_t recent_resident_bytes() {
+  thread_local SteadyTime stale_at;
+  thread_local uint64_t bytes = 0;
+  if (const SteadyTime now = real_clock().steady(); now >= stale_at) {
+    bytes = resident_bytes();
+    stale_at = now + 2ms;
+  }
+  return bytes;
+}
+
+Task<> apply_into(Component* component, std::shared_ptr<const void> arguments,
+                  std::shared_ptr<Application> application) {
+  try {
+    application->result = co_await component->apply(std::move(arguments));
+  } catch (const MemoryCeiling::Reached&) {
+    application->result = std::unexpected(component_ceiling_error());
+  } catch (const std::exception& thrown) {
+    application->result = fail(thrown.what());
+  }
+  application->ended.notify();
+}
+
+}  // namespace
+
+uint64_t component_ceiling_bytes(const Environment& environment) {
+  const uint64_t now = recent_resident_bytes();
+  uint64_t end = 2 * now + update_bytes_base;
+  // Between loads, discoveries may bring any number of targets.
+  if (const auto before = environment.load_budget.resident_bytes_before()) {
+    static const uint64_t limit =
+        find_memory_limit(memory_limit_sources()).value_or(MemoryLimit()).bytes;
+    end = std::min(end, std::max(2 * *before + load_bytes_base, limit));
+  }
+  return end - std::min(end, now);
+}
+
+Error component_ceiling_error() {
+  return Error(
+      "it takes more than 1 GiB of memory, or the load more than 3 GiB, plus as much as the "
+      "program had before; a higher GOMEMLIMIT allows a larger load");
+}
+
+Task<Result<>> apply_arguments(Component* component, std::shared_ptr<const void> arguments,
+                               uint64_t ceiling_bytes) {
+  if (ceiling_bytes == 0) co_return std::unexpected(component_ceiling_error());
+  const AnyExecutor strand = co_await boost::asio::this_coro::executor;
+  const auto application = std::make_shared<Application>();
+  {
+    // On the caller's own strand, a coroutine runs during this call until it first waits.
+    const MemoryCeiling ceiling(ceiling_bytes);
+    boost::asio::co_spawn(strand, apply_into(component, std::move(arguments), application),
+                          boost::asio::detached);
+  }
+  if (!application->result) co_await application->ended.wait({});
+  co_return *std::move(application->result);
+}
+
+}  // namespace alloy::runtime

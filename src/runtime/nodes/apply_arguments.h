@@ -1,0 +1,20 @@
+// Gives a component its arguments, under a ceiling of memory.
+#pragma once
+
+#include "component/component.h"
+
+namespace alloy::runtime {
+
+struct Environment;
+
+// Returns the ceiling for decoding or applying the arguments of one component: 1 GiB, plus a copy
+// of all that the program holds. It is less if the other components of the load have taken much.
+uint64_t component_ceiling_bytes(const Environment& environment);
+Error component_ceiling_error();
+
+// Lets no exception of the component or of a library below it out. The ceiling ends when the
+// component first waits, so it doesn't hold for reading stored data on another thread.
+Task<Result<>> apply_arguments(Component* component, std::shared_ptr<const void> arguments,
+                               uint64_t ceiling_bytes);
+
+}  // namespace alloy::runtime
