@@ -166,6 +166,28 @@ TEST_CASE("a copy of marks that a kill has cut short is made again") {
   CHECK(read_as(folder, "b", "three") == "three ");
 }
 
+TEST_CASE("marks that were taken over outlast a kill beside the positions of Grafana Alloy") {
+  const TestFolder folder;
+  const std::string heir = folder.path + "/loki.source.file.b";
+  folder.write("one\n");
+  read_as(folder, "a", "one");
+  std::filesystem::create_directory(heir);
+  const std::string inherited = write_positions({{{"/elsewhere", "{}"}, "5"}});
+  std::ofstream(heir + "/positions.yml") << inherited;
+  {
+    FileTable table(folder.path);
+    Source source(folder, table, "b");
+    source.ask_for(folder.log);
+    REQUIRE(source.work_until([&] { return !source.targets.states().empty(); }));
+    // These are the files that a kill would leave.
+    std::filesystem::copy(heir, folder.path + "/killed");
+  }
+  std::filesystem::remove_all(heir);
+  std::filesystem::rename(folder.path + "/killed", heir);
+  folder.write("two\n");
+  CHECK(read_as(folder, "b", "two") == "two ");
+}
+
 TEST_CASE("a renamed component goes on with files that have left their paths during the stop") {
   const TestFolder folder;
   folder.write("one\n");

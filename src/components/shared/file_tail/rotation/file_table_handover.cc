@@ -129,6 +129,8 @@ std::vector<Reading> follow_slowest(std::vector<Reading> readings, const FileTab
   forget_handed_on(heir, claim.key);
   std::vector<ReadMark> copied = heir.marks->find(claim.key);
   if (goes_on_in_last) copied.back().set_unfinished();
+  // Until the next save, they have to agree with the heir's positions.yml as it is.
+  for (ReadMark mark : copied) mark.set_published(published_position(*heir.positions, claim.key));
   heir.positions->put(claim.key,
                       std::to_string(copied.empty() ? slowest.position : copied.back().offset()));
   claim.from = slowest.section->folder;
