@@ -318,7 +318,8 @@ void FileTable::hand_over(const Heir& heir, std::vector<Claim>& claims) {
       if (looks_at_files && (claim.is_repeated || claim.has_to_wait || !claim.from.empty()))
         continue;
       std::optional<LogTraces> traces;
-      if (looks_at_files && !handover.is_past_of_a_log(path))
+      // A path without a file is only a guess from rotated names, as old/app.log is.
+      if (looks_at_files && claim.file && !handover.is_past_of_a_log(path))
         traces.emplace(heir.directories, path);
       const uint64_t place = place_of(path);
       std::vector<uint64_t> sought = traces ? traces->inodes() : std::vector<uint64_t>();
