@@ -1,6 +1,9 @@
 // The API of the page "Cost", fed as the senders feed it.
 #include "services/cost/api.h"
 
+#include <cstdlib>
+#include <filesystem>
+
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
@@ -193,6 +196,24 @@ TEST_CASE_FIXTURE(CostFixture, "the cost survives a restart, whose time passes a
   clock.advance(10min);
   CHECK(meter.emplace(clock, 0).restore(saved));
   CHECK_FALSE(meter->is_counting());
+}
+
+TEST_CASE_FIXTURE(CostFixture, "a crash loses nothing that the cost has counted") {
+  std::string folder = std::filesystem::temp_directory_path() / "alloy-cost-XXXXXX";
+  REQUIRE(::mkdtemp(folder.data()) != nullptr);
+  // The task that saves never runs.
+  const auto start = [&] { (void)meter.emplace(clock, 0).resume(folder, {}, Logger(), {}); };
+  start();
+  CHECK(total("", "series") == 0);
+  scrape("a", "1231");
+  start();
+  scrape("a", "34");
+  start();
+  start();
+  CHECK(total("match=a", "series") == 4);
+  CHECK(total("match=a", "sent_items") == 6);
+  CHECK(total("match=a", "sent_bytes") == 6 * 46);
+  std::filesystem::remove_all(folder);
 }
 
 TEST_CASE_FIXTURE(CostFixture, "a flood is counted within 2 % and within the memory") {

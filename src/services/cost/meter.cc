@@ -2,8 +2,11 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <xxhash.h>
 
+#include "base/file.h"
 #include "base/protobuf.h"
+#include "services/appended_file.h"
 #include "services/checked_file.h"
 #include "signals/metrics/active_series.h"
 
@@ -22,6 +25,7 @@ constexpr Duration tidy_interval = 5s;
 // Saving takes longer with more series, so it waits a second per this many bytes.
 constexpr size_t saved_bytes_per_second = 20'000;
 constexpr Duration save_pause_max = 10min;
+constexpr size_t journal_bytes_usual = 4 << 20;
 constexpr size_t logins_max = 4096;
 constexpr std::string_view file_kind = "cost 1";
 
@@ -151,6 +155,73 @@ bool Meter::restore(std::string_view saved) {
   return true;
 }
 
+bool Meter::has_room_in_journal() const { return journal_bytes_ < journal_bytes_usual; }
+
+void Meter::add_to_journal(std::string_view notes, Signal signal, uint32_t now) noexcept {
+  if (notes.empty() || journal_path_.empty() || !is_counting_) return;
+  try {
+    const auto began = static_cast<uint64_t>(wall_seconds(clock_) - seconds());
+    std::string text;
+    for (const uint64_t number :
+         std::array<uint64_t, 5>{began, now, static_cast<uint64_t>(signal),
+                                 XXH3_64bits(notes.data(), notes.size()), notes.size()})
+      protobuf::append_varint(text, number);
+    text += notes;
+    journal_bytes_ += text.size();
+    // A disk that fails is reported at the next saving.
+    (void)append_to_file(journal_path_, text);
+  } catch (const std::bad_alloc&) {
+    journal_bytes_ += journal_bytes_usual;
+  }
+}
+
+// The counting may have begun after the last saving, so each request says when that was.
+void Meter::replay(std::string_view journal) {
+  const MutexLock lock(turn_);
+  std::vector<Label> labels;
+  for (ProtobufReader requests(journal); !requests.at_end();) {
+    const double age = wall_seconds(clock_) - static_cast<double>(requests.varint());
+    const auto now = static_cast<uint32_t>(requests.varint());
+    const uint64_t signal = requests.varint();
+    const uint64_t checksum = requests.varint();
+    const std::string_view notes = requests.take(requests.varint());
+    if (signal >= signal_names.size() || checksum != XXH3_64bits(notes.data(), notes.size()))
+      return;
+    if (!is_counting_) {
+      if (age < 0 || age >= counting_seconds) return;
+      began_ = clock_.steady() - std::chrono::round<Duration>(std::chrono::duration<double>(age));
+      is_counting_ = true;
+    }
+    for (ProtobufReader in(notes); !in.at_end();) {
+      const uint64_t head = in.varint();
+      const uint64_t hash = in.varint();
+      const Sent sent{static_cast<uint32_t>(in.varint()), std::bit_cast<double>(in.fixed(8))};
+      labels.clear();
+      for (uint64_t left = head / 2; left > 0 && !in.is_broken(); --left)
+        labels.push_back({in.take(in.varint()), in.take(in.varint())});
+      Table& table = tables_[2 * signal + head % 2];
+      Table::Cursor cursor;
+      labels.empty() ? table.add_known(hash, sent, now)
+                     : table.add(labels, hash, sent, now, cursor);
+    }
+  }
+}
+
+// The former journal stays until the file has its counts.
+Result<size_t> Meter::save_in(const std::string& path) {
+  std::error_code ignored;
+  const std::string former = journal_path_ + "_former";
+  if (!std::filesystem::exists(former, ignored))
+    std::filesystem::rename(journal_path_, former, ignored);
+  journal_bytes_ = 0;
+  std::string text = save();
+  const size_t bytes = text.size();
+  const Result<> written = CheckedFile{path, file_kind}.write(std::move(text));
+  std::filesystem::remove(former, ignored);
+  if (!written) return std::unexpected(written.error());
+  return bytes;
+}
+
 Task<> Meter::resume(const std::string& storage_path, AnyExecutor blocking, Logger logger,
                      StopToken stop) {
   const CheckedFile file{storage_path + "/alloy_cost", file_kind};
@@ -160,6 +231,16 @@ Task<> Meter::resume(const std::string& storage_path, AnyExecutor blocking, Logg
     if (saved && !restore(*saved)) saved = fail(file.path + " is too large for the memory limit");
     if (!saved) logger.warn("the page Cost counts anew", {{"err", saved.error()}});
     if (!is_counting_) std::filesystem::remove(file.path, ignored);
+  }
+  journal_path_ = file.path + "_journal";
+  const auto former = read_file(journal_path_ + "_former", SIZE_MAX / 2);
+  const auto last = read_file(journal_path_, SIZE_MAX / 2);
+  if (former) replay(*former);
+  if (last) replay(*last);
+  if (former || last) {
+    (void)save_in(file.path);
+    std::error_code ignored;
+    std::filesystem::remove(journal_path_, ignored);
   }
   return run(file.path, std::move(blocking), std::move(logger), std::move(stop));
 }
@@ -174,11 +255,11 @@ Task<> Meter::run(std::string path, AnyExecutor blocking, Logger logger, StopTok
       try {
         tidy();
         if (is_counting_ && !is_last && clock_.steady() < next_save) return {};
-        std::string text = save();
+        TRY(const size_t bytes, save_in(path));
         next_save = clock_.steady() +
-                    std::min<Duration>(std::chrono::seconds(text.size() / saved_bytes_per_second),
+                    std::min<Duration>(std::chrono::seconds(bytes / saved_bytes_per_second),
                                        save_pause_max);
-        return CheckedFile{path, file_kind}.write(std::move(text));
+        return {};
       } catch (const std::bad_alloc&) {
         return fail("there is no memory for that");
       }

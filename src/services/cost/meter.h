@@ -46,6 +46,11 @@ class Meter {
   Task<> resume(const std::string& storage_path, AnyExecutor blocking, Logger logger,
                 StopToken stop);
 
+  // The journal has what was counted since the last saving, so that a crash loses nothing. Once it
+  // is large, it only gets new series.
+  bool has_room_in_journal() const;
+  void add_to_journal(std::string_view notes, Signal signal, uint32_t now) noexcept;
+
   // Forgets what has ended, or everything if nobody has looked.
   void tidy();
   // Returns an empty text unless it counts.
@@ -56,12 +61,17 @@ class Meter {
  private:
   Task<> run(std::string path, AnyExecutor blocking, Logger logger, StopToken stop);
   void clear() REQUIRES(turn_);
+  void replay(std::string_view journal);
+  // Returns the number of bytes.
+  Result<size_t> save_in(const std::string& path);
 
   Clock& clock_;
   const Mask mask_;
   std::deque<Table> tables_;
   std::atomic<bool> is_counting_ = false;
   std::atomic<SteadyTime> began_;
+  std::string journal_path_;  // It is set before anything is sent, or stays empty.
+  std::atomic<size_t> journal_bytes_ = 0;
   Mutex logins_mutex_;
   std::deque<Login> logins_ GUARDED_BY(logins_mutex_);
   Mutex turn_;  // Senders never wait for it.

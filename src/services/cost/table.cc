@@ -79,6 +79,8 @@ bool Table::add_guessed(Cursor& cursor, const Sent& sent, uint32_t now) {
   if (cursor.fingerprint == 0 || cursor.index >= entries_.size() ||
       entries_[cursor.index].fingerprint != cursor.fingerprint)
     return false;
+  cursor.hash = entries_[cursor.index].counts.hash;
+  cursor.is_new = false;
   entries_[cursor.index++].counts.add(sent, now);
   cursor.fingerprint = 0;
   return true;
@@ -88,10 +90,12 @@ void Table::add(std::span<const Label> labels, uint64_t hash, const Sent& sent, 
                 Cursor& cursor) {
   const MutexLock lock(mutex_);
   uint32_t number = find(hash);
+  cursor.is_new = false;
   if (number == IdTable::none && bytes_ < bytes_max_ - bytes_max_ / 8 && is_of_usual_size(labels)) {
     if (std::exchange(cursor.rebuilds, rebuilds_) != rebuilds_) cursor.pairs.clear();
     number = insert(labels, {.hash = hash, .first = now}, cursor.pairs);
     cursor.pairs = entries_.back().pairs;
+    cursor.is_new = true;
     witnesses_.erase(hash);
   }
   const uint64_t fingerprint = std::exchange(cursor.fingerprint, 0);
@@ -102,7 +106,13 @@ void Table::add(std::span<const Label> labels, uint64_t hash, const Sent& sent, 
     entries_[number - 1].fingerprint = fingerprint;
     cursor.index = number;
   }
+  cursor.hash = entries_[number - 1].counts.hash;
   entries_[number - 1].counts.add(sent, now);
+}
+
+void Table::add_known(uint64_t hash, const Sent& sent, uint32_t now) {
+  const MutexLock lock(mutex_);
+  if (const uint32_t number = find(hash)) entries_[number - 1].counts.add(sent, now);
 }
 
 void Table::note_read_labels(std::span<const std::string> names) {

@@ -60,12 +60,18 @@ class Table {
     // These stand for the first labels, which may be long and shared by all items. The caller cuts
     // off those of labels that it replaces.
     std::vector<uint32_t> pairs;
+    // These describe the entry that the last item went to.
+    uint64_t hash = 0;
+    bool is_new = false;
     uint64_t rebuilds = 0;  // The pairs are valid until the table is rebuilt again.
   };
   // Returns false if the guess is wrong. Both functions move the cursor on to the next entry.
   bool add_guessed(Cursor& cursor, const Sent& sent, uint32_t now);
   void add(std::span<const Label> labels, uint64_t hash, const Sent& sent, uint32_t now,
            Cursor& cursor);
+
+  // Does nothing if no entry has this hash.
+  void add_known(uint64_t hash, const Sent& sent, uint32_t now);
 
   // Writers read these labels, so a rule in front of them changes what they do if it removes one.
   // Both may be called at any time.

@@ -28,14 +28,31 @@ void Tally::push(const Label& label) {
 
 bool Tally::count_known(std::string_view encoded_labels, const Sent& sent) {
   item_cursor_.fingerprint = XXH3_64bits(encoded_labels.data(), encoded_labels.size()) + hash_;
-  return meter_.items(signal_).add_guessed(item_cursor_, sent, now_);
+  if (!meter_.items(signal_).add_guessed(item_cursor_, sent, now_)) return false;
+  note(item_cursor_, sent);
+  return true;
+}
+
+void Tally::write_note(const Table::Cursor& cursor, const Sent& sent) {
+  const size_t labels = cursor.is_new ? labels_.size() : 0;
+  protobuf::append_varint(journal_, 2 * labels + (&cursor == &attribute_cursor_ ? 1 : 0));
+  protobuf::append_varint(journal_, cursor.hash);
+  protobuf::append_varint(journal_, sent.items);
+  protobuf::append_double(journal_, sent.bytes);
+  for (const Label& label : std::span(labels_).first(labels)) {
+    for (const std::string_view text : {label.name, label.value}) {
+      protobuf::append_varint(journal_, text.size());
+      journal_ += text;
+    }
+  }
 }
 
 void Tally::count_attribute(std::string_view key, size_t bytes) {
   const Level level(*this);
   push({attribute_label, key});
-  meter_.attributes(signal_).add(labels_, hash_, {.bytes = static_cast<double>(bytes)}, now_,
-                                 attribute_cursor_);
+  const Sent sent{.bytes = static_cast<double>(bytes)};
+  meter_.attributes(signal_).add(labels_, hash_, sent, now_, attribute_cursor_);
+  note(attribute_cursor_, sent);
 }
 
 // A call for each field would take longer than reading it, so the reader is inlined into these.

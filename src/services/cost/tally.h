@@ -19,6 +19,9 @@ class Tally {
   };
   Tally(Meter& meter, Destination destination)
       : meter_(meter), destination_(std::move(destination)) {}
+  ~Tally() { meter_.add_to_journal(journal_, signal_, now_); }
+  Tally(const Tally&) = delete;
+  Tally& operator=(const Tally&) = delete;
 
   // This is the first call. An empty tenant stands for that of the destination.
   void begin(Signal signal, std::string_view family, std::string_view tenant);
@@ -49,6 +52,7 @@ class Tally {
   }
   void count(const Sent& sent) {
     meter_.items(signal_).add(labels_, hash_, sent, now_, item_cursor_);
+    note(item_cursor_, sent);
   }
   // Tries to count a series by the bytes that encode its labels, without reading them. If it
   // returns false, the caller must add these labels and call count().
@@ -58,6 +62,10 @@ class Tally {
 
  private:
   void push(const Label& label);
+  void note(const Table::Cursor& cursor, const Sent& sent) {
+    if (notes_amounts_ || cursor.is_new) write_note(cursor, sent);
+  }
+  void write_note(const Table::Cursor& cursor, const Sent& sent);
 
   Meter& meter_;
   const Destination destination_;
@@ -67,6 +75,8 @@ class Tally {
   uint64_t hash_ = 0;
   Table::Cursor item_cursor_;
   Table::Cursor attribute_cursor_;
+  const bool notes_amounts_ = meter_.has_room_in_journal();
+  std::string journal_;  // Meter::replay() reads it.
 };
 
 // A protobuf message, and its size together with its share of the messages around it.
