@@ -15,6 +15,14 @@ std::string host_name() {
 
 }  // namespace
 
+Result<std::shared_ptr<const net::TlsPeerContext>> cluster_tls(const ClusterOptions& o) {
+  if (!o.enable_tls) return nullptr;
+  return net::TlsPeerContext::create({.ca_path = o.tls_ca_path,
+                                      .cert_path = o.tls_cert_path,
+                                      .key_path = o.tls_key_path,
+                                      .server_name = o.tls_server_name});
+}
+
 ClusterServiceOptions cluster_options(const ClusterOptions& o, Executor& executor,
                                       std::shared_ptr<const net::TlsPeerContext> tls) {
   ClusterServiceOptions out{.is_enabled = o.enabled,

@@ -10,6 +10,9 @@
 
 namespace alloy::app {
 
+// Returns null for plain connections.
+Result<std::shared_ptr<const net::TlsPeerContext>> cluster_tls(const ClusterOptions& o);
+
 // `tls` is null for plain connections.
 ClusterServiceOptions cluster_options(const ClusterOptions& o, Executor& executor,
                                       std::shared_ptr<const net::TlsPeerContext> tls);

@@ -49,6 +49,7 @@
 #include "runtime/imports/module_lock.h"
 #include "runtime/validation/validate.h"
 #include "services/cluster/cluster_service.h"
+#include "services/cluster/state_copies.h"
 #include "services/cost/api.h"
 #include "services/http/http_service.h"
 #include "services/identity.h"
@@ -100,6 +101,7 @@ class Program {
     services_.add<ComponentHttp>(http_);
     services_.add<Cluster>(cluster_);
     if (options_.cluster.enabled) services_.add<ClusterCalls>(cluster_.calls());
+    if (options_.cluster.enabled) services_.add<StateCopies>(state_copies_);
     cluster_.register_metrics(metrics_.registry());
     http_.register_metrics(metrics_.registry());
     services_.add<SelfMetrics>(metrics_);
@@ -189,6 +191,7 @@ class Program {
   Identity identity_;
   ClusterService cluster_{cluster_options(options_.cluster, executor_, cluster_tls_), executor_,
                           real_clock(), logger_.with({{"service", "cluster"}})};
+  StateCopies state_copies_{cluster_, cluster_.calls(), real_clock()};
   LiveDebugging live_debugging_;
   OwnLogs own_logs_{log_sink_, series_, metrics_.registry(), masking_log(references_)};
   pages::RecentLog recent_log_{*log_sink_};
@@ -421,6 +424,8 @@ void Program::watch_load(TaskGroup& group, const StopToken& stop) {
   group.spawn(memory_watch_.run(executor_.blocking(), stop));
   group.spawn(scrape_gate_.run(stop));
   if (options_.cluster.enabled) group.spawn(cluster_costs_.run(&http_, stop));
+  if (options_.cluster.enabled)
+    group.spawn(state_copies_.resume(options_.storage_path, executor_, logger_, stop));
   group.spawn(cost_meter_.resume(options_.storage_path, executor_.blocking(), logger_, stop));
 }
 
@@ -481,13 +486,7 @@ std::optional<SupportBundleParts> Program::support_bundle() {
 
 Result<int> run_program(const RunOptions& options, const std::string& config_path, Console& console,
                         const OneShotRun* one_shot_run) {
-  std::shared_ptr<const net::TlsPeerContext> tls;
-  if (const ClusterOptions& o = options.cluster; o.enable_tls) {
-    TRY(tls, net::TlsPeerContext::create({.ca_path = o.tls_ca_path,
-                                          .cert_path = o.tls_cert_path,
-                                          .key_path = o.tls_key_path,
-                                          .server_name = o.tls_server_name}));
-  }
+  TRY(auto tls, cluster_tls(options.cluster));
   TRY(MemoryLimit memory_limit, find_memory_limit(memory_limit_sources()));
   set_up_process();
   Signals signals;  // Before any thread, so that all of them have the signals blocked.

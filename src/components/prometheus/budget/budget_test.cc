@@ -4,8 +4,9 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "components/prometheus/budget/ledger.h"
+#include "components/prometheus/budget/limiter.h"
 #include "components/prometheus/shared/testing/sample_text.h"
+#include "services/checked_file.h"
 #include "signals/batch_target.h"
 
 namespace alloy {
@@ -224,6 +225,10 @@ TEST_CASE_FIXTURE(Fixture, "the places in a budget survive a restart, and the fl
     ledger.admit_noted(now);
     return !ledger.is_refused(*series);
   };
+  const auto restores = [](Ledger& ledger, std::string_view places, SteadyTime now) {
+    const Ledger::Stored text{places, now};
+    return ledger.restore({&text, 1});
+  };
   const SteadyTime now = harness.clock().steady();
   Ledger before(store);
   Ledger after(store);
@@ -234,16 +239,42 @@ TEST_CASE_FIXTURE(Fixture, "the places in a budget survive a restart, and the fl
   after.set_limits({.label = label, .series_max = 2, .overrides = {}});
   for (const char* name : {"known", "gone"}) REQUIRE(admits(before, name, now));
   const std::string places = before.places(now);
-  REQUIRE(after.restore(places, now + 1h));
+  REQUIRE(restores(after, places, now + 1h));
   CHECK_FALSE(admits(after, "flood", now + 1h));
   Ledger third(store);
   third.set_limits({.label = label, .series_max = 2, .overrides = {}});
-  REQUIRE(third.restore(after.places(now + 1h), now + 1h));
+  REQUIRE(restores(third, after.places(now + 1h), now + 1h));
   CHECK_FALSE(admits(third, "flood", now + 1h));
   CHECK(admits(after, "known", now + 70min));
   after.release_idle(now + 65min, now + 85min);
   CHECK(admits(after, "flood", now + 85min));
-  CHECK_FALSE(Ledger(store).restore(places.substr(0, places.size() - 1), now));
+  CHECK_FALSE(restores(third, places.substr(0, places.size() - 1), now));
+}
+
+TEST_CASE_FIXTURE(Fixture, "a place is in the file by the time that its series has passed") {
+  namespace fs = std::filesystem;
+  const std::string folder = harness.make_options().data_path;
+  REQUIRE(update("max_series = 3").has_value());
+  CHECK(passing("a b") == "a b");
+  SUBCASE("whole") {}
+  SUBCASE("with a note that is cut off") {
+    CHECK(passing("cut") == "cut");
+    fs::resize_file(folder + "/places", fs::file_size(folder + "/places") - 1);
+  }
+  SUBCASE("in the former format") {
+    std::vector<Note> notes;
+    REQUIRE(PlaceFile(folder).read(0, notes).has_value());
+    REQUIRE(CheckedFile{folder + "/places", "places 1"}.write(notes.at(0).places).has_value());
+  }
+  // Each successor gets the folder as a crash would leave it.
+  Fixture second;
+  Fixture third;
+  fs::copy(folder, second.harness.make_options().data_path);
+  REQUIRE(second.update("max_series = 3").has_value());
+  CHECK(second.passing("c d a") == "a c");
+  fs::copy(second.harness.make_options().data_path, third.harness.make_options().data_path);
+  REQUIRE(third.update("max_series = 3").has_value());
+  CHECK(third.passing("e d c b a") == "a b c");
 }
 
 TEST_CASE_FIXTURE(Fixture, "a scraped histogram never exceeds a budget") {
@@ -268,6 +299,21 @@ TEST_CASE_FIXTURE(Fixture, "a series goes to overflow_to until it gets a place")
   CHECK(passing("a b c s,quantile=1 s_created") == "a b");
   CHECK(excess->take() == Texts{{"b", "stale"}, {"c", "1"}});
   CHECK(harness.metric("alloy_prometheus_budget_dropped_samples_total") == 2);
+}
+
+TEST_CASE_FIXTURE(Fixture, "a series that gets its place by a restart leaves the overflow") {
+  REQUIRE(update("max_series = 1").has_value());
+  harness.start();
+  CHECK(passing("a b") == "a");
+  harness.stop();
+  Fixture next_run;
+  std::filesystem::copy(harness.make_options().data_path,
+                        next_run.harness.make_options().data_path);
+  const auto excess = std::make_shared<sample_text::Recorder>(next_run.store);
+  next_run.harness.variables().set("excess", encapsulate<MetricsReceiver>(excess));
+  REQUIRE(next_run.update("max_series = 2\noverflow_to = [excess]").has_value());
+  CHECK(next_run.passing("a b") == "a b");
+  CHECK(excess->take() == Texts{{"b", "stale"}});
 }
 
 TEST_CASE_FIXTURE(Fixture, "prometheus.budget can count without enforcing") {

@@ -13,6 +13,11 @@ void append_text(std::string& out, std::string_view text) {
   out += text;
 }
 
+void append_place(std::string& list, uint64_t hash, Duration idle) {
+  list.append(reinterpret_cast<const char*>(&hash), sizeof hash);
+  protobuf::append_varint(list, static_cast<uint64_t>(std::max(idle, Duration()) / 1s));
+}
+
 }  // namespace
 
 // This is the majority vote of Boyer and Moore, which needs no table of names.
@@ -53,7 +58,6 @@ void Ledger::set_limits(Limits limits) {
   for (auto& [value, account] : accounts_) account.series_max = limit_of(value);
   if (!has_other_label) return;
   for (auto& [value, account] : accounts_) account.admissions = {};
-  ++version_;
   for (auto& [hash, reserved] : reserved_) {
     --std::exchange(reserved.account, &unassigned_)->series;
     ++unassigned_.series;
@@ -130,6 +134,7 @@ std::vector<Sample> Ledger::admit_noted(SteadyTime now) {
     if (fits) {
       --account.series_over;
       admit(entry, *series, now);
+      append_place(new_places_[&account], entry.hash, {});
       if (!is_new || account.offender.lead > 0)
         markers.push_back({series, time_ms - 1, stale_marker()});
     } else if (is_new) {
@@ -168,7 +173,6 @@ void Ledger::release_idle(SteadyTime last_seen_before, SteadyTime now) {
   std::erase_if(reserved_, [&](const auto& pair) {
     if (pair.second.seen >= last_seen_before) return false;
     --pair.second.account->series;
-    ++version_;
     return true;
   });
   for (auto& [value, account] : accounts_)
@@ -179,19 +183,30 @@ void Ledger::release_idle(SteadyTime last_seen_before, SteadyTime now) {
   });
 }
 
-// The text has the label, and then each value with the hashes and idle seconds of its series.
 std::string Ledger::places(SteadyTime now) const {
-  std::unordered_map<const Account*, std::string> lists;
-  const auto add = [&](const Account* account, uint64_t hash, SteadyTime seen) {
-    std::string& list = lists[account];
-    list.append(reinterpret_cast<const char*>(&hash), sizeof hash);
-    protobuf::append_varint(list, static_cast<uint64_t>(std::max(now - seen, Duration()) / 1s));
-  };
+  PlaceLists lists;
   for (const Entry& entry : entries_)
-    if (entry.standing == Standing::admitted) add(entry.account, entry.hash, entry.seen);
-  for (const auto& [hash, reserved] : reserved_) add(reserved.account, hash, reserved.seen);
+    if (entry.standing == Standing::admitted)
+      append_place(lists[entry.account], entry.hash, now - entry.seen);
+  for (const auto& [hash, reserved] : reserved_)
+    append_place(lists[reserved.account], hash, now - reserved.seen);
   for (const auto& [value, account] : accounts_)
-    for (const uint64_t hash : account.admissions.expected()) add(&account, hash, now);
+    for (const uint64_t hash : account.admissions.expected())
+      append_place(lists[&account], hash, {});
+  std::string text = join(lists);
+  // An empty list says that the value has had series over its budget.
+  for (const auto& [value, account] : accounts_) {
+    if (text.empty() || account.series_over == 0) continue;
+    append_text(text, value);
+    append_text(text, "");
+  }
+  return text;
+}
+
+std::string Ledger::new_places() const { return join(new_places_); }
+
+// The text has the label, and then each value with the hashes and idle seconds of its series.
+std::string Ledger::join(const PlaceLists& lists) const {
   std::string text;
   if (!lists.empty()) append_text(text, limits_.label);
   for (const auto& [account, list] : lists) {
@@ -201,23 +216,38 @@ std::string Ledger::places(SteadyTime now) const {
   return text;
 }
 
-bool Ledger::restore(std::string_view places, SteadyTime now) {
-  if (places.empty()) return true;
-  ProtobufReader in(places);
-  const bool has_same_label = in.take(in.varint()) == limits_.label;
-  while (!in.at_end() && !in.is_broken()) {
-    const std::string_view value = in.take(in.varint());
-    Account& account =
-        has_same_label && value != unassigned_.value ? account_of(value) : unassigned_;
-    ProtobufReader list(in.take(in.varint()));
-    while (!list.at_end()) {
-      const uint64_t hash = list.fixed(8);
-      const SteadyTime seen = now - std::chrono::seconds(list.varint() & INT32_MAX);
-      if (list.is_broken()) return false;
-      if (reserved_.try_emplace(hash, Reserved{&account, seen}).second) ++account.series;
+bool Ledger::restore(std::span<const Stored> texts) {
+  std::vector<uint64_t> admitted;
+  for (const Entry& entry : entries_)
+    if (entry.standing == Standing::admitted) admitted.push_back(entry.hash);
+  std::ranges::sort(admitted);
+  bool is_whole = true;
+  for (const auto& [places, written] : texts) {
+    if (places.empty()) continue;
+    ProtobufReader in(places);
+    const bool has_same_label = in.take(in.varint()) == limits_.label;
+    while (!in.at_end()) {
+      const std::string_view value = in.take(in.varint());
+      Account& account =
+          has_same_label && value != unassigned_.value ? account_of(value) : unassigned_;
+      ProtobufReader list(in.take(in.varint()));
+      if (list.at_end()) account.offender.lead = std::max<int64_t>(account.offender.lead, 1);
+      while (!list.at_end()) {
+        const uint64_t hash = list.fixed(8);
+        const SteadyTime seen = written - std::chrono::seconds(list.varint() & INT32_MAX);
+        if (list.is_broken()) in.fail();
+        if (in.is_broken() || std::ranges::binary_search(admitted, hash)) continue;
+        const auto [known, is_new] = reserved_.try_emplace(hash, Reserved{&account, seen});
+        known->second.seen = std::max(known->second.seen, seen);
+        if (is_new) ++account.series;
+      }
     }
+    is_whole = is_whole && !in.is_broken();
   }
-  return !in.is_broken();
+  // A series that has been refused so far may have one of these places.
+  for (Entry& entry : entries_)
+    if (entry.standing == Standing::over) remove(entry);
+  return is_whole;
 }
 
 // Series from before a change of the label are still billed, but their values aren't known until
@@ -263,7 +293,6 @@ void Ledger::admit(Entry& entry, const Series& series, SteadyTime now) {
   entry.standing = Standing::admitted;
   entry.series = store_.number_of(*store_.share(series).detach());
   ++entry.account->series;
-  ++version_;
   if (histograms_ == Histograms::may_arrive_apart && is_histogram_part(labels_))
     entry.account->admissions.learn(part_of(series), now);
 }
@@ -273,7 +302,6 @@ void Ledger::remove(Entry& entry) {
   if (entry.standing == Standing::admitted) {
     --entry.account->series;
     store_.release(store_.at(entry.series));
-    ++version_;
   }
   entry = {};
 }

@@ -54,7 +54,10 @@ class Ledger {
   // The calls for one batch are begin_batch(), exempt() and note_...() for its samples, and then
   // admit_noted().
   enum class Histograms : uint8_t { arrive_whole, may_arrive_apart };
-  void begin_batch(Histograms histograms) { histograms_ = histograms; }
+  void begin_batch(Histograms histograms) {
+    histograms_ = histograms;
+    new_places_.clear();
+  }
   void exempt(const Series& series, SteadyTime now);
   // These return false if the series isn't admitted so far. A marker never takes a new place.
   bool note_sample(const Series& series, int64_t time_ms, SteadyTime now);
@@ -69,12 +72,16 @@ class Ledger {
   void release_idle(SteadyTime last_seen_before, SteadyTime now);
   void clear() { release_idle(SteadyTime::max(), SteadyTime::max()); }
 
-  // Returns the places of the admitted series. The time until restore() doesn't count as idle.
+  // Returns the places of the admitted series, each with the time for which it has been idle.
   std::string places(SteadyTime now) const;
-  // Returns false if the text is malformed.
-  bool restore(std::string_view places, SteadyTime now);
-  // Changes whenever a series gets or loses a place.
-  uint64_t version() const { return version_; }
+  // The same for those of the current batch. The text is empty if it has taken none.
+  std::string new_places() const;
+  struct Stored {
+    std::string_view places;  // The caller owns the text.
+    SteadyTime written;
+  };
+  // Adds places to those that are here. Returns false if a text is malformed.
+  bool restore(std::span<const Stored> texts);
 
   const std::map<std::string, Account, std::less<>>& accounts() const { return accounts_; }
 
@@ -94,7 +101,7 @@ class Ledger {
     Standing standing = Standing::unknown;
     bool is_candidate = false;
   };
-  // The place of a series that hasn't come since the restart.
+  // The place of a series that hasn't come since it was restored.
   struct Reserved {
     Account* account = nullptr;  // It is `unassigned_` if the label has changed.
     SteadyTime seen;
@@ -105,6 +112,9 @@ class Ledger {
     bool is_new = false;
   };
 
+  using PlaceLists = std::unordered_map<const Account*, std::string>;
+
+  std::string join(const PlaceLists& lists) const;
   Places places_in(const Account& account) const;
   int64_t room_in(const Account& account) const {
     return places_in(account).unused - account.admissions.kept();
@@ -127,7 +137,7 @@ class Ledger {
   std::unordered_map<uint64_t, Reserved> reserved_;  // The key is the series' hash.
   Histograms histograms_ = Histograms::arrive_whole;
   std::vector<Candidate> candidates_;  // The series belong to the current batch.
-  uint64_t version_ = 0;
+  PlaceLists new_places_;
   std::vector<Label> labels_;
 };
 

@@ -1,0 +1,271 @@
+#include "components/prometheus/budget/limiter.h"
+
+#include <algorithm>
+#include <ranges>
+
+#include <fmt/format.h>
+
+#include "base/text.h"
+#include "services/cluster/state_copies.h"
+#include "signals/batch_target.h"
+#include "signals/metrics/series_grouping.h"
+
+namespace alloy::prometheus::budget {
+namespace {
+
+constexpr Duration save_interval_max = 1min;
+constexpr Duration note_age_max = 24h * 365;
+constexpr Duration clock_lead_max = 10min;
+constexpr size_t accounts_shown_max = 100;
+
+// What describes a series, instead of being one of its samples, goes with its newest sample.
+int64_t time_of(const auto& item) {
+  if constexpr (requires { item.timestamp_ms; }) return item.timestamp_ms;
+  return INT64_MAX;
+}
+
+// The part of a batch that is on one side of the budgets.
+struct BatchSide {
+  void add(const MetricBatch& batch, const auto& belongs) {
+    const auto copy = [&](auto items, auto& out) {
+      for (const auto& item : items)
+        if (belongs(*item.series, time_of(item))) out.push_back(item);
+    };
+    copy(batch.samples, samples);
+    copy(batch.histograms, histograms);
+    copy(batch.exemplars, exemplars);
+    copy(batch.created, created);
+    copy(batch.metadata, metadata);
+  }
+  size_t size() const { return samples.size() + histograms.size(); }
+  MetricBatch in_place_of(const MetricBatch& batch) const {
+    return {samples,  histograms,   exemplars,           created,
+            metadata, batch.source, batch.news_begin_ms, batch.delivery};
+  }
+
+  std::vector<Sample> samples;
+  std::vector<HistogramSample> histograms;
+  std::vector<Exemplar> exemplars;
+  std::vector<CreatedTimestamp> created;
+  std::vector<SeriesMetadata> metadata;
+};
+
+}  // namespace
+
+Result<> Arguments::validate() const {
+  if (label.empty()) return fail("label must not be empty");
+  if (label == "le" || label == "quantile")
+    return fail("label can't be le or quantile, because histograms are admitted whole");
+  if (max_series < 0) return fail("max_series must not be negative");
+  for (const auto& [value, limit] : overrides)
+    if (limit < 0) return fail(fmt::format("the override for {} is negative", quote(value)));
+  if (stale_after < 1s) return fail("stale_after must be at least 1s");
+  return {};
+}
+
+Limiter::Limiter(const Options& options)
+    : MetricsRelay(options.global_id() + ".receiver", options.metrics),
+      id_(options.global_id()),
+      file_(options.data_path),
+      clock_(options.clock),
+      dropped_(options.metrics.counter("alloy_prometheus_budget_dropped_samples_total",
+                                       "Samples that were dropped for being over a budget.",
+                                       flow::left_out(flow::metrics, "over_budget"))),
+      store_(options.services.get<SeriesStore>()),
+      ledger_(store_) {}
+
+void Limiter::configure(const Arguments& arguments) {
+  fanout().set_receivers(arguments.forward_to);
+  overflow_.set_receivers(arguments.overflow_to);
+  const MutexLock lock(mutex_);
+  is_enforced_ = arguments.enforce;
+  stale_after_ = arguments.stale_after;
+  is_stored_ = false;
+  ledger_.set_limits({arguments.label, arguments.max_series, arguments.overrides});
+}
+
+void Limiter::set_copies(StateCopies* copies) {
+  const MutexLock lock(mutex_);
+  copies_ = copies;
+}
+
+void Limiter::end() {
+  close();
+  overflow_.set_receivers({});
+}
+
+void Limiter::release_idle() {
+  const MutexLock lock(mutex_);
+  ledger_.release_idle(clock_.steady() - stale_after_, clock_.steady());
+}
+
+void Limiter::clear() {
+  const MutexLock lock(mutex_);
+  ledger_.clear();
+}
+
+Result<> Limiter::take(const MetricBatch& batch) {
+  MutexLock lock(mutex_);
+  join_copies();
+  taken_ = clock_.steady();
+  using enum Ledger::Histograms;
+  ledger_.begin_batch(current_batch_facts().may_be_partial ? may_arrive_apart : arrive_whole);
+  const bool all_fit = note_all(batch);
+  // A series that gets a place ends in the overflow, or it would count twice.
+  const std::vector<Sample> markers = ledger_.admit_noted(clock_.steady());
+  store_new_places();
+  if (all_fit || !is_enforced_) {
+    lock.unlock();
+    return fanout().receive(batch);
+  }
+  BatchSide within;
+  BatchSide over;
+  within.add(batch, std::not_fn(std::bind_front(&Ledger::is_refused, &ledger_)));
+  if (overflow_.has_receivers()) over.add(batch, std::bind_front(&Ledger::is_refused, &ledger_));
+  lock.unlock();
+  const size_t overflowed =
+      overflow_.has_receivers() ? pass_overflow(over.in_place_of(batch), markers) : 0;
+  dropped_.add(static_cast<double>(batch.samples.size() + batch.histograms.size() - within.size() -
+                                   overflowed));
+  return fanout().receive(within.in_place_of(batch));
+}
+
+// Returns the number of samples that were taken.
+size_t Limiter::pass_overflow(MetricBatch excess, std::span<const Sample> markers) {
+  // An aggregation would pass on what it can't add up, and so undo the budget.
+  std::vector<Label> labels;
+  const auto can_be_added = [&](const Series& series, int64_t) {
+    store_.labels_of(series, labels);
+    return SeriesSelector().aggregates(labels);
+  };
+  BatchSide added;
+  added.add(excess, can_be_added);
+  const size_t count = added.size();
+  added.add({.samples = markers}, can_be_added);
+  // The excess must never make a source repeat or hold back what is within the budget.
+  excess.delivery = nullptr;
+  return overflow_.receive(added.in_place_of(excess)) ? count : 0;
+}
+
+// Returns true if all series had a place already.
+bool Limiter::note_all(const MetricBatch& batch) {
+  const SteadyTime now = clock_.steady();
+  exempt_reports(batch, now);
+  // Histograms begin after the newest refused sample, so one from the far future would lock them
+  // out.
+  const int64_t latest_ms = to_unix_milliseconds(clock_.wall() + clock_lead_max);
+  bool all_fit = true;
+  const auto note = [&](const Series& series, int64_t time_ms, double value) REQUIRES(mutex_) {
+    time_ms = std::min(time_ms, latest_ms);
+    all_fit &= is_stale_marker(value) ? ledger_.note_marker(series, time_ms, now)
+                                      : ledger_.note_sample(series, time_ms, now);
+  };
+  for (const auto& [series, time_ms, value] : batch.samples) note(*series, time_ms, value);
+  for (const auto& [series, time_ms, histogram] : batch.histograms)
+    note(*series, time_ms, histogram->sum);
+  return all_fit;
+}
+
+// A scrape's samples about itself are the last ones of its batch, also after relabelling. Series
+// that only have the same names count like any other.
+void Limiter::exempt_reports(const MetricBatch& batch, SteadyTime now) {
+  auto sample = batch.samples.rbegin();
+  for (const Sample& report : std::views::reverse(current_batch_facts().reports)) {
+    if (sample == batch.samples.rend()) return;
+    if (sample->series == report.series || store_.label(*sample->series, metric_name_label) ==
+                                               store_.label(*report.series, metric_name_label))
+      ledger_.exempt(*(sample++)->series, now);
+  }
+}
+
+std::vector<AccountInfo> Limiter::largest_accounts() {
+  const MutexLock lock(mutex_);
+  std::vector<const Account*> all;
+  for (const auto& [value, account] : ledger_.accounts()) all.push_back(&account);
+  const size_t shown = std::min(all.size(), accounts_shown_max);
+  std::ranges::partial_sort(
+      all, all.begin() + static_cast<std::ptrdiff_t>(shown), std::greater(),
+      [](const Account* account) { return std::pair(account->series_over, account->series); });
+  std::vector<AccountInfo> largest;
+  for (const Account* account : std::span(all).first(shown)) {
+    const bool is_over = account->series_over > 0;
+    largest.push_back({account->value, account->series, account->series_max, account->series_over,
+                       is_over ? account->offender.metric : "",
+                       is_over ? account->offender.label() : ""});
+  }
+  return largest;
+}
+
+// Only a node that gets samples needs the places that the others have given out.
+void Limiter::join_copies() {
+  if (copies_ == nullptr) return;
+  const uint64_t news = copies_->news_of(id_);
+  if (std::exchange(joined_news_, news) == news) return;
+  std::vector<Note> notes;
+  for (const std::string& row : copies_->texts_of(id_)) read_notes(row, notes);
+  add_places(notes, now_ms());
+}
+
+bool Limiter::restore(std::span<const Note> notes, int64_t until_ms) {
+  const MutexLock lock(mutex_);
+  return add_places(notes, until_ms);
+}
+
+// A series may have had samples after its note, until the next one was due.
+bool Limiter::add_places(std::span<const Note> notes, int64_t until_ms) {
+  const SteadyTime now = clock_.steady();
+  std::vector<Ledger::Stored> texts;
+  for (const auto& [time_ms, places] : notes) {
+    const int64_t idle_ms = until_ms - time_ms - save_interval() / 1ms;
+    texts.push_back({places, now - std::clamp<int64_t>(idle_ms, 0, note_age_max / 1ms) * 1ms});
+  }
+  is_stored_ = false;
+  const bool is_whole = ledger_.restore(texts);
+  ledger_.release_idle(now - stale_after_, now);
+  return is_whole;
+}
+
+// The writer's queue outlasts the process, so the places must too. A disk that fails refuses no
+// series, since the budget holds for as long as the process lives.
+void Limiter::store_new_places() {
+  std::string places = ledger_.new_places();
+  if (places.empty()) return;
+  const std::string note = Note{now_ms(), std::move(places)}.encode();
+  if (!file_.append(note)) is_stored_ = false;
+  if (later_notes_) *later_notes_ += note;
+  if (copies_ != nullptr && !copies_->append(id_, note))
+    copies_->replace(id_, note_of_all(), stale_after_ + 2 * save_interval());
+}
+
+std::string Limiter::note_of_all() {
+  return Note{now_ms(), ledger_.places(clock_.steady())}.encode();
+}
+
+Duration Limiter::save_interval() const {
+  return std::clamp<Duration>(stale_after_ / 8, 1s, save_interval_max);
+}
+
+bool Limiter::needs_saving() {
+  const MutexLock lock(mutex_);
+  return !is_stored_ || (taken_ >= saved_ && clock_.steady() - save_interval() >= saved_);
+}
+
+Result<> Limiter::save() {
+  MutexLock lock(mutex_);
+  const std::string note = note_of_all();
+  // A node without the work has nothing to tell.
+  if (copies_ != nullptr && taken_ >= saved_ && taken_ != SteadyTime::min())
+    copies_->replace(id_, note, stale_after_ + 2 * save_interval());
+  saved_ = clock_.steady();
+  is_stored_ = true;
+  later_notes_.emplace();
+  lock.unlock();
+  Result<> saved = file_.begin_rewrite(note);
+  lock.lock();
+  if (saved) saved = file_.finish_rewrite(*later_notes_);
+  later_notes_.reset();
+  if (!saved) is_stored_ = false;
+  return saved;
+}
+
+}  // namespace alloy::prometheus::budget

@@ -1,0 +1,114 @@
+// The receiver of prometheus.budget. It passes on the series that have a place, and stores each new
+// place before its series leaves.
+#pragma once
+
+#include "base/mutex.h"
+#include "component/component.h"
+#include "components/prometheus/budget/ledger.h"
+#include "components/prometheus/budget/place_notes.h"
+#include "signals/metrics/active_series.h"
+#include "signals/metrics_receiver.h"
+
+namespace alloy {
+class StateCopies;
+}
+
+namespace alloy::prometheus::budget {
+
+struct Arguments {
+  std::vector<MetricsReceiverPointer> forward_to;
+  std::vector<MetricsReceiverPointer> overflow_to;
+  std::string label;
+  int64_t max_series = 0;
+  std::map<std::string, int64_t> overrides;
+  bool enforce = true;
+  Duration stale_after = active_series_window;
+
+  static constexpr auto schema() {
+    using T = Arguments;
+    return fields(
+        required<&T::forward_to>("forward_to", "Components that receive the metrics."),
+        required<&T::label>("label", "Label whose values each have a budget."),
+        required<&T::max_series>("max_series", "Number of active series for each value."),
+        optional<&T::overrides>("overrides", "Other numbers for single values."),
+        optional<&T::overflow_to>("overflow_to",
+                                  "Components that receive the series over a budget."),
+        optional<&T::enforce>("enforce", "Whether series over a budget are dropped."),
+        optional<&T::stale_after>("stale_after", "How long a series without samples counts."));
+  }
+  Result<> validate() const;
+};
+
+struct AccountInfo {
+  std::string value;
+  int64_t series = 0;
+  int64_t max_series = 0;
+  int64_t series_over = 0;
+  std::string metric;
+  std::string label;
+
+  static constexpr auto schema() {
+    using T = AccountInfo;
+    return fields(required<&T::value>("value", "Value of the label."),
+                  required<&T::series>("series", "Active series within the budget."),
+                  required<&T::max_series>("max_series", "The budget."),
+                  required<&T::series_over>("series_over", "Active series over the budget."),
+                  optional<&T::metric>("metric", "Metric that most series over the budget have."),
+                  optional<&T::label>("label", "The label with most values among those."));
+  }
+};
+
+// All functions may be called from any thread.
+class Limiter final : public MetricsRelay, public CountTolerance {
+ public:
+  explicit Limiter(const Options& options);
+
+  void configure(const Arguments& arguments);
+  // Unless it is null, the budget may run on other nodes at other times.
+  void set_copies(StateCopies* copies);
+  void end();
+  void release_idle();
+  void clear();
+
+  // Adds stored places, which have been idle from the time of their note until `until_ms`.
+  bool restore(std::span<const Note> notes, int64_t until_ms);
+  // Tells whether the idle times in the file are out of date, or its last change has failed.
+  bool needs_saving();
+  // Replaces the file by one note. It blocks, and one call must end before the next begins.
+  Result<> save();
+
+  std::vector<AccountInfo> largest_accounts();
+  bool takes_inexact_counts() override { return fanout().takes_inexact_counts(); }
+
+ private:
+  Result<> take(const MetricBatch& batch) override;
+  size_t pass_overflow(MetricBatch excess, std::span<const Sample> markers);
+  bool note_all(const MetricBatch& batch) REQUIRES(mutex_);
+  void exempt_reports(const MetricBatch& batch, SteadyTime now) REQUIRES(mutex_);
+  void join_copies() REQUIRES(mutex_);
+  bool add_places(std::span<const Note> notes, int64_t until_ms) REQUIRES(mutex_);
+  void store_new_places() REQUIRES(mutex_);
+  std::string note_of_all() REQUIRES(mutex_);
+  Duration save_interval() const REQUIRES(mutex_);
+  int64_t now_ms() const { return to_unix_milliseconds(clock_.wall()); }
+
+  const std::string id_;
+  const PlaceFile file_;
+  Clock& clock_;
+  Counter& dropped_;
+  SeriesStore& store_;
+  Fanout<MetricBatch> overflow_;
+  Mutex mutex_;
+  Ledger ledger_ GUARDED_BY(mutex_);
+  bool is_enforced_ GUARDED_BY(mutex_) = true;
+  Duration stale_after_ GUARDED_BY(mutex_){};
+  StateCopies* copies_ GUARDED_BY(mutex_) = nullptr;
+  uint64_t joined_news_ GUARDED_BY(mutex_) = 0;
+  SteadyTime taken_ GUARDED_BY(mutex_) = SteadyTime::min();  // When the last batch was taken.
+  SteadyTime saved_ GUARDED_BY(mutex_) = SteadyTime::min();
+  bool is_stored_ GUARDED_BY(mutex_) = false;  // The file has each place.
+  // During save(), this has the notes that the new file lacks.
+  std::optional<std::string> later_notes_ GUARDED_BY(mutex_);
+};
+
+}  // namespace alloy::prometheus::budget

@@ -1,0 +1,40 @@
+// Stores the places of a budget as a row of notes: one with all places, and then one for each batch
+// that has taken more. The file and the copies in a cluster have this format, and rows can be
+// joined in any order.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/error.h"
+
+namespace alloy::prometheus::budget {
+
+struct Note {
+  int64_t time_ms = 0;
+  std::string places;  // See Ledger::places().
+
+  std::string encode() const;
+};
+
+// Returns false if it has stopped at a note that is damaged or cut off.
+bool read_notes(std::string_view row, std::vector<Note>& out);
+
+// All functions block, but append() and finish_rewrite() don't wait for the disk.
+class PlaceFile {
+ public:
+  explicit PlaceFile(const std::string& folder) : path_(folder + "/places") {}
+
+  // After an error, `out` has the notes before the damage.
+  Result<> read(int64_t now_ms, std::vector<Note>& out) const;
+  Result<> append(std::string_view notes) const;
+  // The file stays as it is until the second call, which adds the notes that have come meanwhile.
+  Result<> begin_rewrite(std::string_view notes) const;
+  Result<> finish_rewrite(std::string_view later_notes) const;
+
+ private:
+  std::string path_;
+};
+
+}  // namespace alloy::prometheus::budget

@@ -1,0 +1,57 @@
+"""Tests that a backend sees no more series than prometheus.budget allows when the budget moves in a cluster."""
+import shutil
+import time
+import unittest
+
+from http_targets import Sink
+from peers import Alloy, Story, eventually
+from totals_test import EXPERIMENTAL, SCRAPE, WRITER, Pages
+
+
+class Places(Story):
+    def setUp(self):
+        super().setUp()
+        self.sink = self.enter(Sink())
+
+    def node(self, name, config, *args):
+        (self.folder / name).mkdir()
+        node = Alloy(self.folder / name, config + WRITER % self.sink.write_url,
+                     [EXPERIMENTAL, "--cluster.enabled", f"--cluster.node-name={name}", *args])
+        node._argv.append(f"--cluster.advertise-address=127.0.0.1:{node.port}")
+        return self.enter(node)
+
+    def flooded_budget(self, more=""):
+        """Returns a configuration whose budget is offered new series in each scrape."""
+        pages = self.enter(Pages(lambda _: "".join(f'flood{{id="{time.time_ns()}-{n}"}} 1\n' for n in range(20))))
+        return (SCRAPE % (pages.targets("a"), "prometheus.budget.b", more) + 'prometheus.budget "b" {\nlabel = "job"\n'
+                f'max_series = 10\nforward_to = [prometheus.remote_write.out.receiver]\n{more}\n}}\n')
+
+    def check_flood(self):
+        """Waits until a later scrape has passed the budget, and checks that only the first one has got places."""
+        since = time.time() * 1000
+
+        def floods():
+            with self.sink.lock:
+                if any(at > since and value == 20 for labels, samples in self.sink.series.items()
+                       if ("__name__", "scrape_samples_scraped") in labels for at, value in samples):
+                    count = sum(("__name__", "flood") in labels for labels in self.sink.series)
+                    return count >= 10 and count
+        self.assertEqual(eventually(floods, 120, "a scrape"), 10)
+
+    def test_the_places_of_a_singleton_budget_move_with_it(self):
+        config = self.flooded_budget("lifecycle { singleton = true }")
+        first = self.node("first", config)
+        self.check_flood()
+        second = self.node("second", config, f"--cluster.join-addresses=127.0.0.1:{first.port}")
+        eventually(lambda: (self.folder / "second/storage/alloy_copies").exists(), 120, "the copy")
+        first.stop()
+        self.check_flood()
+        second.stop()
+        second._argv.remove(f"--cluster.join-addresses=127.0.0.1:{first.port}")
+        shutil.rmtree(self.folder / "second/storage/prometheus.budget.b", ignore_errors=True)
+        second.start()
+        self.check_flood()
+
+
+if __name__ == "__main__":
+    unittest.main()
