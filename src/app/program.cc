@@ -191,7 +191,8 @@ class Program {
   Identity identity_;
   ClusterService cluster_{cluster_options(options_.cluster, executor_, cluster_tls_), executor_,
                           real_clock(), logger_.with({{"service", "cluster"}})};
-  StateCopies state_copies_{cluster_, cluster_.calls(), real_clock()};
+  StateCopies state_copies_{cluster_, cluster_.calls(), real_clock(),
+                            [this] { return cluster_.all_peers(); }};
   LiveDebugging live_debugging_;
   OwnLogs own_logs_{log_sink_, series_, metrics_.registry(), masking_log(references_)};
   pages::RecentLog recent_log_{*log_sink_};

@@ -215,6 +215,11 @@ std::vector<cluster::Peer> ClusterService::peers() const {
   return out;
 }
 
+std::vector<cluster::Peer> ClusterService::all_peers() const {
+  std::lock_guard lock(mutex_);
+  return snapshot_.peers;
+}
+
 Cluster::Subscription ClusterService::subscribe(std::function<void()> changed) {
   std::lock_guard lock(listeners_mutex_);
   const auto at = listeners_.insert(listeners_.end(), Listener{std::move(changed)});

@@ -76,6 +76,8 @@ class ClusterService final : public Cluster {
   ClusterLoad* load() const override;
   // Returns the nodes that take part or are about to leave, sorted by name. Thread-safe.
   std::vector<cluster::Peer> peers() const;
+  // The same with the viewers.
+  std::vector<cluster::Peer> all_peers() const;
   // The names of those that have lately said that they run another configuration. From any thread.
   std::set<std::string, std::less<>> nodes_with_other_configuration() const;
   // Adds the cluster's metrics, as far as clustering is enabled.

@@ -5,6 +5,7 @@
 
 #include "base/protobuf.h"
 #include "services/checked_file.h"
+#include "services/cluster/http_cluster_calls.h"
 
 namespace alloy {
 namespace {
@@ -49,8 +50,8 @@ struct CopiedPart {
 
 }  // namespace
 
-StateCopies::StateCopies(Cluster& cluster, ClusterCalls& calls, Clock& clock)
-    : cluster_(cluster), calls_(calls), clock_(clock) {}
+StateCopies::StateCopies(Cluster& cluster, HttpClusterCalls& calls, Clock& clock, Peers peers)
+    : cluster_(cluster), calls_(calls), clock_(clock), peers_(std::move(peers)) {}
 
 void StateCopies::replace(const std::string& id, std::string text, Duration lifetime) {
   const Key key{id, cluster_.view()->self};
@@ -76,14 +77,14 @@ bool StateCopies::append(const std::string& id, std::string_view more) {
 }
 
 bool StateCopies::is_up_to_date() {
-  const auto view = cluster_.view();
+  const std::vector<cluster::Peer> peers = peers_();
   const SteadyTime now = clock_.steady();
   const MutexLock lock(mutex_);
   if (!std::exchange(is_wanted_, true)) has_work_.notify();
   bool has_all = true;
-  for (const std::string& node : view->ring.names()) {
-    if (node == view->self) continue;
-    Contact& contact = contacts_[node];
+  for (const cluster::Peer& peer : peers) {
+    if (peer.is_self || peer.role == cluster::NodeRole::viewer) continue;
+    Contact& contact = contacts_[peer.name];
     if (!contact.awaited_until) contact.awaited_until = now + wait_max;
     if (!contact.has_answered && now < *contact.awaited_until) has_all = false;
   }
@@ -146,13 +147,13 @@ Task<> StateCopies::run(std::string path, Executor* executor, Logger logger, Sto
 
 // A cluster without any copy, or a component that wants one, makes no calls.
 void StateCopies::begin_calls(TaskGroup& calling, const StopToken& stop) {
-  const auto view = cluster_.view();
-  const std::vector<std::string>& members = view->ring.names();
+  std::vector<std::string> members;
+  for (const cluster::Peer& peer : peers_())
+    if (!peer.is_self) members.push_back(peer.name);
   const MutexLock lock(mutex_);
   if (std::erase_if(copies_, [&](const auto& each) { return each.second.expires_ms < now_ms(); }))
     has_changed_ = true;
-  for (const std::string& node : members)
-    if (node != view->self) contacts_[node];
+  for (const std::string& node : members) contacts_[node];
   std::erase_if(contacts_, [&](const auto& each) {
     const Contact& contact = each.second;
     return !std::ranges::binary_search(members, each.first) && !contact.wants_all &&
@@ -178,8 +179,7 @@ Task<> StateCopies::ask(std::string node, StopToken stop) {
   question += cluster_.view()->self;
   bool has_answered = false;
   for (int left = questions_per_round; !has_answered && left > 0; --left) {
-    const Result<> answer = co_await calls_.send(node, copy_question_call, question);
-    has_answered = answer || answer.error().kind() == ErrorKind::not_found;
+    has_answered = (co_await call(node, copy_question_call, question)).has_value();
     if (!has_answered && co_await sleep_for(question_interval, stop) == Wake::stopped) break;
   }
   const MutexLock lock(mutex_);
@@ -242,17 +242,25 @@ Task<> StateCopies::send(std::string node) {
       CopiedPart{key->first, key->second, text, version, copy.expires_ms, size}.write(message);
       size += text.size();
     }
-    const Result<> sent = co_await calls_.send(node, copy_parts_call, std::move(message));
-    if (sent) continue;
+    const Result<bool> sent = co_await call(node, copy_parts_call, std::move(message));
+    if (sent && *sent) continue;
     const MutexLock lock(mutex_);
     Contact& contact = contacts_[node];
     contact.has.clear();
     contact.process = 0;  // Its next question begins anew.
     contact.wants_all = contact.is_sending = false;
-    const bool is_older = sent.error().kind() == ErrorKind::not_found;
+    const bool is_older = sent.has_value();
     contact.next_sending = clock_.steady() + (is_older ? 1min : copies_round_interval);
     co_return;
   }
+}
+
+// Returns false if the node doesn't know the call.
+Task<Result<bool>> StateCopies::call(std::string node, const char* id, std::string message) {
+  const std::vector<cluster::Peer> peers = peers_();
+  const auto peer = std::ranges::find(peers, node, &cluster::Peer::name);
+  if (peer == peers.end()) co_return fail(node + " is no node of the cluster");
+  co_return co_await calls_.offer(peer->address, id, std::move(message));
 }
 
 // Several nodes may pass on the same text, so a part can overlap with what is here.

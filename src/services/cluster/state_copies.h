@@ -11,9 +11,12 @@
 #include "base/executor.h"
 #include "base/log.h"
 #include "base/mutex.h"
-#include "services/cluster/cluster_calls.h"
+#include "cluster/roles.h"
+#include "services/cluster/cluster.h"
 
 namespace alloy {
+
+class HttpClusterCalls;
 
 // All functions may be called from any thread. An id is the global one of a component.
 class StateCopies {
@@ -21,8 +24,10 @@ class StateCopies {
   // A node that doesn't answer is awaited for this long.
   static constexpr Duration wait_max = 3s;
 
-  // All arguments outlive it.
-  StateCopies(Cluster& cluster, ClusterCalls& calls, Clock& clock);
+  // The peers are sorted by name. They include viewers, since the last node may leave before
+  // its successor takes part. All arguments outlive it.
+  using Peers = std::function<std::vector<cluster::Peer>()>;
+  StateCopies(Cluster& cluster, HttpClusterCalls& calls, Clock& clock, Peers peers);
 
   // Reads what the last run has left in the storage folder, and blocks for that. The task then
   // sends and saves until it is stopped.
@@ -69,13 +74,15 @@ class StateCopies {
   void begin_calls(TaskGroup& calling, const StopToken& stop);
   Task<> ask(std::string node, StopToken stop);
   Task<> send(std::string node);
+  Task<Result<bool>> call(std::string node, const char* id, std::string message);
   const Key* next_for(const Contact& contact) const REQUIRES(mutex_);
   std::optional<std::string> take_changed();
   uint64_t now_ms() const { return static_cast<uint64_t>(to_unix_milliseconds(clock_.wall())); }
 
   Cluster& cluster_;
-  ClusterCalls& calls_;
+  HttpClusterCalls& calls_;
   Clock& clock_;
+  const Peers peers_;
   const uint64_t process_ = static_cast<uint64_t>(clock_.wall().time_since_epoch().count());
   Event has_work_;
 

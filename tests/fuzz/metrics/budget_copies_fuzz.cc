@@ -4,19 +4,16 @@
 
 #include "components/prometheus/budget/ledger.h"
 #include "components/prometheus/budget/place_notes.h"
+#include "services/cluster/http_cluster_calls.h"
 #include "services/cluster/state_copies.h"
 
 namespace {
 
-struct LoneNode final : alloy::Cluster, alloy::ClusterCalls {
+struct LoneNode final : alloy::Cluster {
   std::shared_ptr<const alloy::ClusterView> view() const override {
     return std::make_shared<const alloy::ClusterView>(alloy::ClusterView{.ring = {}, .self = "a"});
   }
   Subscription subscribe(std::function<void()>) override { return {}; }
-  Subscription serve(std::string, Take) override { return {}; }
-  alloy::Task<alloy::Result<>> send(std::string, std::string, std::string) override {
-    co_return alloy::Result<>();
-  }
 };
 
 }  // namespace
@@ -27,7 +24,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view message(reinterpret_cast<const char*>(data), size);
   LoneNode node;
   ManualClock clock;
-  StateCopies copies(node, node, clock);
+  static Executor executor(1);
+  HttpClusterCalls calls(executor.strand(), {});
+  StateCopies copies(node, calls, clock, [] { return std::vector<cluster::Peer>(); });
   copies.replace("own", "text", 1min);
   for (int times = 0; times < 2; ++times) (void)copies.take_parts(message);
   (void)copies.take_question(message);

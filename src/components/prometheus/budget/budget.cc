@@ -116,10 +116,11 @@ StateCopies* Budget::copies() const {
 }
 
 Task<> Budget::restore() {
-  // A singleton's sources start after this update, so they wait here and lose nothing.
+  // A singleton's sources start after this update, so they wait here and lose nothing. Any other
+  // budget is built before its node takes part, and only asks.
   StateCopies* const others = copies();
   const StopToken stop = LoadStop::of(options().services);
-  while (others != nullptr && !others->is_up_to_date())
+  while (others != nullptr && !others->is_up_to_date() && is_singleton(options().host))
     if (co_await clock().sleep(copies_poll_interval, stop) == Wake::stopped) break;
   const int64_t now_ms = to_unix_milliseconds(clock().wall());
   const Result<> restored = co_await run_blocking(options().executor.blocking(), [&]() -> Result<> {
