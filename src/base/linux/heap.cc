@@ -9,6 +9,8 @@ uint64_t heap_bytes_in_use() {
   return heap.uordblks + heap.hblkhd;
 }
 
+int64_t heap_block_bytes(void* block) { return static_cast<int64_t>(::malloc_usable_size(block)); }
+
 void trim_heap() { ::malloc_trim(0); }
 
 void limit_free_heap() {

@@ -6,12 +6,12 @@
 #include <cmath>
 #include <cstdlib>
 #include <execinfo.h>
-#include <malloc.h>
 #include <mutex>
 #include <new>
 #include <unordered_map>
 #include <utility>
 
+#include "base/linux/heap.h"
 #include "base/memory/memory_ceiling.h"
 #include "services/profiling/pprof_profile.h"
 
@@ -171,7 +171,7 @@ void* operator new(size_t bytes) {
   if (has_ceiling && !alloy::thread_state.is_sampling) MemoryCeiling::require(bytes);
   void* memory = std::malloc(bytes > 0 ? bytes : 1);
   if (memory == nullptr) throw std::bad_alloc();
-  if (has_ceiling) MemoryCeiling::count(static_cast<int64_t>(::malloc_usable_size(memory)));
+  if (has_ceiling) MemoryCeiling::count(alloy::heap_block_bytes(memory));
   if ((alloy::thread_state.bytes_left -= static_cast<int64_t>(bytes)) < 0) [[unlikely]]
     alloy::take_sample(memory, bytes);
   return memory;
@@ -180,8 +180,7 @@ void* operator new(size_t bytes) {
 void operator delete(void* memory) noexcept {
   if (alloy::filter.may_have(memory)) [[unlikely]]
     alloy::forget_sample(memory);
-  if (alloy::MemoryCeiling::is_set())
-    alloy::MemoryCeiling::count(-static_cast<int64_t>(::malloc_usable_size(memory)));
+  if (alloy::MemoryCeiling::is_set()) alloy::MemoryCeiling::count(-alloy::heap_block_bytes(memory));
   std::free(memory);
 }
 
