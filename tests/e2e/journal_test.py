@@ -93,6 +93,22 @@ class Journal(Story):
         self.assertEqual(sink.lines.total(), 5)
 
     @unittest.skipUnless(REMOTE.exists(), "needs systemd-journal-remote")
+    def test_a_renamed_source_takes_no_position_of_one_that_left_earlier(self):
+        sink = self.enter(LogSink())
+        config = CONFIG.format(folder=self.folder, url=sink.url)
+        self.write("first")
+        twin = f'loki.source.journal "twin" {{\npath = "{self.folder}/journal"\nmatches = "_SYSTEMD_UNIT=a.service"\nforward_to = []\n}}\n'
+        alloy = self.enter(Alloy(self.folder, config + twin))
+        eventually(lambda: (alloy.storage / "loki.source.journal.twin/positions.yml").exists(), what="the twin's position")
+        self.assertEqual(alloy.reload(config)[0], 200)
+        eventually(lambda: (alloy.storage / "loki.source.journal.twin/unowned").exists(), what="the twin to be missed")
+        for line, text in (("second", config), ("third", config.replace('journal "j"', 'journal "k"'))):
+            self.assertEqual(alloy.reload(text)[0], 200)
+            self.write(line)
+            eventually(lambda: line in sink.lines, what=line)
+        self.assertEqual(sink.lines.total(), 3)
+
+    @unittest.skipUnless(REMOTE.exists(), "needs systemd-journal-remote")
     def test_the_users_job_is_kept(self):
         sink = self.enter(LogSink())
         self.write("one")

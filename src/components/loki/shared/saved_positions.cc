@@ -7,6 +7,7 @@
 #include "base/linux/file_info.h"
 #include "base/system/private_storage.h"
 #include "components/shared/outgoing/storage/stored_data.h"
+#include "services/unowned_mark.h"
 
 namespace alloy::loki {
 namespace {
@@ -72,6 +73,9 @@ std::vector<std::string> PositionsOwner::find_former_folders() const {
     // One change of the configuration may give a log to several components.
     const auto handed_on = inspect(folder + handed_on_name);
     if (!saved || (handed_on && handed_on->modified_ns < begun_ns_)) continue;
+    // A component that had left before this one came isn't its former name.
+    const auto mark = inspect(folder + "/" + std::string(unowned_mark));
+    if (mark && mark->born_ns >= saved->modified_ns && mark->born_ns < begun_ns_) continue;
     stored_->if_unclaimed(folder + positions_name,
                           [&] { by_age.emplace(saved->modified_ns, folder); });
   }

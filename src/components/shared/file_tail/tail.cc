@@ -50,8 +50,9 @@ DescriptorLimits descriptor_limits() {
   rlimit limit = {.rlim_cur = RLIM_INFINITY, .rlim_max = RLIM_INFINITY};
   ::getrlimit(RLIMIT_NOFILE, &limit);
   const auto all = static_cast<int64_t>(std::min<rlim_t>(limit.rlim_cur, rlim_t{1} << 31));
-  const int64_t reserve = std::min(std::clamp<int64_t>(all / 8, 64, 2048), all / 4);
-  return {.kept = all - 2 * reserve, .opened = all - reserve};
+  const int64_t reserve = std::min(std::clamp<int64_t>(all / 16, 64, 2048), all / 4);
+  // A closed file can be deleted with unread lines, so only a few descriptors are used in turns.
+  return {.kept = all - reserve - reserve / 4, .opened = all - reserve};
 }
 
 // Tells whether reading has stopped before the end, for a reason that will pass.

@@ -114,6 +114,22 @@ TEST_CASE("a rotated file that can't be opened is counted, and read once it can"
   CHECK(run.read() == "one three two four ");
 }
 
+TEST_CASE("an old copy of a log in another folder hides none of its rotated files") {
+  namespace fs = std::filesystem;
+  const TestFolder folder;
+  for (const char* name : {"/old", "/v1"}) fs::create_directory(folder.path + name);
+  std::ofstream(folder.path + "/v1/a.log") << "other\n";
+  folder.let_time_pass(folder.path + "/v1/a.log");
+  folder.write("one\n");
+  CHECK(Run(folder).read() == "one ");
+  for (const char* day : {"1", "2"}) {
+    folder.let_time_pass();
+    fs::rename(folder.log, folder.path + "/old/a.log-2024010" + day);
+    folder.write(std::string(day) + "\n");
+  }
+  CHECK(Run(folder).read() == "1 2 ");
+}
+
 TEST_CASE("a folder for old logs doesn't make another log's files this one's") {
   namespace fs = std::filesystem;
   const TestFolder folder;

@@ -18,6 +18,12 @@ bool has_gone_to(const RotationContext& folder, ReadMark last) {
          });
 }
 
+bool is_copy_of(const std::string& path, const FileInfo& info, ReadMark mark) {
+  auto file = open_file(path);
+  return mark.offset() > 0 && file &&
+         has_content_of({path, *std::move(file), info}, mark.identity());
+}
+
 }  // namespace
 
 // Returns the files with clearly rotated names, without opening them.
@@ -58,17 +64,20 @@ bool DiskFolder::is_in_foreign_folder(const std::string& path) const {
   return !last || !has_gone_to({context.directories, {own}, context.proven_name}, *last);
 }
 
-// A log of the same name in another folder below may be rotated to this one too, unless it has
-// rotated files of its own. Only their content then tells the files of the two apart.
+// A log of the same name in another folder below may be rotated to this one too, if it has been
+// made anew lately and has no rotated files. Only their content then tells the two logs apart.
 bool DiskFolder::is_in_shared_folder(const std::string& path) const {
   if (!is_in_inner_folder(path, around())) return false;
   Directories& directories = turn_.environment.directories;
   const std::string log = behind_links(turn_.key.path);
   const auto listing = directories.list(folder_of(log));
+  const std::optional<ReadMark> last = turn_.state.current();
   return std::ranges::any_of(*listing, [&](const DirectoryEntry& entry) {
     if (!entry.is_folder) return false;
     const std::string namesake = fmt::format("{}{}/{}", folder_of(log), entry.name, name_in(log));
-    return inspect(namesake) && count_rotated(directories, namesake) == 0;
+    const auto info = inspect(namesake);
+    if (!info || count_rotated(directories, namesake) > 0) return false;
+    return !last || (info->born_ns > last->begun_ns() && !is_copy_of(namesake, *info, *last));
   });
 }
 
