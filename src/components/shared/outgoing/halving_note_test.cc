@@ -31,7 +31,8 @@ class NarrowTransport final : public Transport, private SendObserver {
     const size_t half = record.payload.size() / 2;
     std::vector<queue::Record> parts = {{.payload = record.payload.substr(0, half)},
                                         {.payload = record.payload.substr(half)}};
-    for (queue::Record& part : parts) part.header.info.unpacked_bytes = half << 10;
+    for (queue::Record& part : parts)
+      part.header.info.unpacked_bytes = static_cast<uint32_t>(half << 10);
     return parts;
   }
   void on_attempt(const queue::Record&, int, double) override {}
