@@ -37,13 +37,13 @@ Outcome = collections.namedtuple("Outcome", "text warnings errors")
 
 
 def read_table():
-    table = {}
+    table, settings = {}, {}
     for line in TABLE.read_text().splitlines():
         if line.startswith(" "):
             path, kind, default = line.split(maxsplit=2)
-            table[owner][path] = kind, json.loads(default)
+            settings[path] = kind, json.loads(default)
         else:
-            table[owner := tuple(line.split())] = {}
+            settings = table[tuple(line.split())] = {}
     return table
 
 
