@@ -270,12 +270,11 @@ TEST_CASE("a new log with the name and the text of a deleted one is read whole")
   }
 }
 
-TEST_CASE("a position of Grafana Alloy counts for other labels and for another link") {
+TEST_CASE("a position of Grafana Alloy counts for another link") {
   const TestFolder folder;
   folder.write("sent\nnew\n");
-  std::string path = folder.log;
-  SUBCASE("other labels") {}
-  SUBCASE("another link") { std::filesystem::create_symlink(folder.log, path += "-link"); }
+  const std::string path = folder.log + "-link";
+  std::filesystem::create_symlink(folder.log, path);
   std::filesystem::create_directory(folder.path + "/loki.source.file.a");
   std::ofstream(folder.path + "/loki.source.file.a/positions.yml")
       << write_positions({{{path, "{}"}, "5"}});

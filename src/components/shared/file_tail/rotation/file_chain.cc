@@ -72,13 +72,6 @@ bool FileChain::load_from_other_labels() {
   PositionsFile& positions = turn_.environment.positions;
   for (const auto& [other, position] : positions.all_of(turn_.key.path)) {
     if (other.labels == turn_.key.labels || turn_.environment.is_target_key(other)) continue;
-    // Grafana Alloy leaves no marks.
-    if (marks.find_path(other.path).empty() && !positions.get(turn_.key) &&
-        stored_position(turn_) == 0) {
-      positions.put(turn_.key, position);
-      positions.remove(other);
-      return false;
-    }
     const std::vector<ReadMark> known = marks.find(other);
     if (known.empty() || !marks.agree(known.back(), published_position(positions, other))) continue;
     for (const ReadMark mark : known) marks.move(mark, turn_.key);
