@@ -18,7 +18,7 @@ constexpr Duration note_age_max = 24h * 365;
 constexpr Duration clock_lead_max = 10min;
 constexpr size_t accounts_shown_max = 100;
 
-// What describes a series, instead of being one of its samples, goes with its newest sample.
+// Metadata has no time, so it follows the newest sample of its series.
 int64_t time_of(const auto& item) {
   if constexpr (requires { item.timestamp_ms; }) return item.timestamp_ms;
   return INT64_MAX;

@@ -8,7 +8,7 @@
 namespace alloy::otelcol {
 namespace {
 
-// As in the Collector, a header that the receiver sets itself takes precedence.
+// A header that the receiver sets itself takes precedence, because it does in the Collector.
 Task<net::ServerResponse> add_response_headers(Task<net::ServerResponse> answering,
                                                std::map<std::string, std::string> headers) {
   net::ServerResponse response = co_await std::move(answering);
