@@ -35,6 +35,7 @@ class NarrowTransport final : public Transport, private SendObserver {
       part.header.info.unpacked_bytes = static_cast<uint32_t>(half << 10);
     return parts;
   }
+  bool drop_outdated(queue::Record& record) override { return record.payload == "--"; }
   void on_attempt(const queue::Record&, int, double) override {}
   void on_sent(const queue::Record& record) override { sent += record.payload + " "; }
   void on_refused(const queue::Record&, const Answer&) override { sent += "refused "; }
@@ -84,6 +85,13 @@ TEST_CASE_FIXTURE(HalvingFixture, "the next run only sends the parts that haven'
   CHECK(run(2, "cd") == "ab ");
   CHECK(run(1, "f") == "c d e ");
   CHECK(run(8, "") == "f gh ");
+  CHECK(std::filesystem::is_empty(folder + "/halves"));
+}
+
+TEST_CASE_FIXTURE(HalvingFixture, "a part that has become too old counts as done") {
+  store("--cdef--");
+  CHECK(run(2, "ef") == "cd ");
+  CHECK(run(8, "") == "ef ");
   CHECK(std::filesystem::is_empty(folder + "/halves"));
 }
 

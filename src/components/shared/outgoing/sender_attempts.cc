@@ -184,6 +184,14 @@ Task<Sender::Outcome> Sender::send_parts(RequestPointer request, StopToken stop)
       if (answer->verdict == try_again && retry(request, *answer, *way)) co_return Outcome::retried;
       conclude_part(*request, *std::move(answer), *way);
     }
+    if (request->is_changed) {
+      MutexLock lock(mutex_);
+      const auto note = halving_note_of(*request, *way, options_.crash_folder, key_);
+      lock.unlock();
+      if (note && request->later_parts.empty()) note->clear();
+      if (note && !request->later_parts.empty())
+        note->add(HalvingNote::Step::done, request->record);
+    }
     if (!take_next_part(*request)) co_return Outcome::settled;
   }
   co_return Outcome::stopped;
@@ -331,7 +339,7 @@ void Sender::conclude_part(Request& request, Answer answer, const Transport& tra
   if (is_delivered) schedule_.note_delivery(request, options_.clock.steady());
   // A delivery with an error says that the endpoint has refused one of several pieces.
   const bool is_kept = !is_delivered || !answer.error.empty();
-  const std::string key = is_kept || request.is_changed ? key_ : std::string();
+  const std::string key = is_kept ? key_ : std::string();
   lock.unlock();
   if (is_delivered) count_cost(request.record, transport);
   if (is_delivered && request.note && request.later_parts.empty()) request.note->clear();
@@ -341,11 +349,6 @@ void Sender::conclude_part(Request& request, Answer answer, const Transport& tra
   } catch (const std::bad_alloc&) {
     options_.logger.warn("there is no memory to keep a refused request");
   }
-  if (const auto note = request.is_changed
-                            ? halving_note_of(request, transport, options_.crash_folder, key)
-                            : std::nullopt)
-    request.later_parts.empty() ? note->clear()
-                                : note->add(HalvingNote::Step::done, request.record);
   if (is_delivered) return transport.listener().on_sent(request.record);
   answer.progress = request.progress;
   transport.listener().on_refused(request.record, answer);
