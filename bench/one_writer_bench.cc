@@ -5,13 +5,13 @@
 #include <array>
 #include <filesystem>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include <benchmark/benchmark.h>
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "components/loki/write/outbox.h"
 #include "components/prometheus/remote_write/outbox.h"
 #include "queue/reader.h"
@@ -40,16 +40,16 @@ class LogFolder {
   const std::shared_ptr<queue::Log>& log() const { return log_; }
   // Unless another thread does it already.
   void drain() {
-    const std::unique_lock lock(mutex_, std::try_to_lock);
-    if (!lock.owns_lock()) return;
+    if (!mutex_.try_lock()) return;
+    const MutexLock lock(mutex_, std::adopt_lock);
     while (const auto record = *reader_->next()) reader_->acknowledge(record->header.sequence);
   }
 
  private:
   std::string path_ = std::filesystem::temp_directory_path() / "alloy-one-writer-XXXXXX";
   std::shared_ptr<queue::Log> log_;
-  std::mutex mutex_;
-  std::shared_ptr<queue::Reader> reader_;
+  Mutex mutex_;
+  std::shared_ptr<queue::Reader> reader_ GUARDED_BY(mutex_);
 };
 
 // Chunks of lines of a few files for each thread.

@@ -3,6 +3,7 @@
 #include <list>
 
 #include "base/linux/other_threads.h"
+#include "base/mutex.h"
 
 namespace alloy {
 namespace {
@@ -38,9 +39,9 @@ struct ManualClock::State {
   };
   struct Entry;
 
-  mutable std::mutex mutex;  // Guards everything below.
-  Duration elapsed = Duration::zero();
-  std::list<std::shared_ptr<Sleeper>> sleepers;
+  mutable Mutex mutex;
+  Duration elapsed GUARDED_BY(mutex) = Duration::zero();
+  std::list<std::shared_ptr<Sleeper>> sleepers GUARDED_BY(mutex);
 };
 
 ManualClock::ManualClock() : state_(std::make_shared<State>()) {}
@@ -48,12 +49,12 @@ ManualClock::~ManualClock() = default;
 
 WallTime ManualClock::wall() const {
   constexpr WallTime start = std::chrono::sys_days(std::chrono::year(2030) / 1 / 1);
-  std::lock_guard lock(state_->mutex);
+  MutexLock lock(state_->mutex);
   return start + state_->elapsed;
 }
 
 SteadyTime ManualClock::steady() const {
-  std::lock_guard lock(state_->mutex);
+  MutexLock lock(state_->mutex);
   return SteadyTime(state_->elapsed);
 }
 
@@ -66,7 +67,7 @@ struct ManualClock::State::Entry {
       : state(std::move(list)), sleeper(std::move(who)) {}
   Entry(const Entry&) = delete;
   ~Entry() {
-    const std::lock_guard lock(state->mutex);
+    const MutexLock lock(state->mutex);
     state->sleepers.remove(sleeper);
   }
 };
@@ -76,7 +77,7 @@ Task<Wake> ManualClock::sleep_until(SteadyTime when, StopToken stop) {
   const auto sleeper = std::make_shared<State::Sleeper>();
   sleeper->when = when;
   {
-    std::lock_guard lock(state->mutex);
+    MutexLock lock(state->mutex);
     if (SteadyTime(state->elapsed) >= when) co_return Wake::elapsed;
     state->sleepers.push_back(sleeper);
   }
@@ -89,14 +90,14 @@ Task<Wake> ManualClock::sleep_until(SteadyTime when, StopToken stop) {
 // in the middle of their work, or move the clock before they have begun to wait for it.
 void ManualClock::advance(Duration by) {
   wait_until_other_threads_sleep(1s);
-  std::lock_guard lock(state_->mutex);
+  MutexLock lock(state_->mutex);
   state_->elapsed += by;
   for (const auto& sleeper : state_->sleepers)
     if (sleeper->when <= SteadyTime(state_->elapsed)) sleeper->woken.notify();
 }
 
 size_t ManualClock::sleepers() const {
-  std::lock_guard lock(state_->mutex);
+  MutexLock lock(state_->mutex);
   return state_->sleepers.size();
 }
 

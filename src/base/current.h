@@ -2,8 +2,9 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <utility>
+
+#include "base/mutex.h"
 
 namespace alloy {
 
@@ -13,17 +14,17 @@ class Current {
  public:
   // Returns the value that was set last, or null. A later set() leaves it to those who hold it.
   std::shared_ptr<const T> get() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return value_;
   }
   void set(std::shared_ptr<const T> next) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     value_.swap(next);  // The old value is destroyed after the lock is released.
   }
 
  private:
-  mutable std::mutex mutex_;  // Guards value_.
-  std::shared_ptr<const T> value_;
+  mutable Mutex mutex_;
+  std::shared_ptr<const T> value_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy

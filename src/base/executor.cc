@@ -1,8 +1,6 @@
 #include "base/executor.h"
 
-#include <condition_variable>
 #include <future>
-#include <mutex>
 #include <pthread.h>
 
 #include <boost/asio/executor_work_guard.hpp>
@@ -11,6 +9,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_future.hpp>
 
+#include "base/mutex.h"
 #include "base/strand.h"
 #include "base/system/thread.h"
 #include "base/system/thread_time.h"
@@ -61,7 +60,7 @@ class Pool {
             while (is_spare && wait_for_next_look())
               if (io_.poll_one() > 0) help();
             io_.run();
-            const std::lock_guard lock(mutex_);
+            const MutexLock lock(mutex_);
             ++ended_;
             has_ended_.notify_one();
           }));
@@ -74,7 +73,7 @@ class Pool {
   // Abandons the work that is left.
   void stop() {
     io_.stop();
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     look_now_.notify_all();
   }
 
@@ -82,9 +81,11 @@ class Pool {
   // and go on without us.
   bool join(std::chrono::seconds time_max) {
     work_.reset();
-    std::unique_lock lock(mutex_);
-    const bool all_ended =
-        has_ended_.wait_for(lock, time_max, [this] { return ended_ == threads_.size(); });
+    MutexLock lock(mutex_);
+    const auto deadline = std::chrono::steady_clock::now() + time_max;
+    while (ended_ != threads_.size())
+      if (!has_ended_.wait_until(mutex_, deadline)) break;
+    const bool all_ended = ended_ == threads_.size();
     lock.unlock();
     for (std::thread& thread : threads_) all_ended ? thread.join() : thread.detach();
     return all_ended;
@@ -94,17 +95,18 @@ class Pool {
   // The spare threads take turns, so that one of them looks for waiting work per interval. False:
   // the pool has stopped.
   bool wait_for_next_look() {
-    const std::lock_guard turn(turn_mutex_);
-    std::unique_lock lock(mutex_);
+    const SerialLock turn(turn_mutex_);
+    const MutexLock lock(mutex_);
     // Waking for no reason only means an earlier look.
-    if (!io_.stopped()) look_now_.wait_for(lock, look_interval_);
+    if (!io_.stopped())
+      look_now_.wait_until(mutex_, std::chrono::steady_clock::now() + look_interval_);
     look_interval_ = std::min(2 * look_interval_, look_interval_max);
     return !io_.stopped();
   }
 
   // Where one has found work, there may be some for another.
   void call_next_spare() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     look_interval_ = look_interval_min;
     look_now_.notify_one();
   }
@@ -126,12 +128,12 @@ class Pool {
   const Threads kind_;
   const char* const name_;
   std::vector<std::thread> threads_;
-  std::mutex turn_mutex_;  // Whoever has it is the next to look.
-  std::mutex mutex_;       // Guards everything below.
-  std::condition_variable look_now_;
-  std::chrono::milliseconds look_interval_ = look_interval_min;
-  std::condition_variable has_ended_;
-  size_t ended_ = 0;
+  SerialMutex turn_mutex_;  // Whoever has it is the next to look.
+  Mutex mutex_;
+  ConditionVariable look_now_;
+  std::chrono::milliseconds look_interval_ GUARDED_BY(mutex_) = look_interval_min;
+  ConditionVariable has_ended_;
+  size_t ended_ GUARDED_BY(mutex_) = 0;
 };
 
 Task<> invoke(std::function<void()> call) {
@@ -150,19 +152,19 @@ struct Executor::State {
   }
 
   // Threads that could not be had before are tried again, those of both pools.
-  void start_missing() {
+  void start_missing() REQUIRES(mutex) {
     if (const auto started = blocking.start(); started) (void)pool.start();
   }
-  void watch();
+  void watch() REQUIRES(mutex);
 
-  std::mutex mutex;  // Guards everything below.
+  Mutex mutex;  // Also guards the starting and growing of both pools.
   Pool pool;
   Pool blocking;
-  bool is_watched = false;
-  bool was_used = false;  // Since it was looked at last.
+  bool is_watched GUARDED_BY(mutex) = false;
+  bool was_used GUARDED_BY(mutex) = false;  // Since it was looked at last.
   // A call that does nothing: as long as it waits, all threads are held.
-  bool is_probe_waiting = false;
-  asio::steady_timer timer;
+  bool is_probe_waiting GUARDED_BY(mutex) = false;
+  asio::steady_timer timer GUARDED_BY(mutex);
 };
 
 // Looks now and then whether the threads for blocking calls come back, as long as there are calls.
@@ -170,7 +172,7 @@ void Executor::State::watch() {
   is_watched = true;
   timer.expires_after(timeout);
   timer.async_wait([this](boost::system::error_code error) {
-    const std::lock_guard lock(mutex);
+    const MutexLock lock(mutex);
     is_watched = false;
     if (error || (!is_probe_waiting && !std::exchange(was_used, false))) return;
     if (is_probe_waiting) {
@@ -179,7 +181,7 @@ void Executor::State::watch() {
     } else {
       is_probe_waiting = true;
       asio::post(blocking.io(), [this] {
-        const std::lock_guard probe_lock(mutex);
+        const MutexLock probe_lock(mutex);
         is_probe_waiting = false;
       });
     }
@@ -221,7 +223,7 @@ AnyExecutor Executor::any() const { return state_->pool.io().get_executor(); }
 AnyExecutor Executor::strand() const { return strand_on(any()); }
 
 AnyExecutor Executor::blocking() {
-  const std::lock_guard lock(state_->mutex);
+  const MutexLock lock(state_->mutex);
   state_->start_missing();
   if (state_->blocking.is_empty()) return any();
   state_->was_used = true;

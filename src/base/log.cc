@@ -178,7 +178,7 @@ bool LogSink::is_enabled(LogLevel level) const { return level >= level_; }
 
 void LogSink::configure(LogLevel level, LogFormat format) {
   level_ = level;
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   format_ = format;
   configured_ = true;
   for (const auto& record : std::exchange(pending_, {}))
@@ -186,18 +186,18 @@ void LogSink::configure(LogLevel level, LogFormat format) {
 }
 
 void LogSink::discard_pending() {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   pending_.clear();
 }
 
 void LogSink::set_listeners(std::vector<Listener> listeners) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   listeners_ = std::move(listeners);
 }
 
 std::shared_ptr<void> LogSink::add_listener(Listener listener) {
   auto shared = std::make_shared<Listener>(std::move(listener));
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   std::erase_if(passing_listeners_, [](const auto& weak) { return weak.expired(); });
   passing_listeners_.push_back(shared);
   return shared;
@@ -233,7 +233,7 @@ void LogSink::write(LogLevel level, std::string_view message,
                 return v;
             },
             field.value));
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   if (!configured_) {
     if (pending_.size() < pending_max) pending_.push_back(std::move(record));
     return;

@@ -7,7 +7,6 @@
 #include <functional>
 #include <initializer_list>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -16,6 +15,7 @@
 #include "base/clock.h"
 #include "base/duration.h"
 #include "base/error.h"
+#include "base/mutex.h"
 #include "base/repeat_limit.h"
 
 namespace alloy {
@@ -72,19 +72,19 @@ class LogSink {
 
  private:
   struct Pending;
-  void emit(const Pending& record);
-  void emit(LogLevel level, WallTime time, std::string_view line);
+  void emit(const Pending& record) REQUIRES(mutex_);
+  void emit(LogLevel level, WallTime time, std::string_view line) REQUIRES(mutex_);
 
   Write write_;
   Clock& clock_;
   std::atomic<LogLevel> level_ = LogLevel::info;
-  std::mutex mutex_;  // Guards everything below.
-  bool configured_ = false;
-  LogFormat format_ = LogFormat::logfmt;
-  std::vector<std::shared_ptr<const Pending>> pending_;
-  RepeatLimit repeats_;
-  std::vector<Listener> listeners_;
-  std::vector<std::weak_ptr<Listener>> passing_listeners_;
+  Mutex mutex_;
+  bool configured_ GUARDED_BY(mutex_) = false;
+  LogFormat format_ GUARDED_BY(mutex_) = LogFormat::logfmt;
+  std::vector<std::shared_ptr<const Pending>> pending_ GUARDED_BY(mutex_);
+  RepeatLimit repeats_ GUARDED_BY(mutex_);
+  std::vector<Listener> listeners_ GUARDED_BY(mutex_);
+  std::vector<std::weak_ptr<Listener>> passing_listeners_ GUARDED_BY(mutex_);
 };
 
 // A handle with context that every record carries; cheap to copy.

@@ -188,7 +188,7 @@ Instrument& MetricRegistry::find_or_add(std::string_view name, std::string_view 
                                         MetricType type, FlowMeaning flow, MetricLabels labels,
                                         Arguments&&... arguments) {
   std::sort(labels.begin(), labels.end());
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   auto at = find(name, labels);
   if (at == series_.end() || !(*at)->is(name, labels)) {
     // A neighbour of the same family has its description.
@@ -244,20 +244,20 @@ void MetricRegistry::function(std::string_view name, std::string_view help, Metr
 }
 
 void MetricRegistry::collector(std::function<void(MetricFamilies&)> collect) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   collectors_.push_back(std::move(collect));
 }
 
 void MetricRegistry::remove(std::string_view name, const MetricLabels& labels) {
   MetricLabels sorted = labels;
   std::sort(sorted.begin(), sorted.end());
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   const auto at = find(name, sorted);
   if (at != series_.end() && (*at)->is(name, sorted)) series_.erase(at);
 }
 
 void MetricRegistry::remove_all_with(const MetricLabel& label) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   std::erase_if(series_, [&](const auto& series) {
     return std::ranges::find(series->own(), label) != series->own().end();
   });
@@ -286,7 +286,7 @@ void MetricRegistry::collect_histogram(const Histogram& histogram, MetricView vi
 }
 
 void MetricRegistry::collect(MetricSink& out) const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   for (const auto& series : series_) {
     series->collect(*this,
                     {.name = series->description->name,

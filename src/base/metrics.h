@@ -5,13 +5,13 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/flow.h"
+#include "base/mutex.h"
 
 namespace alloy {
 
@@ -174,16 +174,16 @@ class MetricRegistry {
   struct SeriesOf;
   using SeriesList = std::vector<std::unique_ptr<Series>>;
 
-  SeriesList::iterator find(std::string_view name, const MetricLabels& labels);
+  SeriesList::iterator find(std::string_view name, const MetricLabels& labels) REQUIRES(mutex_);
   template <class Instrument, class... Arguments>
   Instrument& find_or_add(std::string_view name, std::string_view help, MetricType type,
                           FlowMeaning flow, MetricLabels labels, Arguments&&... arguments);
   void collect_histogram(const Histogram& histogram, MetricView view, MetricSink& out) const;
 
   MetricLabels constant_labels_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  SeriesList series_;         // Sorted by name and labels.
-  std::vector<std::function<void(MetricFamilies&)>> collectors_;
+  mutable Mutex mutex_;
+  SeriesList series_ GUARDED_BY(mutex_);  // Sorted by name and labels.
+  std::vector<std::function<void(MetricFamilies&)>> collectors_ GUARDED_BY(mutex_);
 };
 
 // Prometheus text exposition 0.0.4.

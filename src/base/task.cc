@@ -56,9 +56,9 @@ Task<Wake> sleep_for(Duration duration, StopToken stop) {
 }
 
 struct Event::State {
-  std::mutex mutex;  // Guards everything below.
-  bool notified = false;
-  std::shared_ptr<Timer> waiter;
+  Mutex mutex;
+  bool notified GUARDED_BY(mutex) = false;
+  std::shared_ptr<Timer> waiter GUARDED_BY(mutex);
 };
 
 Event::Event() : state_(std::make_shared<State>()) {}
@@ -66,7 +66,7 @@ Event::~Event() = default;
 
 void Event::notify() {
   const auto state = state_;
-  std::lock_guard lock(state->mutex);
+  MutexLock lock(state->mutex);
   // A waiter that has been notified before is waking up already.
   if (!std::exchange(state->notified, true) && state->waiter) expire(state->waiter);
 }
@@ -76,7 +76,7 @@ Task<Wake> Event::wait(StopToken stop, Duration timeout) {
   if (stop.stop_requested()) co_return Wake::stopped;
   auto timer = std::make_shared<Timer>(co_await asio::this_coro::executor);
   {
-    std::lock_guard lock(state->mutex);
+    MutexLock lock(state->mutex);
     if (std::exchange(state->notified, false)) co_return Wake::notified;
     ASSERT(state->waiter == nullptr);
     state->waiter = timer;
@@ -87,7 +87,7 @@ Task<Wake> Event::wait(StopToken stop, Duration timeout) {
     boost::system::error_code ignored;
     co_await timer->async_wait(asio::redirect_error(asio::use_awaitable, ignored));
   }
-  std::lock_guard lock(state->mutex);
+  MutexLock lock(state->mutex);
   state->waiter = nullptr;
   if (stop.stop_requested()) co_return Wake::stopped;
   co_return std::exchange(state->notified, false) ? Wake::notified : Wake::elapsed;
@@ -138,21 +138,21 @@ Gate::Pass::~Pass() {
 }
 
 Gate::Pass Gate::enter() {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   if (closed_) return Pass();
   ++inside_;
   return Pass(this);
 }
 
 void Gate::leave() {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   if (--inside_ == 0 && closed_) emptied_.notify();
 }
 
 Task<> Gate::close() {
   while (true) {
     {
-      std::lock_guard lock(mutex_);
+      MutexLock lock(mutex_);
       closed_ = true;
       if (inside_ == 0) co_return;
     }

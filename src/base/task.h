@@ -9,7 +9,6 @@
 #include <atomic>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <stop_token>
 
 #include <boost/asio/any_io_executor.hpp>
@@ -19,6 +18,7 @@
 
 #include "base/duration.h"
 #include "base/error.h"
+#include "base/mutex.h"
 
 namespace alloy {
 
@@ -104,9 +104,9 @@ class Gate {
  private:
   void leave();
 
-  std::mutex mutex_;  // Guards everything below.
-  size_t inside_ = 0;
-  bool closed_ = false;
+  Mutex mutex_;
+  size_t inside_ GUARDED_BY(mutex_) = 0;
+  bool closed_ GUARDED_BY(mutex_) = false;
   Event emptied_;
 };
 

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/executor.h"
+#include "base/mutex.h"
 
 namespace alloy {
 namespace {
@@ -58,13 +59,13 @@ TEST_CASE("a manual clock wakes exactly the sleepers whose time has come") {
   CHECK(late == Wake::stopped);
 }
 
-Task<> lock_for_a_moment(std::mutex* mutex) {
-  std::lock_guard lock(*mutex);
+Task<> lock_for_a_moment(Mutex* mutex) {
+  MutexLock lock(*mutex);
   co_return;
 }
 
-Task<> spawn_under_lock(TaskGroup* group, std::mutex* mutex) {
-  std::lock_guard lock(*mutex);
+Task<> spawn_under_lock(TaskGroup* group, Mutex* mutex) {
+  MutexLock lock(*mutex);
   group->spawn(lock_for_a_moment(mutex));
   co_return;
 }
@@ -72,7 +73,7 @@ Task<> spawn_under_lock(TaskGroup* group, std::mutex* mutex) {
 TEST_CASE("a task may be spawned under a lock that it takes itself") {
   Executor executor(1);
   TaskGroup group(executor.any());
-  std::mutex mutex;
+  Mutex mutex;
   executor.run(spawn_under_lock(&group, &mutex));
   executor.run(join(group));
   CHECK(group.running() == 0);

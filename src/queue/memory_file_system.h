@@ -7,11 +7,11 @@
 #include <iterator>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "queue/file_system.h"
 
 namespace alloy::queue {
@@ -28,7 +28,7 @@ class MemoryFileSystem final : public FileSystem {
   bool fail_truncates = false;
 
   Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override {
-    const std::lock_guard lock(*mutex_);
+    const MutexLock lock(*mutex_);
     auto found = contents.find(path);
     if (found == contents.end()) {
       if (mode != OpenMode::create) return fail("no such file: " + path, ErrorKind::not_found);
@@ -38,7 +38,7 @@ class MemoryFileSystem final : public FileSystem {
     return std::make_unique<MemoryFile>(*this, found->second);
   }
   bool is_missing(const std::string& path) override {
-    const std::lock_guard lock(*mutex_);
+    const MutexLock lock(*mutex_);
     const auto inside = contents.lower_bound(path + "/");
     const bool is_folder = inside != contents.end() && inside->first.starts_with(path + "/");
     return !is_folder && !contents.contains(path);
@@ -48,7 +48,7 @@ class MemoryFileSystem final : public FileSystem {
     return {};
   }
   Result<std::vector<std::string>> list(const std::string& folder) override {
-    const std::lock_guard lock(*mutex_);
+    const MutexLock lock(*mutex_);
     std::vector<std::string> names;
     for (const auto& [path, content] : contents) {
       if (!path.starts_with(folder + "/")) continue;
@@ -59,12 +59,12 @@ class MemoryFileSystem final : public FileSystem {
     return names;
   }
   Result<> remove(const std::string& path) override {
-    const std::lock_guard lock(*mutex_);
+    const MutexLock lock(*mutex_);
     contents.erase(path);
     return {};
   }
   Result<> rename(const std::string& from, const std::string& to) override {
-    const std::lock_guard lock(*mutex_);
+    const MutexLock lock(*mutex_);
     const auto found = contents.find(from);
     if (found == contents.end()) return fail("no such file: " + from, ErrorKind::not_found);
     Content content = std::move(found->second);
@@ -73,13 +73,13 @@ class MemoryFileSystem final : public FileSystem {
     return {};
   }
   Result<> link(const std::string& from, const std::string& to) override {
-    const std::lock_guard lock(*mutex_);
+    const MutexLock lock(*mutex_);
     if (!contents.contains(from)) return fail("no such file: " + from, ErrorKind::not_found);
     contents[to] = contents[from];
     return {};
   }
   Result<> sync_folder(const std::string& folder) override {
-    const std::lock_guard lock(*mutex_);
+    const MutexLock lock(*mutex_);
     const auto is_inside = [&](const auto& file) {
       return file.first.substr(0, file.first.rfind('/')) == folder;
     };
@@ -88,19 +88,17 @@ class MemoryFileSystem final : public FileSystem {
     return {};
   }
   Result<uint64_t> free_bytes(const std::string&) override {
-    const std::lock_guard lock(*mutex_);
-    return bytes_max - std::min(bytes_max, used());
+    const MutexLock lock(*mutex_);
+    return bytes_max - std::min(bytes_max, used_locked());
   }
 
   uint64_t used() const {
-    const std::lock_guard lock(*mutex_);
-    uint64_t sum = 0;
-    for (const auto& [path, content] : contents) sum += content->size();
-    return sum;
+    const MutexLock lock(*mutex_);
+    return used_locked();
   }
   // The same files as a machine would have them that died at this moment.
   MemoryFileSystem snapshot() const {
-    const std::lock_guard lock(*mutex_);
+    const MutexLock lock(*mutex_);
     MemoryFileSystem copy;
     for (const auto& [path, content] : contents) {
       copy.contents[path] = std::make_shared<std::string>(*content);
@@ -110,8 +108,9 @@ class MemoryFileSystem final : public FileSystem {
   // What the disk has after a loss of power: of the contents, only what was synced.
   enum class Names : unsigned char { synced, present };  // A disk may write these by itself.
   MemoryFileSystem after_power_loss(Names names = Names::synced) const {
-    const std::lock_guard lock(*mutex_);
+    const MutexLock lock(*mutex_);
     MemoryFileSystem copy;
+    const MutexLock copy_lock(*copy.mutex_);
     for (const auto& [path, content] : names == Names::synced ? synced_names_ : contents) {
       const auto synced = synced_bytes_.find(content);
       copy.contents[path] =
@@ -138,12 +137,12 @@ class MemoryFileSystem final : public FileSystem {
         : owner_(owner), content_(std::move(content)) {}
 
     Result<> write_at(uint64_t offset, std::span<const std::string_view> parts) override {
-      const std::lock_guard lock(*owner_.mutex_);
+      const MutexLock lock(*owner_.mutex_);
       if (owner_.fail_writes) return fail("input/output error");
       for (const std::string_view part : parts) {
         const uint64_t end = offset + part.size();
         const uint64_t grows = end > content_->size() ? end - content_->size() : 0;
-        const uint64_t room = owner_.bytes_max - std::min(owner_.bytes_max, owner_.used());
+        const uint64_t room = owner_.bytes_max - std::min(owner_.bytes_max, owner_.used_locked());
         const uint64_t fits =
             part.size() - std::min<uint64_t>(part.size(), grows > room ? grows - room : 0);
         if (fits > 0 && offset + fits > content_->size()) content_->resize(offset + fits);
@@ -154,7 +153,7 @@ class MemoryFileSystem final : public FileSystem {
       return {};
     }
     Result<size_t> read_at(uint64_t offset, std::span<char> out) override {
-      const std::lock_guard lock(*owner_.mutex_);
+      const MutexLock lock(*owner_.mutex_);
       if (owner_.fail_reads) return fail("input/output error");
       if (offset >= content_->size()) return size_t{0};
       const size_t size = std::min<size_t>(out.size(), content_->size() - offset);
@@ -162,24 +161,24 @@ class MemoryFileSystem final : public FileSystem {
       return size;
     }
     Result<> truncate(uint64_t size) override {
-      const std::lock_guard lock(*owner_.mutex_);
+      const MutexLock lock(*owner_.mutex_);
       if (owner_.fail_truncates) return fail("input/output error");
       content_->resize(size);
       return {};
     }
     Result<> sync() override {
-      const std::lock_guard lock(*owner_.mutex_);
+      const MutexLock lock(*owner_.mutex_);
       if (owner_.fail_writes) return fail("input/output error");
       owner_.synced_bytes_[content_] = *content_;
       return {};
     }
     Result<uint64_t> size() override {
-      const std::lock_guard lock(*owner_.mutex_);
+      const MutexLock lock(*owner_.mutex_);
       return content_->size();
     }
     Result<std::unique_ptr<Mapping>> map(uint64_t size) override {
-      const std::lock_guard lock(*owner_.mutex_);
-      if (owner_.used() - content_->size() + size > owner_.bytes_max) {
+      const MutexLock lock(*owner_.mutex_);
+      if (owner_.used_locked() - content_->size() + size > owner_.bytes_max) {
         return fail("no space left on device", ErrorKind::full);
       }
       content_->resize(size);
@@ -191,10 +190,16 @@ class MemoryFileSystem final : public FileSystem {
     Content content_;
   };
 
-  std::map<std::string, Content> synced_names_;
-  std::map<Content, std::string> synced_bytes_;
-  // Guards the contents. A pointer, so that snapshots can be returned.
-  std::shared_ptr<std::recursive_mutex> mutex_ = std::make_shared<std::recursive_mutex>();
+  uint64_t used_locked() const REQUIRES(*mutex_) {
+    uint64_t sum = 0;
+    for (const auto& [path, content] : contents) sum += content->size();
+    return sum;
+  }
+
+  // Also guards the contents. A pointer, so that snapshots can be returned.
+  std::shared_ptr<Mutex> mutex_ = std::make_shared<Mutex>();
+  std::map<std::string, Content> synced_names_ GUARDED_BY(*mutex_);
+  std::map<Content, std::string> synced_bytes_ GUARDED_BY(*mutex_);
 };
 
 }  // namespace alloy::queue

@@ -20,7 +20,7 @@ AsyncLock::Hold AsyncLock::make_hold(Mode mode) {
 Task<AsyncLock::Hold> AsyncLock::lock(Mode mode) {
   const auto waiter = std::make_shared<Waiter>(mode);
   {
-    std::lock_guard guard(mutex_);
+    MutexLock guard(mutex_);
     if (waiting_.empty() && may_enter(mode)) {
       enter(mode);
       co_return make_hold(mode);
@@ -32,7 +32,7 @@ Task<AsyncLock::Hold> AsyncLock::lock(Mode mode) {
 }
 
 void AsyncLock::leave(Mode mode) {
-  std::lock_guard guard(mutex_);
+  MutexLock guard(mutex_);
   if (mode == Mode::shared)
     --readers_;
   else

@@ -3,8 +3,8 @@
 
 #include <deque>
 #include <memory>
-#include <mutex>
 
+#include "base/mutex.h"
 #include "base/task.h"
 
 namespace alloy::runtime {
@@ -24,15 +24,15 @@ class AsyncLock {
     Mode mode;
     Event ready;
   };
-  bool may_enter(Mode mode) const;
-  void enter(Mode mode);
+  bool may_enter(Mode mode) const REQUIRES(mutex_);
+  void enter(Mode mode) REQUIRES(mutex_);
   void leave(Mode mode);
   Hold make_hold(Mode mode);
 
-  std::mutex mutex_;  // Guards everything below.
-  size_t readers_ = 0;
-  bool writing_ = false;
-  std::deque<std::shared_ptr<Waiter>> waiting_;
+  Mutex mutex_;
+  size_t readers_ GUARDED_BY(mutex_) = 0;
+  bool writing_ GUARDED_BY(mutex_) = false;
+  std::deque<std::shared_ptr<Waiter>> waiting_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::runtime

@@ -1,6 +1,7 @@
 #include "runtime/controller.h"
 
 #include "base/backoff.h"
+#include "base/mutex.h"
 #include "runtime/config_metrics.h"
 #include "runtime/environment.h"
 #include "runtime/graph/blocks.h"
@@ -97,16 +98,16 @@ struct Controller::State {
   StopSource following_stop;
   TaskGroup following{environment.options.executor.any()};
 
-  mutable std::mutex mutex;  // Guards everything below.
-  std::vector<syntax::SourcePointer> sources;
-  std::string hash;  // Of the sources.
-  bool is_started = false;
-  bool is_shut_down = false;
+  mutable Mutex mutex;
+  std::vector<syntax::SourcePointer> sources GUARDED_BY(mutex);
+  std::string hash GUARDED_BY(mutex);  // Of the sources.
+  bool is_started GUARDED_BY(mutex) = false;
+  bool is_shut_down GUARDED_BY(mutex) = false;
 };
 
 // Before the first success there is nothing to keep.
 bool Controller::State::keeps_former() const {
-  std::lock_guard lock(mutex);
+  MutexLock lock(mutex);
   return environment.options.keeps_on_failure && is_started;
 }
 
@@ -114,7 +115,7 @@ bool Controller::State::keeps_former() const {
 void Controller::State::note_attempt(const std::string& tried_hash, bool is_success) {
   const bool shows_running = keeps_former();
   const bool has_refused_modules = shows_running && ModuleOffers(root).has_refused();
-  std::lock_guard lock(mutex);
+  MutexLock lock(mutex);
   // If the text in force is refused, a module is to blame, which can be mended without a reload.
   is_last_text_accepted = is_success || tried_hash == hash;
   metrics.tried(shows_running ? hash : tried_hash, is_success && !has_refused_modules,
@@ -153,7 +154,7 @@ LoadOrKeep::Next Controller::State::next_of(ModuleContent content, ModuleLock::E
     new_lock = std::make_shared<ModuleLock>();
     new_lock->enforce(std::move(locked), lock_file);
   }
-  std::lock_guard lock(mutex);
+  MutexLock lock(mutex);
   return {std::move(content), std::move(new_lock), its_hash != hash};
 }
 
@@ -191,7 +192,7 @@ Task<bool> Controller::State::load_offered_modules() {
   const auto hold = co_await loading.lock(AsyncLock::Mode::exclusive);
   ConfigSource in_force{.module_path = module_path};
   {
-    std::lock_guard lock(mutex);
+    MutexLock lock(mutex);
     if (is_shut_down) co_return false;
     in_force.files = sources;
   }
@@ -235,7 +236,7 @@ Task<LoadResult> Controller::load(ConfigSource source) {
   using Stage = LoadFailure::Stage;
   const auto hold = co_await state_->loading.lock(AsyncLock::Mode::exclusive);
   {
-    std::lock_guard lock(state_->mutex);
+    MutexLock lock(state_->mutex);
     if (state_->is_shut_down)
       co_return std::unexpected(LoadFailure{.message = "the program is shutting down"});
   }
@@ -271,7 +272,7 @@ Task<LoadResult> Controller::load(ConfigSource source) {
   if (loaded || loaded.error().stage == Stage::evaluation) {
     if (const ModuleLock* modules = state_->environment.options.module_lock)
       state_->locked_modules = modules->entries();
-    std::lock_guard lock(state_->mutex);
+    MutexLock lock(state_->mutex);
     state_->sources = source.files;
     state_->module_path = source.module_path;
     state_->hash = *hash;
@@ -289,7 +290,7 @@ Task<std::expected<ReloadEffects, LoadFailure>> Controller::plan(
   using Stage = LoadFailure::Stage;
   const auto hold = co_await state_->loading.lock(AsyncLock::Mode::exclusive);
   {
-    std::lock_guard lock(state_->mutex);
+    MutexLock lock(state_->mutex);
     if (state_->is_shut_down || !state_->is_started)
       co_return std::unexpected(LoadFailure{.message = "no configuration is running"});
   }
@@ -306,7 +307,7 @@ Task<std::expected<ReloadEffects, LoadFailure>> Controller::plan(
 }
 
 void Controller::refuse_loads() {
-  std::lock_guard lock(state_->mutex);
+  MutexLock lock(state_->mutex);
   state_->is_shut_down = true;
 }
 
@@ -390,12 +391,12 @@ std::unique_ptr<Scope> Controller::scope_of(std::string_view module_id) const {
 }
 
 std::vector<syntax::SourcePointer> Controller::sources() const {
-  std::lock_guard lock(state_->mutex);
+  MutexLock lock(state_->mutex);
   return state_->sources;
 }
 
 std::string Controller::hash() const {
-  std::lock_guard lock(state_->mutex);
+  MutexLock lock(state_->mutex);
   return state_->hash;
 }
 

@@ -96,7 +96,7 @@ Module::Module(Environment& environment, ModuleOptions options)
 Module::~Module() = default;
 
 StructurePointer Module::structure() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return structure_;
 }
 
@@ -139,7 +139,7 @@ void Module::log_warnings(const Structure& structure) const {
 }
 
 void Module::replace_structure(StructurePointer next) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   structure_ = std::move(next);
 }
 
@@ -200,7 +200,7 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
                                Extent extent) {
   const Member& member = structure->members[index];
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     member.node->schedule.evaluated_at = ++time_;
     member.node->schedule.is_retried_at_start = false;
   }
@@ -248,7 +248,7 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
       environment_.preparation->excuse(join_path(id(), member.node->id()), member))
     outcome = {};
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     member.node->schedule.is_waiting = is_waiting;
   }
   if (!outcome || !member.node->is_switched_off()) {
@@ -286,7 +286,7 @@ Task<Outcome> Module::evaluate_with_lifecycle(NodePointer node, BlockContext con
 }
 
 void Module::request_evaluation_of_all() {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   if (is_stopping_ || std::exchange(is_evaluation_of_all_due_, true)) return;
   tasks_.spawn(evaluate_all_again(shared_from_this()));
 }
@@ -294,7 +294,7 @@ void Module::request_evaluation_of_all() {
 Task<> Module::evaluate_all_again(std::shared_ptr<Module> self) {
   const auto hold = co_await self->lock_.lock(AsyncLock::Mode::exclusive);
   {
-    std::lock_guard lock(self->mutex_);
+    MutexLock lock(self->mutex_);
     self->is_evaluation_of_all_due_ = false;
     if (self->is_stopping_) co_return;
   }
@@ -311,7 +311,7 @@ Task<> Module::evaluate_all_again(std::shared_ptr<Module> self) {
 void Module::report(const Member& member, const Failure& failure, syntax::Diagnostics& into) const {
   {
     // The error is that of the node that it waits for, which reports it.
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (member.node->schedule.is_waiting) return;
   }
   const bool shows_place = member.node->kind() != Node::Kind::config_block;
@@ -335,7 +335,7 @@ void Module::publish_exports() {
   }
   const ObjectPointer exports = Object::sorted(std::move(values));
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (exports_ != nullptr && equal(Value::object(exports_), Value::object(exports))) return;
     exports_ = exports;
   }
@@ -343,13 +343,12 @@ void Module::publish_exports() {
 }
 
 void Module::node_changed(Node& node) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   node.schedule.changed_at = ++time_;
   changed_.push_back(node.shared_from_this());
   wake_propagation();
 }
 
-// With the mutex held.
 void Module::wake_propagation() {
   if (is_propagating_ || is_stopping_) return;
   is_propagating_ = true;
@@ -363,7 +362,7 @@ Task<> Module::propagate(std::shared_ptr<Module> self, LoadBudget::Change /*held
     std::vector<NodePointer> overdue;
     StructurePointer structure;
     {
-      std::lock_guard lock(self->mutex_);
+      MutexLock lock(self->mutex_);
       changed = std::move(self->changed_);
       overdue = std::move(self->overdue_);
       self->changed_.clear();
@@ -399,7 +398,7 @@ void Module::request_evaluations(const StructurePointer& structure, const NodePo
       const NodePointer& node = structure->members[index].node;
       if (node->is_transparent()) open.push_back(index);
       {
-        std::lock_guard lock(mutex_);
+        MutexLock lock(mutex_);
         if (node->schedule.evaluated_at >= changed->schedule.changed_at) continue;
       }
       request_evaluation(structure, index, hold);
@@ -410,7 +409,7 @@ void Module::request_evaluations(const StructurePointer& structure, const NodePo
 
 void Module::request_evaluation(const StructurePointer& structure, uint32_t index,
                                 const AsyncLock::Hold& hold) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   NodeSchedule& schedule = structure->members[index].node->schedule;
   if (schedule.is_busy) {
     if (!std::exchange(schedule.is_pending, true))
@@ -450,7 +449,7 @@ Task<> Module::evaluate_again(std::shared_ptr<Module> self, StructurePointer str
 }
 
 SteadyTime Module::requested_at(const Node& node) const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return node.schedule.requested_at;
 }
 
@@ -462,7 +461,7 @@ bool Module::finish_evaluation(const StructurePointer& structure, uint32_t index
   bool may_retry = false;
   bool again = false;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     NodeSchedule& schedule = node->schedule;
     again = std::exchange(schedule.is_pending, false);
     if (!again) schedule.is_busy = false;
@@ -477,7 +476,7 @@ bool Module::finish_evaluation(const StructurePointer& structure, uint32_t index
 }
 
 void Module::retry_later(const NodePointer& node) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   NodeSchedule& schedule = node->schedule;
   schedule.is_retried_at_start = !is_running_;
   if (schedule.is_retrying || is_stopping_ || !is_running_) return;
@@ -488,7 +487,7 @@ void Module::retry_later(const NodePointer& node) {
 
 Task<> Module::retry(std::shared_ptr<Module> self, NodePointer node, Duration delay) {
   co_await self->environment_.options.clock.sleep(delay, self->stop_.get_token());
-  std::lock_guard lock(self->mutex_);
+  MutexLock lock(self->mutex_);
   node->schedule.is_retrying = false;
   if (self->is_stopping_) co_return;
   self->overdue_.push_back(node);

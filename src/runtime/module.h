@@ -14,11 +14,11 @@
 #include <expected>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/mutex.h"
 #include "base/task.h"
 #include "component/directory.h"
 #include "net/socket/kept_ports.h"
@@ -115,7 +115,7 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   bool finish_evaluation(const StructurePointer& structure, uint32_t index, const Outcome& outcome);
   void retry_later(const NodePointer& node);
   static Task<> retry(std::shared_ptr<Module> self, NodePointer node, Duration delay);
-  void wake_propagation();
+  void wake_propagation() REQUIRES(mutex_);
   void request_evaluation_of_all();
   static Task<> evaluate_all_again(std::shared_ptr<Module> self);
 
@@ -144,16 +144,16 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   const std::unique_ptr<SingletonElection> election_;
   AsyncLock lock_;  // A load holds it exclusively, evaluations outside of loads share it.
 
-  mutable std::mutex mutex_;  // Guards everything below, and the schedules of the nodes.
-  StructurePointer structure_;
-  uint64_t time_ = 0;  // Counts changes; see NodeSchedule.
-  std::vector<NodePointer> changed_;
-  std::vector<NodePointer> overdue_;  // To be evaluated themselves.
-  bool is_propagating_ = false;
-  bool is_evaluation_of_all_due_ = false;
-  bool is_running_ = false;
-  bool is_stopping_ = false;
-  ObjectPointer exports_;
+  mutable Mutex mutex_;  // It also guards the schedules of the nodes.
+  StructurePointer structure_ GUARDED_BY(mutex_);
+  uint64_t time_ GUARDED_BY(mutex_) = 0;  // Counts changes; see NodeSchedule.
+  std::vector<NodePointer> changed_ GUARDED_BY(mutex_);
+  std::vector<NodePointer> overdue_ GUARDED_BY(mutex_);  // To be evaluated themselves.
+  bool is_propagating_ GUARDED_BY(mutex_) = false;
+  bool is_evaluation_of_all_due_ GUARDED_BY(mutex_) = false;
+  bool is_running_ GUARDED_BY(mutex_) = false;
+  bool is_stopping_ GUARDED_BY(mutex_) = false;
+  ObjectPointer exports_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::runtime

@@ -18,7 +18,7 @@ Task<> keep_until_taken(std::unique_ptr<net::KeptPorts> ports, StopToken stop) {
 Task<> Module::start() {
   const auto hold = co_await lock_.lock(AsyncLock::Mode::exclusive);
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (is_stopping_ || is_running_) co_return;
     is_running_ = true;
   }
@@ -30,7 +30,7 @@ Task<> Module::start() {
   for (const Member& member : present->members) {
     bool is_due = false;
     {
-      std::lock_guard lock(mutex_);
+      MutexLock lock(mutex_);
       is_due = member.node->schedule.is_retried_at_start;
     }
     if (is_due) retry_later(member.node);
@@ -80,7 +80,7 @@ Task<> Module::close_if_half_moved(StructurePointer structure, uint32_t index) {
 void Module::discard_if_ended(Node& node) {
   const bool has_task = node.has_task();
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     std::shared_ptr<NodeTask>& task = node.schedule.task;
     if (has_task && task != nullptr && !task->is_done) return;
     task.reset();
@@ -91,14 +91,14 @@ void Module::discard_if_ended(Node& node) {
 // Starts what is not running, dependencies first.
 void Module::start_nodes(const Structure& structure) {
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (!is_running_ || is_stopping_) return;
   }
   for (const uint32_t index : structure.order) {
     const NodePointer& node = structure.members[index].node;
     if (!node->is_started()) continue;
     {
-      std::lock_guard lock(mutex_);
+      MutexLock lock(mutex_);
       // A node that has ended by itself starts again.
       const auto& task = node->schedule.task;
       if (task != nullptr && !task->has_ended) continue;
@@ -118,7 +118,7 @@ void Module::start_node(const NodePointer& node) {
   static const auto started = std::make_shared<NodeTask>();
   const auto task = node->has_task() ? std::make_shared<NodeTask>() : started;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (is_stopping_) return;
     node->schedule.task = task;
   }
@@ -144,7 +144,7 @@ void Module::node_ended(Node& node, NodeTask& task, const std::exception_ptr& th
   }
   {
     // This happens at once, so that the node can be started again as soon as its end is visible.
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     node.ended(error, environment_.options.clock.wall());
     task.has_ended = true;
   }
@@ -168,7 +168,7 @@ Task<> Module::stop_nodes(StructurePointer structure, std::vector<uint32_t> indi
     std::vector<std::pair<NodePointer, std::shared_ptr<NodeTask>>> group;
     for (; end < indices.size() && heights[indices[end]] == heights[indices[begin]]; ++end) {
       const NodePointer& node = structure->members[indices[end]].node;
-      std::lock_guard lock(mutex_);
+      MutexLock lock(mutex_);
       group.emplace_back(node, node->schedule.task);
     }
     for (const auto& [node, task] : group)
@@ -199,7 +199,7 @@ Task<> Module::wait_for(NodePointer node, std::shared_ptr<NodeTask> task, Steady
 
 Task<> Module::stop() {
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     is_stopping_ = true;
   }
   stop_.request_stop();

@@ -24,25 +24,25 @@ std::string_view name_of(LiveDataType type) {
 
 bool LiveDebugging::Channel::has_watcher(LiveInterest least) const {
   if (debugging_ == nullptr || debugging_->watchers_count_ == 0) return false;
-  const std::lock_guard lock(debugging_->mutex_);
+  const MutexLock lock(debugging_->mutex_);
   const auto [first, last] = debugging_->watchers_.equal_range(id_);
   return std::any_of(first, last, [&](const auto& at) { return at.second.interest >= least; });
 }
 
 void LiveDebugging::Channel::publish(const LiveData& data) const {
   if (debugging_ == nullptr) return;
-  const std::lock_guard lock(debugging_->mutex_);
+  const MutexLock lock(debugging_->mutex_);
   const auto [first, last] = debugging_->watchers_.equal_range(id_);
   for (auto at = first; at != last; ++at) at->second.callback(data);
 }
 
 std::shared_ptr<void> LiveDebugging::watch(std::string_view global_id, LiveInterest interest,
                                            Callback callback) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto place = watchers_.emplace(global_id, Watcher{interest, std::move(callback)});
   ++watchers_count_;
   return std::shared_ptr<void>(&place->second, [this, place](void*) {
-    const std::lock_guard end(mutex_);
+    const MutexLock end(mutex_);
     watchers_.erase(place);
     --watchers_count_;
   });

@@ -14,10 +14,11 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "base/mutex.h"
 
 namespace alloy {
 
@@ -85,8 +86,9 @@ class LiveDebugging {
 
   std::atomic<bool> is_enabled_ = false;
   std::atomic<size_t> watchers_count_ = 0;
-  std::mutex mutex_;                                           // Guards everything below.
-  std::multimap<std::string, Watcher, std::less<>> watchers_;  // The key is the global id.
+  Mutex mutex_;
+  // The key is the global id.
+  std::multimap<std::string, Watcher, std::less<>> watchers_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy

@@ -32,7 +32,7 @@ void OwnLogs::set_receivers(std::vector<LogsReceiverPointer> receivers) {
 // Called under the sink's lock: only queues.
 void OwnLogs::add(WallTime time, std::string_view text) {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (lines_.size() >= lines_max) {
       metrics_
           .counter("alloy_logging_write_to_dropped_lines_total",
@@ -48,7 +48,7 @@ void OwnLogs::add(WallTime time, std::string_view text) {
 // False: not everything was taken.
 bool OwnLogs::hand_on() {
   if (waiting_.empty()) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     std::ranges::move(lines_, std::back_inserter(waiting_));
     lines_.clear();
   }

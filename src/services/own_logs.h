@@ -3,13 +3,13 @@
 
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/metrics.h"
+#include "base/mutex.h"
 #include "base/task.h"
 #include "signals/logs_receiver.h"
 
@@ -46,8 +46,8 @@ class OwnLogs {
   std::deque<Line> waiting_;  // Only used by run().
   DeliveryPointer delivery_;  // Belongs to the refused batch that is sent again.
   std::shared_ptr<void> listening_;
-  std::mutex mutex_;  // Guards everything below.
-  std::vector<Line> lines_;
+  Mutex mutex_;
+  std::vector<Line> lines_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy

@@ -21,7 +21,7 @@ ProgramMetrics::ProgramMetrics(const BuildLabels& b) {
 }
 
 void ProgramMetrics::add_source(std::function<void(MetricSink&)> collect) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   sources_.push_back(std::move(collect));
 }
 
@@ -35,7 +35,7 @@ MetricFamilies ProgramMetrics::collect() const {
 void ProgramMetrics::write(MetricSink& sink) const {
   registry_.collect(sink);
   ScopedMetricSink scoped(sink);
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   for (const auto& source : sources_) source(scoped);
 }
 

@@ -3,10 +3,10 @@
 #pragma once
 
 #include <functional>
-#include <mutex>
 #include <string>
 #include <vector>
 
+#include "base/mutex.h"
 #include "services/self_metrics.h"
 
 namespace alloy {
@@ -36,8 +36,8 @@ class ProgramMetrics final : public SelfMetrics {
 
  private:
   MetricRegistry registry_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::vector<std::function<void(MetricSink&)>> sources_;
+  mutable Mutex mutex_;
+  std::vector<std::function<void(MetricSink&)>> sources_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy

@@ -58,14 +58,14 @@ bool ScrapeGate::admit_at_once(Turn& turn) {
 }
 
 bool ScrapeGate::try_to_enter(Turn& turn) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return admit_at_once(turn);
 }
 
 Task<ScrapeGate::Verdict> ScrapeGate::enter(Turn* turn, SteadyTime until, StopToken stop) {
   const auto waiter = std::make_shared<Waiter>();
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     waiter->since = clock_.steady();
     if (admit_at_once(*turn)) co_return Verdict::admitted;
     // The scrape that has waited longest, relative to its interval, comes first.
@@ -84,7 +84,7 @@ Task<ScrapeGate::Verdict> ScrapeGate::enter(Turn* turn, SteadyTime until, StopTo
     const std::stop_callback on_stop(stop, [&] { waiter->wake.request_stop(); });
     co_await clock_.sleep_until(until, waiter->wake.get_token());
   }
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (waiter->is_admitted) {
     turn->place.reset();
     co_return Verdict::admitted;
@@ -118,7 +118,7 @@ void ScrapeGate::admit_waiting() {
 }
 
 void ScrapeGate::leave(const Turn& turn) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   --under_way_;
   if (turn.needs_memory) --new_under_way_;
   admit_waiting();
@@ -130,7 +130,7 @@ void ScrapeGate::leave(const Turn& turn) {
 
 // Draws the consequences of a timer that was so late; returns when to set the next, or 0.
 Duration ScrapeGate::probe(Duration late) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const bool is_crowded = static_cast<double>(under_way_) >= window_;
   const double change = std::max(1.0, window_ * step);
   if (is_crowded && late < on_time) window_ = std::min(window_max, window_ + change);
@@ -153,18 +153,25 @@ Task<> ScrapeGate::run(StopToken stop) {
 void ScrapeGate::register_metrics(MetricRegistry& metrics) {
   const auto gauge = [&](std::string_view name, std::string_view help, auto read) {
     metrics.function(name, help, MetricType::gauge, [this, read] {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       return static_cast<double>(read(*this));
     });
   };
   gauge("alloy_scrapes_under_way", "Scrapes that have begun and not ended.",
-        [](const ScrapeGate& gate) { return gate.under_way_; });
+        [](const ScrapeGate& gate) {
+          gate.mutex_.assume_held();
+          return gate.under_way_;
+        });
   gauge("alloy_scrapes_waiting", "Scrapes that wait for others to end, or for memory.",
         [](const ScrapeGate& gate) {
+          gate.mutex_.assume_held();
           return gate.waiting_[false].size() + gate.waiting_[true].size();
         });
   gauge("alloy_scrapes_under_way_limit", "So many scrapes may be under way just now.",
-        [](const ScrapeGate& gate) { return gate.window_; });
+        [](const ScrapeGate& gate) {
+          gate.mutex_.assume_held();
+          return gate.window_;
+        });
 }
 
 }  // namespace alloy

@@ -23,6 +23,7 @@
 #include "base/clock.h"
 #include "base/memory/memory_budget.h"
 #include "base/metrics.h"
+#include "base/mutex.h"
 
 namespace alloy {
 
@@ -63,10 +64,10 @@ class ScrapeGate {
   // The key is the place in the queue.
   using Queue = std::multimap<int64_t, std::shared_ptr<Waiter>>;
 
-  bool has_room(bool needs_memory);
-  bool admit_at_once(Turn& turn);
-  void take(const Turn& turn, double intervals_waited);
-  void admit_waiting();
+  bool has_room(bool needs_memory) REQUIRES(mutex_);
+  bool admit_at_once(Turn& turn) REQUIRES(mutex_);
+  void take(const Turn& turn, double intervals_waited) REQUIRES(mutex_);
+  void admit_waiting() REQUIRES(mutex_);
   Duration probe(Duration late);
 
   Clock& clock_;
@@ -74,13 +75,13 @@ class ScrapeGate {
   const double window_min_;
   MetricRegistry* metrics_ = nullptr;
   std::once_flag are_metrics_registered_;
-  Event crowded_;             // Somebody waits.
-  mutable std::mutex mutex_;  // Guards everything below.
-  size_t under_way_ = 0;
-  size_t new_under_way_ = 0;  // Those that need memory.
-  double window_;             // The maximum number of scrapes under way.
-  double waited_ = 0;         // The current average waiting time, in intervals.
-  Queue waiting_[2];          // With the second, those that need memory.
+  Event crowded_;  // Somebody waits.
+  mutable Mutex mutex_;
+  size_t under_way_ GUARDED_BY(mutex_) = 0;
+  size_t new_under_way_ GUARDED_BY(mutex_) = 0;  // Those that need memory.
+  double window_ GUARDED_BY(mutex_);             // The maximum number of scrapes under way.
+  double waited_ GUARDED_BY(mutex_) = 0;         // The current average waiting time, in intervals.
+  Queue waiting_[2] GUARDED_BY(mutex_);          // With the second, those that need memory.
 };
 
 }  // namespace alloy

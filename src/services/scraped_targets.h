@@ -6,13 +6,13 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <shared_mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/mutex.h"
 #include "base/task.h"
 #include "signals/labels.h"
 
@@ -78,8 +78,8 @@ class ScrapedTargets {
   void each(const Visit& visit) const;
 
  private:
-  mutable std::shared_mutex mutex_;  // Guards everything below; held while sources are called.
-  std::multimap<std::string, const ScrapeSource*, std::less<>> sources_;
+  mutable SharedMutex mutex_;  // It is also held while sources are called.
+  std::multimap<std::string, const ScrapeSource*, std::less<>> sources_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy

@@ -47,12 +47,13 @@ class OperationsSampler final : public TraceSampler {
         others_(fraction) {}
 
   void add(std::string_view name, double fraction) {
+    const MutexLock lock(mutex_);
     if (operations_.size() >= operations_max_) return;
     operations_.try_emplace(std::string(name), fraction, traces_per_second_, clock_);
   }
 
   bool keeps(std::string_view trace_id, std::string_view name) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     auto known = operations_.find(name);
     if (known == operations_.end()) {
       if (operations_.size() >= operations_max_) return others_.keeps(trace_id, name);
@@ -68,8 +69,8 @@ class OperationsSampler final : public TraceSampler {
   const size_t operations_max_;
   Clock& clock_;
   FractionSampler others_;
-  std::mutex mutex_;  // Guards everything below.
-  std::map<std::string, OperationSampler, std::less<>> operations_;
+  Mutex mutex_;
+  std::map<std::string, OperationSampler, std::less<>> operations_ GUARDED_BY(mutex_);
 };
 
 }  // namespace
@@ -91,7 +92,7 @@ RateSampler::RateSampler(double traces_per_second, Clock& clock)
       filled_at_(clock.steady()) {}
 
 bool RateSampler::keeps(std::string_view, std::string_view) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const SteadyTime now = clock_.steady();
   const double seconds = std::chrono::duration<double>(now - filled_at_).count();
   balance_ = std::min(balance_max_, balance_ + seconds * rate_);

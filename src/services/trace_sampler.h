@@ -4,12 +4,12 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/mutex.h"
 
 namespace alloy {
 
@@ -44,9 +44,9 @@ class RateSampler final : public TraceSampler {
   const double rate_;
   const double balance_max_;
   Clock& clock_;
-  std::mutex mutex_;  // Guards everything below.
-  double balance_;
-  SteadyTime filled_at_;
+  Mutex mutex_;
+  double balance_ GUARDED_BY(mutex_);
+  SteadyTime filled_at_ GUARDED_BY(mutex_);
 };
 
 // Creates a sampler from the response of a Jaeger server to /sampling. `operations_max` limits the

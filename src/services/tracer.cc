@@ -92,7 +92,7 @@ void Tracer::configure(Settings settings) {
   is_wanted_ = !settings.receivers.empty();
   sends_context_ = settings.sends_context;
   fanout_.set_receivers(std::move(settings.receivers));
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   // Until the server has answered, the sampler so far decides.
   const bool was_remote = remote_.has_value();
   if (!settings.remote) {
@@ -115,7 +115,7 @@ Span Tracer::start(std::string_view name, SpanKind kind, const TraceContext* par
   } else {
     TraceSamplerPointer sampler;
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       sampler = sampler_;
     }
     span.context_.is_sampled = sampler->keeps(span.context_.trace_id, name);
@@ -137,7 +137,7 @@ void Tracer::take(std::shared_ptr<Span::Record> record) {
   // A clock that is set meanwhile makes no span shorter or longer.
   record->end =
       record->begin + static_cast<uint64_t>(Duration(clock_.steady() - record->begun).count());
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (ended_.size() >= waiting_max) return dropped_.load()->add();
   ended_.push_back(std::move(record));
   if (ended_.size() == batch_size) filled_.notify();
@@ -189,7 +189,7 @@ std::string Tracer::encode(const std::vector<std::shared_ptr<Span::Record>>& rec
 void Tracer::hand_on() {
   std::vector<std::shared_ptr<Span::Record>> records;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     records.swap(ended_);
   }
   if (records.empty()) return;
@@ -219,7 +219,7 @@ Task<> Tracer::follow_remote(Tracer* self, StopToken stop) {
   while (!stop.stop_requested()) {
     std::optional<RemoteSampling> remote;
     {
-      const std::lock_guard lock(self->mutex_);
+      const MutexLock lock(self->mutex_);
       remote = self->remote_;
     }
     if (!remote) {
@@ -231,7 +231,7 @@ Task<> Tracer::follow_remote(Tracer* self, StopToken stop) {
     if (!sampler) {
       self->logger_.warn("can't get the sampling strategy", {{"err", sampler.error()}});
     } else {
-      const std::lock_guard lock(self->mutex_);
+      const MutexLock lock(self->mutex_);
       if (self->remote_ == remote) self->sampler_ = *std::move(sampler);
     }
     co_await self->sampling_changed_.wait(stop, remote->refresh_interval);

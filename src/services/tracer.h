@@ -5,7 +5,6 @@
 #include <atomic>
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <variant>
@@ -15,6 +14,7 @@
 #include "base/executor.h"
 #include "base/log.h"
 #include "base/metrics.h"
+#include "base/mutex.h"
 #include "base/task.h"
 #include "services/identity.h"
 #include "services/trace_context.h"
@@ -103,10 +103,10 @@ class Tracer {
   std::atomic<bool> sends_context_ = false;
   Event filled_;            // Notified when there are enough spans to send them at once.
   Event sampling_changed_;  // The remote one.
-  std::mutex mutex_;        // Guards everything below.
-  TraceSamplerPointer sampler_;
-  std::optional<RemoteSampling> remote_;
-  std::vector<std::shared_ptr<Span::Record>> ended_;
+  Mutex mutex_;
+  TraceSamplerPointer sampler_ GUARDED_BY(mutex_);
+  std::optional<RemoteSampling> remote_ GUARDED_BY(mutex_);
+  std::vector<std::shared_ptr<Span::Record>> ended_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy

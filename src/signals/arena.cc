@@ -35,7 +35,7 @@ Arena::Arena() {
 Arena::~Arena() { munmap(base_, reserved_); }
 
 std::byte* Arena::take(size_t bytes) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const size_t start = taken_.load(std::memory_order_relaxed);
   const size_t end = start + round_to(bytes, chunk_bytes);
   const size_t needed = round_to(end + readable_tail, commit_step);

@@ -7,8 +7,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <vector>
+
+#include "base/mutex.h"
 
 namespace alloy {
 
@@ -36,8 +37,8 @@ class Arena {
   std::byte* base_ = nullptr;
   size_t reserved_ = 0;
   std::atomic<size_t> taken_ = 0;
-  std::mutex mutex_;  // Guards everything below, and taking.
-  size_t committed_ = 0;
+  Mutex mutex_;  // `taken_` only changes under it.
+  size_t committed_ GUARDED_BY(mutex_) = 0;
 };
 
 // Allocation out of an arena for one owner (not thread-safe): freed pieces are reused for the same

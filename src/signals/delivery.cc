@@ -31,7 +31,7 @@ Delivery::~Delivery() {
 }
 
 void Delivery::fail(Refusal refusal) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (!refusal_ || (refusal_->is_permanent && !refusal.is_permanent)) {
     refusal_ = std::move(refusal);
   }
@@ -39,19 +39,19 @@ void Delivery::fail(Refusal refusal) {
 }
 
 void Delivery::note_queue(std::shared_ptr<const std::atomic<bool>> is_stalled) {
-  const std::lock_guard lock(whole().mutex_);
+  const MutexLock lock(whole().mutex_);
   whole().stalled_queues_.push_back(std::move(is_stalled));
 }
 
 bool Delivery::has_moving_queue() const {
-  const std::lock_guard lock(whole().mutex_);
+  const MutexLock lock(whole().mutex_);
   return std::ranges::any_of(whole().stalled_queues_, [](const auto& flag) { return !*flag; });
 }
 
 bool Delivery::is_taken_by(const void* fanout, const void* receiver) const {
   if (whole_ != nullptr) return whole_->is_taken_by(fanout, receiver);
   if (!is_partly_taken_.load(std::memory_order_acquire)) return false;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return std::ranges::any_of(taken_by_, [&](const auto& taker) {
     return taker.first == fanout && taker.second.get() == receiver;
   });
@@ -59,7 +59,7 @@ bool Delivery::is_taken_by(const void* fanout, const void* receiver) const {
 
 void Delivery::mark_taken_by(const void* fanout, std::shared_ptr<const void> receiver) {
   if (whole_ != nullptr) return whole_->mark_taken_by(fanout, std::move(receiver));
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   taken_by_.emplace_back(fanout, std::move(receiver));
   is_partly_taken_.store(true, std::memory_order_release);
 }
@@ -82,7 +82,7 @@ DeliveryPointer Delivery::for_branch(DeliveryPointer parent, Branch branch) {
     if (settlement.outcome == Outcome::delivered) return;
     parent->fail(settlement.refusal);
     if (settlement.refusal.is_permanent) return;
-    const std::lock_guard lock(whole->mutex_);
+    const MutexLock lock(whole->mutex_);
     whole->failed_branches_.push_back(branch);
   });
   delivery->whole_ = whole;

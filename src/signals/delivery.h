@@ -9,13 +9,13 @@
 #include <atomic>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/duration.h"
+#include "base/mutex.h"
 #include "base/status_code.h"
 
 namespace alloy {
@@ -127,12 +127,12 @@ class Delivery {
   std::atomic<bool> is_shared_ = false;
   std::atomic<Admit> admit_ = Admit::within_size;
   std::atomic<bool> is_partly_taken_ = false;  // Tells whether the list below has any elements.
-  mutable std::mutex mutex_;                   // Guards everything below.
+  mutable Mutex mutex_;
   // The fan-out and the receiver: what another one passes to the same receiver can be different.
-  std::vector<std::pair<const void*, std::shared_ptr<const void>>> taken_by_;
-  std::vector<std::shared_ptr<const std::atomic<bool>>> stalled_queues_;
-  std::optional<Refusal> refusal_;
-  std::vector<Branch> failed_branches_;
+  std::vector<std::pair<const void*, std::shared_ptr<const void>>> taken_by_ GUARDED_BY(mutex_);
+  std::vector<std::shared_ptr<const std::atomic<bool>>> stalled_queues_ GUARDED_BY(mutex_);
+  std::optional<Refusal> refusal_ GUARDED_BY(mutex_);
+  std::vector<Branch> failed_branches_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy

@@ -53,8 +53,8 @@ Label decode(const char* text) {
 }  // namespace
 
 struct alignas(64) LabelPool::Shard {
-  mutable std::mutex mutex;  // Guards everything below.
-  IdTable table;
+  mutable Mutex mutex;
+  IdTable table GUARDED_BY(mutex);
 };
 
 LabelPool::LabelPool() : seed_(std::random_device{}()) {
@@ -80,7 +80,7 @@ Label LabelPool::label(LabelId id) const { return decode(entry(id).text); }
 LabelId LabelPool::intern(std::string_view name, std::string_view value) {
   const uint64_t key = hash(name, value);
   Shard& shard = *shards_[key >> 60];
-  const std::lock_guard lock(shard.mutex);
+  const MutexLock lock(shard.mutex);
   const auto is_equal = [&](LabelId id) { return label(id) == Label{name, value}; };
   if (const LabelId id = shard.table.find(key, is_equal); id != IdTable::none) {
     acquire(id);
@@ -95,7 +95,7 @@ LabelId LabelPool::intern(std::string_view name, std::string_view value) {
 LabelPool::Entry& LabelPool::create(std::string_view name, std::string_view value) {
   const size_t inner =
       2 + varint_size(name.size()) + name.size() + varint_size(value.size()) + value.size();
-  std::unique_lock lock(heap_mutex_);
+  MutexLock lock(heap_mutex_);
   std::byte* piece = heap_.allocate(sizeof(std::atomic<uint32_t>) + 1 + varint_size(inner) + inner);
   lock.unlock();
   auto* created = new (piece) Entry;
@@ -122,10 +122,10 @@ void LabelPool::release(LabelId id) {
   const Label pair = label(id);
   const uint64_t key = hash(pair.name, pair.value);
   Shard& shard = *shards_[key >> 60];
-  const std::lock_guard lock(shard.mutex);
+  const MutexLock lock(shard.mutex);
   if (held.references.fetch_sub(1, std::memory_order_acq_rel) > 1) return;
   shard.table.erase(key, id);
-  const std::lock_guard heap_lock(heap_mutex_);
+  const MutexLock heap_lock(heap_mutex_);
   heap_.free(reinterpret_cast<std::byte*>(&held),
              sizeof(std::atomic<uint32_t>) + encoded(id).size());
 }
@@ -133,7 +133,7 @@ void LabelPool::release(LabelId id) {
 size_t LabelPool::size() const {
   size_t total = 0;
   for (const auto& shard : shards_) {
-    const std::lock_guard lock(shard->mutex);
+    const MutexLock lock(shard->mutex);
     total += shard->table.size();
   }
   return total;
@@ -142,10 +142,10 @@ size_t LabelPool::size() const {
 size_t LabelPool::bytes() const {
   size_t total = 0;
   for (const auto& shard : shards_) {
-    const std::lock_guard lock(shard->mutex);
+    const MutexLock lock(shard->mutex);
     total += shard->table.bytes();
   }
-  const std::lock_guard lock(heap_mutex_);
+  const MutexLock lock(heap_mutex_);
   return total + heap_.bytes_in_use();
 }
 

@@ -8,10 +8,10 @@
 #include <cstdint>
 #include <cstring>
 #include <memory>
-#include <mutex>
 #include <string_view>
 #include <vector>
 
+#include "base/mutex.h"
 #include "signals/arena.h"
 #include "signals/labels.h"
 
@@ -71,8 +71,8 @@ class LabelPool {
   Arena arena_;
   uint64_t seed_;
   std::vector<std::unique_ptr<Shard>> shards_;  // The index is the upper bits of the hash.
-  mutable std::mutex heap_mutex_;               // Guards the heap. Taken after a shard's.
-  ArenaHeap heap_{arena_};
+  mutable Mutex heap_mutex_;                    // Taken after a shard's.
+  ArenaHeap heap_ GUARDED_BY(heap_mutex_){arena_};
 };
 
 }  // namespace alloy

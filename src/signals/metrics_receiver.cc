@@ -36,12 +36,12 @@ MetricsFanout::MetricsFanout(MetricRegistry& metrics)
 
 void MetricsFanout::set_receivers(std::vector<MetricsReceiverPointer> receivers) {
   Fanout::set_receivers(receivers);
-  const std::lock_guard lock(asked_mutex_);
+  const MutexLock lock(asked_mutex_);
   asked_.swap(receivers);
 }
 
 bool MetricsFanout::takes_inexact_counts() const {
-  const std::lock_guard lock(asked_mutex_);
+  const MutexLock lock(asked_mutex_);
   return std::ranges::all_of(asked_, [](const MetricsReceiverPointer& receiver) {
     auto* tolerance = dynamic_cast<CountTolerance*>(receiver.get());
     return receiver == nullptr || (tolerance != nullptr && tolerance->takes_inexact_counts());

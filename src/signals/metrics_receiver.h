@@ -1,10 +1,10 @@
 // Passes metrics from one component to the next.
 #pragma once
 
-#include <mutex>
 #include <vector>
 
 #include "base/metrics.h"
+#include "base/mutex.h"
 #include "signals/metrics/metric_batch.h"
 #include "signals/receiver.h"
 
@@ -44,8 +44,8 @@ class MetricsFanout : public Fanout<MetricBatch> {
  private:
   Counter& forwarded_;
   Histogram& latency_;
-  mutable std::mutex asked_mutex_;  // Guards everything below.
-  std::vector<MetricsReceiverPointer> asked_;
+  mutable Mutex asked_mutex_;
+  std::vector<MetricsReceiverPointer> asked_ GUARDED_BY(asked_mutex_);
 };
 
 using MetricsRelay = Relay<MetricBatch, MetricsFanout>;

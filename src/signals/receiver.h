@@ -5,15 +5,14 @@
 #include <atomic>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
-#include <shared_mutex>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "base/error.h"
+#include "base/mutex.h"
 #include "signals/delivery.h"
 #include "values/capsule.h"
 
@@ -70,13 +69,14 @@ class Fanout {
 
   Result<> offer(const Batch& batch, const Receivers& receivers, Delivery* delivery);
   Receivers receivers() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return receivers_;
   }
 
   std::function<void(const Batch&)> observer_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  Receivers receivers_ = std::make_shared<const std::vector<ReceiverPointer<Batch>>>();
+  mutable Mutex mutex_;
+  Receivers receivers_ GUARDED_BY(mutex_) =
+      std::make_shared<const std::vector<ReceiverPointer<Batch>>>();
 };
 
 // The receiver that a component exports under its name, for as long as the component runs.
@@ -98,11 +98,11 @@ class ExportedReceiver : public Receiver<Batch> {
 
  private:
   // Implements receive() until the receiver is closed.
-  virtual Result<> take(const Batch& batch) = 0;
+  virtual Result<> take(const Batch& batch) REQUIRES_SHARED(inside_) = 0;
 
   const std::string name_;
   std::atomic<bool> is_closed_ = false;
-  std::shared_mutex inside_;  // take() holds it for reading.
+  SharedMutex inside_;
 };
 
 // For components that take batches, do something with them and pass them on. `Out` is where to: a
@@ -131,7 +131,7 @@ template <class Batch>
 void Fanout<Batch>::set_receivers(std::vector<ReceiverPointer<Batch>> receivers) {
   std::erase(receivers, nullptr);
   auto next = std::make_shared<const std::vector<ReceiverPointer<Batch>>>(std::move(receivers));
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   receivers_ = std::move(next);
 }
 
@@ -182,7 +182,7 @@ Result<> Fanout<Batch>::offer(const Batch& batch, const Receivers& receivers, De
 
 template <class Batch>
 Result<> ExportedReceiver<Batch>::receive(const Batch& batch) {
-  const std::shared_lock inside(inside_);
+  const ReadLock inside(inside_);
   if (is_closed_) return fail(name_ + " has exited", ErrorKind::stopped);
   return take(batch);
 }
@@ -190,7 +190,7 @@ Result<> ExportedReceiver<Batch>::receive(const Batch& batch) {
 template <class Batch>
 void ExportedReceiver<Batch>::close() {
   is_closed_ = true;  // First, no new calls are accepted.
-  const std::unique_lock everybody_left(inside_);
+  const WriteLock everybody_left(inside_);
 }
 
 }  // namespace alloy

@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <mutex>
 #include <vector>
 
 #include "signals/metrics/metric_batch.h"
@@ -16,7 +15,7 @@ namespace alloy {
 // Series with more labels than this aren't cached, or a few requests could hold gigabytes.
 inline constexpr size_t cached_label_bytes_max = 16 << 10;
 
-// Not thread-safe; the owner has a lock around it (`mutex()` is there for that).
+// Not thread-safe; the owner has a lock around it.
 class RelabelCache {
  public:
   struct Counts {
@@ -69,7 +68,6 @@ class RelabelCache {
   // Counts for each rule from the next reset() on.
   void count_rules() { counts_rules_ = true; }
   const std::vector<RuleCounts>& rule_counts() const { return rule_counts_; }
-  std::mutex& mutex() { return mutex_; }
 
  private:
   struct Entry {
@@ -82,7 +80,6 @@ class RelabelCache {
   void drop(Entry& entry);
 
   SeriesStore& store_;
-  std::mutex mutex_;
   RelabelRulesPointer rules_;
   std::function<void(LabelBuilder&)> transform_;
   LabelSet extra_;

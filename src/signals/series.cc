@@ -24,11 +24,14 @@ SeriesRef::~SeriesRef() {
 
 // A hash table whose chains go through the series themselves.
 struct alignas(64) SeriesStore::Shard {
-  SeriesNumber& bucket_of(uint64_t hash) { return buckets[hash & (buckets.size() - 1)]; }
+  SeriesNumber& bucket_of(uint64_t hash) REQUIRES(mutex) {
+    return buckets[hash & (buckets.size() - 1)];
+  }
 
-  mutable std::mutex mutex;  // Guards everything below, and `next_` in its series.
-  std::vector<SeriesNumber> buckets = std::vector<SeriesNumber>(16);  // A power of two.
-  size_t size = 0;
+  mutable Mutex mutex;  // Also guards `next_` in its series.
+  // A power of two.
+  std::vector<SeriesNumber> buckets GUARDED_BY(mutex) = std::vector<SeriesNumber>(16);
+  size_t size GUARDED_BY(mutex) = 0;
 };
 
 namespace {
@@ -80,7 +83,7 @@ SeriesRef SeriesStore::intern_ids(std::span<const LabelId> labels) {
 
   const uint64_t key = hash(packed);
   Shard& shard = *shards_[key >> 60];
-  const std::lock_guard lock(shard.mutex);
+  const MutexLock lock(shard.mutex);
   SeriesNumber& first = shard.bucket_of(key);
   for (SeriesNumber number = first; number != no_series; number = at(number).next_) {
     if (std::ranges::equal(at(number).labels().bytes(), packed)) return share(at(number));
@@ -94,7 +97,7 @@ SeriesRef SeriesStore::intern_ids(std::span<const LabelId> labels) {
 
 // Makes a series with one reference, which is in no bucket yet.
 Series& SeriesStore::create(std::span<const uint8_t> labels) {
-  const std::lock_guard lock(heap_mutex_);
+  const MutexLock lock(heap_mutex_);
   auto* series = reinterpret_cast<Series*>(heap_.allocate(bytes_of(labels.size())));
   new (&series->references_) std::atomic<uint32_t>(1);
   if (free_slots_.empty()) free_slots_.push_back({slots_.fetch_add(1, std::memory_order_relaxed)});
@@ -109,14 +112,14 @@ Series& SeriesStore::create(std::span<const uint8_t> labels) {
 // Frees a series that is in no bucket any more.
 void SeriesStore::destroy(Series& series) {
   for (const LabelId label : series.labels()) pool_.release(label);
-  const std::lock_guard lock(heap_mutex_);
+  const MutexLock lock(heap_mutex_);
   // A slot whose generations are used up stays empty, or uids would come again.
   if (series.generation_ < UINT32_MAX) free_slots_.push_back({series.slot_, series.generation_});
   heap_.free(reinterpret_cast<std::byte*>(&series), bytes_of(series.labels().bytes().size()));
 }
 
 // Doubles the number of buckets.
-void SeriesStore::grow(Shard& shard) {
+void SeriesStore::grow(Shard& shard) REQUIRES(shard.mutex) {
   const auto old =
       std::exchange(shard.buckets, std::vector<SeriesNumber>(2 * shard.buckets.size()));
   constexpr size_t ahead = 8;  // The series lie all over the memory, so they are fetched early.
@@ -141,7 +144,7 @@ void SeriesStore::release(const Series& borrowed) {
   }
   const uint64_t key = hash(series.labels().bytes());
   Shard& shard = *shards_[key >> 60];
-  const std::lock_guard lock(shard.mutex);
+  const MutexLock lock(shard.mutex);
   if (series.references_.fetch_sub(1, std::memory_order_acq_rel) > 1) return;
   SeriesNumber* link = &shard.bucket_of(key);
   while (*link != number_of(series)) link = &changeable(*link).next_;
@@ -175,7 +178,7 @@ std::string SeriesStore::describe(const Series& series) const {
 size_t SeriesStore::size() const {
   size_t total = 0;
   for (const auto& shard : shards_) {
-    const std::lock_guard lock(shard->mutex);
+    const MutexLock lock(shard->mutex);
     total += shard->size;
   }
   return total;
@@ -184,10 +187,10 @@ size_t SeriesStore::size() const {
 size_t SeriesStore::bytes() const {
   size_t total = pool_.bytes();
   for (const auto& shard : shards_) {
-    const std::lock_guard lock(shard->mutex);
+    const MutexLock lock(shard->mutex);
     total += shard->buckets.size() * sizeof(SeriesNumber);
   }
-  const std::lock_guard lock(heap_mutex_);
+  const MutexLock lock(heap_mutex_);
   return total + heap_.bytes_in_use();
 }
 

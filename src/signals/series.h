@@ -9,12 +9,12 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/mutex.h"
 #include "signals/label_ids.h"
 #include "signals/label_pool.h"
 
@@ -149,9 +149,9 @@ class SeriesStore {
   uint64_t seed_;
   std::vector<std::unique_ptr<Shard>> shards_;  // The index is the upper bits of the hash.
   std::atomic<uint32_t> slots_ = 0;
-  mutable std::mutex heap_mutex_;  // Guards everything below. Taken after a shard's.
-  ArenaHeap heap_{arena_};
-  std::vector<FreeSlot> free_slots_;
+  mutable Mutex heap_mutex_;  // Taken after a shard's.
+  ArenaHeap heap_ GUARDED_BY(heap_mutex_){arena_};
+  std::vector<FreeSlot> free_slots_ GUARDED_BY(heap_mutex_);
 };
 
 }  // namespace alloy

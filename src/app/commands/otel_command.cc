@@ -114,6 +114,14 @@ bool move_storage_into(const std::string& folder, const OtelOptions& options, Ru
   return moves;
 }
 
+// A signal and a request may ask for a reload at the same time.
+struct Reading {
+  Mutex mutex;
+  std::optional<CollectorConfig> first GUARDED_BY(mutex);
+  std::vector<std::string> warnings GUARDED_BY(mutex);
+  std::function<std::string(const syntax::Diagnostic&)> describe GUARDED_BY(mutex);
+};
+
 Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
   TRY(std::optional<CollectorConfig> first, read_first_config(options));
   RunOptions run = options.run;
@@ -141,35 +149,34 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
   run.source.references = &references;
   LogOutputs log;
   run.write_log = [&](std::string_view line) { log.write(references.apply_to_log(line)); };
-  std::function<std::string(const syntax::Diagnostic&)> describe;
-  Mutex reading;  // A signal and a request may ask for a reload at the same time.
+  Reading reading{.first = std::move(first), .warnings = std::move(warnings)};
   // The first load takes what has just been checked.
   run.source.read = [&](const auto& warn) -> Result<runtime::ConfigSource> {
-    const MutexLock lock(reading);
-    std::optional<CollectorConfig> config = std::exchange(first, std::nullopt);
+    const MutexLock lock(reading.mutex);
+    std::optional<CollectorConfig> config = std::exchange(reading.first, std::nullopt);
     if (!config) {
       CollectorSources sources = options.sources;
       sources.former_guards = guards.names();
       TRY(config, read_collector_config(sources, CollectorCheck::text));
     }
     if (const auto stored = guards.replace(config->guards); !stored)
-      warnings.push_back("the list of guards isn't kept: " + stored.error().message());
+      reading.warnings.push_back("the list of guards isn't kept: " + stored.error().message());
     references.add(config->replacements);
-    std::ranges::copy(log.open(config->log_paths), std::back_inserter(warnings));
-    std::ranges::copy(std::exchange(warnings, {}), std::back_inserter(config->warnings));
+    std::ranges::copy(log.open(config->log_paths), std::back_inserter(reading.warnings));
+    std::ranges::copy(std::exchange(reading.warnings, {}), std::back_inserter(config->warnings));
     if (warn)
       for (const std::string& warning : config->warnings) warn(warning);
-    describe = std::move(config->describe);
+    reading.describe = std::move(config->describe);
     return std::move(config->source);
   };
   // The lines of the translated text must not be printed: they have the values of variables in
   // them.
   run.source.restate = [&](runtime::LoadFailure& failure) {
-    const MutexLock lock(reading);
+    const MutexLock lock(reading.mutex);
     guards.add_replaced();
     failure.message.clear();
     for (const syntax::Diagnostic& error : std::exchange(failure.diagnostics, {}))
-      failure.message += (failure.message.empty() ? "" : "\n") + describe(error);
+      failure.message += (failure.message.empty() ? "" : "\n") + reading.describe(error);
   };
   Result<int> status = run_program(run, "--config", call.console);
   if (storage && storage->is_temporary() && storage->has_unsent_data())

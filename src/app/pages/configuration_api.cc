@@ -55,7 +55,7 @@ ConfigurationApi::TargetsByComponent ConfigurationApi::count_targets() const {
 
 void ConfigurationApi::loading() {
   TargetsByComponent counts = count_targets();
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   targets_before_load_ = std::move(counts);
 }
 
@@ -67,7 +67,7 @@ void ConfigurationApi::loaded(const runtime::LoadResult& result, Sources in_forc
     load.error = result.error().message;
     load.diagnostics = result.error().diagnostics;
   }
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   last_ = std::move(load);
   if (is_same(in_force, in_force_)) return;
   before_ = std::exchange(in_force_, std::move(in_force));
@@ -89,7 +89,7 @@ void ConfigurationApi::write_changed_targets(JsonWriter& json,
 }
 
 std::string ConfigurationApi::summary() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   JsonWriter json;
   json.open('{').key("time").text(format_local_time(last_.time));
   json.key("applied").flag(last_.is_applied).key("error").text(last_.error).close('}');
@@ -102,7 +102,7 @@ net::ServerResponse ConfigurationApi::show() const {
   Sources before;
   TargetsByComponent targets_before;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     load = last_;
     in_force = in_force_;
     before = before_;

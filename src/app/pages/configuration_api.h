@@ -3,12 +3,12 @@
 #pragma once
 
 #include <map>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "app/output/masked_source.h"
 #include "base/clock.h"
+#include "base/mutex.h"
 #include "runtime/controller.h"
 #include "runtime/validation/validate.h"
 #include "services/http/http_router.h"
@@ -54,12 +54,12 @@ class ConfigurationApi {
   const FindSchema find_schema_;
   const ScrapedTargets& targets_;
 
-  mutable std::mutex mutex_;  // Guards everything below.
-  Load last_;
-  Sources in_force_;
-  Sources before_;  // The sources that were in force before the last change.
-  TargetsByComponent targets_before_load_;
-  TargetsByComponent targets_before_change_;
+  mutable Mutex mutex_;
+  Load last_ GUARDED_BY(mutex_);
+  Sources in_force_ GUARDED_BY(mutex_);
+  Sources before_ GUARDED_BY(mutex_);  // The sources that were in force before the last change.
+  TargetsByComponent targets_before_load_ GUARDED_BY(mutex_);
+  TargetsByComponent targets_before_change_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::app

@@ -1,13 +1,13 @@
 #include "app/peers/discover_once.h"
 
 #include <algorithm>
-#include <mutex>
 #include <optional>
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "component/registry.h"
 #include "components/discovery/shared/discovery.h"
 #include "schema/decode.h"
@@ -31,29 +31,29 @@ Result<const ComponentType*> component_type(std::string_view name) {
 class FirstLook final : public ComponentHost {
  public:
   void set_exports(std::shared_ptr<const void> exports) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     targets_ = static_cast<const discovery::Exports*>(exports.get())->targets;
     said_.notify();
   }
   // A discovery only speaks of its health when it could not look.
   void set_health(HealthState, std::string message) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     problem_ = std::move(message);
     said_.notify();
   }
 
   Task<Wake> wait(StopToken stop) { return said_.wait(std::move(stop), discovery_timeout); }
   Result<TargetList> result() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (problem_) return fail(*problem_);
     if (!targets_) return fail("no answer within a minute", ErrorKind::timeout);
     return *targets_;
   }
 
  private:
-  mutable std::mutex mutex_;  // Guards the next two.
-  std::optional<TargetList> targets_;
-  std::optional<std::string> problem_;
+  mutable Mutex mutex_;
+  std::optional<TargetList> targets_ GUARDED_BY(mutex_);
+  std::optional<std::string> problem_ GUARDED_BY(mutex_);
   Event said_;
 };
 

@@ -135,7 +135,7 @@ Task<Result<>> Service::configure(std::shared_ptr<const void> given) {
     connection->is_registered = registered.has_value();
   }
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     connection_ = std::move(connection);
   }
   changed_.notify();
@@ -143,7 +143,7 @@ Task<Result<>> Service::configure(std::shared_ptr<const void> given) {
 }
 
 std::shared_ptr<Service::Connection> Service::current() {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return connection_;
 }
 

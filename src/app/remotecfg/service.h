@@ -9,6 +9,7 @@
 
 #include "app/remotecfg/client.h"
 #include "base/log.h"
+#include "base/mutex.h"
 #include "components/shared/http_client_arguments.h"
 #include "runtime/controller.h"
 #include "services/identity.h"
@@ -138,8 +139,8 @@ class Service final : public runtime::ConfiguredService {
   std::string loaded_;
   bool is_loaded_ = false;
   bool has_begun_ = false;  // Once since the start of the program.
-  std::mutex mutex_;        // Guards everything below.
-  std::shared_ptr<Connection> connection_;
+  Mutex mutex_;
+  std::shared_ptr<Connection> connection_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::app::remotecfg

@@ -4,7 +4,6 @@
 #include <charconv>
 #include <csignal>
 #include <fcntl.h>
-#include <mutex>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -129,8 +128,8 @@ class CrashNote::Step {
 
   // A library may have replaced the handlers since the last call.
   static void install_handlers() {
-    static std::mutex installing;
-    const std::lock_guard lock(installing);
+    static SerialMutex installing;
+    const SerialLock lock(installing);
     struct sigaction action = {};
     if (::sigaction(SIGABRT, nullptr, &action) == 0 && action.sa_sigaction == on_crash) return;
     action.sa_flags = SA_SIGINFO | SA_RESTART | SA_ONSTACK;
@@ -204,8 +203,8 @@ void CrashNote::clear() const {
 void CrashNote::watch(std::move_only_function<void()> work) const {
   if (Step::current != nullptr) return work();
   // Growth is that of the whole process. Suspects take turns, so none is blamed twice for another.
-  static std::timed_mutex turn;
-  std::unique_lock lock(turn, std::defer_lock);
+  static SerialMutex turn;
+  SerialLock lock(turn, std::defer_lock);
   if (crashes_ > 0)
     std::ignore = lock.try_lock_until(std::chrono::system_clock::now() + step_time_max);
   Step step(*this);  // NOLINT(misc-const-correctness): Signal handlers change it.

@@ -69,17 +69,17 @@ std::shared_ptr<void> MemoryBudget::Registry::add(std::function<void()> callback
     std::shared_ptr<Registry> registry;
     Callbacks::iterator place;
     ~Entry() {
-      const std::lock_guard lock(registry->mutex);
+      const MutexLock lock(registry->mutex);
       registry->callbacks.erase(place);
     }
   };
-  const std::lock_guard lock(mutex);
+  const MutexLock lock(mutex);
   callbacks.push_back(std::move(callback));
   return std::make_shared<Entry>(shared_from_this(), std::prev(callbacks.end()));
 }
 
 void MemoryBudget::Registry::call_all() {
-  const std::lock_guard lock(mutex);
+  const MutexLock lock(mutex);
   for (const auto& callback : callbacks) callback();
 }
 

@@ -11,10 +11,10 @@
 #include <functional>
 #include <list>
 #include <memory>
-#include <mutex>
 #include <string_view>
 
 #include "base/clock.h"
+#include "base/mutex.h"
 
 namespace alloy {
 
@@ -63,8 +63,8 @@ class MemoryBudget {
     std::shared_ptr<void> add(std::function<void()> callback);
     void call_all();
 
-    std::mutex mutex;  // Guards everything below.
-    Callbacks callbacks;
+    Mutex mutex;
+    Callbacks callbacks GUARDED_BY(mutex);
   };
 
   void measure();

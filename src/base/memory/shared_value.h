@@ -3,8 +3,9 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <utility>
+
+#include "base/mutex.h"
 
 namespace alloy {
 
@@ -13,7 +14,7 @@ template <class T>
 class SharedValues {
  public:
   std::shared_ptr<const T> get(const T& value) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     auto& held = known_[value];
     auto found = held.lock();
     if (found == nullptr) held = found = std::make_shared<const T>(value);
@@ -25,9 +26,9 @@ class SharedValues {
   }
 
  private:
-  std::mutex mutex_;  // Guards everything below.
-  std::map<T, std::weak_ptr<const T>> known_;
-  size_t size_checked_ = 64;
+  Mutex mutex_;
+  std::map<T, std::weak_ptr<const T>> known_ GUARDED_BY(mutex_);
+  size_t size_checked_ GUARDED_BY(mutex_) = 64;
 };
 
 // The object of the program for this value. From any thread.

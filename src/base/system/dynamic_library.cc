@@ -60,7 +60,7 @@ std::unexpected<Error> unusable(std::string_view file, std::string_view why,
 }  // namespace
 
 Result<> DynamicLibrary::load() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   if (handle_ == nullptr && find_linked(file_, std::nullopt) == nullptr) {
     handle_ = dlopen(file_, RTLD_LAZY | RTLD_LOCAL);
     if (handle_ == nullptr) return unusable(file_, dlerror(), "install");
@@ -70,7 +70,7 @@ Result<> DynamicLibrary::load() const {
 }
 
 void* DynamicLibrary::symbol(const char* name) const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   void* found = nullptr;
   if (handle_ != nullptr) {
     found = dlsym(handle_, name);

@@ -2,10 +2,10 @@
 // not cost every start of the program the time and memory of its dependencies.
 #pragma once
 
-#include <mutex>
 #include <string>
 
 #include "base/error.h"
+#include "base/mutex.h"
 
 namespace alloy {
 
@@ -47,9 +47,9 @@ class DynamicLibrary {
 
  private:
   const char* const file_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  mutable void* handle_ = nullptr;
-  mutable std::string missing_;  // The first function that wasn't found.
+  mutable Mutex mutex_;
+  mutable void* handle_ GUARDED_BY(mutex_) = nullptr;
+  mutable std::string missing_ GUARDED_BY(mutex_);  // The first function that wasn't found.
 };
 
 }  // namespace alloy

@@ -53,7 +53,7 @@ FileEvents::Watch::~Watch() {
 Result<FileEvents::Watch> FileEvents::watch(int descriptor, std::function<void()> on_change) {
   constexpr uint32_t events = IN_MODIFY | IN_ATTRIB | IN_MOVE_SELF | IN_DELETE_SELF;
   const std::string path = fmt::format("/proc/self/fd/{}", descriptor);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   // The same file gives the same id again.
   const int id = ::inotify_add_watch(descriptor_, path.c_str(), events);
   if (id < 0) return std::unexpected(Error::from_errno("inotify_add_watch"));
@@ -63,7 +63,7 @@ Result<FileEvents::Watch> FileEvents::watch(int descriptor, std::function<void()
 }
 
 void FileEvents::unwatch(int id, uint64_t number) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = listeners_.find(id);
   ASSERT(found != listeners_.end());
   std::erase_if(found->second, [&](const Listener& other) { return other.number == number; });
@@ -75,7 +75,7 @@ void FileEvents::unwatch(int id, uint64_t number) {
 void FileEvents::tell(int id) {
   std::vector<Listener> listeners;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const auto found = listeners_.find(id);
     if (found != listeners_.end()) listeners = found->second;
   }
@@ -85,7 +85,7 @@ void FileEvents::tell(int id) {
 void FileEvents::tell_all() {
   std::vector<int> ids;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     for (const auto& [id, listeners] : listeners_) ids.push_back(id);
   }
   for (const int id : ids) tell(id);

@@ -3,11 +3,11 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <unordered_map>
 #include <vector>
 
 #include "base/error.h"
+#include "base/mutex.h"
 #include "base/task.h"
 
 namespace alloy {
@@ -57,10 +57,10 @@ class FileEvents {
   void tell_all();
 
   const int descriptor_;
-  std::mutex mutex_;  // Guards everything below.
-  uint64_t next_number_ = 0;
+  Mutex mutex_;
+  uint64_t next_number_ GUARDED_BY(mutex_) = 0;
   // The key is inotify's watch descriptor.
-  std::unordered_map<int, std::vector<Listener>> listeners_;
+  std::unordered_map<int, std::vector<Listener>> listeners_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy

@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <cstdlib>
 #include <map>
-#include <mutex>
 
 #include "base/file.h"
+#include "base/mutex.h"
 #include "base/time/civil_time.h"
 
 namespace alloy {
@@ -152,12 +152,16 @@ Result<TimeZonePointer> TimeZone::load(std::string_view name) {
   if (name.contains("..") || name.starts_with('/') || name.starts_with('\\')) {
     return fail("time: invalid location name");
   }
-  static std::mutex mutex;
-  static std::map<std::string, TimeZonePointer, std::less<>> loaded;
-  const std::lock_guard lock(mutex);
-  if (const auto found = loaded.find(name); found != loaded.end()) return found->second;
+  struct LoadedZones {
+    Mutex mutex;
+    std::map<std::string, TimeZonePointer, std::less<>> by_name GUARDED_BY(mutex);
+  };
+  static LoadedZones loaded;
+  const MutexLock lock(loaded.mutex);
+  if (const auto found = loaded.by_name.find(name); found != loaded.by_name.end())
+    return found->second;
   TRY(auto zone, load_file(name));
-  loaded.emplace(std::string(name), zone);
+  loaded.by_name.emplace(std::string(name), zone);
   return zone;
 }
 

@@ -107,17 +107,17 @@ void ComponentHarness::stop() {
 }
 
 Health ComponentHarness::health() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return health_;
 }
 
 std::shared_ptr<const void> ComponentHarness::exports_pointer() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return exports_;
 }
 
 size_t ComponentHarness::exports_count() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return exports_count_;
 }
 
@@ -140,13 +140,13 @@ bool ComponentHarness::wait_until(const std::function<bool()>& condition) {
 }
 
 void ComponentHarness::set_exports(std::shared_ptr<const void> exports) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   exports_ = std::move(exports);
   ++exports_count_;
 }
 
 void ComponentHarness::set_health(HealthState state, std::string message) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   health_ = {state, std::move(message), clock_.wall()};
 }
 

@@ -11,10 +11,10 @@
 #include <functional>
 #include <future>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 
+#include "base/mutex.h"
 #include "component/component.h"
 #include "syntax/ast.h"
 #include "values/scope.h"
@@ -83,10 +83,10 @@ class ComponentHarness final : private ComponentHost {
   std::shared_ptr<const void> arguments_;    // The last ones that were applied,
   syntax::FilePointer written_;              // and the text that they came from.
 
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::shared_ptr<const void> exports_;
-  size_t exports_count_ = 0;
-  Health health_;
+  mutable Mutex mutex_;
+  std::shared_ptr<const void> exports_ GUARDED_BY(mutex_);
+  size_t exports_count_ GUARDED_BY(mutex_) = 0;
+  Health health_ GUARDED_BY(mutex_);
 
   std::unique_ptr<Component> component_;  // Last: goes first.
 };

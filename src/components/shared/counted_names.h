@@ -2,9 +2,10 @@
 // counted together, so that nobody who can send payloads can create any number of series.
 #pragma once
 
-#include <mutex>
 #include <set>
 #include <utility>
+
+#include "base/mutex.h"
 
 namespace alloy {
 
@@ -17,7 +18,7 @@ class CountedNames {
 
   // Returns the name to use in metrics. It is always the same for a name.
   Name of(Name name) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (known_.contains(name)) return name;
     if (known_.size() >= names_max_) return others_;
     known_.insert(name);
@@ -27,8 +28,8 @@ class CountedNames {
  private:
   const Name others_;
   const size_t names_max_;
-  std::mutex mutex_;  // Guards everything below.
-  std::set<Name> known_;
+  Mutex mutex_;
+  std::set<Name> known_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy

@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "base/mutex.h"
+
 namespace alloy {
 
 // Readable after the server has gone: the last one's figures are then zero.
@@ -25,14 +27,15 @@ struct OwnHttpServer::Metrics {
 
   MetricRegistry& registry;
   const std::string prefix;
-  std::mutex mutex;  // Guards everything below.
-  const net::HttpServer* server = nullptr;
-  unsigned connections_max = 0;
-  std::vector<std::string> paths;  // They are set before the server begins.
-  std::map<std::pair<std::string_view, size_t>, Route> routes;  // By method and place in `paths`.
+  Mutex mutex;
+  const net::HttpServer* server GUARDED_BY(mutex) = nullptr;
+  unsigned connections_max GUARDED_BY(mutex) = 0;
+  std::vector<std::string> paths GUARDED_BY(mutex);  // They are set before the server begins.
+  // By method and place in `paths`.
+  std::map<std::pair<std::string_view, size_t>, Route> routes GUARDED_BY(mutex);
 
   void set(const net::HttpServer* now, unsigned limit) {
-    const std::lock_guard lock(mutex);
+    const MutexLock lock(mutex);
     server = now;
     connections_max = limit;
   }
@@ -125,7 +128,7 @@ std::vector<double> duration_buckets() {
 
 OwnHttpServer::Metrics::Route& OwnHttpServer::Metrics::find_route(std::string_view method,
                                                                   std::string_view path) {
-  const std::lock_guard lock(mutex);
+  const MutexLock lock(mutex);
   const auto known =
       std::ranges::find_if(paths, [&](const auto& route) { return is_route(route, path); });
   method = method_of(method);
@@ -170,7 +173,7 @@ Task<net::ServerResponse> OwnHttpServer::Metrics::measure(
 
 Histogram& OwnHttpServer::Metrics::duration_of(Route& route, int status) {
   {
-    const std::lock_guard lock(mutex);
+    const MutexLock lock(mutex);
     const auto known = route.durations.find(status);
     if (known != route.durations.end()) return *known->second;
   }
@@ -180,7 +183,7 @@ Histogram& OwnHttpServer::Metrics::duration_of(Route& route, int status) {
   Histogram& duration = registry.histogram(prefix + "_request_duration_seconds",
                                            "Time (in seconds) spent serving HTTP requests.",
                                            duration_buckets(), std::move(labels));
-  const std::lock_guard lock(mutex);
+  const MutexLock lock(mutex);
   route.durations.emplace(status, &duration);
   return duration;
 }
@@ -200,26 +203,30 @@ OwnHttpServer::OwnHttpServer(const Options& options, std::string prefix, Executo
     options.metrics.function(
         metrics_->prefix + std::string(name), help, MetricType::gauge,
         [metrics = metrics_, read] {
-          const std::lock_guard lock(metrics->mutex);
+          const MutexLock lock(metrics->mutex);
           return metrics->server == nullptr ? 0 : read(*metrics);
         },
         std::move(labels));
   };
   gauge("_tcp_connections", "Current number of accepted TCP connections.",
         [](const Metrics& m) {
+          m.mutex.assume_held();
           return static_cast<double>(m.server->stats().connections_open.load());
         },
         {{"protocol", "http"}});
   gauge("_tcp_connections_limit",
         "The max number of TCP connections that can be accepted (0 means no limit).",
-        [](const Metrics& m) { return static_cast<double>(m.connections_max); },
+        [](const Metrics& m) {
+          m.mutex.assume_held();
+          return static_cast<double>(m.connections_max);
+        },
         {{"protocol", "http"}});
 }
 
 OwnHttpServer::~OwnHttpServer() { metrics_->set(nullptr, 0); }
 
 void OwnHttpServer::set_routes(std::vector<std::string> paths) {
-  const std::lock_guard lock(metrics_->mutex);
+  const MutexLock lock(metrics_->mutex);
   metrics_->paths = std::move(paths);
 }
 

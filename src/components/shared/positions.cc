@@ -127,7 +127,10 @@ Result<std::unique_ptr<PositionsFile>> PositionsFile::open(std::string path,
   }
   std::unique_ptr<PositionsFile> file(
       new PositionsFile(std::move(path), stored, std::move(positions)));
-  if (text) file->text_hash_ = XXH3_64bits(text->data(), text->size());
+  if (text) {
+    const MutexLock lock(file->mutex_);
+    file->text_hash_ = XXH3_64bits(text->data(), text->size());
+  }
   return file;
 }
 
@@ -146,8 +149,10 @@ Result<std::unique_ptr<PositionsFile>> PositionsFile::open(std::string path,
       !std::filesystem::exists(path, ignored) || std::filesystem::file_size(path, ignored) == 0;
   if (!text || !is_new) return file;
   if (auto parsed = parse_legacy_positions(*text)) {
+    MutexLock lock(file->mutex_);
     file->positions_ = *std::move(parsed);
     file->is_changed_ = true;
+    lock.unlock();
     TRY(file->save());
     // The time says which files the positions belong to.
     const auto written = std::filesystem::last_write_time(legacy, ignored);
@@ -157,14 +162,14 @@ Result<std::unique_ptr<PositionsFile>> PositionsFile::open(std::string path,
 }
 
 std::optional<std::string> PositionsFile::get(const PositionKey& key) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = positions_.find(key);
   if (found == positions_.end()) return std::nullopt;
   return found->second;
 }
 
 void PositionsFile::put(const PositionKey& key, std::string position) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   std::string& present = positions_[key];
   if (present == position) return;
   present = std::move(position);
@@ -172,17 +177,17 @@ void PositionsFile::put(const PositionKey& key, std::string position) {
 }
 
 void PositionsFile::remove(const PositionKey& key) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (positions_.erase(key) > 0) is_changed_ = true;
 }
 
 Positions PositionsFile::all() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return positions_;
 }
 
 Positions PositionsFile::all_of(const std::string& path) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   Positions found;
   for (auto at = positions_.lower_bound({path, ""});
        at != positions_.end() && at->first.path == path; ++at)
@@ -199,10 +204,10 @@ void PositionsFile::forget_missing_files() {
 }
 
 Result<> PositionsFile::save(const std::function<void(uint64_t)>& announce) {
-  const std::lock_guard saving(saving_);
+  const SerialLock saving(saving_);
   std::string text;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     // A file that somebody has removed is written again.
     const bool is_gone = text_hash_ != 0 && ::access(path_.c_str(), F_OK) != 0 && errno == ENOENT;
     if (!is_changed_ && !is_gone) return {};
@@ -213,7 +218,7 @@ Result<> PositionsFile::save(const std::function<void(uint64_t)>& announce) {
   const uint64_t hash = XXH3_64bits(text.data(), text.size());
   if (announce) announce(hash);
   auto result = replace_private_file(path_, text);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (result)
     text_hash_ = hash;
   else
@@ -222,7 +227,7 @@ Result<> PositionsFile::save(const std::function<void(uint64_t)>& announce) {
 }
 
 uint64_t PositionsFile::text_hash() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return text_hash_;
 }
 

@@ -10,12 +10,12 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "base/error.h"
+#include "base/mutex.h"
 
 namespace alloy::outgoing {
 class StoredData;
@@ -71,11 +71,11 @@ class PositionsFile {
 
   const std::string path_;
   outgoing::StoredData* const stored_;
-  std::mutex saving_;         // Held while the file is written.
-  mutable std::mutex mutex_;  // Guards everything below.
-  Positions positions_;
-  bool is_changed_ = false;
-  uint64_t text_hash_ = 0;
+  SerialMutex saving_;  // Held while the file is written.
+  mutable Mutex mutex_;
+  Positions positions_ GUARDED_BY(mutex_);
+  bool is_changed_ GUARDED_BY(mutex_) = false;
+  uint64_t text_hash_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace alloy

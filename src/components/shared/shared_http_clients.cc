@@ -44,7 +44,7 @@ SharedHttpClients::Entry& SharedHttpClients::entry(const HttpClientArguments& ar
 Result<std::shared_ptr<net::HttpClient>> SharedHttpClients::get(
     const HttpClientArguments& arguments,
     const std::function<Result<std::shared_ptr<net::HttpClient>>()>& make) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   Entry& known = entry(arguments);
   if (known.clients.size() < each_) known.clients.resize(each_);
   auto& slot = known.clients[known.next++ % each_];

@@ -4,11 +4,11 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <unordered_map>
 #include <vector>
 
 #include "base/error.h"
+#include "base/mutex.h"
 #include "components/shared/http_client_arguments.h"
 #include "net/http/client/http_client.h"
 
@@ -32,12 +32,13 @@ class SharedHttpClients {
     std::vector<std::weak_ptr<net::HttpClient>> clients;
     size_t next = 0;
   };
-  Entry& entry(const HttpClientArguments& arguments);
+  Entry& entry(const HttpClientArguments& arguments) REQUIRES(mutex_);
 
   const size_t each_;
-  std::mutex mutex_;                                // Guards everything below.
-  std::unordered_multimap<size_t, Entry> entries_;  // The key is a hash of the credentials.
-  size_t size_checked_ = 64;
+  Mutex mutex_;
+  // The key is a hash of the credentials.
+  std::unordered_multimap<size_t, Entry> entries_ GUARDED_BY(mutex_);
+  size_t size_checked_ GUARDED_BY(mutex_) = 64;
 };
 
 }  // namespace alloy

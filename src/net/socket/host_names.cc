@@ -2,11 +2,11 @@
 
 #include <deque>
 #include <map>
-#include <mutex>
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 
+#include "base/mutex.h"
 #include "net/socket/dns.h"
 
 namespace alloy::net {
@@ -30,17 +30,17 @@ struct HostNames::State {
 
   explicit State(Options given) : options(std::move(given)) {}
 
-  // Returns the event to wait for if that is worthwhile. Needs the lock.
-  std::shared_ptr<Event> want(const std::string& address, Entry& entry);
+  // Returns the event to wait for if that is worthwhile.
+  std::shared_ptr<Event> want(const std::string& address, Entry& entry) REQUIRES(mutex);
   void take(const std::string& address, Result<Names> found, Duration took);
   static Task<> work(std::shared_ptr<State> self);
 
   const Options options;
-  std::mutex mutex;  // Guards everything below.
-  std::map<std::string, Entry, std::less<>> entries;
-  std::deque<std::string> wanted;
-  size_t working = 0;
-  bool is_slow = false;  // The last answer was late, or hasn't come.
+  Mutex mutex;
+  std::map<std::string, Entry, std::less<>> entries GUARDED_BY(mutex);
+  std::deque<std::string> wanted GUARDED_BY(mutex);
+  size_t working GUARDED_BY(mutex) = 0;
+  bool is_slow GUARDED_BY(mutex) = false;  // The last answer was late, or hasn't come.
 };
 
 std::shared_ptr<Event> HostNames::State::want(const std::string& address, Entry& entry) {
@@ -51,7 +51,7 @@ std::shared_ptr<Event> HostNames::State::want(const std::string& address, Entry&
 }
 
 void HostNames::State::take(const std::string& address, Result<Names> found, Duration took) {
-  const std::lock_guard lock(mutex);
+  const MutexLock lock(mutex);
   const bool is_answer = found || found.error().kind() == ErrorKind::not_found;
   is_slow = !is_answer || took > options.timeout;
   Entry& entry = entries[address];
@@ -66,7 +66,7 @@ Task<> HostNames::State::work(std::shared_ptr<State> self) {
   while (true) {
     std::string address;
     {
-      const std::lock_guard lock(self->mutex);
+      const MutexLock lock(self->mutex);
       if (self->wanted.empty()) {
         --self->working;
         co_return;
@@ -97,7 +97,7 @@ Task<std::shared_ptr<const HostNames::Names>> HostNames::names_of(std::string ad
   std::shared_ptr<Event> answered;
   bool has_work = false;
   {
-    const std::lock_guard lock(state->mutex);
+    const MutexLock lock(state->mutex);
     auto found = state->entries.find(address);
     if (found == state->entries.end()) {
       if (state->entries.size() >= state->options.size_max)
@@ -117,7 +117,7 @@ Task<std::shared_ptr<const HostNames::Names>> HostNames::names_of(std::string ad
     boost::asio::co_spawn(state->options.executor, State::work(state), boost::asio::detached);
   const bool is_late =
       answered && co_await answered->wait(std::move(stop), state->options.timeout) == Wake::elapsed;
-  const std::lock_guard lock(state->mutex);
+  const MutexLock lock(state->mutex);
   if (is_late) state->is_slow = true;
   const auto found = state->entries.find(address);
   co_return found == state->entries.end() ? std::make_shared<const Names>() : found->second.names;

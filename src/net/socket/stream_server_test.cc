@@ -1,10 +1,10 @@
 #include "net/socket/stream_server.h"
 
 #include <filesystem>
-#include <mutex>
 #include <unistd.h>
 #include <vector>
 
+#include "base/mutex.h"
 #include "net/testing/http_test_support.h"
 
 namespace alloy::net {
@@ -29,10 +29,10 @@ Task<> read_around(std::shared_ptr<Transport> transport, RawConnection* client, 
 
 TEST_CASE("connections beyond the limit are refused, and somebody hears why") {
   Executor executor(2);
-  std::mutex mutex;
+  Mutex mutex;
   std::vector<std::string> refused;
   const auto note = [&](std::string_view reason, std::string_view, std::string_view) {
-    std::lock_guard lock(mutex);
+    MutexLock lock(mutex);
     refused.emplace_back(reason);
   };
   for (const unsigned connections_max : {1u, 0u}) {

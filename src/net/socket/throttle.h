@@ -3,7 +3,8 @@
 #pragma once
 
 #include <functional>
-#include <mutex>
+
+#include "base/mutex.h"
 
 namespace alloy::net {
 
@@ -11,29 +12,29 @@ namespace alloy::net {
 class Throttle {
  public:
   void close() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     is_closed_ = true;
   }
   void open() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (!is_closed_) return;
     is_closed_ = false;
     if (resume_) resume_();
   }
   bool is_closed() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return is_closed_;
   }
   // For the client: what to do when it opens; must not block, nor call the throttle. Null: nothing.
   void set_resume(std::function<void()> resume) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     resume_ = std::move(resume);
   }
 
  private:
-  mutable std::mutex mutex_;  // Guards everything below.
-  bool is_closed_ = false;
-  std::function<void()> resume_;
+  mutable Mutex mutex_;
+  bool is_closed_ GUARDED_BY(mutex_) = false;
+  std::function<void()> resume_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::net

@@ -122,13 +122,16 @@ void CaCertificates::add(std::string_view certificate) {
 }
 
 std::shared_ptr<const CaCertificates> CaCertificates::of_system() {
-  static Mutex mutex;
-  static std::shared_ptr<const CaCertificates> known;  // Guarded by the mutex.
-  const MutexLock lock(mutex);
+  struct Known {
+    Mutex mutex;
+    std::shared_ptr<const CaCertificates> certificates GUARDED_BY(mutex);
+  };
+  static Known known;
+  const MutexLock lock(known.mutex);
   // Finding none may come from a shortage of descriptors, which passes.
-  if (!known || known->is_empty())
-    known = std::make_shared<CaCertificates>(system_ca_certificates());
-  return known;
+  if (!known.certificates || known.certificates->is_empty())
+    known.certificates = std::make_shared<CaCertificates>(system_ca_certificates());
+  return known.certificates;
 }
 
 std::vector<std::string_view> CaCertificates::find(const void* subject) const {

@@ -9,12 +9,12 @@ constexpr Duration check_interval = 1s;
 }  // namespace
 
 void FreshTls::set(std::shared_ptr<TlsContext> context) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   context_ = std::move(context);
 }
 
 std::shared_ptr<TlsContext> FreshTls::current(const OnProblem& on_problem) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const SteadyTime now = clock_.steady();
   if (!context_ || now < checked_at_ + check_interval) return context_;
   checked_at_ = now;

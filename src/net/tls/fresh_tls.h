@@ -3,9 +3,9 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
 
 #include "base/clock.h"
+#include "base/mutex.h"
 #include "net/tls/tls_context.h"
 
 namespace alloy::net {
@@ -25,9 +25,9 @@ class FreshTls {
 
  private:
   Clock& clock_;
-  std::mutex mutex_;  // Guards everything below.
-  std::shared_ptr<TlsContext> context_;
-  SteadyTime checked_at_ = SteadyTime::min();
+  Mutex mutex_;
+  std::shared_ptr<TlsContext> context_ GUARDED_BY(mutex_);
+  SteadyTime checked_at_ GUARDED_BY(mutex_) = SteadyTime::min();
 };
 
 }  // namespace alloy::net

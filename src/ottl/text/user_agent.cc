@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <array>
 #include <memory>
-#include <mutex>
 #include <vector>
 
 #include <re2/re2.h>
 #include <re2/set.h>
 
+#include "base/mutex.h"
 #include "base/text.h"
 
 namespace alloy::ottl {
@@ -110,7 +110,7 @@ class Rules {
   }
 
   const RE2& compiled(size_t place) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (!expressions_[place]) {
       expressions_[place] = std::make_unique<RE2>(rules_[place].expression, options());
     }
@@ -131,10 +131,10 @@ class Rules {
   }
 
   std::vector<Rule> rules_;
-  std::vector<std::unique_ptr<RE2>> expressions_;
+  std::vector<std::unique_ptr<RE2>> expressions_ GUARDED_BY(mutex_);
   std::vector<size_t> places_;  // The index is the number within the set.
   RE2::Set set_;
-  std::mutex mutex_;  // Guards expressions_.
+  Mutex mutex_;
 };
 
 std::string joined(const std::array<std::string, 5>& parts, size_t count) {

@@ -3,10 +3,10 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 
+#include "base/mutex.h"
 #include "runtime/graph/block_text.h"
 #include "runtime/graph/searchable_scope.h"
 #include "syntax/ast.h"
@@ -25,24 +25,24 @@ class ImportSlot {
  public:
   // Returns the last good content. Null if there is none, or if a load has refused newer content.
   DeclareScopePointer get(Occasion occasion) const {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     return occasion == Occasion::load && is_outdated_ ? nullptr : content_;
   }
   void set(DeclareScopePointer content) {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     content_ = std::move(content);
     is_outdated_ = false;
   }
   // There is newer content, which is no module.
   void set_outdated() {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     is_outdated_ = true;
   }
 
  private:
-  mutable std::mutex mutex_;  // Guards everything below.
-  DeclareScopePointer content_;
-  bool is_outdated_ = false;
+  mutable Mutex mutex_;
+  DeclareScopePointer content_ GUARDED_BY(mutex_);
+  bool is_outdated_ GUARDED_BY(mutex_) = false;
 };
 
 // A `declare` block and where it can look for others.

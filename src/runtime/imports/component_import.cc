@@ -2,6 +2,7 @@
 
 #include "base/backoff.h"
 #include "base/formats/url_credentials.h"
+#include "base/mutex.h"
 #include "runtime/async_lock.h"
 #include "runtime/imports/module_lock.h"
 #include "runtime/module_copies.h"
@@ -89,11 +90,11 @@ class ComponentImport final : public ImportSource, private ComponentHost {
   Event changed_;
   AsyncLock applying_;  // Evaluations and catch_up() take turns.
 
-  std::mutex mutex_;  // Guards everything below.
-  Progress progress_;
-  std::shared_ptr<const void> exports_;
-  std::string trouble_;
-  bool was_unhealthy_ = false;
+  Mutex mutex_;
+  Progress progress_ GUARDED_BY(mutex_);
+  std::shared_ptr<const void> exports_ GUARDED_BY(mutex_);
+  std::string trouble_ GUARDED_BY(mutex_);
+  bool was_unhealthy_ GUARDED_BY(mutex_) = false;
 
   MetricRegistry metrics_;
   std::unique_ptr<Component> component_;  // Set once, before `applied`. Last: goes first.
@@ -149,7 +150,7 @@ Task<std::expected<ConfigSource, Failure>> ComponentImport::evaluate(BlockContex
     co_return std::unexpected(std::move(failure));
   }
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (!applied) progress_.wanted = request;
     trouble_ = "using the last good copy: " + content.error().message();
   }
@@ -174,7 +175,7 @@ Task<Result<>> ComponentImport::apply(ModuleRequestPointer request) {
     }
     if (is_first) component_ = std::move(first);
   }
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   progress_ = {.wanted = request, .applied = request};
   changed_.notify();
   co_return Result<>();
@@ -184,7 +185,7 @@ Task<> ComponentImport::catch_up() {
   const auto hold = co_await applying_.lock(AsyncLock::Mode::exclusive);
   const Result<> applied = co_await apply(progress().wanted);
   if (applied) co_return;
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   trouble_ = "using the last good copy: " + applied.error().message();
 }
 
@@ -215,7 +216,7 @@ Task<Result<>> ComponentImport::keep_copy(ConfigSource content) {
 }
 
 ComponentImport::Progress ComponentImport::progress() {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return progress_;
 }
 
@@ -237,7 +238,7 @@ Options ComponentImport::make_options(std::string id) {
 
 // Returns what the server has answered last. Some arguments must have been applied.
 Result<ConfigSource> ComponentImport::admitted_content() {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   ConfigSource content =
       progress_.applied->content(text_of(encode(*type_.exports, exports_.get()), "content"));
   if (lock_ != nullptr) TRY(lock_->admit(progress_.applied->origin, content));
@@ -245,14 +246,14 @@ Result<ConfigSource> ComponentImport::admitted_content() {
 }
 
 void ComponentImport::set_exports(std::shared_ptr<const void> exports) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   exports_ = std::move(exports);
   trouble_.clear();
   changed_.notify();
 }
 
 void ComponentImport::set_health(HealthState state, std::string message) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   const bool is_unhealthy = state == HealthState::unhealthy;
   // A recovery is worth a look even if there is nothing new.
   if (!is_unhealthy && !std::exchange(was_unhealthy_, false)) return;
@@ -286,7 +287,7 @@ Task<> ComponentImport::run(std::function<Task<>(ConfigSource)> on_content,
       const auto hold = co_await applying_.lock(AsyncLock::Mode::exclusive);
       now = progress();
       if (now.wanted == now.applied) content = admitted_content();
-      std::lock_guard lock(mutex_);
+      MutexLock lock(mutex_);
       trouble = std::exchange(trouble_, {});
     }
     if (!trouble.empty())

@@ -1,12 +1,12 @@
 #include "runtime/imports/git_library.h"
 
 #include <csignal>
-#include <mutex>
 #include <optional>
 
 #include <fmt/format.h>
 
 #include "base/linux/file_in_memory.h"
+#include "base/mutex.h"
 #include "net/tls/ca_certificates.h"
 
 namespace alloy::runtime {
@@ -53,13 +53,16 @@ bool is_damage(int area, int code) {
 }  // namespace
 
 Result<const GitLibrary*> git_library() {
-  static std::mutex mutex;
-  static std::optional<GitLibrary> git;  // Guarded by the mutex until it has a value.
-  std::lock_guard lock(mutex);
-  if (!git) {
-    TRY(git, load());
+  struct Loaded {
+    Mutex mutex;
+    std::optional<GitLibrary> git GUARDED_BY(mutex);  // It never changes once it has a value.
+  };
+  static Loaded loaded;
+  MutexLock lock(loaded.mutex);
+  if (!loaded.git) {
+    TRY(loaded.git, load());
   }
-  return &*git;
+  return &*loaded.git;
 }
 
 std::unexpected<Error> git_failure(const GitLibrary& git, int code) {

@@ -4,6 +4,7 @@
 
 #include "base/file.h"
 #include "base/formats/url_credentials.h"
+#include "base/mutex.h"
 #include "base/text.h"
 #include "runtime/async_lock.h"
 #include "runtime/graph/blocks.h"
@@ -135,7 +136,7 @@ class GitSource final : public ImportSource {
       co_return std::unexpected(std::move(failure));
     }
     {
-      std::lock_guard lock(mutex_);
+      MutexLock lock(mutex_);
       arguments_ = *std::move(arguments);
       is_changed_ = true;
     }
@@ -184,7 +185,7 @@ class GitSource final : public ImportSource {
         [folder = clone_.folder(), path = arguments.path] { return read_inside(folder, path); });
     if (content && module_lock != nullptr)
       CO_TRY(module_lock->admit(origin, *content, update.commit));
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     trouble_.reset();
     if (!update.fetched)
       trouble_ = Error(update.fetched.error()).with_context("failed to update repository");
@@ -192,12 +193,12 @@ class GitSource final : public ImportSource {
   }
 
   std::pair<GitImport, std::optional<Error>> current() {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     is_changed_ = false;
     return {arguments_, trouble_};
   }
   bool is_changed() {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     return is_changed_;
   }
 
@@ -205,10 +206,10 @@ class GitSource final : public ImportSource {
   GitClone clone_;
   AsyncLock pulling_;
   Event changed_;
-  std::mutex mutex_;  // Guards everything below.
-  GitImport arguments_;
-  bool is_changed_ = false;
-  std::optional<Error> trouble_;
+  Mutex mutex_;
+  GitImport arguments_ GUARDED_BY(mutex_);
+  bool is_changed_ GUARDED_BY(mutex_) = false;
+  std::optional<Error> trouble_ GUARDED_BY(mutex_);
 };
 
 }  // namespace

@@ -77,7 +77,7 @@ Task<Outcome> ImportNode::evaluate(BlockContext context) {
     content = co_await source_->evaluate(std::move(context));
   }
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     module_path_ = module_path;
     source_failed_ |= !content.has_value();
     if (content) arguments_ = arguments;
@@ -96,7 +96,7 @@ Task<Outcome> ImportNode::evaluate(BlockContext context) {
 }
 
 std::shared_ptr<Module> ImportNode::imported() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return imported_;
 }
 
@@ -104,7 +104,7 @@ Task<> ImportNode::take(ConfigSource content, Occasion occasion) {
   if (occasion == Occasion::change && waits_for_reload(content)) co_return;
   co_await apply(content, occasion);
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     good_content_ = is_good_ ? std::optional(content) : std::nullopt;
   }
   if (!is_whole() || environment_.preparation != nullptr) co_return;
@@ -118,7 +118,7 @@ Task<> ImportNode::apply(ConfigSource content, Occasion occasion) {
   const bool is_load_needed = occasion == Occasion::load && has_nested_news();
   bool is_known = false;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (content.module_path.empty()) content.module_path = module_path_;
     std::string key = fingerprint(content, content.module_path);
     is_known = key == seen_ && !is_load_needed;
@@ -142,7 +142,7 @@ Task<> ImportNode::apply(ConfigSource content, Occasion occasion) {
     co_return;
   }
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     is_good_ = true;
     source_failed_ = false;
   }
@@ -155,7 +155,7 @@ Task<> ImportNode::apply(ConfigSource content, Occasion occasion) {
 Task<> ImportNode::start_imported() {
   std::shared_ptr<Module> running;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (is_running_) running = imported_;
   }
   if (running != nullptr) co_await running->start();
@@ -176,7 +176,7 @@ Task<std::expected<void, ImportNode::Rejection>> ImportNode::load(ConfigSource c
 
   std::shared_ptr<Module> imported;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (imported_ == nullptr) {
       std::weak_ptr<Node> weak = weak_from_this();
       const auto on_declares = [weak] {
@@ -206,13 +206,13 @@ Task<std::expected<void, ImportNode::Rejection>> ImportNode::load(ConfigSource c
 // A configuration that could not start like this is not to be answered with "reloaded": its users
 // fail in a load. What changes later still gets what was good before.
 void ImportNode::withhold_if_bad() {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   if (!is_good_ && !nested_failed_) slot_->set_outdated();
 }
 
 // Tells whether the newest content is in use, with all that it imports itself.
 bool ImportNode::is_whole() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return is_good_ && !source_failed_;
 }
 
@@ -220,7 +220,7 @@ bool ImportNode::is_whole() const {
 void ImportNode::nested_changed() {
   std::shared_ptr<Module> imported;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     imported = imported_;
   }
   // The health of a nested import doesn't count: its evaluation may not have ended yet.
@@ -232,7 +232,7 @@ void ImportNode::nested_changed() {
   if (is_healed) {
     nested_failed_ = false;
     {
-      std::lock_guard lock(mutex_);
+      MutexLock lock(mutex_);
       is_good_ = true;
     }
     health_.report(HealthState::healthy, "content updated", now());
@@ -243,7 +243,7 @@ void ImportNode::nested_changed() {
 // Makes the declares of the present content visible to the users of this import.
 void ImportNode::offer() {
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     slot_->set(imported_->structure()->declares);
   }
   notify_changed();
@@ -252,7 +252,7 @@ void ImportNode::offer() {
 Task<> ImportNode::run(StopToken stop) {
   std::shared_ptr<Module> imported;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     is_running_ = true;
     imported = imported_;
   }
@@ -260,7 +260,7 @@ Task<> ImportNode::run(StopToken stop) {
   const auto on_error = [this](const Error& error) {
     logger_.error("failed to get the imported content", {{"err", error}});
     health_.report(HealthState::unhealthy, hide_url_secrets(error.message()), now());
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     source_failed_ = true;
   };
   co_await source_->run(
@@ -271,7 +271,7 @@ Task<> ImportNode::run(StopToken stop) {
 Task<> ImportNode::close() {
   std::shared_ptr<Module> imported;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     imported = imported_;
   }
   if (imported != nullptr) co_await imported->stop();

@@ -4,9 +4,9 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <string>
 
+#include "base/mutex.h"
 #include "runtime/environment.h"
 #include "runtime/imports/import_source.h"
 #include "runtime/module.h"
@@ -82,18 +82,19 @@ class ImportNode final : public Node {
 
   std::atomic<bool> is_evaluated_ = false;  // Successfully, at least once.
   std::atomic<bool> nested_failed_ = false;
-  AsyncLock loading_;         // Evaluations and changes of the content load one after another.
-  mutable std::mutex mutex_;  // Guards everything below.
-  bool is_running_ = false;
-  std::string module_path_;
+  AsyncLock loading_;  // Evaluations and changes of the content load one after another.
+  mutable Mutex mutex_;
+  bool is_running_ GUARDED_BY(mutex_) = false;
+  std::string module_path_ GUARDED_BY(mutex_);
   // Only an import from a server has these. A reload that is prepared needn't ask it again.
-  std::optional<Value> arguments_;
-  std::optional<ConfigSource> good_content_;
-  std::optional<Offer> offer_;
-  std::string seen_;                  // The last content, good or bad,
-  bool is_good_ = false;              // and which of them.
-  bool source_failed_ = false;        // There may be newer content that can't be got.
-  std::shared_ptr<Module> imported_;  // Holds the nested imports; null before the first load.
+  std::optional<Value> arguments_ GUARDED_BY(mutex_);
+  std::optional<ConfigSource> good_content_ GUARDED_BY(mutex_);
+  std::optional<Offer> offer_ GUARDED_BY(mutex_);
+  std::string seen_ GUARDED_BY(mutex_);            // The last content, good or bad,
+  bool is_good_ GUARDED_BY(mutex_) = false;        // and which of them.
+  bool source_failed_ GUARDED_BY(mutex_) = false;  // There may be newer content that can't be got.
+  // Holds the nested imports; null before the first load.
+  std::shared_ptr<Module> imported_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::runtime

@@ -21,7 +21,7 @@ std::optional<ConfigSource> ImportNode::running_content(
   if (preparation == nullptr || preparation->has_new_lock || !arguments) return std::nullopt;
   const auto* const running = preparation->find_running<ImportNode>(module_id_);
   if (running == nullptr) return std::nullopt;
-  std::lock_guard lock(running->mutex_);
+  MutexLock lock(running->mutex_);
   const bool is_same = running->arguments_ && equal(*running->arguments_, *arguments);
   if (!is_same) return std::nullopt;
   return running->offer_ ? running->offer_->content : running->good_content_;
@@ -32,7 +32,7 @@ ConfigSource ImportNode::content_to_use(const ConfigSource& newest, Occasion occ
     const auto* const running = preparation->find_running<ImportNode>(module_id_);
     if (running == nullptr || preparation->refused_modules == RefusedModules::tried_again)
       return newest;
-    std::lock_guard lock(running->mutex_);
+    MutexLock lock(running->mutex_);
     const std::optional<Offer>& offered = running->offer_;
     const bool is_refused =
         offered && !offered->refusal.empty() && has_same_texts(offered->content, newest);
@@ -51,7 +51,7 @@ bool ImportNode::has_lost_good_content() const {
   const auto* const running =
       preparation != nullptr ? preparation->find_running<ImportNode>(module_id_) : nullptr;
   if (running == nullptr) return false;
-  const std::scoped_lock locks(mutex_, running->mutex_);
+  const MutexPairLock locks(mutex_, running->mutex_);
   return !is_good_ && running->is_good_;
 }
 
@@ -63,7 +63,7 @@ bool ImportNode::has_nested_news() const {
                dynamic_cast<const ImportNode*>(each.second.member.node.get());
            const auto found = prepared->find(each.first);
            if (nested == nullptr || found == prepared->end()) return false;
-           std::lock_guard lock(nested->mutex_);
+           MutexLock lock(nested->mutex_);
            return !nested->good_content_ || !has_same_texts(*nested->good_content_, found->second);
          });
 }
@@ -71,7 +71,7 @@ bool ImportNode::has_nested_news() const {
 // Offers the content unless it may be used at once.
 bool ImportNode::waits_for_reload(const ConfigSource& content) {
   if (!environment_.options.keeps_on_failure) return false;
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   if (!is_running_ || !good_content_ || has_same_texts(*good_content_, content)) {
     if (!std::exchange(offer_, std::nullopt)) return false;
     if (good_content_) health_.report(HealthState::healthy, "content updated", now());
@@ -88,18 +88,18 @@ bool ImportNode::waits_for_reload(const ConfigSource& content) {
 }
 
 std::optional<ImportNode::Offer> ImportNode::open_offer() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return offer_;
 }
 
 void ImportNode::renew_offer() {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   if (offer_) offer_->refusal.clear();
 }
 
 void ImportNode::refuse_offer(const ConfigSource& content, std::string_view reason) {
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (!offer_ || !has_same_texts(offer_->content, content)) return;
     offer_->refusal =
         fmt::format("the former content goes on, because the new one fails: {}", reason);

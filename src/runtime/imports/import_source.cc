@@ -1,5 +1,6 @@
 #include "runtime/imports/import_source.h"
 
+#include "base/mutex.h"
 #include "base/text.h"
 #include "component/named_components.h"
 #include "runtime/graph/blocks.h"
@@ -80,7 +81,7 @@ class FileSource final : public ImportSource {
       co_return std::unexpected(std::move(failure));
     }
     {
-      std::lock_guard lock(mutex_);
+      MutexLock lock(mutex_);
       arguments_ = *std::move(arguments);
       ++updates_;
     }
@@ -111,7 +112,7 @@ class FileSource final : public ImportSource {
 
  private:
   std::pair<FileArguments, int> current() {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     return {arguments_, updates_};
   }
 
@@ -122,9 +123,9 @@ class FileSource final : public ImportSource {
 
   Environment& environment_;
   std::shared_ptr<Event> changed_ = std::make_shared<Event>();
-  std::mutex mutex_;  // Guards everything below.
-  FileArguments arguments_;
-  int updates_ = 0;
+  Mutex mutex_;
+  FileArguments arguments_ GUARDED_BY(mutex_);
+  int updates_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace

@@ -79,7 +79,7 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   std::shared_ptr<Instance> instance;
   Arguments running;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     followed_ = context.singleton.is_follower ? context.singleton.group : nullptr;
     instance = instance_;
     running = arguments_;
@@ -115,7 +115,7 @@ ComponentNode::Arguments ComponentNode::borrow_from_running() {
 }
 
 ComponentNode::Arguments ComponentNode::borrow_from(const ComponentNode& other) {
-  const std::scoped_lock locks(mutex_, other.mutex_);
+  const MutexPairLock locks(mutex_, other.mutex_);
   instance_ = other.instance_;
   exports_ = other.exports_;
   exports_value_ = other.exports_value_;
@@ -145,7 +145,7 @@ Task<Outcome> ComponentNode::prepare(Arguments arguments, Arguments running_argu
   const std::string global_id = join_path(module_id_, id());
   std::shared_ptr<const void> running_exports;
   if (running_arguments) {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     running_exports = exports_;
   }
   if (running_arguments &&
@@ -170,7 +170,7 @@ Task<Outcome> ComponentNode::prepare(Arguments arguments, Arguments running_argu
 Task<> ComponentNode::build_copy(Environment* copies) const {
   Arguments arguments;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     arguments = arguments_;
   }
   if (arguments == nullptr) co_return;
@@ -194,7 +194,7 @@ Task<Result<>> ComponentNode::build_instance(Arguments arguments) {
   instance->component = type_.create(make_options(*instance));
   CO_TRY(co_await apply_to(instance.get(), arguments));
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     instance_.swap(instance);
     arguments_ = std::move(arguments);
   }
@@ -206,11 +206,11 @@ Task<Result<>> ComponentNode::build_instance(Arguments arguments) {
 Task<Outcome> ComponentNode::update(std::shared_ptr<Instance> instance, Arguments arguments) {
   const Result<> updated = co_await apply_to(instance.get(), arguments);
   const bool is_stricter = [&] {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     return has_new_guard(*type_.arguments, arguments_.get(), arguments.get());
   }();
   if (is_stricter) net::StoppingServers::revoke_all();
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   update_failed_ = !updated;
   is_half_moved_ =
       !updated && type_.exports == nullptr && listens(type_) &&
@@ -234,7 +234,7 @@ bool ComponentNode::lacks_export(std::string_view) const {
 void ComponentNode::evaluated(const Outcome& outcome, WallTime now) {
   Arguments arguments;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     arguments = arguments_;
   }
   const Result<> guarded = outcome && arguments != nullptr
@@ -269,7 +269,7 @@ Options ComponentNode::make_options(Instance& instance) {
 }
 
 std::shared_ptr<ComponentNode::Instance> ComponentNode::instance() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return instance_;
 }
 
@@ -302,7 +302,7 @@ void ComponentNode::discard(WallTime now) {
     Arguments arguments;
     std::shared_ptr<const void> exports;
     std::optional<Value> exports_value;
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     instance.swap(instance_);
     arguments.swap(arguments_);
     exports.swap(exports_);
@@ -315,7 +315,7 @@ void ComponentNode::discard(WallTime now) {
 
 void ComponentNode::set_exports(std::shared_ptr<const void> exports) {
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (exports_ != nullptr && equal(*type_.exports, exports_.get(), exports.get())) return;
     exports_ = std::move(exports);
     exports_value_.reset();
@@ -324,7 +324,7 @@ void ComponentNode::set_exports(std::shared_ptr<const void> exports) {
 }
 
 std::optional<Value> ComponentNode::value() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   if (!exports_value_) {
     if (type_.exports == nullptr) {
       exports_value_ = Value::object(Object::sorted({}));
@@ -339,7 +339,7 @@ std::optional<Value> ComponentNode::value() const {
 std::optional<ComponentValues> ComponentNode::values() const {
   Arguments arguments;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     arguments = arguments_;
   }
   if (arguments == nullptr) return std::nullopt;
@@ -360,7 +360,7 @@ void ComponentNode::describe(ComponentInfo& info, syntax::Body written) const {
   Arguments arguments;
   std::shared_ptr<const void> exports;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     built = instance_;
     arguments = arguments_;
     exports = exports_;

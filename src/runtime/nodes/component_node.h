@@ -3,9 +3,9 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <string>
 
+#include "base/mutex.h"
 #include "component/singleton_host.h"
 #include "runtime/environment.h"
 #include "runtime/nodes/node.h"
@@ -74,7 +74,7 @@ class ComponentNode final : public Node, private SingletonHost {
   void set_outage(std::string message) override;
   bool is_singleton() const override { return is_singleton_; }
   std::shared_ptr<const std::vector<uint64_t>> followed_singletons() const override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return followed_;
   }
 
@@ -88,13 +88,13 @@ class ComponentNode final : public Node, private SingletonHost {
   std::atomic<bool> is_half_moved_ = false;
   bool owes_warnings_ = false;  // It was built while a reload was prepared, which logs nothing.
 
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::shared_ptr<Instance> instance_;
-  Arguments arguments_;  // The last ones that were applied.
-  std::shared_ptr<const std::vector<uint64_t>> followed_;
-  bool update_failed_ = false;
-  std::shared_ptr<const void> exports_;
-  mutable std::optional<Value> exports_value_;
+  mutable Mutex mutex_;
+  std::shared_ptr<Instance> instance_ GUARDED_BY(mutex_);
+  Arguments arguments_ GUARDED_BY(mutex_);  // The last ones that were applied.
+  std::shared_ptr<const std::vector<uint64_t>> followed_ GUARDED_BY(mutex_);
+  bool update_failed_ GUARDED_BY(mutex_) = false;
+  std::shared_ptr<const void> exports_ GUARDED_BY(mutex_);
+  mutable std::optional<Value> exports_value_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::runtime

@@ -50,7 +50,7 @@ Task<Outcome> CustomNode::evaluate(BlockContext context) {
     arguments = with_declared_types(**arguments, source.block->body, context);
   if (!arguments) co_return std::unexpected(Failure::decoding(arguments.error()));
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     arguments_ = *arguments;
   }
   if (source.block == nullptr || source.block->body.empty()) {
@@ -81,12 +81,12 @@ Task<Outcome> CustomNode::evaluate(BlockContext context) {
 }
 
 std::shared_ptr<Module> CustomNode::module() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return module_;
 }
 
 std::shared_ptr<Module> CustomNode::find_or_make_module() {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   if (module_ != nullptr) return module_;
   std::weak_ptr<Node> weak = weak_from_this();
   const auto on_exports = [weak](ObjectPointer exports) {
@@ -100,27 +100,28 @@ std::shared_ptr<Module> CustomNode::find_or_make_module() {
 
 void CustomNode::set_exports(ObjectPointer exports) {
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     exports_ = std::move(exports);
   }
   notify_changed();
 }
 
 std::optional<Value> CustomNode::value() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return Value::object(exports_);
 }
 
 bool CustomNode::lacks_export(std::string_view name) const {
   const auto inner = module();
   const StructurePointer structure = inner != nullptr ? inner->structure() : nullptr;
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   if (exports_->find(name) != nullptr) return false;
   if (structure == nullptr) return true;
+  const Object& exports = *exports_;
   return std::ranges::any_of(structure->members, [&](const Member& member) {
     const std::string_view label = member.node->label();
     return dynamic_cast<const ExportNode*>(member.node.get()) != nullptr &&
-           (name.empty() || label == name) && exports_->find(label) == nullptr;
+           (name.empty() || label == name) && exports.find(label) == nullptr;
   });
 }
 
@@ -139,14 +140,14 @@ Task<> CustomNode::close() {
 void CustomNode::discard(WallTime now) {
   const auto ended = module();  // It is destroyed outside of the lock.
   health_.switched_off(now);
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   module_.reset();
   arguments_.reset();
   exports_ = Object::sorted({});
 }
 
 void CustomNode::describe(ComponentInfo& info, syntax::Body) const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   if (arguments_ != nullptr) info.arguments = lazy_attributes_json(*arguments_);
   info.exports = lazy_attributes_json(*exports_);
 }

@@ -3,9 +3,9 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <string>
 
+#include "base/mutex.h"
 #include "runtime/environment.h"
 #include "runtime/module.h"
 #include "runtime/nodes/node.h"
@@ -49,10 +49,10 @@ class CustomNode final : public Node {
   std::string module_id_;
   NodeHealth health_;
 
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::shared_ptr<Module> module_;
-  ObjectPointer arguments_;
-  ObjectPointer exports_;
+  mutable Mutex mutex_;
+  std::shared_ptr<Module> module_ GUARDED_BY(mutex_);
+  ObjectPointer arguments_ GUARDED_BY(mutex_);
+  ObjectPointer exports_ GUARDED_BY(mutex_);
 };
 
 // The attributes of a body as an object in the order of the text.

@@ -73,7 +73,7 @@ Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::Blo
   Modules next;
   Modules previous;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     previous = children_;
   }
 
@@ -132,7 +132,7 @@ Task<Outcome> ForeachNode::replace_children(Modules next,
   std::vector<std::shared_ptr<Module>> removed;
   bool is_running = false;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     for (const auto& [name, module] : children_)
       if (!next.contains(name)) removed.push_back(module);
     children_ = std::move(next);
@@ -158,7 +158,7 @@ Task<> ForeachNode::stop_all(Executor* executor, std::vector<std::shared_ptr<Mod
 Task<> ForeachNode::run(StopToken stop) {
   std::vector<std::shared_ptr<Module>> children;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     is_running_ = true;
     for (const auto& [name, module] : children_) children.push_back(module);
   }
@@ -170,7 +170,7 @@ Task<> ForeachNode::run(StopToken stop) {
 
 Task<> ForeachNode::close() {
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     is_stopping_ = true;
   }
   co_await stop_all(&environment_.options.executor, modules());
@@ -179,19 +179,19 @@ Task<> ForeachNode::close() {
 void ForeachNode::discard(WallTime now) {
   const auto ended = modules();  // They are destroyed outside of the lock.
   health_.switched_off(now);
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   children_.clear();
   arguments_.reset();
   is_running_ = is_stopping_ = false;
 }
 
 void ForeachNode::describe(ComponentInfo& info, syntax::Body written) const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   info.arguments = lazy_body_json(&schema_of<ForeachArguments>, arguments_, written);
 }
 
 std::vector<std::shared_ptr<Module>> ForeachNode::modules() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   std::vector<std::shared_ptr<Module>> list;
   for (const auto& [name, module] : children_) list.push_back(module);
   return list;

@@ -3,10 +3,10 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 
+#include "base/mutex.h"
 #include "runtime/environment.h"
 #include "runtime/module.h"
 #include "runtime/nodes/node.h"
@@ -57,11 +57,12 @@ class ForeachNode final : public Node {
   Logger logger_;
   NodeHealth health_;
 
-  mutable std::mutex mutex_;  // Guards everything below.
-  Modules children_;          // The key is the name that distinguishes the children: "foreach_a_1".
-  bool is_running_ = false;
-  bool is_stopping_ = false;
-  std::shared_ptr<const ForeachArguments> arguments_;
+  mutable Mutex mutex_;
+  // The key is the name that distinguishes the children: "foreach_a_1".
+  Modules children_ GUARDED_BY(mutex_);
+  bool is_running_ GUARDED_BY(mutex_) = false;
+  bool is_stopping_ GUARDED_BY(mutex_) = false;
+  std::shared_ptr<const ForeachArguments> arguments_ GUARDED_BY(mutex_);
 };
 
 // Returns the part of a child's name that represents its item. Equal items have equal parts.

@@ -25,14 +25,14 @@ void NodeHealth::evaluated(const Outcome& outcome, WallTime now) {
     report.words = words_.evaluation_failed;
     report.error = std::make_unique<const std::string>(outcome.error().message);
   }
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   evaluation_ = std::move(report);
   if (run_.words == switched_off_words) run_ = {HealthState::unknown, now, words_.created};
   remember(now);
 }
 
 void NodeHealth::started(WallTime now) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   run_ = {HealthState::healthy, now, words_.started};
   remember(now);
 }
@@ -43,7 +43,7 @@ void NodeHealth::ended(std::string_view error, WallTime now) {
     report.words = words_.ended_with_error;
     report.error = std::make_unique<const std::string>(error);
   }
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   // A component that gives up says why just before.
   if (error.empty() && reported_ != nullptr && reported_->state == HealthState::unhealthy) {
     report.words = words_.ended_with_error;
@@ -54,7 +54,7 @@ void NodeHealth::ended(std::string_view error, WallTime now) {
 }
 
 void NodeHealth::switched_off(WallTime now) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   if (run_.words == switched_off_words) return;
   run_ = {HealthState::exited, now, switched_off_words};
   evaluation_ = {HealthState::healthy, now, words_.evaluated};
@@ -64,7 +64,7 @@ void NodeHealth::switched_off(WallTime now) {
 
 void NodeHealth::report(HealthState state, std::string message, WallTime now) {
   auto reported = std::make_unique<const Health>(Health{state, std::move(message), now});
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   reported_ = std::move(reported);
   is_outage_ = false;
   remember(now);
@@ -73,34 +73,33 @@ void NodeHealth::report(HealthState state, std::string message, WallTime now) {
 void NodeHealth::report_outage(std::string message, WallTime now) {
   auto reported =
       std::make_unique<const Health>(Health{HealthState::unhealthy, std::move(message), now});
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   reported_ = std::move(reported);
   is_outage_ = true;
   remember(now);
 }
 
 bool NodeHealth::has_only_outage() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return reported_ && is_outage_ &&
          std::max(run_.state, evaluation_.state) < HealthState::unhealthy;
 }
 
 void NodeHealth::forget_report() {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   reported_.reset();
 }
 
 Health NodeHealth::get() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return worst();
 }
 
 std::vector<Health> NodeHealth::history() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return history_ ? *history_ : std::vector<Health>();
 }
 
-// Under the lock, as worst().
 void NodeHealth::remember(WallTime now) {
   Health present = worst();
   if (history_ == nullptr) {
@@ -122,7 +121,7 @@ Health NodeHealth::worst() const {
 }
 
 HealthState NodeHealth::state() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   const HealthState own = std::max(run_.state, evaluation_.state);
   return reported_ ? std::max(own, reported_->state) : own;
 }

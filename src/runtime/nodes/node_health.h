@@ -3,11 +3,11 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/mutex.h"
 #include "component/health.h"
 #include "runtime/outcome.h"
 
@@ -68,8 +68,8 @@ class NodeHealth {
   std::vector<Health> history() const;
 
  private:
-  Health worst() const;
-  void remember(WallTime now);
+  Health worst() const REQUIRES(mutex_);
+  void remember(WallTime now) REQUIRES(mutex_);
 
   // A state with its words, most of which are the same everywhere.
   struct Report {
@@ -82,12 +82,13 @@ class NodeHealth {
   };
 
   const HealthWords& words_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  Report run_;
-  Report evaluation_;
-  std::unique_ptr<const Health> reported_;
-  bool is_outage_ = false;                        // Is about reported_.
-  std::unique_ptr<std::vector<Health>> history_;  // Most components never need one.
+  mutable Mutex mutex_;
+  Report run_ GUARDED_BY(mutex_);
+  Report evaluation_ GUARDED_BY(mutex_);
+  std::unique_ptr<const Health> reported_ GUARDED_BY(mutex_);
+  bool is_outage_ GUARDED_BY(mutex_) = false;  // Is about reported_.
+  // Most components never need one.
+  std::unique_ptr<std::vector<Health>> history_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::runtime

@@ -65,7 +65,7 @@ Task<Outcome> ArgumentNode::evaluate(BlockContext context) {
     co_return failed(fmt::format("argument \"{}\" {}", label(), content.error().predicate()));
   Value value = Value::object(Object::sorted({{"value", *std::move(content)}}));
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (value_ && equal(*value_, value)) co_return Outcome();
     value_ = std::move(value);
   }
@@ -74,7 +74,7 @@ Task<Outcome> ArgumentNode::evaluate(BlockContext context) {
 }
 
 std::optional<Value> ArgumentNode::value() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return value_;
 }
 
@@ -82,7 +82,7 @@ std::optional<Value> ArgumentNode::value() const {
 Task<Outcome> LocalNode::evaluate(BlockContext context) {
   auto value = alloy::evaluate(*context.attribute->value, context.evaluation());
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (!value) {
       value_.reset();
       co_return std::unexpected(Failure::decoding(value.error()));
@@ -100,7 +100,7 @@ void LocalNode::evaluated(const Outcome& outcome, WallTime) {
 }
 
 std::optional<Value> LocalNode::value() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return value_;
 }
 
@@ -108,7 +108,7 @@ Task<Outcome> ExportNode::evaluate(BlockContext context) {
   auto block = decode_block<ExportBlock>(context);
   if (!block) co_return std::unexpected(Failure::decoding(block.error()));
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (value_ && equal(*value_, block->value)) co_return Outcome();
     value_ = std::move(block->value);
   }
@@ -117,7 +117,7 @@ Task<Outcome> ExportNode::evaluate(BlockContext context) {
 }
 
 std::optional<Value> ExportNode::value() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return value_;
 }
 

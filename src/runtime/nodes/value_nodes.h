@@ -2,10 +2,10 @@
 // local values; and declare blocks, which only stand for the imports and declares they use.
 #pragma once
 
-#include <mutex>
 #include <optional>
 #include <string>
 
+#include "base/mutex.h"
 #include "runtime/environment.h"
 #include "runtime/nodes/node.h"
 
@@ -32,8 +32,8 @@ class ArgumentNode final : public PassiveNode {
   bool is_visible() const override { return true; }
 
  private:
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::optional<Value> value_;
+  mutable Mutex mutex_;
+  std::optional<Value> value_ GUARDED_BY(mutex_);
 };
 
 // export "name" { value = ... }
@@ -44,8 +44,8 @@ class ExportNode final : public PassiveNode {
   std::optional<Value> value() const override;
 
  private:
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::optional<Value> value_;
+  mutable Mutex mutex_;
+  std::optional<Value> value_ GUARDED_BY(mutex_);
 };
 
 // One attribute of a locals block: locals.name to expressions.
@@ -59,8 +59,8 @@ class LocalNode final : public PassiveNode {
   bool is_visible() const override { return true; }
 
  private:
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::optional<Value> value_;
+  mutable Mutex mutex_;
+  std::optional<Value> value_ GUARDED_BY(mutex_);
 };
 
 class DeclareNode final : public PassiveNode {

@@ -1,13 +1,13 @@
 // A controller with a few components made for tests, and a log of what happens to them.
 #pragma once
 
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include <doctest/doctest.h>
 
 #include "base/executor.h"
+#include "base/mutex.h"
 #include "base/testing/wait_until.h"
 #include "runtime/controller.h"
 
@@ -17,21 +17,21 @@ namespace alloy::runtime::test {
 class Journal {
  public:
   void add(std::string entry) {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     entries_.push_back(std::move(entry));
   }
   std::vector<std::string> take() {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     return std::exchange(entries_, {});
   }
   size_t count(std::string_view entry) const {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     return static_cast<size_t>(std::ranges::count(entries_, entry));
   }
 
  private:
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::vector<std::string> entries_;
+  mutable Mutex mutex_;
+  std::vector<std::string> entries_ GUARDED_BY(mutex_);
 };
 
 struct ValueArguments {

@@ -43,7 +43,7 @@ void ClusterService::update_view() {
   next.view = make_view(next.peers);
   next.role = node_->role();
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     has_work_moved_ |= next.view->is_ready != snapshot_.view->is_ready ||
                        next.view->ring.names() != snapshot_.view->ring.names() ||
                        next.view->placement != snapshot_.view->placement;
@@ -145,7 +145,7 @@ cluster::Ring ClusterService::ring_of(const std::vector<std::string>& names) {
 }
 
 void ClusterService::take_counts() {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   snapshot_.events = node_->received_events();
   snapshot_.rebroadcasts = node_->rebroadcasts();
   snapshot_.health_score = node_->membership().health_score();
@@ -198,7 +198,7 @@ void ClusterService::log_peers() {
 }
 
 void ClusterService::notify_listeners() {
-  std::lock_guard lock(listeners_mutex_);
+  MutexLock lock(listeners_mutex_);
   for (const Listener& listener : listeners_) listener.changed();
 }
 

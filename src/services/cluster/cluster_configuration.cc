@@ -25,7 +25,7 @@ void ClusterService::set_configuration(std::string hash) {
 
 Task<> ClusterService::use_configuration(std::string hash) {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     other_configurations_.adopt(hash);
   }
   comparison_.set_own(std::move(hash));
@@ -71,12 +71,12 @@ Result<> ClusterService::on_configuration_notice(std::string_view content) {
 
 void ClusterService::note_configuration(const ConfigurationNotice& notice) {
   if (notice.node == options_.node_name) return;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   other_configurations_.note(notice, comparison_.own(), clock_.steady());
 }
 
 std::set<std::string, std::less<>> ClusterService::nodes_with_other_configuration() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return other_configurations_.nodes(clock_.steady());
 }
 

@@ -113,7 +113,7 @@ void ClusterService::register_metrics(MetricRegistry& registry) {
 void ClusterService::collect_metrics(MetricFamilies& out) const {
   Snapshot now;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     now = snapshot_;
   }
   Adder add(out, options_.cluster_name);

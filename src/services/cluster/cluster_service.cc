@@ -203,12 +203,12 @@ Task<net::ServerResponse> ClusterService::handle(net::ServerRequest request) {
 }
 
 std::shared_ptr<const ClusterView> ClusterService::view() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return snapshot_.view;
 }
 
 std::vector<cluster::Peer> ClusterService::peers() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   std::vector<cluster::Peer> out;
   for (const cluster::Peer& peer : snapshot_.peers)
     if (peer.role != NodeRole::viewer) out.push_back(peer);
@@ -216,17 +216,17 @@ std::vector<cluster::Peer> ClusterService::peers() const {
 }
 
 std::vector<cluster::Peer> ClusterService::all_peers() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return snapshot_.peers;
 }
 
 Cluster::Subscription ClusterService::subscribe(std::function<void()> changed) {
-  std::lock_guard lock(listeners_mutex_);
+  MutexLock lock(listeners_mutex_);
   const auto at = listeners_.insert(listeners_.end(), Listener{std::move(changed)});
   // Components read the view when they are configured, and subscribe once everything else is, too.
   if (options_.is_enabled) at->changed();
   return Subscription([this, at] {
-    std::lock_guard relock(listeners_mutex_);
+    MutexLock relock(listeners_mutex_);
     listeners_.erase(at);
   });
 }

@@ -5,7 +5,6 @@
 #include <atomic>
 #include <list>
 #include <memory>
-#include <mutex>
 #include <random>
 #include <set>
 #include <string>
@@ -14,6 +13,7 @@
 #include "base/executor.h"
 #include "base/log.h"
 #include "base/metrics.h"
+#include "base/mutex.h"
 #include "cluster/configuration_notice.h"
 #include "cluster/gossip/http_transport.h"
 #include "cluster/handover.h"
@@ -174,11 +174,11 @@ class ClusterService final : public Cluster {
   std::atomic<bool> is_updating_ = false;
   Histogram* update_duration_ = nullptr;  // With metrics only.
 
-  mutable std::mutex mutex_;  // Guards everything below.
-  Snapshot snapshot_;
-  cluster::OtherConfigurations other_configurations_;
-  std::mutex listeners_mutex_;  // Guards the listeners, also while they are called.
-  std::list<Listener> listeners_;
+  mutable Mutex mutex_;
+  Snapshot snapshot_ GUARDED_BY(mutex_);
+  cluster::OtherConfigurations other_configurations_ GUARDED_BY(mutex_);
+  Mutex listeners_mutex_;  // It is also held while they are called.
+  std::list<Listener> listeners_ GUARDED_BY(listeners_mutex_);
 };
 
 }  // namespace alloy

@@ -31,16 +31,16 @@ Cluster::Subscription HttpClusterCalls::serve(std::string id, Take take) {
   const auto taker = std::make_shared<Taker>();
   taker->take = std::move(take);
   {
-    const std::lock_guard lock(takers_->mutex);
+    const MutexLock lock(takers_->mutex);
     takers_->by_id[id] = taker;
   }
   return Cluster::Subscription([takers = takers_, id = std::move(id), taker] {
     {
-      const std::lock_guard lock(takers->mutex);
+      const MutexLock lock(takers->mutex);
       const auto known = takers->by_id.find(id);
       if (known != takers->by_id.end() && known->second == taker) takers->by_id.erase(known);
     }
-    const std::unique_lock everybody_left(taker->inside);
+    const WriteLock everybody_left(taker->inside);
     taker->is_gone = true;
   });
 }
@@ -154,13 +154,13 @@ net::ServerResponse HttpClusterCalls::hand_over(std::string_view id, std::string
   if (!message) return net::text_response(400, message.error().message());
   std::shared_ptr<Taker> taker;
   {
-    const std::lock_guard lock(takers_->mutex);
+    const MutexLock lock(takers_->mutex);
     if (const auto known = takers_->by_id.find(id); known != takers_->by_id.end()) {
       taker = known->second;
     }
   }
   if (taker) {
-    const std::shared_lock inside(taker->inside);
+    const ReadLock inside(taker->inside);
     if (!taker->is_gone) {
       const auto taken = taker->take(*message);
       return taken ? net::ServerResponse{} : net::text_response(503, taken.error().message());

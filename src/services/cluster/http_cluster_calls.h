@@ -7,11 +7,10 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
-#include <shared_mutex>
 #include <string>
 #include <vector>
 
+#include "base/mutex.h"
 #include "cluster/gossip/http_transport.h"
 #include "services/cluster/cluster_calls.h"
 
@@ -39,12 +38,12 @@ class HttpClusterCalls final : public ClusterCalls {
  private:
   struct Taker {
     Take take;
-    std::shared_mutex inside;  // Held for reading by whoever is in take().
-    bool is_gone = false;      // Guarded by `inside`.
+    SharedMutex inside;  // Held for reading by whoever is in take().
+    bool is_gone GUARDED_BY(inside) = false;
   };
   struct Takers {
-    std::mutex mutex;  // Guards everything below.
-    std::map<std::string, std::shared_ptr<Taker>, std::less<>> by_id;
+    Mutex mutex;
+    std::map<std::string, std::shared_ptr<Taker>, std::less<>> by_id GUARDED_BY(mutex);
   };
 
   Task<Result<>> post(std::string node, std::string id, std::string message);

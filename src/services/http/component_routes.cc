@@ -19,12 +19,12 @@ Task<net::ServerResponse> call(std::shared_ptr<const net::Handler> handler,
 ComponentHttp::Registration ComponentRoutes::add(std::string global_id, net::Handler handler) {
   auto shared = std::make_shared<const net::Handler>(std::move(handler));
   {
-    std::lock_guard lock(table_->mutex);
+    MutexLock lock(table_->mutex);
     table_->handlers[global_id] = shared;
   }
   // A new handler may have taken the place meanwhile: a component is replaced before it is gone.
   return ComponentHttp::Registration([table = table_, global_id = std::move(global_id), shared] {
-    std::lock_guard lock(table->mutex);
+    MutexLock lock(table->mutex);
     const auto at = table->handlers.find(global_id);
     if (at != table->handlers.end() && at->second == shared) table->handlers.erase(at);
   });
@@ -38,7 +38,7 @@ Task<net::ServerResponse> ComponentRoutes::handle(net::ServerRequest request,
     const std::string_view id = std::string_view(path).substr(0, end);
     std::shared_ptr<const net::Handler> handler;
     {
-      std::lock_guard lock(table_->mutex);
+      MutexLock lock(table_->mutex);
       if (const auto at = table_->handlers.find(id); at != table_->handlers.end())
         handler = at->second;
     }

@@ -3,10 +3,10 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 
+#include "base/mutex.h"
 #include "component/directory.h"
 #include "net/http/http_message.h"
 #include "services/http/component_http.h"
@@ -27,8 +27,9 @@ class ComponentRoutes {
  private:
   // Shared with the registrations, which may outlive this.
   struct Table {
-    std::mutex mutex;  // Guards everything below.
-    std::map<std::string, std::shared_ptr<const net::Handler>, std::less<>> handlers;
+    Mutex mutex;
+    std::map<std::string, std::shared_ptr<const net::Handler>, std::less<>> handlers
+        GUARDED_BY(mutex);
   };
   std::shared_ptr<Table> table_ = std::make_shared<Table>();
 };

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <atomic>
 #include <charconv>
-#include <mutex>
 
 #include <fmt/ranges.h>
 
+#include "base/mutex.h"
 #include "cluster/gossip/http_transport.h"
 #include "net/http/server/http_server.h"
 #include "net/url.h"
@@ -132,8 +132,8 @@ struct HttpService::State {
   std::atomic<bool> is_ready = false;
   std::atomic<NodeTrust> node_trust = NodeTrust::none;
   StopSource closing;
-  mutable std::mutex mutex;  // Guards everything below.
-  std::shared_ptr<const HttpAuth> auth;
+  mutable Mutex mutex;
+  std::shared_ptr<const HttpAuth> auth GUARDED_BY(mutex);
 
   void add_routes();
   void add_ui_routes(const std::string& base);
@@ -144,7 +144,7 @@ struct HttpService::State {
   Task<ServerResponse> serve(ServerRequest request) const;
   Task<ServerResponse> serve_restated(ServerRequest request) const;
   std::shared_ptr<const HttpAuth> current_auth() const {
-    std::lock_guard lock(mutex);
+    MutexLock lock(mutex);
     return auth;
   }
 };
@@ -367,7 +367,7 @@ void HttpService::set_node_trust(NodeTrust trust) { state_->node_trust = trust; 
 
 void HttpService::set_auth(std::optional<HttpAuth> auth) {
   auto shared = auth ? std::make_shared<const HttpAuth>(*std::move(auth)) : nullptr;
-  std::lock_guard lock(state_->mutex);
+  MutexLock lock(state_->mutex);
   state_->auth = std::move(shared);
 }
 

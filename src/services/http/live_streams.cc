@@ -3,13 +3,13 @@
 #include <charconv>
 #include <deque>
 #include <list>
-#include <mutex>
 #include <random>
 #include <set>
 
 #include <fmt/format.h>
 
 #include "base/memory/memory_allowance.h"
+#include "base/mutex.h"
 #include "base/text.h"
 #include "services/stop_either.h"
 
@@ -42,12 +42,12 @@ struct Records {
   explicit Records(std::shared_ptr<MemoryAllowance> of_all) : allowance(std::move(of_all)) {}
 
   const std::shared_ptr<MemoryAllowance> allowance;  // All streams share it.
-  std::mutex mutex;                                  // Guards everything below.
-  Piece piece;
-  std::minstd_rand random{std::random_device()()};
+  Mutex mutex;
+  Piece piece GUARDED_BY(mutex);
+  std::minstd_rand random GUARDED_BY(mutex){std::random_device()()};
 
   void add(const LiveData& data, double probability) {
-    std::lock_guard lock(mutex);
+    MutexLock lock(mutex);
     for (const std::string& record : data.records) {
       if (piece.shares.size() >= records_max || piece.text.size() >= flushed_bytes_max) return;
       if (probability < 1 && std::generate_canonical<double, 32>(random) >= probability) continue;
@@ -58,7 +58,7 @@ struct Records {
     }
   }
   Piece take() {
-    std::lock_guard lock(mutex);
+    MutexLock lock(mutex);
     return std::exchange(piece, {});
   }
 };
@@ -114,11 +114,11 @@ struct Flows {
     uint64_t count = 0;
     std::set<std::string> targets;
   };
-  std::mutex mutex;  // Guards everything below.
-  std::map<std::pair<std::string, LiveDataType>, Flow> flows;
+  Mutex mutex;
+  std::map<std::pair<std::string, LiveDataType>, Flow> flows GUARDED_BY(mutex);
 
   void add(const std::string& component, const LiveData& data) {
-    std::lock_guard lock(mutex);
+    MutexLock lock(mutex);
     Flow& flow = flows[{component, data.type}];
     flow.count += data.count;
     flow.targets.insert(data.targets.begin(), data.targets.end());
@@ -126,7 +126,7 @@ struct Flows {
 
   // The JSON of a window, which is over.
   std::string take(Duration window) {
-    std::lock_guard lock(mutex);
+    MutexLock lock(mutex);
     const double seconds = std::chrono::duration<double>(window).count();
     std::string out = "[";
     for (const auto& [key, flow] : std::exchange(flows, {})) {

@@ -3,13 +3,13 @@
 #include <atomic>
 #include <charconv>
 #include <cstdlib>
-#include <mutex>
 #include <sys/sysinfo.h>
 #include <sys/utsname.h>
 
 #include <fmt/format.h>
 
 #include "base/formats/url_credentials.h"
+#include "base/mutex.h"
 #include "base/text.h"
 #include "services/http/http_router.h"
 #include "services/http/zip_archive.h"
@@ -29,11 +29,11 @@ constexpr size_t log_bytes_max = 16 << 20;
 std::atomic<bool> is_collecting = false;
 
 struct CollectedLog {
-  std::mutex mutex;  // Guards everything below.
-  std::string text;
+  Mutex mutex;
+  std::string text GUARDED_BY(mutex);
 
   void add(std::string_view line) {
-    std::lock_guard lock(mutex);
+    MutexLock lock(mutex);
     if (text.size() + line.size() < log_bytes_max) (text += line) += '\n';
   }
 };
@@ -103,7 +103,7 @@ Task<std::string> collect(const SupportBundleParts* parts, Duration duration, St
   zip.add(name("alloy-environment.txt"), environment());
   for (const auto& [path, text] : parts->sources()) zip.add(name("sources/" + path), text);
   {
-    std::lock_guard lock(log->mutex);
+    MutexLock lock(log->mutex);
     if (!log->text.empty()) zip.add(name("alloy-logs.txt"), log->text);
   }
   zip.add(name("pprof/cpu.pprof"), cpu.value_or(""));

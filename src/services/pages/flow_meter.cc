@@ -22,13 +22,13 @@ FlowMeter::FlowMeter(Clock& clock, std::function<void(MetricSink&)> collect)
 void FlowMeter::count() {
   FlowSink sink;
   collect_(sink);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   take(sink.take());
 }
 
 RatesByComponent FlowMeter::measure() {
   count();
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   RatesByComponent rates;
   for (const auto& [id, meters] : meters_)
     for (const Meter& meter : meters) rates[id].push_back(rate_of(meter));
@@ -96,6 +96,7 @@ void FlowMeter::take(FlowsByComponent flows) {
 
 FlowRate FlowMeter::rate_of(const Meter& meter) const {
   const auto rate_over = [&](int64_t steps) {
+    mutex_.assume_held();
     const int64_t first = std::max<int64_t>(0, step_ - steps + 1);
     double counted = 0;
     for (int64_t step = first; step <= step_; ++step)

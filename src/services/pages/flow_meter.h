@@ -7,11 +7,11 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "base/clock.h"
+#include "base/mutex.h"
 #include "services/pages/flow_counts.h"
 
 namespace alloy::pages {
@@ -50,18 +50,18 @@ class FlowMeter {
     History counted{};  // In a ring: step number modulo its size.
   };
 
-  void take(FlowsByComponent flows);
-  void go_to(int64_t step);
-  void book(Meter& meter, double added, Duration now) const;
-  FlowRate rate_of(const Meter& meter) const;
+  void take(FlowsByComponent flows) REQUIRES(mutex_);
+  void go_to(int64_t step) REQUIRES(mutex_);
+  void book(Meter& meter, double added, Duration now) const REQUIRES(mutex_);
+  FlowRate rate_of(const Meter& meter) const REQUIRES(mutex_);
 
   Clock& clock_;
   const std::function<void(MetricSink&)> collect_;
   const SteadyTime started_;
-  std::mutex mutex_;      // Guards everything below.
-  int64_t step_ = 0;      // The present one, since `started_`.
-  Duration last_read_{};  // Since `started_`.
-  std::map<std::string, std::vector<Meter>, std::less<>> meters_;
+  Mutex mutex_;
+  int64_t step_ GUARDED_BY(mutex_) = 0;      // The present one, since `started_`.
+  Duration last_read_ GUARDED_BY(mutex_){};  // Since `started_`.
+  std::map<std::string, std::vector<Meter>, std::less<>> meters_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::pages

@@ -74,9 +74,10 @@ RecentLog::RecentLog(LogSink& sink)
 
 void RecentLog::add(LogLevel level, WallTime time, std::string_view line) {
   LogLine added{time, level, component_of(line), abridged(line, text_bytes_max)};
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto is_of_same = [&](const LogLine& one) { return one.component == added.component; };
   const auto drop = [&](auto place) {
+    mutex_.assume_held();
     bytes_ -= place->text.size();
     lines_.erase(place);
   };
@@ -89,7 +90,7 @@ void RecentLog::add(LogLevel level, WallTime time, std::string_view line) {
 }
 
 std::vector<LogLine> RecentLog::of(std::string_view component) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   std::vector<LogLine> found;
   std::ranges::copy_if(lines_, std::back_inserter(found),
                        [&](const LogLine& line) { return line.component == component; });
@@ -98,7 +99,7 @@ std::vector<LogLine> RecentLog::of(std::string_view component) const {
 
 std::vector<LogLine> RecentLog::problems(WallTime since) const {
   std::map<std::string_view, const LogLine*> last;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const LogLine& line : lines_)
     if (line.level >= LogLevel::warn && line.time >= since) last[line.component] = &line;
   std::vector<LogLine> found;

@@ -4,12 +4,12 @@
 
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/log.h"
+#include "base/mutex.h"
 
 namespace alloy::pages {
 
@@ -33,9 +33,9 @@ class RecentLog {
  private:
   void add(LogLevel level, WallTime time, std::string_view line);
 
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::deque<LogLine> lines_;
-  size_t bytes_ = 0;
+  mutable Mutex mutex_;
+  std::deque<LogLine> lines_ GUARDED_BY(mutex_);
+  size_t bytes_ GUARDED_BY(mutex_) = 0;
   std::shared_ptr<void> listening_;
 };
 

@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <utility>
 
 #include "base/clock.h"
+#include "base/mutex.h"
 
 namespace alloy::pages {
 
@@ -19,7 +19,7 @@ class SharedLook {
   SharedLook(Clock& clock, std::function<Found()> find) : clock_(clock), find_(std::move(find)) {}
 
   std::shared_ptr<const Found> look() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const SteadyTime now = clock_.steady();
     if (last_ == nullptr || now >= stale_at_) {
       last_ = std::make_shared<const Found>(find_());
@@ -31,7 +31,7 @@ class SharedLook {
 
   // Frees what is no longer good: nobody may ever look again.
   void tidy() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (clock_.steady() >= stale_at_) last_ = nullptr;
   }
 
@@ -43,9 +43,9 @@ class SharedLook {
 
   Clock& clock_;
   const std::function<Found()> find_;
-  std::mutex mutex_;  // Guards everything below.
-  std::shared_ptr<const Found> last_;
-  SteadyTime stale_at_{};
+  Mutex mutex_;
+  std::shared_ptr<const Found> last_ GUARDED_BY(mutex_);
+  SteadyTime stale_at_ GUARDED_BY(mutex_){};
 };
 
 }  // namespace alloy::pages

@@ -6,13 +6,13 @@
 #include <cmath>
 #include <cstdlib>
 #include <execinfo.h>
-#include <mutex>
 #include <new>
 #include <unordered_map>
 #include <utility>
 
 #include "base/linux/heap.h"
 #include "base/memory/memory_ceiling.h"
+#include "base/mutex.h"
 #include "services/profiling/pprof_profile.h"
 
 namespace alloy {
@@ -36,8 +36,8 @@ struct Allocation {
 };
 
 struct Table {
-  std::mutex mutex;  // Guards everything below.
-  std::unordered_map<void*, Allocation> live;
+  Mutex mutex;
+  std::unordered_map<void*, Allocation> live GUARDED_BY(mutex);
 };
 
 Table& table() {
@@ -53,14 +53,14 @@ class Filter {
     const uint64_t hash = hash_of(memory);
     return (bits_[hash / 64].load(std::memory_order_relaxed) >> hash % 64 & 1) != 0;
   }
-  // Under the lock of the table, as remove(). False: there are too many with this hash.
-  bool add(void* memory) {
+  // False: there are too many with this hash.
+  bool add(void* memory) REQUIRES(table().mutex) {
     const uint64_t hash = hash_of(memory);
     if (counts_[hash] == UINT8_MAX) return false;
     if (counts_[hash]++ == 0) bits_[hash / 64].fetch_or(uint64_t{1} << hash % 64);
     return true;
   }
-  void remove(void* memory) {
+  void remove(void* memory) REQUIRES(table().mutex) {
     const uint64_t hash = hash_of(memory);
     if (--counts_[hash] == 0) bits_[hash / 64].fetch_and(~(uint64_t{1} << hash % 64));
   }
@@ -71,7 +71,7 @@ class Filter {
   }
 
   std::array<std::atomic<uint64_t>, 1 << 10> bits_{};
-  std::array<uint8_t, 1 << 16> counts_{};
+  std::array<uint8_t, 1 << 16> counts_ GUARDED_BY(table().mutex){};
 };
 constinit Filter filter;
 
@@ -109,7 +109,7 @@ int64_t next_distance(ThreadState& state) {
   Allocation allocation{.bytes = bytes, .weight = size_class.weight};
   allocation.depth = ::backtrace(allocation.stack.data(), heap_frames_max);
   {
-    std::lock_guard lock(table().mutex);
+    MutexLock lock(table().mutex);
     void* const before = std::exchange(size_class.last_sample, memory);
     const bool is_buffer =
         bytes >= buffer_bytes_min && before != nullptr && !table().live.contains(before);
@@ -125,7 +125,7 @@ int64_t next_distance(ThreadState& state) {
   if (state.is_sampling) return;
   state.is_sampling = true;
   {
-    std::lock_guard lock(table().mutex);
+    MutexLock lock(table().mutex);
     if (table().live.erase(memory) > 0) filter.remove(memory);
   }
   state.is_sampling = false;
@@ -138,7 +138,7 @@ std::string heap_profile() {
   std::vector<Allocation> live;
   {
     state.is_sampling = true;
-    std::lock_guard lock(table().mutex);
+    MutexLock lock(table().mutex);
     for (const auto& [memory, allocation] : table().live) live.push_back(allocation);
     state.is_sampling = false;
   }

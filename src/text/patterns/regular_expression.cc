@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <charconv>
 #include <map>
-#include <mutex>
 
 #include <re2/re2.h>
 
 #include "base/formats/matchable_text.h"
+#include "base/mutex.h"
 #include "text/patterns/compile_pattern.h"
 #include "text/patterns/search_expression.h"
 
@@ -32,14 +32,14 @@ class ExpressionsInUse {
   }
 
   std::shared_ptr<const re2::RE2> find(const std::string& source) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const auto found = known_.find(source);
     return found == known_.end() ? nullptr : found->second.lock();
   }
 
   // Expressions that nobody uses any more are removed when the table has doubled in size.
   void add(const std::string& source, const std::shared_ptr<const re2::RE2>& expression) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     known_[source] = expression;
     if (known_.size() < size_checked_) return;
     std::erase_if(known_, [](const auto& entry) { return entry.second.expired(); });
@@ -47,9 +47,9 @@ class ExpressionsInUse {
   }
 
  private:
-  std::mutex mutex_;  // Guards everything below.
-  std::map<std::string, std::weak_ptr<const re2::RE2>> known_;
-  size_t size_checked_ = 64;
+  Mutex mutex_;
+  std::map<std::string, std::weak_ptr<const re2::RE2>> known_ GUARDED_BY(mutex_);
+  size_t size_checked_ GUARDED_BY(mutex_) = 64;
 };
 
 // The number that a group's name spells; -1 if it is a name.

@@ -2,10 +2,10 @@
 // last ones are remembered.
 #include <algorithm>
 #include <list>
-#include <mutex>
 #include <optional>
 #include <utility>
 
+#include "base/mutex.h"
 #include "base/system/thread_time.h"
 #include "text/patterns/search_expression.h"
 #include "text/template/growth.h"
@@ -19,11 +19,14 @@ constexpr size_t remembered_max = 64;
 thread_local Duration unpaid_compiling_time{};
 
 std::optional<SearchExpression> compiled(const std::string& source, Failure& failure) {
-  static std::mutex mutex;
-  static std::list<SearchExpression> remembered;
+  struct RememberedExpressions {
+    Mutex mutex;
+    std::list<SearchExpression> all GUARDED_BY(mutex);
+  };
+  static RememberedExpressions remembered;
   {
-    const std::lock_guard lock(mutex);
-    for (const SearchExpression& known : remembered) {
+    const MutexLock lock(remembered.mutex);
+    for (const SearchExpression& known : remembered.all) {
       if (known.source() == source) return known;
     }
   }
@@ -34,9 +37,9 @@ std::optional<SearchExpression> compiled(const std::string& source, Failure& fai
     failure(made.error().message());
     return std::nullopt;
   }
-  const std::lock_guard lock(mutex);
-  remembered.push_front(*made);
-  if (remembered.size() > remembered_max) remembered.pop_back();
+  const MutexLock lock(remembered.mutex);
+  remembered.all.push_front(*made);
+  if (remembered.all.size() > remembered_max) remembered.all.pop_back();
   return *made;
 }
 

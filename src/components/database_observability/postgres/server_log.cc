@@ -61,12 +61,12 @@ std::optional<LogLine> read_log_line(std::string_view line, const TimeZone& zone
 }
 
 void ServerLog::configure(bool tells_errors) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   tells_errors_ = tells_errors;
 }
 
 void ServerLog::set_time_zone(TimeZonePointer zone) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   zone_ = std::move(zone);
 }
 
@@ -89,7 +89,7 @@ void ServerLog::finish(const Problem& problem, const std::string& statement) {
 }
 
 Result<> ServerLog::receive(const LogBatch& batch) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const LogEntry& entry : batch.entries) {
     const auto line = read_log_line(entry.line, *zone_);
     // The source that reads the file may report old lines as new, so the time in the line counts.
@@ -117,7 +117,7 @@ Result<> ServerLog::receive(const LogBatch& batch) {
 }
 
 void ServerLog::add_metrics(Metrics& out) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   out.gauge("database_observability_logs_processing_enabled",
             "Whether logs processing (error-log capture) is enabled for this database instance.",
             {}, tells_errors_ ? 1 : 0);
@@ -136,7 +136,7 @@ void ServerLog::add_metrics(Metrics& out) const {
 }
 
 std::vector<Entry> ServerLog::take() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return std::exchange(entries_, {});
 }
 

@@ -3,11 +3,11 @@
 #pragma once
 
 #include <map>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "base/mutex.h"
 #include "base/time/time_zone.h"
 #include "components/database_observability/shared/entry.h"
 #include "components/shared/exporter/metrics.h"
@@ -48,18 +48,20 @@ class ServerLog final : public LogsReceiver {
     WallTime time;
   };
 
-  void count(const LogLine& line);
-  void finish(const Problem& problem, const std::string& statement);
+  void count(const LogLine& line) REQUIRES(mutex_);
+  void finish(const Problem& problem, const std::string& statement) REQUIRES(mutex_);
 
   const std::string name_;
-  const WallTime start_;      // Lines that are older belong to an earlier process.
-  mutable std::mutex mutex_;  // Guards everything below.
-  bool tells_errors_ = false;
-  TimeZonePointer zone_ = TimeZone::local();
-  uint64_t unreadable_ = 0;
-  std::map<std::array<std::string, 4>, uint64_t> counts_;  // Database, severity, state, user.
-  std::map<std::string, Problem> open_;  // Errors whose statement is still missing, by process.
-  std::vector<Entry> entries_;
+  const WallTime start_;  // Lines that are older belong to an earlier process.
+  mutable Mutex mutex_;
+  bool tells_errors_ GUARDED_BY(mutex_) = false;
+  TimeZonePointer zone_ GUARDED_BY(mutex_) = TimeZone::local();
+  uint64_t unreadable_ GUARDED_BY(mutex_) = 0;
+  // Database, severity, state, user.
+  std::map<std::array<std::string, 4>, uint64_t> counts_ GUARDED_BY(mutex_);
+  // Errors whose statement is still missing, by process.
+  std::map<std::string, Problem> open_ GUARDED_BY(mutex_);
+  std::vector<Entry> entries_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::database_observability::postgres

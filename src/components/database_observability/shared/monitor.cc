@@ -33,7 +33,7 @@ Task<> Monitor::run(std::shared_ptr<Monitor> self, OnServer on_server, StopToken
     }
     co_await self->watch(on_server, stop);
     {
-      const std::lock_guard lock(self->mutex_);
+      const MutexLock lock(self->mutex_);
       self->metrics_.reset();
     }
     co_await sleep_for(reconnect_interval, stop);
@@ -101,7 +101,7 @@ Task<> Monitor::watch(OnServer on_server, StopToken stop) {
     }
     Findings findings = *std::move(found);
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       metrics_ = std::move(findings.metrics);
     }
     co_await hand_on(std::move(findings.entries), &server, stop);
@@ -156,7 +156,7 @@ Task<> Monitor::hand_on(std::vector<Entry> entries, const Server* server, StopTo
 
 Task<Result<>> Monitor::collect(Scrape scrape, Metrics* out) {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (!metrics_) co_return Result<>();
     out->add(*metrics_);
   }

@@ -3,8 +3,8 @@
 #pragma once
 
 #include <functional>
-#include <mutex>
 
+#include "base/mutex.h"
 #include "component/component.h"
 #include "components/database_observability/shared/cloud_provider.h"
 #include "components/database_observability/shared/collector.h"
@@ -76,8 +76,8 @@ class Monitor : public std::enable_shared_from_this<Monitor> {
   const Logger logger_;
   Counter& dropped_;
   Problems problems_;
-  std::mutex mutex_;                // Guards everything below.
-  std::optional<Metrics> metrics_;  // None while the database can't be reached.
+  Mutex mutex_;
+  std::optional<Metrics> metrics_ GUARDED_BY(mutex_);  // None while the database can't be reached.
 };
 
 }  // namespace alloy::database_observability

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "base/mutex.h"
+
 namespace alloy::database_observability {
 namespace {
 
@@ -26,13 +28,14 @@ std::string path_of(const Watched& database) {
 
 // Finds the database that a request is about. Shared with requests that outlive the component.
 struct Observer::Route {
-  std::mutex mutex;                                               // Guards everything below.
-  std::map<std::string, std::shared_ptr<MetricsSource>> sources;  // The key is the path.
+  Mutex mutex;
+  // The key is the path.
+  std::map<std::string, std::shared_ptr<MetricsSource>> sources GUARDED_BY(mutex);
 
   static Task<net::ServerResponse> answer(std::shared_ptr<Route> self, net::ServerRequest request) {
     std::shared_ptr<MetricsSource> source;
     {
-      const std::lock_guard lock(self->mutex);
+      const MutexLock lock(self->mutex);
       const auto found = self->sources.find(request.path);
       if (found != self->sources.end()) source = found->second;
     }
@@ -59,7 +62,7 @@ Result<> Observer::update(std::vector<Watched> databases, TargetList targets) {
   ++generation_;
   servers_.assign(databases_.size(), std::nullopt);
   {
-    const std::lock_guard lock(route_->mutex);
+    const MutexLock lock(route_->mutex);
     route_->sources.clear();
     for (const Watched& database : databases_)
       route_->sources.emplace("/" + path_of(database),

@@ -26,14 +26,14 @@ DiscoveryContext make_context(const Options& options, Summaries& summaries) {
 }  // namespace
 
 void TargetSink::update(std::vector<TargetGroup> groups) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   const bool changed = std::exchange(is_beginning_, false) ? groups_.replace(std::move(groups))
                                                            : groups_.update(std::move(groups));
   if (changed) changed_.notify();
 }
 
 void TargetSink::replace(std::vector<TargetGroup> groups) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   const bool is_first = std::exchange(is_beginning_, false);
   if (is_first && is_hasty_) has_first_list_ = true;
   // That there is nobody is news at first, too.
@@ -42,7 +42,7 @@ void TargetSink::replace(std::vector<TargetGroup> groups) {
 
 void TargetSink::report(Result<> result) {
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (result && !problem_) return;
     problem_ = result ? std::nullopt : std::optional(std::move(result).error());
   }
@@ -50,17 +50,17 @@ void TargetSink::report(Result<> result) {
 }
 
 void TargetSink::begin() {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   is_beginning_ = true;
 }
 
 std::vector<Target> TargetSink::list() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return groups_.list();
 }
 
 std::optional<Error> TargetSink::problem() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return problem_;
 }
 

@@ -11,10 +11,10 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 
+#include "base/mutex.h"
 #include "component/component.h"
 #include "components/discovery/shared/summary.h"
 #include "components/shared/target_groups.h"
@@ -45,24 +45,24 @@ class TargetSink {
   Event& changed() { return changed_; }
   // The first complete list is to be published at once: no more news can follow soon.
   void hasten() {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     is_hasty_ = true;
   }
   // Returns whether there has been a first list since the last call.
   bool take_first_list() {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     return std::exchange(has_first_list_, false);
   }
   std::vector<Target> list() const;
   std::optional<Error> problem() const;
 
  private:
-  mutable std::mutex mutex_;  // Guards the members up to `changed_`.
-  TargetGroups groups_;
-  bool is_beginning_ = true;
-  bool is_hasty_ = false;
-  bool has_first_list_ = false;
-  std::optional<Error> problem_;
+  mutable Mutex mutex_;
+  TargetGroups groups_ GUARDED_BY(mutex_);
+  bool is_beginning_ GUARDED_BY(mutex_) = true;
+  bool is_hasty_ GUARDED_BY(mutex_) = false;
+  bool has_first_list_ GUARDED_BY(mutex_) = false;
+  std::optional<Error> problem_ GUARDED_BY(mutex_);
   Event changed_;
 };
 

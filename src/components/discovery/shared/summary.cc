@@ -38,14 +38,14 @@ Summary& Summaries::get(const std::string& name, std::string_view help) {
 }
 
 void Summary::add(const MetricLabels& labels) {
-  std::lock_guard lock(state_->mutex);
+  MutexLock lock(state_->mutex);
   state_->series[labels];
 }
 
 void Summary::observe(Duration duration, const MetricLabels& labels) {
   const double seconds = std::chrono::duration<double>(duration).count();
   const SteadyTime now = clock_.steady();
-  std::lock_guard lock(state_->mutex);
+  MutexLock lock(state_->mutex);
   Series& series = state_->series[labels];
   series.sum += seconds;
   ++series.count;
@@ -54,7 +54,7 @@ void Summary::observe(Duration duration, const MetricLabels& labels) {
 }
 
 void Summary::collect(State& state, SteadyTime now, MetricFamilies& out) {
-  std::lock_guard lock(state.mutex);
+  MutexLock lock(state.mutex);
   if (state.series.empty()) return;
   MetricFamily& family = out[state.name];
   family.name = state.name;

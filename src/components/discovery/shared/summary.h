@@ -5,12 +5,12 @@
 #include <deque>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 
 #include "base/clock.h"
 #include "base/metrics.h"
+#include "base/mutex.h"
 
 namespace alloy::discovery {
 
@@ -33,8 +33,8 @@ class Summary {
   struct State {
     std::string name;
     std::string help;
-    std::mutex mutex;  // Guards everything below.
-    std::map<MetricLabels, Series> series;
+    Mutex mutex;
+    std::map<MetricLabels, Series> series GUARDED_BY(mutex);
   };
   static void collect(State& state, SteadyTime now, MetricFamilies& out);
 

@@ -13,7 +13,7 @@ constexpr size_t applications_max = 1000;
 }  // namespace
 
 void RateLimits::configure(const RateLimitArguments& arguments) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (arguments_ == arguments && common_.filled_at != SteadyTime()) return;
   arguments_ = arguments;
   // The bucket is filled as in Grafana Alloy: as if one second had passed for each token per
@@ -34,7 +34,7 @@ bool RateLimits::take(Bucket& bucket) const {
 }
 
 bool RateLimits::allows_any() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (!arguments_.enabled || arguments_.strategy != RateStrategy::global) return true;
   return take(common_);
 }
@@ -43,13 +43,14 @@ bool RateLimits::allows_any() {
 void RateLimits::forget_full() {
   const SteadyTime now = clock_.steady();
   std::erase_if(applications_, [&](const auto& known) {
+    mutex_.assume_held();
     const double passed = std::chrono::duration<double>(now - known.second.filled_at).count();
     return known.second.tokens + passed * arguments_.rate >= arguments_.burst_size;
   });
 }
 
 bool RateLimits::allows(const std::string& application, const std::string& environment) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (!arguments_.enabled || arguments_.strategy != RateStrategy::per_app) return true;
   Application key(abridged(application), abridged(environment));
   if (!applications_.contains(key) && applications_.size() >= applications_max) {

@@ -2,11 +2,11 @@
 #pragma once
 
 #include <map>
-#include <mutex>
 #include <string>
 
 #include "base/clock.h"
 #include "base/metrics.h"
+#include "base/mutex.h"
 #include "components/faro/receiver/arguments.h"
 #include "components/shared/counted_names.h"
 
@@ -29,16 +29,16 @@ class RateLimits {
     double tokens = 0;
     SteadyTime filled_at;
   };
-  bool take(Bucket& bucket) const;
-  void forget_full();
+  bool take(Bucket& bucket) const REQUIRES(mutex_);
+  void forget_full() REQUIRES(mutex_);
 
   Clock& clock_;
   MetricRegistry& metrics_;
   CountedNames<Application> counted_{{"(others)", ""}};
-  std::mutex mutex_;  // Guards everything below.
-  RateLimitArguments arguments_;
-  Bucket common_;
-  std::map<Application, Bucket> applications_;
+  Mutex mutex_;
+  RateLimitArguments arguments_ GUARDED_BY(mutex_);
+  Bucket common_ GUARDED_BY(mutex_);
+  std::map<Application, Bucket> applications_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::faro::receiver

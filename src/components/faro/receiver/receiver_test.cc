@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "component/testing/component_harness.h"
 #include "components/faro/receiver/rate_limits.h"
 #include "net/http/client/http_client.h"
@@ -19,14 +20,18 @@ namespace {
 struct Lines final : LogsReceiver {
   explicit Lines(SeriesStore& series) : store(series) {}
   Result<> receive(const LogBatch& batch) override {
-    const std::lock_guard lock(mutex);
+    const MutexLock lock(mutex);
     for (const LogEntry& entry : batch.entries)
       lines.push_back(store.describe(*entry.labels) + " " + std::string(entry.line));
     return {};
   }
+  std::vector<std::string> all() {
+    const MutexLock lock(mutex);
+    return lines;
+  }
   SeriesStore& store;
-  std::mutex mutex;  // Guards everything below.
-  std::vector<std::string> lines;
+  Mutex mutex;
+  std::vector<std::string> lines GUARDED_BY(mutex);
 };
 
 struct Traces final : Receiver<otlp::Batch> {
@@ -93,7 +98,7 @@ TEST_CASE_FIXTURE(Fixture, "logs become lines with labels from fields, traces go
     "traces": {"resourceSpans": [{"scopeSpans": [{"spans": [{"name": "GET"}]}]}]}})");
   CHECK(answer.status == 202);
   CHECK(answer.body == "ok");
-  CHECK(lines->lines ==
+  CHECK(lines->all() ==
         std::vector<std::string>{R"({app_name="shop", kind="log", source="faro"} )"
                                  R"(timestamp="2024-05-06 07:08:09 +0000 UTC" kind=log )"
                                  R"(message="hello you" app_name=shop browser_mobile=false)"});
@@ -129,7 +134,7 @@ TEST_CASE_FIXTURE(Fixture, "a page is told to retry what the next component has 
   CHECK(send("POST", R"({"logs": [{"message": "m"}],
     "traces": {"resourceSpans": [{"scopeSpans": [{"spans": [{"name": "GET"}]}]}]}})")
             .status == 503);
-  CHECK(lines->lines.empty());
+  CHECK(lines->all().empty());
 }
 
 TEST_CASE_FIXTURE(Fixture, "attributes that are no texts become texts") {
@@ -137,9 +142,9 @@ TEST_CASE_FIXTURE(Fixture, "attributes that are no texts become texts") {
   CHECK(send("POST", R"({"meta": {"user": {"id": 7}},
     "events": [{"name": "n", "attributes": {"count": 3, "list": [1, true]}}]})")
             .status == 202);
-  REQUIRE(lines->lines.size() == 1);
-  CHECK(lines->lines[0].contains("event_data_count=3 event_data_list=[1,true]"));
-  CHECK(lines->lines[0].contains("user_id=7"));
+  REQUIRE(lines->all().size() == 1);
+  CHECK(lines->all()[0].contains("event_data_count=3 event_data_list=[1,true]"));
+  CHECK(lines->all()[0].contains("user_id=7"));
 }
 
 TEST_CASE_FIXTURE(Fixture, "only pages of the origins may read the answer") {

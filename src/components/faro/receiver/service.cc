@@ -128,7 +128,7 @@ void Service::configure(const Arguments& arguments, std::shared_ptr<SourceMaps> 
   logs_.set_receivers(arguments.output.logs);
   traces_.set_receivers(arguments.output.traces);
   auto next = std::make_shared<const Settings>(arguments, std::move(source_maps));
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   settings_ = std::move(next);
 }
 
@@ -138,7 +138,7 @@ void Service::close() {
 }
 
 Service::SettingsPointer Service::settings() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return settings_;
 }
 

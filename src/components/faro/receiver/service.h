@@ -3,9 +3,9 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <string>
 
+#include "base/mutex.h"
 #include "component/component.h"
 #include "components/faro/receiver/arguments.h"
 #include "components/faro/receiver/rate_limits.h"
@@ -58,8 +58,8 @@ class Service {
   Counter& measurements_total_;
   Counter& exceptions_total_;
   Counter& events_total_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  SettingsPointer settings_;
+  mutable Mutex mutex_;
+  SettingsPointer settings_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::faro::receiver

@@ -214,7 +214,7 @@ void SourceMaps::count_cached(const std::string& key, int change) {
 }
 
 void SourceMaps::tidy() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (auto each = entries_.begin(); each != entries_.end();)
     each = is_expired(each->second) ? forget(each) : std::next(each);
 }
@@ -227,7 +227,7 @@ SourceMaps::Entries::iterator SourceMaps::forget(Entries::iterator known) {
   return entries_.erase(known);
 }
 
-// With the lock: what was used least recently goes.
+// What was used least recently goes.
 void SourceMaps::make_room(size_t bytes) {
   while (entries_.size() >= entries_max || kept_bytes_ + bytes > options_.kept_bytes_max) {
     auto oldest = entries_.end();
@@ -264,7 +264,7 @@ Task<SourceMaps::SourceMapPointer> SourceMaps::get(std::string script, std::stri
   while (true) {
     const auto ready = std::make_shared<Event>();
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       const auto known = entries_.find(key);
       if (known != entries_.end() && is_expired(known->second)) forget(known);
       if (!entries_.contains(key)) {
@@ -283,7 +283,7 @@ Task<SourceMaps::SourceMapPointer> SourceMaps::get(std::string script, std::stri
     if (co_await ready->wait(stop) == Wake::stopped) co_return nullptr;
   }
   const SourceMapPointer map = co_await load_and_read(script, release, stop);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   Entry& entry = entries_[key];
   for (const auto& waiting : std::exchange(entry.waiting, {})) waiting->notify();
   // Whose page was closed meanwhile has learnt nothing about the source map.

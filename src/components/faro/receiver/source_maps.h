@@ -4,7 +4,6 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <span>
 #include <string>
 #include <vector>
@@ -13,6 +12,7 @@
 #include "base/executor.h"
 #include "base/log.h"
 #include "base/metrics.h"
+#include "base/mutex.h"
 #include "components/faro/receiver/arguments.h"
 #include "components/faro/receiver/source_map.h"
 #include "components/shared/counted_names.h"
@@ -72,17 +72,17 @@ class SourceMaps {
   Task<Result<std::string>> fetch(std::string url, Chooser chooser, StopToken stop);
   Task<std::optional<std::string>> read(std::string path, std::string script);
   bool is_expired(const Entry& entry) const;
-  Entries::iterator forget(Entries::iterator known);
+  Entries::iterator forget(Entries::iterator known) REQUIRES(mutex_);
   // For one more of this size.
-  void make_room(size_t bytes);
+  void make_room(size_t bytes) REQUIRES(mutex_);
   void count_cached(const std::string& key, int change);
   std::string origin_of(std::string_view url);  // As metrics have it.
 
   const Options options_;
   CountedNames<std::string> origins_{"(others)"};
-  std::mutex mutex_;  // Guards everything below.
-  Entries entries_;
-  size_t kept_bytes_ = 0;  // The size of their source maps.
+  Mutex mutex_;
+  Entries entries_ GUARDED_BY(mutex_);
+  size_t kept_bytes_ GUARDED_BY(mutex_) = 0;  // The size of their source maps.
 };
 
 // Returns the URL in the last source map comment of a script, or "".

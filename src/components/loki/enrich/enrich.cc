@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <unordered_map>
 
+#include "base/mutex.h"
 #include "component/component.h"
 #include "components/loki/shared/lines_relay.h"
 #include "components/shared/cache_sweeps.h"
@@ -105,11 +106,11 @@ class Receiver final : public LinesRelay {
 
   void configure(Arguments arguments) {
     set_next({arguments.forward_to});
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     enrichment_ = std::make_shared<Enrichment>(store_, std::move(arguments));
   }
   void forget() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     enrichment_ = std::make_shared<Enrichment>(store_, enrichment_->arguments());
   }
 
@@ -119,7 +120,7 @@ class Receiver final : public LinesRelay {
     std::vector<LogEntry> entries(batch.entries.begin(), batch.entries.end());
     std::shared_ptr<Enrichment> used;  // Keeps the labels until the batch is through.
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       if (enrichment_->is_large()) {
         enrichment_ = std::make_shared<Enrichment>(store_, enrichment_->arguments());
       }
@@ -139,8 +140,8 @@ class Receiver final : public LinesRelay {
   }
 
   SeriesStore& store_;
-  std::mutex mutex_;  // Guards everything below.
-  std::shared_ptr<Enrichment> enrichment_;
+  Mutex mutex_;
+  std::shared_ptr<Enrichment> enrichment_ GUARDED_BY(mutex_);
 };
 
 class Enrich final : public ComponentWith<Arguments, Exports> {

@@ -37,7 +37,7 @@ Processor::~Processor() = default;
 void Processor::configure(std::unique_ptr<Pipeline> pipeline, outgoing::LineRoute::Next next) {
   const auto install = [&] {
     if (pipeline == nullptr) return;
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (installed_ != nullptr) {
       pipeline->take_over(*installed_->pipeline);
       // The processor keeps the lines that are refused now, and offers them again.
@@ -53,7 +53,7 @@ void Processor::configure(std::unique_ptr<Pipeline> pipeline, outgoing::LineRout
 bool Processor::send_held() {
   bool had_lines = false;
   deferred_.run([&] {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     had_lines = installed_ != nullptr && !is_closed() && installed_->pipeline->deadline();
     if (auto refused = had_lines ? flush_all(*installed_) : nullptr) remember(std::move(refused));
     if (had_lines) announced_flush_.reset();
@@ -63,8 +63,9 @@ bool Processor::send_held() {
 
 void Processor::give_back() {
   // The stages may work for long, and the other caches mustn't wait for them.
-  const std::unique_lock lock(mutex_, std::try_to_lock);
-  if (lock && installed_ != nullptr) installed_->free.clear();
+  if (!mutex_.try_lock()) return;
+  const MutexLock lock(mutex_, std::adopt_lock);
+  if (installed_ != nullptr) installed_->free.clear();
 }
 
 std::unique_ptr<Run> Processor::take_run(Installed& installed) {
@@ -78,7 +79,7 @@ Result<> Processor::process(const LogBatch& batch) {
   if (batch.delivery != nullptr) {
     std::unique_ptr<Refused> refused;
     {
-      const std::lock_guard lock(refused_mutex_);
+      const MutexLock lock(refused_mutex_);
       const auto found = refused_.find(batch.delivery.get());
       if (found != refused_.end()) {
         refused = std::move(found->second);
@@ -94,14 +95,14 @@ Result<> Processor::process(const LogBatch& batch) {
   }
   // Lines that a stage has let go by itself are older than this batch.
   if (auto sent = send_refused_flushes(); !sent && sent.error().kind() == ErrorKind::full) {
-    const std::lock_guard lock(refused_mutex_);
+    const MutexLock lock(refused_mutex_);
     flushes_from_ = clock_.steady() + refusal_echo;
     return sent;
   }
   std::unique_ptr<Run> run;
   std::shared_ptr<Installed> installed;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     installed = installed_;
     if (installed->pipeline->is_full()) {
       return fail(name() + " holds back as many lines as it may", ErrorKind::full);
@@ -118,7 +119,7 @@ Result<> Processor::process(const LogBatch& batch) {
   auto result = send(*run, batch);
   run->delivery = nullptr;
   run->released.clear();
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   installed->free.push_back(std::move(run));
   return result;
 }
@@ -167,7 +168,7 @@ Result<> Processor::send_again(Refused& refused) {
 }
 
 void Processor::remember(std::unique_ptr<Refused> refused) {
-  const std::lock_guard lock(refused_mutex_);
+  const MutexLock lock(refused_mutex_);
   if (refused->of_batch == nullptr) {
     refused_flushes_.push_back(std::move(refused));
     return;
@@ -190,21 +191,21 @@ void Processor::forget_abandoned() {
 }
 
 Result<> Processor::send_refused_flushes() {
-  const std::lock_guard lock(refused_mutex_);
+  const MutexLock lock(refused_mutex_);
   for (; !refused_flushes_.empty(); refused_flushes_.erase(refused_flushes_.begin()))
     TRY(send_again(*refused_flushes_.front()));
   return {};
 }
 
 Result<> Processor::release_due() {
-  if (const std::lock_guard lock(refused_mutex_); clock_.steady() < flushes_from_)
+  if (const MutexLock lock(refused_mutex_); clock_.steady() < flushes_from_)
     return fail("the receivers are full", ErrorKind::full);
   Result<> result = send_refused_flushes();
   if (!result) return result;
   std::unique_ptr<Run> run;
   std::shared_ptr<Installed> installed;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (installed_ == nullptr || is_closed()) return {};
     installed = installed_;
     run = take_run(*installed);
@@ -219,17 +220,17 @@ Result<> Processor::release_due() {
     if (!result) remember(keep(out, nullptr));
   }
   run->released.clear();
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   installed->free.push_back(std::move(run));
   return result;
 }
 
 std::optional<SteadyTime> Processor::next_flush() {
   {
-    const std::lock_guard lock(refused_mutex_);
+    const MutexLock lock(refused_mutex_);
     if (!refused_flushes_.empty()) return clock_.steady();
   }
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (installed_ == nullptr || is_closed()) return std::nullopt;
   const auto next = installed_->pipeline->deadline();
   if (!next) return std::nullopt;
@@ -251,7 +252,7 @@ uint64_t Processor::close() {
   ExportedReceiver::close();
   uint64_t lost = 0;
   {
-    const std::lock_guard lock(refused_mutex_);
+    const MutexLock lock(refused_mutex_);
     for (const auto& [delivery, refused] : refused_) refused->delivery->fail();
     refused_.clear();
     for (const auto& refused : refused_flushes_) {
@@ -263,7 +264,7 @@ uint64_t Processor::close() {
     }
     refused_flushes_.clear();
   }
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   const auto refused = installed_ == nullptr ? nullptr : flush_all(*installed_);
   lock.unlock();
   // Sources that wait for the delivery read refused lines again.
@@ -277,7 +278,7 @@ uint64_t Processor::close() {
 }
 
 std::vector<StageCounts> Processor::counts() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return installed_ == nullptr ? std::vector<StageCounts>() : installed_->pipeline->counts();
 }
 

@@ -3,12 +3,12 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/linux/crash_note.h"
+#include "base/mutex.h"
 #include "components/loki/process/pipeline.h"
 #include "components/loki/shared/lines_relay.h"
 #include "components/loki/shared/live_logs.h"
@@ -66,14 +66,14 @@ class Processor final : public LinesRelay {
   Result<> process(const LogBatch& batch);
   Result<> release_due();
   Result<> send_refused_flushes();
-  std::unique_ptr<Run> take_run(Installed& installed);
+  std::unique_ptr<Run> take_run(Installed& installed) REQUIRES(mutex_);
   Result<> send(Run& run, const LogBatch& batch);
   Result<> send_again(Refused& refused);
   std::unique_ptr<Refused> keep(const LogBatch& batch, DeliveryPointer of_batch);
   void remember(std::unique_ptr<Refused> refused);
-  void forget_abandoned();
+  void forget_abandoned() REQUIRES(refused_mutex_);
   // Passes on everything that is held back. Returns it if the receivers refuse it.
-  std::unique_ptr<Refused> flush_all(Installed& installed);
+  std::unique_ptr<Refused> flush_all(Installed& installed) REQUIRES(mutex_);
   void show(std::string_view direction, std::span<const LogEntry> entries) const;
 
   SeriesStore& store_;
@@ -82,16 +82,16 @@ class Processor final : public LinesRelay {
   DeferredWork deferred_;
   std::function<void()> wake_;
 
-  mutable std::mutex mutex_;  // Guards everything below; held while the pipeline works.
-  std::shared_ptr<Installed> installed_;
-  std::optional<SteadyTime> announced_flush_;
+  mutable Mutex mutex_;  // It is held while the pipeline works.
+  std::shared_ptr<Installed> installed_ GUARDED_BY(mutex_);
+  std::optional<SteadyTime> announced_flush_ GUARDED_BY(mutex_);
 
-  std::mutex refused_mutex_;  // Guards everything below.
+  Mutex refused_mutex_;
   // The key is the incoming delivery.
-  std::map<const Delivery*, std::unique_ptr<Refused>> refused_;
-  size_t refused_many_ = 0;  // When to look for abandoned ones.
-  std::vector<std::unique_ptr<Refused>> refused_flushes_;
-  SteadyTime flushes_from_;
+  std::map<const Delivery*, std::unique_ptr<Refused>> refused_ GUARDED_BY(refused_mutex_);
+  size_t refused_many_ GUARDED_BY(refused_mutex_) = 0;  // When to look for abandoned ones.
+  std::vector<std::unique_ptr<Refused>> refused_flushes_ GUARDED_BY(refused_mutex_);
+  SteadyTime flushes_from_ GUARDED_BY(refused_mutex_);
 };
 
 }  // namespace alloy::loki::process

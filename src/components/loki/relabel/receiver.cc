@@ -23,7 +23,7 @@ Receiver::Receiver(SeriesStore& store, const Options& component)
 void Receiver::configure(RelabelRulesPointer rules, std::vector<LogsReceiverPointer> forward_to,
                          size_t cache_size_max) {
   set_next({std::move(forward_to)});
-  const std::lock_guard lock(cache_.mutex());
+  const MutexLock lock(mutex_);
   cache_size_max_ = cache_size_max;
   if (!rules_ || !(*rules_ == *rules)) {
     rules_ = std::move(rules);
@@ -33,7 +33,7 @@ void Receiver::configure(RelabelRulesPointer rules, std::vector<LogsReceiverPoin
 }
 
 void Receiver::forget_unused() {
-  const std::lock_guard lock(cache_.mutex());
+  const MutexLock lock(mutex_);
   cache_.mark_unused();
   if (in_flight_ == 0) cache_.release_forgotten();
   size_.set(static_cast<double>(cache_.size()));
@@ -42,7 +42,7 @@ void Receiver::forget_unused() {
 Result<> Receiver::take(const LogBatch& batch) {
   std::unique_ptr<Entries> entries;
   {
-    const std::lock_guard lock(cache_.mutex());
+    const MutexLock lock(mutex_);
     if (free_.empty()) {
       entries = std::make_unique<Entries>();
     } else {
@@ -60,7 +60,7 @@ Result<> Receiver::take(const LogBatch& batch) {
     processed_.add(static_cast<double>(batch.entries.size()));
     written_.add(static_cast<double>(entries->size()));
   }
-  const std::lock_guard lock(cache_.mutex());
+  const MutexLock lock(mutex_);
   if (--in_flight_ == 0) cache_.release_forgotten();
   free_.push_back(std::move(entries));
   return result;

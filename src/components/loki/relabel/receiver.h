@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/metrics.h"
+#include "base/mutex.h"
 #include "components/loki/shared/lines_relay.h"
 #include "components/loki/shared/live_logs.h"
 #include "signals/relabel_cache.h"
@@ -27,9 +28,9 @@ class Receiver final : public LinesRelay {
 
   Result<> take(const LogBatch& batch) override;
   bool send_held() override { return false; }
-  void relabel(const LogBatch& batch, Entries& out);
-  void show(const LogBatch& batch);
-  void limit_cache();
+  void relabel(const LogBatch& batch, Entries& out) REQUIRES(mutex_);
+  void show(const LogBatch& batch) REQUIRES(mutex_);
+  void limit_cache() REQUIRES(mutex_);
 
   SeriesStore& store_;
   const LiveLogs live_;
@@ -39,11 +40,12 @@ class Receiver final : public LinesRelay {
   Counter& misses_;
   Gauge& size_;
 
-  RelabelCache cache_;
-  RelabelRulesPointer rules_;  // Guarded by the cache's mutex, as what follows.
-  size_t cache_size_max_ = 0;
-  size_t in_flight_ = 0;  // Batches whose labels must stay valid.
-  std::vector<std::unique_ptr<Entries>> free_;
+  Mutex mutex_;
+  RelabelCache cache_ GUARDED_BY(mutex_);
+  RelabelRulesPointer rules_ GUARDED_BY(mutex_);
+  size_t cache_size_max_ GUARDED_BY(mutex_) = 0;
+  size_t in_flight_ GUARDED_BY(mutex_) = 0;  // Batches whose labels must stay valid.
+  std::vector<std::unique_ptr<Entries>> free_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::loki::relabel

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "component/component.h"
 #include "components/loki/secretfilter/detector.h"
 #include "components/loki/shared/lines_relay.h"
@@ -111,7 +112,7 @@ class Receiver final : public LinesRelay {
 
   void configure(Arguments arguments, std::shared_ptr<const Detector> detector) {
     set_next({arguments.forward_to});
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     detector_ = std::move(detector);
     arguments_ = std::move(arguments);
     const uint64_t percent = arguments_.redact_percent;
@@ -124,7 +125,7 @@ class Receiver final : public LinesRelay {
     LogBatchBuilder processed;
     std::vector<std::string> changes;
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       for (const LogEntry& entry : batch.entries) {
         LogEntry next = entry;
         if (!process(next, processed)) continue;
@@ -139,15 +140,16 @@ class Receiver final : public LinesRelay {
   }
 
   // False: the entry is dropped.
-  bool process(LogEntry& entry, LogBatchBuilder& out) {
+  bool process(LogEntry& entry, LogBatchBuilder& out) REQUIRES(mutex_) {
     if (std::uniform_real_distribution<double>(0, 1)(random_) >= arguments_.rate) {
       metrics_.bypassed.add();
       return true;
     }
     const auto start = std::chrono::steady_clock::now();
     const auto spent = [&] { return std::chrono::steady_clock::now() - start; };
-    const bool is_limited = arguments_.processing_timeout > Duration::zero();
-    const auto is_late = [&] { return is_limited && spent() > arguments_.processing_timeout; };
+    const Duration timeout = arguments_.processing_timeout;
+    const bool is_limited = timeout > Duration::zero();
+    const auto is_late = [&] { return is_limited && spent() > timeout; };
     const auto findings = detector_->find(entry.line, is_late);
     const bool timed_out = is_late();
     metrics_.seconds->fetch_add(std::chrono::duration<double>(spent()).count());
@@ -171,7 +173,8 @@ class Receiver final : public LinesRelay {
     return out.hold(store_.intern(labels.labels()));
   }
 
-  std::string redacted(const LogEntry& entry, const std::vector<Finding>& findings) {
+  std::string redacted(const LogEntry& entry, const std::vector<Finding>& findings)
+      REQUIRES(mutex_) {
     const std::string origin =
         arguments_.origin_label.empty()
             ? std::string()
@@ -209,10 +212,10 @@ class Receiver final : public LinesRelay {
   Metrics metrics_;
   const LiveLogs live_;
   CountedNames<std::string> origins_{"(others)", 10'000};
-  std::mutex mutex_;  // Guards everything below.
-  Arguments arguments_;
-  std::shared_ptr<const Detector> detector_;
-  std::mt19937_64 random_;
+  Mutex mutex_;
+  Arguments arguments_ GUARDED_BY(mutex_);
+  std::shared_ptr<const Detector> detector_ GUARDED_BY(mutex_);
+  std::mt19937_64 random_ GUARDED_BY(mutex_);
 };
 
 class SecretFilter final : public ComponentWith<Arguments, Exports> {

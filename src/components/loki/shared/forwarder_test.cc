@@ -6,6 +6,7 @@
 
 #include <doctest/doctest.h>
 
+#include "base/mutex.h"
 #include "base/testing/wait_until.h"
 
 namespace alloy::loki {
@@ -15,17 +16,17 @@ namespace {
 class Receiver final : public LogsReceiver, public outgoing::LeadsLinesToDestinations {
  public:
   outgoing::OutputIdentity line_destinations() const override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return {{.address = "http://loki", .tenant = tenant_}};
   }
   // The next tenant has an empty queue.
   void change_tenant(std::string tenant) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     tenant_ = std::move(tenant);
     refusals_left = 0;
   }
   Result<> receive(const LogBatch& batch) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     ++calls;
     if (refusals_left > 0) {
       --refusals_left;
@@ -45,14 +46,14 @@ class Receiver final : public LogsReceiver, public outgoing::LeadsLinesToDestina
   void settle(Delivery::Outcome outcome, const Refusal& refusal = {}) {
     std::vector<DeliveryPointer> held;
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       held = std::exchange(held_, {});
     }
     if (outcome == Delivery::Outcome::failed)
       for (const DeliveryPointer& delivery : held) delivery->fail(refusal);
   }
   std::vector<std::string> lines() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return lines_;
   }
   std::atomic<int> calls = 0;
@@ -63,10 +64,10 @@ class Receiver final : public LogsReceiver, public outgoing::LeadsLinesToDestina
   std::atomic<bool> changes_tenant = false;  // A reload follows the next batch at once.
 
  private:
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::string tenant_ = "a";
-  std::vector<std::string> lines_;
-  std::vector<DeliveryPointer> held_;
+  mutable Mutex mutex_;
+  std::string tenant_ GUARDED_BY(mutex_) = "a";
+  std::vector<std::string> lines_ GUARDED_BY(mutex_);
+  std::vector<DeliveryPointer> held_ GUARDED_BY(mutex_);
 };
 
 using Lines = std::vector<std::string>;

@@ -47,12 +47,12 @@ void HttpSource::configure(HttpSourceSettings settings,
                            std::vector<LogsReceiverPointer> forward_to) {
   forwarder_->set_receivers(std::move(forward_to));
   auto next = std::make_shared<const HttpSourceSettings>(std::move(settings));
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   settings_ = std::move(next);
 }
 
 void HttpSource::close() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   is_closed_ = true;
 }
 
@@ -98,7 +98,7 @@ Task<HttpSourceResult> HttpSource::read(const Route& route,
                                         std::shared_ptr<net::ServerRequest> request) {
   HttpSourceSettingsPointer settings;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (is_closed_) co_return HttpSourceResult{.status = 503, .error = "server shutdown"};
     settings = settings_;
   }

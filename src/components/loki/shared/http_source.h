@@ -5,11 +5,11 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/mutex.h"
 #include "component/component.h"
 #include "components/loki/shared/forwarder.h"
 #include "components/shared/own_http_server.h"
@@ -78,9 +78,9 @@ class HttpSource {
   Counter& entries_written_;
   std::vector<Route> routes_;
   const std::shared_ptr<Forwarder> forwarder_;
-  std::mutex mutex_;  // Guards everything below.
-  HttpSourceSettingsPointer settings_;
-  bool is_closed_ = false;
+  Mutex mutex_;
+  HttpSourceSettingsPointer settings_ GUARDED_BY(mutex_);
+  bool is_closed_ GUARDED_BY(mutex_) = false;
 };
 
 // A route that only answers, with this text.

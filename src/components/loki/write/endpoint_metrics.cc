@@ -47,7 +47,7 @@ TenantMetrics::~TenantMetrics() {
 
 // Remembers a series that has to be removed with the tenant.
 void TenantMetrics::note(std::string_view name, const MetricLabels& labels) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   series_.emplace(name, labels);
 }
 
@@ -104,7 +104,7 @@ void TenantMetrics::observe_latency(size_t entries, double seconds_min, double s
 }
 
 std::shared_ptr<TenantMetrics> EndpointMetrics::tenant(std::string_view name) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   auto found = tenants_.find(name);
   if (found == tenants_.end() && tenants_.size() >= tenants_max) {
     name = "(others)";
@@ -119,7 +119,7 @@ std::shared_ptr<TenantMetrics> EndpointMetrics::tenant(std::string_view name) {
 }
 
 void EndpointMetrics::forget_silent() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (tenants_.size() <= tenants_kept) return;
   const SteadyTime oldest = clock_.steady() - silence_max;
   // One that somebody is counting for goes the next time: its series must outlive that.

@@ -3,13 +3,13 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <string>
 #include <utility>
 
 #include "base/clock.h"
 #include "base/metrics.h"
+#include "base/mutex.h"
 
 namespace alloy::loki::write {
 
@@ -37,8 +37,8 @@ class TenantMetrics {
   MetricRegistry& registry_;
   const std::string host_;
   const std::string tenant_;
-  std::mutex mutex_;  // Guards the next one.
-  std::set<std::pair<std::string, MetricLabels>> series_;
+  Mutex mutex_;
+  std::set<std::pair<std::string, MetricLabels>> series_ GUARDED_BY(mutex_);
   Counter& sent_bytes_;
   Counter& sent_entries_;
   Counter& retries_;
@@ -70,8 +70,8 @@ class EndpointMetrics {
   MetricRegistry& registry_;
   Clock& clock_;
   const std::string host_;
-  std::mutex mutex_;  // Guards everything below.
-  std::map<std::string, Known, std::less<>> tenants_;
+  Mutex mutex_;
+  std::map<std::string, Known, std::less<>> tenants_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::loki::write

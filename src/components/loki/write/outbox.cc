@@ -32,12 +32,12 @@ std::unique_ptr<outgoing::OpenRequest> Outbox::make_request(queue::OpenBatch::Op
 }
 
 void Outbox::set_members(std::vector<Member> members) {
-  const std::lock_guard lock(mutex());
+  const MutexLock lock(mutex_);
   members_ = std::move(members);
 }
 
 bool Outbox::is_full(Admit admit) const {
-  const std::lock_guard lock(mutex());
+  const MutexLock lock(mutex_);
   const bool has_capacity = settings_.capacity_bytes > 0 && admit != Admit::beyond_size;
   uint64_t pending_max = has_capacity ? settings_.capacity_bytes : UINT64_MAX;
   const uint64_t memory_max = log()->limits().memory_bytes_max / 2;
@@ -51,6 +51,7 @@ bool Outbox::is_full(Admit admit) const {
 void Outbox::receive(const LogBatch& batch) {
   const bool drops = !settings_.drops_for.empty() && is_full();
   take(batch.delivery, [&] {
+    mutex_.assume_held();
     if (settings_.lanes == 0) set_lanes(lane_choice_.lanes(clock().steady()));
     if (drops) {
       drop(batch, "queue_is_full");

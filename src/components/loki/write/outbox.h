@@ -45,30 +45,32 @@ class Outbox final : public outgoing::Outbox {
   const EncodingSettings& settings() const { return settings_; }
   // Returns the number of remembered label sets.
   size_t label_sets() const {
-    const std::lock_guard lock(mutex());
+    const MutexLock lock(mutex_);
     return streams_.size();
   }
 
  private:
   std::unique_ptr<outgoing::OpenRequest> make_request(queue::OpenBatch::Options options) override;
-  void sweep() override;
-  PushRequest& request_of(const Stream& stream);
-  LaneChoice::Backlog backlog() const;
-  void group(const LogBatch& batch);
-  void write(const LogBatch& batch, Stream& stream, int64_t read_at_us);
-  bool write(PushRequest& request, Stream& stream, const LogEntry& entry, int64_t read_at_us);
-  void refuse(const LogBatch& batch, Stream& stream);
-  void drop(const LogBatch& batch, std::string_view reason);
-  void count_dropped(const Stream& stream, std::string_view reason, const LogEntry& entry);
+  void sweep() override REQUIRES(mutex_);
+  PushRequest& request_of(const Stream& stream) REQUIRES(mutex_);
+  LaneChoice::Backlog backlog() const REQUIRES(mutex_);
+  void group(const LogBatch& batch) REQUIRES(mutex_);
+  void write(const LogBatch& batch, Stream& stream, int64_t read_at_us) REQUIRES(mutex_);
+  bool write(PushRequest& request, Stream& stream, const LogEntry& entry, int64_t read_at_us)
+      REQUIRES(mutex_);
+  void refuse(const LogBatch& batch, Stream& stream) REQUIRES(mutex_);
+  void drop(const LogBatch& batch, std::string_view reason) REQUIRES(mutex_);
+  void count_dropped(const Stream& stream, std::string_view reason, const LogEntry& entry)
+      REQUIRES(mutex_);
 
   const EncodingSettings settings_;
-  std::vector<Member> members_;  // Guarded by the mutex, as the following.
-  Streams streams_;
-  LaneChoice lane_choice_;
+  std::vector<Member> members_ GUARDED_BY(mutex_);
+  Streams streams_ GUARDED_BY(mutex_);
+  LaneChoice lane_choice_ GUARDED_BY(mutex_);
   // Scratch of a batch: its streams, and the next entry of the same stream.
-  uint64_t batch_number_ = 0;
-  std::vector<Stream*> streams_of_batch_;
-  std::vector<uint32_t> next_;
+  uint64_t batch_number_ GUARDED_BY(mutex_) = 0;
+  std::vector<Stream*> streams_of_batch_ GUARDED_BY(mutex_);
+  std::vector<uint32_t> next_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::loki::write

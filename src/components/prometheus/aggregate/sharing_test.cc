@@ -4,6 +4,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "components/prometheus/shared/testing/sample_text.h"
 #include "services/cluster/cluster_calls.h"
 #include "services/cluster/cluster_service.h"
@@ -26,24 +27,24 @@ constexpr std::string_view sharing_config = R"(
 constexpr std::string_view sharing_rule = "rule {\nmatch = \"c_total\"\nby = [\"job\"]\n}";
 
 struct AggregateNetwork {
-  std::mutex mutex;  // Guards everything below, also while a node takes a message.
-  std::multimap<std::pair<std::string, std::string>, ClusterCalls::Take> takers;
-  std::map<std::string, cluster::Ring> rings;  // Each node has its own view.
-  std::map<std::string, cluster::Losses> losses;
-  std::set<std::string> unreachable;
-  std::set<std::string> mute;      // These can be called, but can't call.
-  std::set<std::string> stranded;  // These have failed to join.
-  bool loses_answers = false;
+  Mutex mutex;  // It is also held while a node takes a message.
+  std::multimap<std::pair<std::string, std::string>, ClusterCalls::Take> takers GUARDED_BY(mutex);
+  std::map<std::string, cluster::Ring> rings GUARDED_BY(mutex);  // Each node has its own view.
+  std::map<std::string, cluster::Losses> losses GUARDED_BY(mutex);
+  std::set<std::string> unreachable GUARDED_BY(mutex);
+  std::set<std::string> mute GUARDED_BY(mutex);      // These can be called, but can't call.
+  std::set<std::string> stranded GUARDED_BY(mutex);  // These have failed to join.
+  bool loses_answers GUARDED_BY(mutex) = false;
   // The backend keeps the first value for each time, and none that is older than its last one.
-  std::map<std::string, std::map<int64_t, double>> backend;
-  int refused = 0;
+  std::map<std::string, std::map<int64_t, double>> backend GUARDED_BY(mutex);
+  int refused GUARDED_BY(mutex) = 0;
 };
 
 struct AggregateNode final : Cluster, ClusterCalls {
   struct Writer final : MetricsReceiver {
     Writer(AggregateNetwork& shared, SeriesStore& own_store) : network(shared), store(own_store) {}
     Result<> receive(const MetricBatch& batch) override {
-      const std::lock_guard lock(network.mutex);
+      const MutexLock lock(network.mutex);
       for (const auto& [series, time_ms, value] : batch.samples) {
         auto& points = network.backend[sample_text::name_of(store, *series)];
         if (!points.empty() && points.rbegin()->first >= time_ms) {
@@ -80,7 +81,7 @@ struct AggregateNode final : Cluster, ClusterCalls {
   }
 
   std::shared_ptr<const ClusterView> view() const override {
-    const std::lock_guard lock(network.mutex);
+    const MutexLock lock(network.mutex);
     return std::make_shared<const ClusterView>(ClusterView{
         .ring = network.rings[name],
         .self = name,
@@ -89,15 +90,15 @@ struct AggregateNode final : Cluster, ClusterCalls {
   }
   Subscription subscribe(std::function<void()>) override { return {}; }
   Subscription serve(std::string id, Take take) override {
-    const std::lock_guard lock(network.mutex);
+    const MutexLock lock(network.mutex);
     const auto place = network.takers.emplace(std::pair(name, id), std::move(take));
     return Subscription([this, place] {
-      const std::lock_guard relock(network.mutex);
+      const MutexLock relock(network.mutex);
       network.takers.erase(place);
     });
   }
   Task<Result<>> send(std::string node, std::string id, std::string message) override {
-    const std::lock_guard lock(network.mutex);
+    const MutexLock lock(network.mutex);
     if (network.unreachable.contains(node) || network.unreachable.contains(name) ||
         network.mute.contains(name))
       co_return fail("no route to host");
@@ -128,7 +129,7 @@ struct Fixture {
 
   Duration age() const { return std::chrono::seconds(seconds_passed); }
   void set_members(const std::vector<std::string>& names) {
-    const std::lock_guard lock(network.mutex);
+    const MutexLock lock(network.mutex);
     const cluster::Ring ring(names);
     for (const std::string& name : names) {
       network.rings[name] = ring;
@@ -136,15 +137,15 @@ struct Fixture {
     }
   }
   void set_ring(const std::string& node, const std::vector<std::string>& names) {
-    const std::lock_guard lock(network.mutex);
+    const MutexLock lock(network.mutex);
     network.rings[node] = cluster::Ring(names);
   }
   void set_unreachable(std::set<std::string> names) {
-    const std::lock_guard lock(network.mutex);
+    const MutexLock lock(network.mutex);
     network.unreachable = std::move(names);
   }
   void set_loses_answers(bool loses) {
-    const std::lock_guard lock(network.mutex);
+    const MutexLock lock(network.mutex);
     network.loses_answers = loses;
   }
   static double value_at(size_t second) {
@@ -176,7 +177,7 @@ struct Fixture {
   // Each result must be up to date, and must always have risen as fast as its inputs.
   void check_rates() {
     pass(20);
-    const std::lock_guard lock(network.mutex);
+    const MutexLock lock(network.mutex);
     for (size_t job = 0; job < jobs; ++job) {
       INFO("job ", job);
       const auto& points = network.backend[fmt::format("c_total,job={}", job)];
@@ -192,7 +193,7 @@ struct Fixture {
   }
   void check_totals() {
     check_rates();
-    const std::lock_guard lock(network.mutex);
+    const MutexLock lock(network.mutex);
     CHECK(network.backend.size() == jobs);
     CHECK(network.refused == 0);
     for (const auto& [name, points] : network.backend) {
@@ -273,7 +274,7 @@ TEST_CASE_FIXTURE(Fixture, "what a node with other rules may have sent raw isn't
         nullptr, nullptr, {.reports = {&sample, 1}, .scrape_interval = 1s, .is_shared = true});
     REQUIRE(receiver_of(node.harness)->receive({.samples = {&sample, 1}}));
   }
-  const std::lock_guard lock(network.mutex);
+  const MutexLock lock(network.mutex);
   CHECK(network.backend.at("c_total,job=moved").rbegin()->second == (rule.empty() ? 0 : 1000));
 }
 
@@ -292,18 +293,28 @@ TEST_CASE_FIXTURE(Fixture, "a node that is cut off is silent, and later adds a l
   set_members({"c"});
   pass(100);
   CHECK(nodes.back().harness.health().message.contains("the other nodes are missing"));
-  CHECK(network.backend.size() == jobs);
+  {
+    const MutexLock lock(network.mutex);
+    CHECK(network.backend.size() == jobs);
+  }
   pass(40);
-  CHECK(network.backend.contains("c_total,alloy_node=c,job=0"));
+  {
+    const MutexLock lock(network.mutex);
+    CHECK(network.backend.contains("c_total,alloy_node=c,job=0"));
+  }
   set_unreachable({});
   set_members({"a", "b", "c"});
   check_rates();
+  const MutexLock lock(network.mutex);
   CHECK(network.refused == 0);
 }
 
 TEST_CASE_FIXTURE(Fixture, "of two nodes that lose each other, only one goes on") {
   nodes.pop_back();
-  network.losses.clear();
+  {
+    const MutexLock lock(network.mutex);
+    network.losses.clear();
+  }
   set_members({"a", "b"});
   pass(10);
   set_unreachable({"b"});
@@ -313,6 +324,7 @@ TEST_CASE_FIXTURE(Fixture, "of two nodes that lose each other, only one goes on"
   set_unreachable({});
   set_members({"a", "b"});
   check_rates();
+  const MutexLock lock(network.mutex);
   CHECK(network.refused == 0);
 }
 
@@ -390,7 +402,7 @@ TEST_CASE_FIXTURE(Fixture, "results wait for samples that are held up on a node 
   for (int second = 0; second < 90; ++second, pass(1)) {
     for (size_t pod = 0; pod < 2 * jobs; ++pod)
       scrape(pod % 2 == 0 ? nodes.front() : nodes.back(), pod);
-    const std::lock_guard lock(network.mutex);
+    const MutexLock lock(network.mutex);
     network.mute =
         second >= 10 && second < 60 ? std::set<std::string>{"c"} : std::set<std::string>();
   }
@@ -400,7 +412,7 @@ TEST_CASE_FIXTURE(Fixture, "results wait for samples that are held up on a node 
 
 TEST_CASE_FIXTURE(Fixture, "a node without a disk that fails to join is no second writer") {
   {
-    const std::lock_guard lock(network.mutex);
+    const MutexLock lock(network.mutex);
     network.stranded = {"d"};
   }
   set_members({"d"});
@@ -410,7 +422,7 @@ TEST_CASE_FIXTURE(Fixture, "a node without a disk that fails to join is no secon
 
 TEST_CASE_FIXTURE(Fixture, "of nodes that stop together, none takes itself for the last writer") {
   const auto sent = [this] {
-    const std::lock_guard lock(network.mutex);
+    const MutexLock lock(network.mutex);
     network.rings.clear();
     return std::pair(network.backend, network.refused);
   };
@@ -433,6 +445,7 @@ TEST_CASE_FIXTURE(Fixture, "a node that wakes from a pause doesn't go on with it
   pass(15);  // The others still take it for dead.
   set_members({"a", "b", "c"});
   check_rates();
+  const MutexLock lock(network.mutex);
   CHECK(network.refused == 0);
 }
 

@@ -1,6 +1,6 @@
 // prometheus.echo shows the metrics that it receives in the program's log.
-#include <mutex>
 
+#include "base/mutex.h"
 #include "component/component.h"
 #include "signals/metrics_receiver.h"
 #include "wire/exposition_writer.h"
@@ -30,7 +30,7 @@ class Receiver final : public MetricsReceiver, public CountTolerance {
   Receiver(const SeriesStore& store, Logger logger) : store_(store), logger_(std::move(logger)) {}
 
   void set_format(std::string format) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     format_ = std::move(format);
   }
   Result<> receive(const MetricBatch& batch) override;
@@ -42,8 +42,8 @@ class Receiver final : public MetricsReceiver, public CountTolerance {
   const SeriesStore& store_;
   const Logger logger_;
   Counter samples_;  // It isn't in the registry, because a sender may keep the receiver for longer.
-  std::mutex mutex_;  // Guards everything below.
-  std::string format_;
+  Mutex mutex_;
+  std::string format_ GUARDED_BY(mutex_);
 };
 
 Result<> Receiver::receive(const MetricBatch& batch) {
@@ -51,7 +51,7 @@ Result<> Receiver::receive(const MetricBatch& batch) {
   if (!logger_.is_enabled(LogLevel::info)) return {};
   std::string format;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     format = format_;
   }
   auto style = exposition::Dialect::prometheus;

@@ -1,6 +1,6 @@
 // prometheus.enrich gives metrics the labels of discovered targets that they belong to.
-#include <mutex>
 
+#include "base/mutex.h"
 #include "component/component.h"
 #include "components/prometheus/enrich/target_table.h"
 #include "components/prometheus/shared/mapped_batch.h"
@@ -84,11 +84,11 @@ class Receiver final : public MetricsRelay, public CountTolerance {
     auto table = std::make_shared<const TargetTable>(arguments.targets, arguments.match(),
                                                      arguments.labels_to_copy);
     cache_size_.set(static_cast<double>(table->size()));
-    const std::lock_guard lock(cache_.mutex());
+    const MutexLock lock(mutex_);
     cache_.reset_to([table = std::move(table)](LabelBuilder& labels) { table->enrich(labels); });
   }
   void forget_unused() {
-    const std::lock_guard lock(cache_.mutex());
+    const MutexLock lock(mutex_);
     cache_.mark_unused();
     if (in_flight_ == 0) cache_.release_forgotten();
   }
@@ -99,7 +99,7 @@ class Receiver final : public MetricsRelay, public CountTolerance {
   Result<> take(const MetricBatch& batch) override {
     MappedBatch mapped;
     {
-      const std::lock_guard lock(cache_.mutex());
+      const MutexLock lock(mutex_);
       ++in_flight_;
       mapped.assign(batch, cache_);
     }
@@ -107,14 +107,15 @@ class Receiver final : public MetricsRelay, public CountTolerance {
     enriched.delivery = batch.delivery;
     const RelabelledScope scope = mapped.scope();
     auto result = fanout().receive(enriched);
-    const std::lock_guard lock(cache_.mutex());
+    const MutexLock lock(mutex_);
     if (--in_flight_ == 0) cache_.release_forgotten();
     return result;
   }
 
   Gauge& cache_size_;
-  RelabelCache cache_;    // The result for each series.
-  size_t in_flight_ = 0;  // Batches whose series must stay valid. Guarded by the cache's mutex.
+  Mutex mutex_;
+  RelabelCache cache_ GUARDED_BY(mutex_);    // The result for each series.
+  size_t in_flight_ GUARDED_BY(mutex_) = 0;  // Batches whose series must stay valid.
 };
 
 class Enrich final : public ComponentWith<Arguments, Exports> {

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <snappy.h>
 
+#include "base/mutex.h"
 #include "base/protobuf.h"
 #include "component/testing/component_harness.h"
 #include "components/prometheus/receive_http/content_type.h"
@@ -24,7 +25,7 @@ class Collector final : public MetricsReceiver {
   explicit Collector(SeriesStore& store) : store_(store) {}
 
   Result<> receive(const MetricBatch& batch) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (fails_) return fail("full");
     for (const Sample& sample : batch.samples) {
       lines_.push_back(fmt::format("{} {} {}", store_.describe(*sample.series), sample.value,
@@ -48,19 +49,19 @@ class Collector final : public MetricsReceiver {
     return {};
   }
   std::vector<std::string> take() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return std::exchange(lines_, {});
   }
   void set_failing(bool fails) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     fails_ = fails;
   }
 
  private:
   SeriesStore& store_;
-  std::mutex mutex_;  // Guards everything below.
-  std::vector<std::string> lines_;
-  bool fails_ = false;
+  Mutex mutex_;
+  std::vector<std::string> lines_ GUARDED_BY(mutex_);
+  bool fails_ GUARDED_BY(mutex_) = false;
 };
 
 std::string field(uint32_t number, std::string_view content) {

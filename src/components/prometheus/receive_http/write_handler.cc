@@ -137,7 +137,7 @@ WriteHandler::WriteHandler(SeriesStore& store, MetricRegistry& metrics, Clock& c
 
 void WriteHandler::configure(const Arguments& arguments) {
   fanout_.set_receivers(arguments.forward_to);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   settings_ = {.append_metadata = arguments.append_metadata,
                .type_and_unit_labels = arguments.enable_type_and_unit_labels,
                .accepts_v1 = arguments.accepts(RemoteWriteProtocol::v1),
@@ -146,12 +146,12 @@ void WriteHandler::configure(const Arguments& arguments) {
 
 void WriteHandler::close() {
   fanout_.set_receivers({});
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   closed_ = true;
 }
 
 WriteHandler::Settings WriteHandler::settings() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return settings_;
 }
 

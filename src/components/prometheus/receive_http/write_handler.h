@@ -3,10 +3,10 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/mutex.h"
 #include "components/prometheus/receive_http/arguments.h"
 #include "components/prometheus/receive_http/remembered_types.h"
 #include "components/prometheus/shared/series_keeper.h"
@@ -62,9 +62,9 @@ class WriteHandler {
   SeriesKeeper keeper_;
   RememberedTypes types_;
   MetricsFanout fanout_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  Settings settings_;
-  bool closed_ = false;
+  mutable Mutex mutex_;
+  Settings settings_ GUARDED_BY(mutex_);
+  bool closed_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace alloy::prometheus::receive_http

@@ -26,21 +26,21 @@ Receiver::Receiver(SeriesStore& store, MetricRegistry& metrics, std::string name
 void Receiver::configure(RelabelRulesPointer rules,
                          std::vector<MetricsReceiverPointer> forward_to) {
   fanout().set_receivers(std::move(forward_to));
-  const std::lock_guard lock(cache_.mutex());
+  const MutexLock lock(mutex_);
   rules_ = rules;
   cache_.reset(std::move(rules));
   size_.set(0);
 }
 
 void Receiver::forget_unused() {
-  const std::lock_guard lock(cache_.mutex());
+  const MutexLock lock(mutex_);
   cache_.mark_unused();
   if (in_flight_ == 0) cache_.release_forgotten();
   size_.set(static_cast<double>(cache_.size()));
 }
 
 Receiver::Cardinality Receiver::cardinality() {
-  const std::lock_guard lock(cache_.mutex());
+  const MutexLock lock(mutex_);
   Cardinality result{.counts = cache_.rule_counts(), .series = cache_.size()};
   if (rules_) result.rules = rules_->rules();
   return result;
@@ -51,7 +51,7 @@ bool Receiver::takes_inexact_counts() { return fanout().takes_inexact_counts(); 
 Result<> Receiver::take(const MetricBatch& batch) {
   std::unique_ptr<MappedBatch> relabeled;
   {
-    const std::lock_guard lock(cache_.mutex());
+    const MutexLock lock(mutex_);
     if (free_.empty()) {
       relabeled = std::make_unique<MappedBatch>();
     } else {
@@ -69,7 +69,7 @@ Result<> Receiver::take(const MetricBatch& batch) {
     result = fanout().receive(out);
   }
 
-  const std::lock_guard lock(cache_.mutex());
+  const MutexLock lock(mutex_);
   if (--in_flight_ == 0) cache_.release_forgotten();
   free_.push_back(std::move(relabeled));
   return result;

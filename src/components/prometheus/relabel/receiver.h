@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/metrics.h"
+#include "base/mutex.h"
 #include "components/prometheus/shared/live_metrics.h"
 #include "components/prometheus/shared/mapped_batch.h"
 #include "signals/metrics_receiver.h"
@@ -32,7 +33,7 @@ class Receiver final : public MetricsRelay, public CountTolerance {
 
  private:
   Result<> take(const MetricBatch& batch) override;
-  void relabel(const MetricBatch& batch, MappedBatch& out);
+  void relabel(const MetricBatch& batch, MappedBatch& out) REQUIRES(mutex_);
 
   const LiveMetrics live_;
   Counter& processed_;
@@ -42,11 +43,13 @@ class Receiver final : public MetricsRelay, public CountTolerance {
   Counter& deletes_;
   Gauge& size_;
 
-  RelabelCache cache_;
-  RelabelRulesPointer rules_;     // Guarded by the cache's mutex, as what follows.
-  size_t in_flight_ = 0;          // Batches whose series must stay valid.
-  RelabelCache::Counts counted_;  // The part that the counters already include.
-  std::vector<std::unique_ptr<MappedBatch>> free_;  // One for each thread that is in receive().
+  Mutex mutex_;
+  RelabelCache cache_ GUARDED_BY(mutex_);
+  RelabelRulesPointer rules_ GUARDED_BY(mutex_);
+  size_t in_flight_ GUARDED_BY(mutex_) = 0;          // Batches whose series must stay valid.
+  RelabelCache::Counts counted_ GUARDED_BY(mutex_);  // The part that the counters already include.
+  // One for each thread that is in receive().
+  std::vector<std::unique_ptr<MappedBatch>> free_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::prometheus::relabel

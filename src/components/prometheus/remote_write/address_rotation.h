@@ -1,11 +1,11 @@
 // Spreads requests over all addresses of their host (round_robin_dns).
 #pragma once
 
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "base/executor.h"
+#include "base/mutex.h"
 #include "components/shared/outgoing/http_destination.h"
 
 namespace alloy::prometheus::remote_write {
@@ -23,10 +23,10 @@ class AddressRotation {
 
   const AnyExecutor blocking_;
   Clock& clock_;
-  std::mutex mutex_;  // Guards everything below.
-  std::vector<std::string> addresses_;
-  size_t next_ = 0;
-  SteadyTime looked_up_at_{};
+  Mutex mutex_;
+  std::vector<std::string> addresses_ GUARDED_BY(mutex_);
+  size_t next_ GUARDED_BY(mutex_) = 0;
+  SteadyTime looked_up_at_ GUARDED_BY(mutex_){};
 };
 
 }  // namespace alloy::prometheus::remote_write

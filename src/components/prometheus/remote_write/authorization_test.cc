@@ -7,6 +7,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "base/testing/test_variable.h"
 #include "base/text.h"
 #include "component/testing/component_harness.h"
@@ -68,18 +69,18 @@ class TokenServer {
   }
   std::string url() const { return "http://" + server_->address(); }
   net::Headers headers() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return headers_;
   }
   std::string asked() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return asked_;
   }
 
  private:
   static Task<net::ServerResponse> answer(TokenServer* self, net::ServerRequest request) {
     const auto body = co_await request.body->read_all(1 << 20);
-    const std::lock_guard lock(self->mutex_);
+    const MutexLock lock(self->mutex_);
     self->headers_ = request.headers;
     self->asked_ = fmt::format("{} {} {}", request.method, request.target, body.value_or(""));
     co_return net::ServerResponse{
@@ -91,9 +92,9 @@ class TokenServer {
   TaskGroup tasks_;
   StopSource stop_;
   std::unique_ptr<net::HttpServer> server_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::string asked_;
-  net::Headers headers_;
+  mutable Mutex mutex_;
+  std::string asked_ GUARDED_BY(mutex_);
+  net::Headers headers_ GUARDED_BY(mutex_);
 };
 
 TEST_CASE("requests for AWS are signed") {

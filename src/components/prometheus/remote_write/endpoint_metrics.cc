@@ -24,7 +24,7 @@ FlowMeaning flow_of_kind(std::string_view kind, FlowMeaning flow) {
 void EndpointView::set(std::shared_ptr<Outbox> outbox, std::shared_ptr<outgoing::QueueStore> store,
                        std::string key, QueueArguments queue) {
   const Outbox::Dropped total = dropped();
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   queue_ = queue;
   store_ = std::move(store);
   key_ = std::move(key);
@@ -35,7 +35,7 @@ void EndpointView::set(std::shared_ptr<Outbox> outbox, std::shared_ptr<outgoing:
 }
 
 Outbox::Dropped EndpointView::dropped() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (!outbox_) return before_;
   const Outbox::Dropped now = outbox_->dropped();
   return {
@@ -46,17 +46,17 @@ Outbox::Dropped EndpointView::dropped() const {
 }
 
 queue::Counts EndpointView::pending() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return store_ ? store_->waiting_for(key_).pending : queue::Counts{};
 }
 
 double EndpointView::newest_timestamp_seconds() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return outbox_ ? static_cast<double>(outbox_->newest_timestamp_ms()) / 1000 : 0;
 }
 
 QueueArguments EndpointView::queue() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return queue_;
 }
 
@@ -110,6 +110,7 @@ EndpointMetrics::PerKind EndpointMetrics::make_counters(std::string_view suffix,
 }
 
 std::string EndpointMetrics::own_name(std::string_view suffix) {
+  const MutexLock lock(dropping_);
   return registered_.emplace_back(fmt::format("{}{}", prefix, suffix), labels()).first;
 }
 
@@ -189,7 +190,7 @@ void EndpointMetrics::add_dropped(std::string_view reason, const queue::Counts& 
     if (counts[i] == 0) continue;
     const std::string full = fmt::format("{}{}_dropped_total", prefix, kinds[i]);
     const auto known = std::pair(full, labels(reason));
-    const std::lock_guard lock(dropping_);
+    const MutexLock lock(dropping_);
     if (std::ranges::find(registered_, known) == registered_.end()) registered_.push_back(known);
     registry_
         .counter(full, dropped_help(kinds[i]), flow_of_kind(kinds[i], flow::lost(flow::metrics)),

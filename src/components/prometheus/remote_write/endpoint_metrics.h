@@ -3,10 +3,10 @@
 
 #include <atomic>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "base/metrics.h"
+#include "base/mutex.h"
 #include "components/prometheus/remote_write/arguments.h"
 #include "components/prometheus/remote_write/outbox.h"
 #include "components/shared/outgoing/storage/queue_store.h"
@@ -31,13 +31,14 @@ class EndpointView {
 
  private:
   std::atomic<size_t> shards_ = 1;
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::shared_ptr<Outbox> outbox_;
-  Outbox::Dropped before_;      // From earlier outboxes.
-  Outbox::Dropped at_joining_;  // The count of the current outbox when the endpoint joined it.
-  QueueArguments queue_;
-  std::shared_ptr<outgoing::QueueStore> store_;
-  std::string key_;
+  mutable Mutex mutex_;
+  std::shared_ptr<Outbox> outbox_ GUARDED_BY(mutex_);
+  Outbox::Dropped before_ GUARDED_BY(mutex_);  // From earlier outboxes.
+  // The count of the current outbox when the endpoint joined it.
+  Outbox::Dropped at_joining_ GUARDED_BY(mutex_);
+  QueueArguments queue_ GUARDED_BY(mutex_);
+  std::shared_ptr<outgoing::QueueStore> store_ GUARDED_BY(mutex_);
+  std::string key_ GUARDED_BY(mutex_);
 };
 
 // Registers everything, and takes it back when destroyed.
@@ -72,8 +73,8 @@ class EndpointMetrics {
   std::string name_;
   std::string url_;
   const std::shared_ptr<EndpointView> view_ = std::make_shared<EndpointView>();
-  std::mutex dropping_;  // Several requests may add to the following at a time.
-  std::vector<std::pair<std::string, MetricLabels>> registered_;
+  Mutex dropping_;  // Several requests may add to the following at a time.
+  std::vector<std::pair<std::string, MetricLabels>> registered_ GUARDED_BY(dropping_);
   PerKind sent_;
   PerKind failed_;
   PerKind retried_;

@@ -31,7 +31,7 @@ MetricBatch NewsFilter::filter(const MetricBatch& batch, Copies& copies) {
 }
 
 void NewsFilter::filter_exemplars(const MetricBatch& batch, std::vector<Exemplar>& news) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const Exemplar& exemplar : batch.exemplars)
     if (exemplars_.is_news(exemplar)) news.push_back(exemplar);
   for (const Sample& sample : batch.samples)
@@ -39,7 +39,7 @@ void NewsFilter::filter_exemplars(const MetricBatch& batch, std::vector<Exemplar
 }
 
 void NewsFilter::sweep() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   exemplars_.sweep();
 }
 

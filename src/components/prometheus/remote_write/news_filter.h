@@ -2,9 +2,9 @@
 // repeats although they are too old.
 #pragma once
 
-#include <mutex>
 #include <vector>
 
+#include "base/mutex.h"
 #include "components/prometheus/remote_write/recent_exemplars.h"
 
 namespace alloy::prometheus::remote_write {
@@ -29,8 +29,8 @@ class NewsFilter {
  private:
   void filter_exemplars(const MetricBatch& batch, std::vector<Exemplar>& news);
 
-  std::mutex mutex_;  // Guards the exemplars.
-  RecentExemplars exemplars_;
+  Mutex mutex_;
+  RecentExemplars exemplars_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::prometheus::remote_write

@@ -185,8 +185,7 @@ void Outbox::count(Lane& lane, const queue::Counts& written, int64_t timestamp_m
 
 // The runs of a source's samples, and the encoded form of the known ones.
 struct Outbox::Encoded {
-  std::shared_ptr<SourceRuns> source;
-  std::unique_lock<std::mutex> lock;  // On the source.
+  SourceRuns& source;
   scrape::BufferPool<EncodedRuns>::Lease runs;
   std::vector<Sample> sent = {};  // The relabelled samples of a run.
 };
@@ -197,17 +196,16 @@ bool Outbox::has_runs(const MetricBatch& batch) const {
       settings_.send_metadata ||
       (settings_.protocol == Protocol::v2 &&
        (!batch.created.empty() || (settings_.send_exemplars && !batch.exemplars.empty())));
-  return batch.source != nullptr && !batch.samples.empty() && !has_attachments && !tenants_ &&
-         run_size(settings_) >= run_size_min;
+  return batch.source != nullptr && !batch.samples.empty() && !has_attachments &&
+         !settings_.tenants && run_size(settings_) >= run_size_min;
 }
 
-Outbox::Encoded Outbox::encode(const MetricBatch& batch) {
-  const auto source = series_runs_.find(batch.source);
-  Encoded encoded{source, std::unique_lock(source->mutex()), encoded_runs_.borrow()};
+Outbox::Encoded Outbox::encode(const MetricBatch& batch, SourceRuns& source) {
+  Encoded encoded{source, encoded_runs_.borrow()};
   encoded.runs->clear();
-  source->begin();
+  source.begin();
   for (std::span<const Sample> samples = batch.samples; !samples.empty();) {
-    SeriesRun& run = source->next(samples);
+    SeriesRun& run = source.next(samples);
     if (!encode_run(run, samples.first(run.size()), encoded)) encoded.runs->add_unencoded();
     samples = samples.subspan(run.size());
   }
@@ -232,17 +230,25 @@ bool Outbox::encode_run(SeriesRun& run, std::span<const Sample> samples, Encoded
 }
 
 void Outbox::receive(const MetricBatch& batch) {
+  if (!has_runs(batch)) return write_batch(batch, nullptr);
   // Several threads can do this at the same time, so as much as possible is done here.
-  std::optional<Encoded> encoded;
-  if (has_runs(batch)) encoded.emplace(encode(batch));
+  const auto source = series_runs_.find(batch.source);
+  const MutexLock lock(source->mutex);
+  Encoded encoded = encode(batch, source->runs);
+  write_batch(batch, &encoded);
+}
+
+// `encoded` is null if the batch has no runs.
+void Outbox::write_batch(const MetricBatch& batch, Encoded* encoded) {
   take(batch.delivery, [&] {
+    mutex_.assume_held();
     if (const bool is_v2 = settings_.protocol == Protocol::v2; is_v2 || settings_.send_metadata) {
       metadata_.learn(batch.metadata);
       extras_.begin(batch, metadata_,
                     is_v2 && settings_.send_exemplars ? BatchExtras::Exemplars::attached
                                                       : BatchExtras::Exemplars::ignored);
     }
-    if (encoded) {
+    if (encoded != nullptr) {
       write_runs(batch.samples, *encoded);
     } else {
       add_samples(batch);
@@ -276,8 +282,8 @@ void Outbox::add_samples(const MetricBatch& batch) {
 }
 
 void Outbox::write_runs(std::span<const Sample> samples, Encoded& encoded) {
-  for (size_t i = 0; i < encoded.source->count(); ++i) {
-    SeriesRun& run = encoded.source->at(i);
+  for (size_t i = 0; i < encoded.source.count(); ++i) {
+    SeriesRun& run = encoded.source.at(i);
     write_run(run, samples.first(run.size()), encoded.runs->at(i));
     samples = samples.subspan(run.size());
   }
@@ -348,6 +354,7 @@ void Outbox::add_histograms(const MetricBatch& batch) {
 void Outbox::add_exemplars(const MetricBatch& batch) {
   if (!settings_.send_exemplars || batch.exemplars.empty()) return;
   const auto add = [&](const Exemplar& exemplar) {
+    mutex_.assume_held();
     const outgoing::TenantPointer* tenant = nullptr;
     const Series* series = transform(*exemplar.series, exemplars_count, tenant);
     if (series != nullptr) write(exemplars_count, exemplar, *series, *tenant, {});
@@ -367,12 +374,12 @@ void Outbox::sweep() {
 }
 
 Outbox::Dropped Outbox::dropped() const {
-  const std::lock_guard lock(mutex());
+  const MutexLock lock(mutex_);
   return dropped_;
 }
 
 int64_t Outbox::newest_timestamp_ms() const {
-  const std::lock_guard lock(mutex());
+  const MutexLock lock(mutex_);
   return newest_timestamp_ms_;
 }
 

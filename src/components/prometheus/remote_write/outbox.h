@@ -2,7 +2,6 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -49,25 +48,27 @@ class Outbox final : public outgoing::Outbox {
   class Lane;
 
   std::unique_ptr<outgoing::OpenRequest> make_request(queue::OpenBatch::Options options) override;
-  void sweep() override;
-  const Series* transform(const Series& series, size_t kind,
-                          const outgoing::TenantPointer*& tenant);
-  Lane& lane_of(const outgoing::TenantPointer& tenant);
+  void sweep() override REQUIRES(mutex_);
+  const Series* transform(const Series& series, size_t kind, const outgoing::TenantPointer*& tenant)
+      REQUIRES(mutex_);
+  Lane& lane_of(const outgoing::TenantPointer& tenant) REQUIRES(mutex_);
   template <class Item>
   bool write(size_t kind, const Item& item, const Series& series,
-             const outgoing::TenantPointer& tenant, const Extras& extras);
-  void count(Lane& lane, const queue::Counts& written, int64_t timestamp_ms);
+             const outgoing::TenantPointer& tenant, const Extras& extras) REQUIRES(mutex_);
+  void count(Lane& lane, const queue::Counts& written, int64_t timestamp_ms) REQUIRES(mutex_);
   struct Encoded;
   bool has_runs(const MetricBatch& batch) const;
-  Encoded encode(const MetricBatch& batch);
+  Encoded encode(const MetricBatch& batch, SourceRuns& source);
   bool encode_run(SeriesRun& run, std::span<const Sample> samples, Encoded& encoded);
-  void add_samples(const MetricBatch& batch);
-  void write_runs(std::span<const Sample> samples, Encoded& encoded);
-  void write_run(SeriesRun& run, std::span<const Sample> samples, const EncodedRun& encoded);
-  bool join(Lane& lane, const SeriesRun& run, const EncodedRun& encoded);
-  void write_each(SeriesRun& run, std::span<const Sample> samples);
-  void add_histograms(const MetricBatch& batch);
-  void add_exemplars(const MetricBatch& batch);
+  void write_batch(const MetricBatch& batch, Encoded* encoded);
+  void add_samples(const MetricBatch& batch) REQUIRES(mutex_);
+  void write_runs(std::span<const Sample> samples, Encoded& encoded) REQUIRES(mutex_);
+  void write_run(SeriesRun& run, std::span<const Sample> samples, const EncodedRun& encoded)
+      REQUIRES(mutex_);
+  bool join(Lane& lane, const SeriesRun& run, const EncodedRun& encoded) REQUIRES(mutex_);
+  void write_each(SeriesRun& run, std::span<const Sample> samples) REQUIRES(mutex_);
+  void add_histograms(const MetricBatch& batch) REQUIRES(mutex_);
+  void add_exemplars(const MetricBatch& batch) REQUIRES(mutex_);
 
   SeriesStore& store_;
   const EncodingSettings settings_;
@@ -75,14 +76,16 @@ class Outbox final : public outgoing::Outbox {
   const outgoing::TenantPointer nobody_ = std::make_shared<outgoing::Tenant>();
   scrape::BufferPool<EncodedRuns> encoded_runs_;
   SeriesRuns series_runs_;
-  // Guarded by the mutex, as the following.
-  RelabelCache cache_;
-  MetadataTable metadata_;  // Only used where metadata is sent, as is the following.
-  BatchExtras extras_;
-  std::vector<const FamilyMetadata*> run_metadata_;  // For each sample of a run, or empty.
-  std::optional<TenantTable> tenants_;
-  Dropped dropped_;
-  int64_t newest_timestamp_ms_ = 0;
+
+  RelabelCache cache_ GUARDED_BY(mutex_);
+  // Only used where metadata is sent, as is the following.
+  MetadataTable metadata_ GUARDED_BY(mutex_);
+  BatchExtras extras_ GUARDED_BY(mutex_);
+  // For each sample of a run, or empty.
+  std::vector<const FamilyMetadata*> run_metadata_ GUARDED_BY(mutex_);
+  std::optional<TenantTable> tenants_ GUARDED_BY(mutex_);
+  Dropped dropped_ GUARDED_BY(mutex_);
+  int64_t newest_timestamp_ms_ GUARDED_BY(mutex_) = 0;
 };
 
 // Makes a record of a request that an earlier process left open.

@@ -1,10 +1,10 @@
 #include <latch>
-#include <mutex>
 #include <set>
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "component/testing/component_harness.h"
 #include "components/prometheus/remote_write/arguments.h"
 #include "components/shared/outgoing/sending_threads.h"
@@ -62,10 +62,10 @@ struct Fixture {
 TEST_CASE("series are sent to the tenants that their label names") {
   Fixture f;
   f.update(Fixture::endpoint(f.one.url(), "tenant {\nlabel = \"zone\"\nheader = \"X-Tenant\"\n}"));
-  std::mutex mutex;
+  Mutex mutex;
   std::set<std::string> tenants;
   f.one.set_answer([&](const net::ServerRequest& request) {
-    const std::lock_guard lock(mutex);
+    const MutexLock lock(mutex);
     tenants.emplace(request.headers.get("X-Tenant"));
     return net::ServerResponse{.status = 204};
   });
@@ -73,7 +73,7 @@ TEST_CASE("series are sent to the tenants that their label names") {
   f.receive("one_metric", "eu");
   f.receive("two_metric", "us");
   REQUIRE(f.eventually([&] { return f.one.bodies().size() == 2; }));
-  const std::lock_guard lock(mutex);
+  const MutexLock lock(mutex);
   CHECK(tenants == std::set<std::string>{"eu", "us"});
   CHECK(f.one.count("zone") == 0);
 }

@@ -30,7 +30,7 @@ inline void SeriesTracker::see(const Series& series, int64_t time_ms, bool ended
 }
 
 void SeriesTracker::see(const MetricBatch& batch) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const Sample& sample : batch.samples)
     see(*sample.series, sample.timestamp_ms, is_stale_marker(sample.value));
   for (const HistogramSample& sample : batch.histograms)
@@ -50,7 +50,7 @@ void SeriesTracker::replace(Entry& entry, Entry next, bool ended) {
 }
 
 void SeriesTracker::sweep(int64_t oldest_ms) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   counts_.removed += std::exchange(inactive_, 0);
   for (Entry& entry : entries_) {
     if (entry.mark == 0 || !is_before(entry.last_tick, tick_of(oldest_ms))) continue;
@@ -61,7 +61,7 @@ void SeriesTracker::sweep(int64_t oldest_ms) {
 }
 
 SeriesTracker::Counts SeriesTracker::counts() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return counts_;
 }
 

@@ -2,9 +2,9 @@
 #pragma once
 
 #include <cstdint>
-#include <mutex>
 #include <vector>
 
+#include "base/mutex.h"
 #include "signals/metrics/metric_batch.h"
 
 namespace alloy::prometheus::remote_write {
@@ -30,13 +30,13 @@ class SeriesTracker {
     uint32_t mark : 8 = 0;        // It is made from the generation of the series; 0: there is none.
     uint32_t last_tick : 24 = 0;  // The time of its last sample.
   };
-  void see(const Series& series, int64_t time_ms, bool ended);
-  void replace(Entry& entry, Entry next, bool ended);
+  void see(const Series& series, int64_t time_ms, bool ended) REQUIRES(mutex_);
+  void replace(Entry& entry, Entry next, bool ended) REQUIRES(mutex_);
 
-  mutable std::mutex mutex_;    // Guards everything below.
-  std::vector<Entry> entries_;  // The index is the slot.
-  uint64_t inactive_ = 0;       // Not yet counted as removed.
-  Counts counts_;
+  mutable Mutex mutex_;
+  std::vector<Entry> entries_ GUARDED_BY(mutex_);  // The index is the slot.
+  uint64_t inactive_ GUARDED_BY(mutex_) = 0;       // Not yet counted as removed.
+  Counts counts_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::prometheus::remote_write

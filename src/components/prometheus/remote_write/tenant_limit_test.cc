@@ -1,10 +1,10 @@
 // Several tenants at one endpoint: one that is limited, old samples, protocol 1.0 after 2.0.
-#include <mutex>
 #include <set>
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "component/testing/component_harness.h"
 #include "components/prometheus/remote_write/arguments.h"
 #include "components/prometheus/remote_write/endpoint.h"
@@ -24,16 +24,16 @@ struct Fixture {
   Identity identity{.uid = "installation-1", .version = "v1", .user_agent = "Alloy/v1"};
   ComponentHarness harness{prometheus_remote_write};
   outgoing::TestEndpoint endpoint{harness.executor()};
-  std::mutex mutex;
-  std::string limited;            // The tenant that is answered 429.
-  std::set<std::string> tenants;  // That were answered 204.
+  Mutex mutex;
+  std::string limited GUARDED_BY(mutex);            // The tenant that is answered 429.
+  std::set<std::string> tenants GUARDED_BY(mutex);  // That were answered 204.
 
   Fixture() {
     harness.services().add<SeriesStore>(series);
     harness.services().add<Identity>(identity);
     endpoint.set_answer([this](const net::ServerRequest& request) {
       const std::string_view tenant = request.headers.get("X-Scope-OrgID");
-      const std::lock_guard lock(mutex);
+      const MutexLock lock(mutex);
       if (!limited.empty() && tenant == limited) return net::ServerResponse{.status = 429};
       tenants.emplace(tenant);
       return net::ServerResponse{.status = 204};
@@ -49,7 +49,7 @@ struct Fixture {
     harness.start();
   }
   void limit(std::string tenant) {
-    const std::lock_guard lock(mutex);
+    const MutexLock lock(mutex);
     limited = std::move(tenant);
   }
   void receive(const std::string& name, const std::string& team, Duration age = 0s) {
@@ -145,7 +145,7 @@ TEST_CASE("what became too old is taken out of the requests of a tenant, which s
   f.receive("very_old_metric", "two", 2h);
   REQUIRE(f.eventually([&] { return f.endpoint.count("new_metric") == 1; }));
   {
-    const std::lock_guard lock(f.mutex);
+    const MutexLock lock(f.mutex);
     CHECK(f.tenants == std::set<std::string>{"one"});
   }
   f.receive("another_metric", "two");
@@ -158,7 +158,7 @@ TEST_CASE("requests of tenants keep their tenant when the endpoint takes only pr
   f.endpoint.set_answer([&](const net::ServerRequest& request) {
     if (request.headers.get("Content-Type").contains("write.v2"))
       return net::ServerResponse{.status = 415};
-    const std::lock_guard lock(f.mutex);
+    const MutexLock lock(f.mutex);
     f.tenants.emplace(request.headers.get("X-Scope-OrgID"));
     return net::ServerResponse{.status = 204};
   });
@@ -169,7 +169,7 @@ TEST_CASE("requests of tenants keep their tenant when the endpoint takes only pr
   CHECK(f.endpoint.count("a_metric") == 1);
   CHECK(f.endpoint.count("b_metric") == 1);
   CHECK(f.endpoint.headers().at("content-type") == "application/x-protobuf");
-  const std::lock_guard lock(f.mutex);
+  const MutexLock lock(f.mutex);
   CHECK(f.tenants == std::set<std::string>{"one", "two"});
 }
 

@@ -4,12 +4,12 @@
 
 #include <algorithm>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "base/clock.h"
+#include "base/mutex.h"
 
 namespace alloy::prometheus::scrape {
 
@@ -41,7 +41,7 @@ class BufferPool {
   BufferPool(size_t kept_max, Clock& clock) : kept_max_(kept_max), clock_(clock) {}
 
   Lease borrow() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (free_.empty()) return {*this, std::make_unique<T>()};
     // The one that this thread has used last is probably still in the cache of its core.
     const auto own =
@@ -54,13 +54,13 @@ class BufferPool {
 
   // Lets go of what is more than was needed lately. Called now and then.
   void tidy() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     turn_period();
     shrink();
   }
   // Returns the memory of all unused buffers.
   size_t held() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return sum();
   }
 
@@ -74,14 +74,14 @@ class BufferPool {
   static constexpr size_t always_kept_bytes = 8 << 20;
 
   void put_back(std::unique_ptr<T> buffer) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     turn_period();
     largest_ = std::max(largest_, used_bytes(*buffer));
     if (free_.size() < kept_max_) free_.push_back({std::move(buffer), std::this_thread::get_id()});
     shrink();
   }
 
-  void turn_period() {
+  void turn_period() REQUIRES(mutex_) {
     const SteadyTime now = clock_.steady();
     if (now - period_begin_ < period) return;
     // Nobody has come by for two periods or more: what was needed then is no measure.
@@ -90,13 +90,13 @@ class BufferPool {
     period_begin_ = now;
   }
 
-  size_t sum() const {
+  size_t sum() const REQUIRES(mutex_) {
     size_t bytes = 0;
     for (const Free& one : free_) bytes += held_bytes(*one.buffer);
     return bytes;
   }
 
-  void shrink() {
+  void shrink() REQUIRES(mutex_) {
     // A buffer that has grown holds up to twice what is in it.
     const size_t most = std::max(always_kept_bytes, 2 * std::max(largest_, largest_before_));
     while (sum() > most) {
@@ -107,11 +107,11 @@ class BufferPool {
 
   const size_t kept_max_;
   Clock& clock_;
-  std::mutex mutex_;  // Guards everything below.
-  std::vector<Free> free_;
-  SteadyTime period_begin_{};
-  size_t largest_ = 0;  // The largest use in this period.
-  size_t largest_before_ = 0;
+  Mutex mutex_;
+  std::vector<Free> free_ GUARDED_BY(mutex_);
+  SteadyTime period_begin_ GUARDED_BY(mutex_){};
+  size_t largest_ GUARDED_BY(mutex_) = 0;  // The largest use in this period.
+  size_t largest_before_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace alloy::prometheus::scrape

@@ -2,8 +2,8 @@
 #include "components/prometheus/scrape/scrape_metrics.h"
 
 #include <array>
-#include <mutex>
 
+#include "base/mutex.h"
 #include "components/shared/prometheus_duration.h"
 
 namespace alloy::prometheus::scrape {
@@ -38,9 +38,9 @@ struct ScrapeMetrics::Numbers {
   Gauge syncs;  // These are counters, but they restart with each job.
   Gauge syncs_failed;
 
-  mutable std::mutex mutex;  // Guards everything below.
-  bool has_job = false;
-  std::string job;
+  mutable Mutex mutex;
+  bool has_job GUARDED_BY(mutex) = false;
+  std::string job GUARDED_BY(mutex);
 };
 
 struct ScrapeMetrics::Row {
@@ -115,7 +115,7 @@ std::span<const ScrapeMetrics::Row> ScrapeMetrics::rows() {
 }
 
 void ScrapeMetrics::collect(const Numbers& numbers, MetricFamilies& out) {
-  const std::lock_guard lock(numbers.mutex);
+  const MutexLock lock(numbers.mutex);
   for (const Row& row : rows()) {
     if (row.is_of_job && !numbers.has_job) continue;
     MetricLabels labels;
@@ -154,7 +154,7 @@ ScrapeMetrics::ScrapeMetrics(MetricRegistry& registry)
 void ScrapeMetrics::set_job(const std::string& job) {
   std::string before;
   {
-    const std::lock_guard lock(numbers_->mutex);
+    const MutexLock lock(numbers_->mutex);
     if (numbers_->has_job && numbers_->job == job) return;
     before = std::exchange(numbers_->job, job);
     numbers_->pool_targets.set(0);

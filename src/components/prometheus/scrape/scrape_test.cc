@@ -9,6 +9,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "component/testing/component_harness.h"
 #include "components/prometheus/scrape/arguments.h"
 #include "components/prometheus/scrape/failure_log.h"
@@ -27,7 +28,7 @@ namespace {
 // The one server there is.
 struct FakeHttp final : ComponentHttp {
   std::string address = "memory:1";
-  std::mutex mutex;
+  Mutex mutex;
   std::string body = "m 1\n";
   int status = 200;
   std::string last_query;
@@ -41,7 +42,7 @@ struct FakeHttp final : ComponentHttp {
   Task<net::ServerResponse> call(net::ServerRequest request) override {
     ++requests;
     if (is_slow) co_await may_answer.wait({});
-    const std::lock_guard lock(mutex);
+    const MutexLock lock(mutex);
     last_query = request.query;
     net::ServerResponse response{.status = status};
     response.headers.set("Content-Type", "text/plain");
@@ -49,7 +50,7 @@ struct FakeHttp final : ComponentHttp {
     co_return response;
   }
   void set(int new_status, std::string new_body) {
-    const std::lock_guard lock(mutex);
+    const MutexLock lock(mutex);
     status = new_status;
     body = std::move(new_body);
   }
@@ -75,7 +76,7 @@ struct OneOwnerCluster final : Cluster {
 struct ValueCollector final : MetricsReceiver {
   explicit ValueCollector(SeriesStore& series_store) : store(series_store) {}
   Result<> receive(const MetricBatch& batch) override {
-    const std::lock_guard lock(mutex);
+    const MutexLock lock(mutex);
     ++batches;
     const BatchTarget* const target = current_batch_target();
     target_scheme = target != nullptr ? target->scheme : "none";
@@ -90,12 +91,12 @@ struct ValueCollector final : MetricsReceiver {
     return {};
   }
   double value(const std::string& name) {
-    const std::lock_guard lock(mutex);
+    const MutexLock lock(mutex);
     return values.contains(name) ? values[name] : -1;
   }
 
   SeriesStore& store;
-  std::mutex mutex;
+  Mutex mutex;
   int batches = 0;
   std::map<std::string, double> values;
   std::map<std::string, int64_t> times;
@@ -123,12 +124,12 @@ struct Fixture {
   bool next_batch() {
     int before = 0;
     {
-      const std::lock_guard lock(collector->mutex);
+      const MutexLock lock(collector->mutex);
       before = collector->batches;
     }
     return scrape.wait_until([&] {
       scrape.clock().advance(1s);
-      const std::lock_guard lock(collector->mutex);
+      const MutexLock lock(collector->mutex);
       return collector->batches > before;
     });
   }

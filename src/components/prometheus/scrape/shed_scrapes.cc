@@ -27,7 +27,7 @@ void ShedScrapes::count(ShedReason reason, Duration interval) {
   uint64_t to_say = 0;
   bool is_news = false;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     is_news = over_at_ <= now || reason_ != reason;
     over_at_ = std::max(over_at_, now + std::max(remembered_min, intervals_remembered * interval));
     reason_ = reason;
@@ -43,7 +43,7 @@ void ShedScrapes::count(ShedReason reason, Duration interval) {
 }
 
 std::string ShedScrapes::complaint() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (over_at_ <= clock_.steady()) return {};
   return "scrapes are left out: " + std::string(because(reason_));
 }

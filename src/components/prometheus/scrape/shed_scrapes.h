@@ -2,12 +2,12 @@
 // said in the log now and then, and part of the component's health while it lasts.
 #pragma once
 
-#include <mutex>
 #include <optional>
 #include <string>
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/mutex.h"
 #include "components/prometheus/scrape/scrape_metrics.h"
 #include "components/prometheus/scrape/wake_signal.h"
 
@@ -31,11 +31,11 @@ class ShedScrapes {
   const Logger& logger_;
   Clock& clock_;
   WakeSignal& wake_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  SteadyTime over_at_;        // When the last one that was left out is forgotten.
-  SteadyTime said_at_;
-  uint64_t unsaid_ = 0;
-  ShedReason reason_ = ShedReason::overload;
+  mutable Mutex mutex_;
+  SteadyTime over_at_ GUARDED_BY(mutex_);  // When the last one that was left out is forgotten.
+  SteadyTime said_at_ GUARDED_BY(mutex_);
+  uint64_t unsaid_ GUARDED_BY(mutex_) = 0;
+  ShedReason reason_ GUARDED_BY(mutex_) = ShedReason::overload;
 };
 
 }  // namespace alloy::prometheus::scrape

@@ -94,35 +94,35 @@ TargetLoop::TargetLoop(LoopEnvironment& environment, ScrapeTarget target,
 TargetLoop::~TargetLoop() = default;
 
 void TargetLoop::update(ScrapeTarget target, std::shared_ptr<const LoopSettings> settings) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   current_ = std::make_shared<const Current>(std::move(target), std::move(settings));
   ++updates_;
   wait_stop_.request_stop();
 }
 
 void TargetLoop::end(Ending ending) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   ending_ = ending;
   wait_stop_.request_stop();
 }
 
 bool TargetLoop::is_handed_over() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return ending_ == Ending::handed_over;
 }
 
 void TargetLoop::interrupt() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   wait_stop_.request_stop();
 }
 
 std::shared_ptr<const TargetLoop::Current> TargetLoop::current() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return current_;
 }
 
 TargetStatus TargetLoop::status() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   TargetStatus status = status_;
   status.url = current_->target.url;
   status.labels = labels_;
@@ -132,7 +132,7 @@ TargetStatus TargetLoop::status() const {
 }
 
 void TargetLoop::add_to(TargetCounts& counts) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const bool is_down = status_.health == "down";
   ++(is_down ? counts.down : status_.health == "up" ? counts.up : counts.unknown);
   if (is_down && counts.error.empty()) counts.error = status_.last_error;
@@ -163,7 +163,7 @@ WallTime TargetLoop::due_time(const ScrapeTarget& target, SteadyTime next) const
 }
 
 std::optional<SteadyTime> TargetLoop::next_turn() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   wait_stop_ = StopSource(std::nostopstate);
   is_gone_ = ending_ == Ending::with_markers;
   if (is_gone_) {
@@ -236,7 +236,7 @@ Task<TargetLoop::Turn> TargetLoop::wait_at_gate() {
 
 // Any change of the target ends the wait.
 StopToken TargetLoop::begin_waiting() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   wait_stop_ = StopSource();
   if (is_stopped()) wait_stop_.request_stop();
   return wait_stop_.get_token();
@@ -297,7 +297,7 @@ Task<> TargetLoop::scrape() {
   environment_.metrics.count_scrape(in_seconds(reports.duration), reports.counts);
 
   if (!result) report_failure(now, result.error().message());
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   status_.health = result ? "up" : "down";
   status_.last_error = result ? std::string() : result.error().message();
   status_.last_scrape = wall_start;

@@ -2,11 +2,11 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/mutex.h"
 #include "components/prometheus/scrape/failure_log.h"
 #include "components/prometheus/scrape/ingest.h"
 #include "components/prometheus/scrape/scrape_buffers.h"
@@ -156,12 +156,13 @@ class TargetLoop {
   bool is_gone_ = false;    // The next turn marks the end of the series,
   bool is_marked_ = false;  // and that has been done.
 
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::shared_ptr<const Current> current_;
-  uint64_t updates_ = 0;
-  std::optional<Ending> ending_;
-  StopSource wait_stop_{std::nostopstate};  // Interrupts the current wait at the gate.
-  TargetStatus status_;                     // But for its URL and labels.
+  mutable Mutex mutex_;
+  std::shared_ptr<const Current> current_ GUARDED_BY(mutex_);
+  uint64_t updates_ GUARDED_BY(mutex_) = 0;
+  std::optional<Ending> ending_ GUARDED_BY(mutex_);
+  StopSource wait_stop_ GUARDED_BY(mutex_){
+      std::nostopstate};                    // Interrupts the current wait at the gate.
+  TargetStatus status_ GUARDED_BY(mutex_);  // But for its URL and labels.
 };
 
 }  // namespace alloy::prometheus::scrape

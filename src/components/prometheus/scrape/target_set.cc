@@ -123,7 +123,7 @@ void TargetSet::update(const TargetList& targets, std::span<const ClusterTerm> t
   ChosenSettings chosen(std::move(settings));
 
   const auto waiting = std::exchange(due_, {});
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   Loops before = std::exchange(loops_, {});
   for (auto target = wanted.begin(); target != wanted.end();) {
     const auto loop = before.find(target->first);
@@ -180,7 +180,10 @@ void TargetSet::schedule(TargetLoop& loop) {
 
 Task<> TargetSet::run(StopToken stop, Look look) {
   is_running_ = true;
-  for (const auto& [key, loop] : loops_) schedule(*loop);
+  {
+    const MutexLock lock(mutex_);
+    for (const auto& [key, loop] : loops_) schedule(*loop);
+  }
   {
     const std::stop_callback on_stop(stop, [this] { wake(); });
     for (;;) {
@@ -214,7 +217,7 @@ Task<> TargetSet::complete_handed_over() {
 void TargetSet::take_back() {
   std::vector<TargetLoop*> done;
   {
-    const std::lock_guard lock(done_mutex_);
+    const MutexLock lock(done_mutex_);
     done.swap(done_);
     wakes_at_ = SteadyTime::max();
   }
@@ -222,7 +225,7 @@ void TargetSet::take_back() {
 }
 
 void TargetSet::announce_wake(SteadyTime when) {
-  const std::lock_guard lock(done_mutex_);
+  const MutexLock lock(done_mutex_);
   wakes_at_ = when;
 }
 
@@ -237,7 +240,7 @@ SteadyTime TargetSet::start_due() {
 Task<> TargetSet::take_turn(TargetLoop* loop) {
   co_await loop->take_turn();
   {
-    const std::lock_guard lock(done_mutex_);
+    const MutexLock lock(done_mutex_);
     const std::optional<SteadyTime> next = loop->next_turn();
     done_.push_back(loop);
     // Mostly, another target is due before this one, and the set needn't be woken twice.
@@ -249,20 +252,26 @@ Task<> TargetSet::take_turn(TargetLoop* loop) {
 Task<> TargetSet::finish() {
   is_running_ = false;
   stop_.request_stop();
-  for (const auto& [key, loop] : loops_) loop->interrupt();
+  {
+    const MutexLock lock(mutex_);
+    for (const auto& [key, loop] : loops_) loop->interrupt();
+  }
   for (const auto& [place, loop] : ending_) loop->interrupt();
   co_await tasks_.join();
-  done_.clear();
+  {
+    const MutexLock lock(done_mutex_);
+    done_.clear();
+  }
   due_.clear();
   ending_.clear();
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   loops_.clear();
 }
 
 std::vector<TargetStatus> TargetSet::statuses() const {
   std::vector<TargetStatus> statuses;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     for (const auto& [key, loop] : loops_) statuses.push_back(loop->status());
   }
   std::ranges::sort(statuses, {}, &TargetStatus::url);
@@ -273,7 +282,7 @@ void TargetSet::add_costs(const ClusterView& view, uint64_t (*key_of)(const Targ
                           std::vector<cluster::TargetCost>& costs) const {
   // Each scrape adds `up` and four other series, and its request costs something too.
   constexpr double samples_per_scrape = 5;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [key, loop] : loops_) {
     const TargetStatus status = loop->status();
     const double samples = static_cast<double>(status.samples) + samples_per_scrape;
@@ -288,7 +297,7 @@ void TargetSet::add_costs(const ClusterView& view, uint64_t (*key_of)(const Targ
 
 std::vector<ScrapedTarget> TargetSet::scraped_targets() const {
   std::vector<ScrapedTarget> targets;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [key, loop] : loops_) {
     TargetStatus status = loop->status();
     targets.push_back({.key = key,
@@ -307,13 +316,13 @@ std::vector<ScrapedTarget> TargetSet::scraped_targets() const {
 
 TargetCounts TargetSet::count_targets() const {
   TargetCounts counts;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [key, loop] : loops_) loop->add_to(counts);
   return counts;
 }
 
 FetchTarget TargetSet::fetch_of(uint64_t key) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = loops_.find(key);
   return found == loops_.end() ? FetchTarget() : found->second->fetch_for_show();
 }

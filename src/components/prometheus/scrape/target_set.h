@@ -4,11 +4,11 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <span>
 #include <vector>
 
 #include "base/executor.h"
+#include "base/mutex.h"
 #include "component/component.h"
 #include "components/prometheus/scrape/target_loop.h"
 #include "services/cluster/cluster_load.h"
@@ -39,7 +39,10 @@ class TargetSet final : private ScrapeSource {
 
   // Tells whether no target is left, including those that are ending. Call it on the component's
   // strand.
-  bool is_idle() const { return loops_.empty() && ending_.empty(); }
+  bool is_idle() const {
+    const MutexLock lock(mutex_);
+    return loops_.empty() && ending_.empty();
+  }
 
   // Its complaint belongs into the component's health.
   const ShedScrapes& shed() const { return shed_; }
@@ -79,13 +82,13 @@ class TargetSet final : private ScrapeSource {
   std::multimap<SteadyTime, TargetLoop*> due_;  // All but those whose turn it is.
   std::map<const TargetLoop*, std::unique_ptr<TargetLoop>> ending_;
 
-  std::mutex done_mutex_;          // Guards the following two.
-  std::vector<TargetLoop*> done_;  // Whose turn is over.
+  Mutex done_mutex_;
+  std::vector<TargetLoop*> done_ GUARDED_BY(done_mutex_);  // Whose turn is over.
   // The set takes them back at this time at the latest. It is the maximum while the set is awake.
-  SteadyTime wakes_at_ = SteadyTime::max();
+  SteadyTime wakes_at_ GUARDED_BY(done_mutex_) = SteadyTime::max();
 
-  mutable std::mutex mutex_;  // Guards the following for those who are not on the strand.
-  Loops loops_;
+  mutable Mutex mutex_;
+  Loops loops_ GUARDED_BY(mutex_);
 
   const std::shared_ptr<void> shown_;  // On the page of targets. Last: goes before what it calls.
 };

@@ -11,7 +11,7 @@ SeriesKeeper::~SeriesKeeper() {
 }
 
 void SeriesKeeper::keep(const Series& series) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const uint32_t slot = series.slot();
   if (slot >= entries_.size()) {
     entries_.resize(std::max<size_t>(slot + 1, entries_.size() + entries_.size() / 4));
@@ -25,7 +25,7 @@ void SeriesKeeper::keep(const Series& series) {
 }
 
 void SeriesKeeper::sweep() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   ++period_;
   for (Entry& entry : entries_) {
     if (entry.series == no_series || entry.period + 2 > period_) continue;
@@ -36,8 +36,9 @@ void SeriesKeeper::sweep() {
 }
 
 void SeriesKeeper::note_times(const MetricBatch& batch) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto note = [this](const auto& sample) {
+    mutex_.assume_held();
     const uint32_t slot = sample.series->slot();
     if (slot < entries_.size() && entries_[slot].series != no_series)
       entries_[slot].last_ms = sample.timestamp_ms;
@@ -47,12 +48,12 @@ void SeriesKeeper::note_times(const MetricBatch& batch) {
 }
 
 int64_t SeriesKeeper::last_ms(const Series& series) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return series.slot() < entries_.size() ? entries_[series.slot()].last_ms : INT64_MIN;
 }
 
 size_t SeriesKeeper::size() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return size_;
 }
 

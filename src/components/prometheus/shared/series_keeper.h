@@ -3,9 +3,9 @@
 #pragma once
 
 #include <cstdint>
-#include <mutex>
 #include <vector>
 
+#include "base/mutex.h"
 #include "signals/metrics/metric_batch.h"
 
 namespace alloy::prometheus {
@@ -34,11 +34,11 @@ class SeriesKeeper {
   };
 
   SeriesStore& store_;
-  mutable std::mutex mutex_;  // Guards everything below.
+  mutable Mutex mutex_;
   // The index is the slot. A series that is kept alive keeps its slot.
-  std::vector<Entry> entries_;
-  uint32_t period_ = 0;
-  size_t size_ = 0;
+  std::vector<Entry> entries_ GUARDED_BY(mutex_);
+  uint32_t period_ GUARDED_BY(mutex_) = 0;
+  size_t size_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace alloy::prometheus

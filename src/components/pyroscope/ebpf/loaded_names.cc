@@ -19,11 +19,11 @@ std::vector<NamedAddress> LoadedNames::find_in_file(const ProcessFile& file,
   // A file may have hard links with the names of different interpreters.
   const std::string key = region.file_key + ' ' + std::string(names.front());
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (const auto known = files_.find(key); known != files_.end()) return known->second;
   }
   auto found = find_by_name(file.view(), names);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (files_.size() >= interpreter_files_max) files_.clear();
   files_.insert_or_assign(key, found);
   return found;

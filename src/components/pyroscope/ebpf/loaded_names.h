@@ -2,12 +2,12 @@
 #pragma once
 
 #include <map>
-#include <mutex>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/mutex.h"
 #include "components/pyroscope/ebpf/native/elf_lookup.h"
 
 namespace alloy::pyroscope::ebpf {
@@ -28,8 +28,9 @@ class LoadedNames {
   std::vector<NamedAddress> find_in_file(const ProcessFile& file, const MemoryRegion& region,
                                          std::span<const std::string_view> names);
 
-  std::mutex mutex_;                                        // Guards what follows.
-  std::map<std::string, std::vector<NamedAddress>> files_;  // The key is the device and inode.
+  Mutex mutex_;
+  // The key is the device and inode.
+  std::map<std::string, std::vector<NamedAddress>> files_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::pyroscope::ebpf

@@ -12,14 +12,14 @@ constexpr size_t untaken_stacks_max = 10'000;
 }  // namespace
 
 void ScriptStacks::set_targets(const ProcessTargets& targets) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   targets_ = std::make_shared<ProcessTargets>(targets);
   // Those that weren't profiled may be from now on.
   std::erase_if(processes_, [](const auto& each) { return !each.second->runs_scripts; });
 }
 
 std::shared_ptr<ScriptStacks::Process> ScriptStacks::process_of(int pid) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   auto& process = processes_[pid];
   if (!process) process = std::make_shared<Process>();
   process->used = round_;
@@ -28,7 +28,7 @@ std::shared_ptr<ScriptStacks::Process> ScriptStacks::process_of(int pid) {
 
 void ScriptStacks::identify(int pid, Process& process) {
   const auto targets = [this] {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return targets_;
   }();
   process.is_identified = true;
@@ -38,12 +38,12 @@ void ScriptStacks::identify(int pid, Process& process) {
 
 void ScriptStacks::identify(int pid) {
   const auto process = process_of(pid);
-  const std::lock_guard lock(process->mutex);
+  const MutexLock lock(process->mutex);
   if (!process->is_identified) identify(pid, *process);
 }
 
 bool ScriptStacks::has_processes() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return std::ranges::any_of(processes_,
                              [](const auto& each) { return each.second->runs_scripts.load(); });
 }
@@ -53,7 +53,7 @@ void ScriptStacks::look(const StackSample& sample) {
   const auto process = process_of(sample.pid);
   ScriptStack stack;
   {
-    const std::lock_guard lock(process->mutex);
+    const MutexLock lock(process->mutex);
     if (!process->is_identified) identify(sample.pid, *process);
     if (!process->interpreter) return;
     stack = process->interpreter->read(sample);
@@ -62,21 +62,21 @@ void ScriptStacks::look(const StackSample& sample) {
       process->is_identified = !std::has_single_bit(++process->failures);
   }
   if (stack.frames.empty()) return;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (stacks_.size() >= untaken_stacks_max) stacks_.clear();
   stacks_.insert_or_assign({sample.thread, sample.time}, std::move(stack));
 }
 
 ScriptStack ScriptStacks::take(const StackSample& sample) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   auto found = stacks_.extract({sample.thread, sample.time});
   return found.empty() ? ScriptStack() : std::move(found.mapped());
 }
 
 void ScriptStacks::forget_unused() {
-  const std::lock_guard lock(mutex_);
-  std::erase_if(processes_, [this](const auto& each) {
-    return !each.second->runs_scripts || each.second->used + 1 < round_;
+  const MutexLock lock(mutex_);
+  std::erase_if(processes_, [round = round_](const auto& each) {
+    return !each.second->runs_scripts || each.second->used + 1 < round;
   });
   ++round_;
 }

@@ -4,10 +4,10 @@
 #include <atomic>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <unordered_map>
 #include <utility>
 
+#include "base/mutex.h"
 #include "components/pyroscope/ebpf/interpreter.h"
 #include "components/pyroscope/ebpf/process_targets.h"
 
@@ -35,21 +35,22 @@ class ScriptStacks {
   struct Process {
     std::atomic<bool> runs_scripts = false;
     uint64_t used = 0;
-    std::mutex mutex;  // Guards what follows.
-    bool is_identified = false;
-    uint64_t failures = 0;                     // Reading it again is tried ever more rarely.
-    std::unique_ptr<Interpreter> interpreter;  // Null if there is none.
+    Mutex mutex;
+    bool is_identified GUARDED_BY(mutex) = false;
+    uint64_t failures GUARDED_BY(mutex) = 0;  // Reading it again is tried ever more rarely.
+    std::unique_ptr<Interpreter> interpreter GUARDED_BY(mutex);  // Null if there is none.
   };
   std::shared_ptr<Process> process_of(int pid);
-  // With the process's mutex locked.
-  void identify(int pid, Process& process);
+  void identify(int pid, Process& process) REQUIRES(process.mutex);
 
   InterpreterFinder finder_;
-  mutable std::mutex mutex_;  // Guards what follows, and `used` in processes.
-  std::shared_ptr<const ProcessTargets> targets_ = std::make_shared<ProcessTargets>();
-  std::unordered_map<int, std::shared_ptr<Process>> processes_;
-  std::map<std::pair<int, uint64_t>, ScriptStack> stacks_;  // The key is thread and time.
-  uint64_t round_ = 1;
+  mutable Mutex mutex_;  // It also guards `used` in processes.
+  std::shared_ptr<const ProcessTargets> targets_ GUARDED_BY(mutex_) =
+      std::make_shared<ProcessTargets>();
+  std::unordered_map<int, std::shared_ptr<Process>> processes_ GUARDED_BY(mutex_);
+  // The key is thread and time.
+  std::map<std::pair<int, uint64_t>, ScriptStack> stacks_ GUARDED_BY(mutex_);
+  uint64_t round_ GUARDED_BY(mutex_) = 1;
 };
 
 }  // namespace alloy::pyroscope::ebpf

@@ -42,17 +42,17 @@ ProfiledProcess::ProfiledProcess(Environment environment, AsyncProfiler profiler
       settings_(std::move(settings)) {}
 
 void ProfiledProcess::update(Settings settings) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   settings_ = std::move(settings);
 }
 
 ProfiledProcess::Settings ProfiledProcess::settings() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return settings_;
 }
 
 ProcessStatus ProfiledProcess::status() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   ProcessStatus status = status_;
   status.target = settings_.target;
   return status;
@@ -63,7 +63,7 @@ bool ProfiledProcess::is_alive() const { return started_ != 0 && start_time_of(p
 void ProfiledProcess::note(const Error& error) {
   environment_.logger.log(is_alive() ? LogLevel::error : LogLevel::debug, "profile loop error",
                           {{"pid", pid_}, {"err", error}});
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   status_.error = error.message();
   status_.last_error = environment_.clock.wall();
 }
@@ -153,12 +153,12 @@ Result<> ProfiledProcess::pass_on(std::string_view recording, const RecordingSpa
       environment_.logger.info("pushed jfr-pprof", {{"pid", pid_}, {"metric", profile.name}});
     const auto size = static_cast<int64_t>(profile.encoded.size());
     bytes[std::string(profile.name)] += size;
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     status_.total_bytes += size;
     status_.total_samples += static_cast<int64_t>(profile.samples);
     status_.last_profiled = environment_.clock.wall();
   }
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   status_.last_bytes = std::move(bytes);
   return all_passed;
 }

@@ -3,12 +3,12 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "base/clock.h"
 #include "base/executor.h"
 #include "base/log.h"
+#include "base/mutex.h"
 #include "components/pyroscope/java/arguments.h"
 #include "components/pyroscope/java/async_profiler.h"
 #include "components/pyroscope/java/recording_profiles.h"
@@ -67,9 +67,9 @@ class ProfiledProcess {
   const uint64_t started_;  // As start_time_of() has it.
   StopSource stop_;
   std::string profiler_messages_;  // Only run() uses this.
-  mutable std::mutex mutex_;       // Guards everything below.
-  Settings settings_;
-  ProcessStatus status_;
+  mutable Mutex mutex_;
+  Settings settings_ GUARDED_BY(mutex_);
+  ProcessStatus status_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::pyroscope::java

@@ -114,7 +114,7 @@ Task<net::ServerResponse> Service::pass_upload(std::shared_ptr<Service> self,
                     .headers = endpoint->headers,
                     .body = *body};
   {
-    const std::lock_guard lock(self->mutex_);
+    const MutexLock lock(self->mutex_);
     call.timeout = std::min(self->upload_timeout_, endpoint->upload_timeout);
   }
   const auto response = co_await endpoint->client->fetch(std::move(call), request.stop);

@@ -3,9 +3,9 @@
 
 #include <atomic>
 #include <memory>
-#include <mutex>
 #include <string>
 
+#include "base/mutex.h"
 #include "base/task.h"
 #include "signals/delivery.h"
 
@@ -15,7 +15,7 @@ class Receipt {
  public:
   // For one batch of the request.
   static DeliveryPointer expect(const std::shared_ptr<Receipt>& self) {
-    const std::lock_guard lock(self->mutex_);
+    const MutexLock lock(self->mutex_);
     ++self->expected_;
     return Delivery::create(
         [self](const Delivery::Settlement& settlement) { self->settle(settlement); });
@@ -26,13 +26,13 @@ class Receipt {
   }
 
   void fail(std::string error) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (!error_.empty()) error_ += "\n";
     error_ += error.empty() ? "the profile was not delivered" : error;
   }
   // Empty if all went well.
   std::string error() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return error_;
   }
   // There is no room for the profiles: they may come again.
@@ -43,13 +43,13 @@ class Receipt {
 
  private:
   bool is_complete() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return expected_ == 0;
   }
   void settle(const Delivery::Settlement& settlement) {
     if (settlement.outcome == Delivery::Outcome::failed) fail(settlement.refusal.message);
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       --expected_;
     }
     settled_.notify();
@@ -58,9 +58,9 @@ class Receipt {
   const std::shared_ptr<std::atomic<int>> status_ = std::make_shared<std::atomic<int>>(0);
   std::atomic<bool> is_full_ = false;
   Event settled_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  size_t expected_ = 0;
-  std::string error_;
+  mutable Mutex mutex_;
+  size_t expected_ GUARDED_BY(mutex_) = 0;
+  std::string error_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::pyroscope::receive_http

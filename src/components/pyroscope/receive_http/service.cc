@@ -67,13 +67,13 @@ std::vector<std::string> Service::paths() {
 
 void Service::configure(std::vector<ProfilesReceiverPointer> forward_to, Duration upload_timeout) {
   fanout_.set_receivers(forward_to);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   forward_to_ = std::move(forward_to);
   upload_timeout_ = upload_timeout;
 }
 
 std::vector<ProfilesReceiverPointer> Service::receivers() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return forward_to_;
 }
 

@@ -3,11 +3,11 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "base/log.h"
+#include "base/mutex.h"
 #include "components/pyroscope/receive_http/receipt.h"
 #include "net/http/http_message.h"
 #include "signals/profiles_receiver.h"
@@ -43,9 +43,9 @@ class Service {
   MetricRegistry& metrics_;
   const Logger logger_;
   ProfilesFanout fanout_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::vector<ProfilesReceiverPointer> forward_to_;
-  Duration upload_timeout_ = 2min;
+  mutable Mutex mutex_;
+  std::vector<ProfilesReceiverPointer> forward_to_ GUARDED_BY(mutex_);
+  Duration upload_timeout_ GUARDED_BY(mutex_) = 2min;
 };
 
 }  // namespace alloy::pyroscope::receive_http

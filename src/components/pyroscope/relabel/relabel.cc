@@ -3,6 +3,7 @@
 
 #include <unordered_map>
 
+#include "base/mutex.h"
 #include "component/component.h"
 #include "components/pyroscope/shared/profiles_relay.h"
 #include "components/shared/cache_sweeps.h"
@@ -56,14 +57,14 @@ class Relabeller final : public LabelChanger {
         size_(metrics.gauge("pyroscope_relabel_cache_size", "Total size of relabel cache")) {}
 
   void configure(RelabelRulesPointer rules, size_t cache_size_max) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     rules_ = std::move(rules);
     cache_size_max_ = cache_size_max;
     clear();
   }
 
   void forget() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     clear();
   }
 
@@ -85,7 +86,7 @@ class Relabeller final : public LabelChanger {
 
   // Empty if the rules drop it.
   LabelSet relabel(const LabelSet& labels) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (const auto found = known_.find(labels); found != known_.end()) {
       hits_.add();
       return found->second;
@@ -101,7 +102,7 @@ class Relabeller final : public LabelChanger {
     return result;
   }
 
-  void clear() {
+  void clear() REQUIRES(mutex_) {
     known_.clear();
     bytes_ = 0;
     size_.set(0);
@@ -113,12 +114,12 @@ class Relabeller final : public LabelChanger {
   Counter& hits_;
   Counter& misses_;
   Gauge& size_;
-  std::mutex mutex_;  // Guards everything below.
-  RelabelRulesPointer rules_;
-  size_t cache_size_max_ = 0;
-  std::unordered_map<LabelSet, LabelSet, LabelSetHash> known_;
-  size_t bytes_ = 0;
-  LabelBuilder builder_;
+  Mutex mutex_;
+  RelabelRulesPointer rules_ GUARDED_BY(mutex_);
+  size_t cache_size_max_ GUARDED_BY(mutex_) = 0;
+  std::unordered_map<LabelSet, LabelSet, LabelSetHash> known_ GUARDED_BY(mutex_);
+  size_t bytes_ GUARDED_BY(mutex_) = 0;
+  LabelBuilder builder_ GUARDED_BY(mutex_);
 };
 
 class Relabel final : public ComponentWith<Arguments, Exports> {

@@ -27,18 +27,18 @@ TargetLoop::TargetLoop(Environment environment, ProfileTarget target,
 }
 
 void TargetLoop::update(std::shared_ptr<const LoopSettings> settings) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (settings_->interval != settings->interval) pause_stop_.request_stop();
   settings_ = std::move(settings);
 }
 
 std::shared_ptr<const LoopSettings> TargetLoop::settings() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return settings_;
 }
 
 TargetStatus TargetLoop::status() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   TargetStatus status = status_;
   status.job = settings_->job;
   return status;
@@ -61,7 +61,7 @@ Task<> TargetLoop::wait(SteadyTime* next, StopToken ended) {
     StopSource pause_stop;
     Duration interval;
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       pause_stop_ = pause_stop;
       interval = settings_->interval;
     }
@@ -115,7 +115,7 @@ Task<Result<>> TargetLoop::scrape(std::shared_ptr<const LoopSettings> settings, 
   if (response->body.empty()) co_return fail(fmt::format("empty {} profile", target_.name()));
   CO_TRY(check_profile(response->body, response->headers.get("Content-Type")));
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     status_.last_bytes = response->body.size();
   }
   // A target that measures has subtracted what was there before the request.
@@ -139,7 +139,7 @@ Result<> TargetLoop::pass_on(std::string_view profile) {
 }
 
 cluster::TargetCost TargetLoop::cost(const ClusterView& view) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return {
       .key = cluster_key(target_.discovered),
       .zone = std::string(view.zone_of(target_.discovered)),
@@ -153,7 +153,7 @@ void TargetLoop::note(const Result<>& result, WallTime begun, Duration took) {
     environment_.logger.error("fetch profile failed",
                               {{"target", target_.url}, {"err", result.error()}});
   }
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   status_.health = result ? "up" : "down";
   status_.last_error = result ? "" : result.error().message();
   status_.last_scrape = begun;

@@ -2,12 +2,12 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "base/clock.h"
 #include "base/executor.h"
 #include "base/log.h"
+#include "base/mutex.h"
 #include "components/pyroscope/scrape/profile_difference.h"
 #include "components/pyroscope/scrape/profile_target.h"
 #include "net/http/client/http_client.h"
@@ -68,10 +68,10 @@ class TargetLoop {
   StopSource stop_;
   Duration interval_ = 0s;  // The interval of the turns.
   ProfileDifference difference_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::shared_ptr<const LoopSettings> settings_;
-  StopSource pause_stop_;  // Interrupts the current pause.
-  TargetStatus status_;
+  mutable Mutex mutex_;
+  std::shared_ptr<const LoopSettings> settings_ GUARDED_BY(mutex_);
+  StopSource pause_stop_ GUARDED_BY(mutex_);  // Interrupts the current pause.
+  TargetStatus status_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::pyroscope::scrape

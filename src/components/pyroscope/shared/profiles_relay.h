@@ -1,10 +1,10 @@
 // The receiver of components that change the labels of profiles on their way.
 #pragma once
 
-#include <mutex>
 #include <string>
 #include <vector>
 
+#include "base/mutex.h"
 #include "components/pyroscope/shared/debug_info.h"
 #include "schema/fields.h"
 #include "signals/profiles_receiver.h"
@@ -18,13 +18,13 @@ class LabelChanger : public ProfilesRelay, public HasDebugInfoEndpoint {
 
   void set_receivers(std::vector<ProfilesReceiverPointer> receivers) {
     fanout().set_receivers(receivers);
-    const std::lock_guard lock(receivers_mutex_);
+    const MutexLock lock(receivers_mutex_);
     receivers_ = std::move(receivers);
   }
   std::optional<DebugInfoEndpoint> debug_info_endpoint() const override {
     std::vector<ProfilesReceiverPointer> receivers;
     {
-      const std::lock_guard lock(receivers_mutex_);
+      const MutexLock lock(receivers_mutex_);
       receivers = receivers_;
     }
     return find_debug_info_endpoint(receivers);
@@ -38,8 +38,8 @@ class LabelChanger : public ProfilesRelay, public HasDebugInfoEndpoint {
   }
 
  private:
-  mutable std::mutex receivers_mutex_;  // Guards everything below.
-  std::vector<ProfilesReceiverPointer> receivers_;
+  mutable Mutex receivers_mutex_;
+  std::vector<ProfilesReceiverPointer> receivers_ GUARDED_BY(receivers_mutex_);
 };
 
 struct ReceiverExports {

@@ -5,7 +5,7 @@
 namespace alloy::pyroscope {
 
 Executor& ProfilesThread::executor() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (!own_) {
     if (auto created = Executor::create(1)) own_ = *std::move(created);
   }

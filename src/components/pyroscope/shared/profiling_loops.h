@@ -3,9 +3,9 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <utility>
 
+#include "base/mutex.h"
 #include "base/task.h"
 
 namespace alloy::pyroscope {
@@ -31,31 +31,38 @@ class ProfilingLoops {
     Choice(const Choice&) = delete;
     Choice& operator=(const Choice&) = delete;
 
-    bool has(const Key& key) const { return loops_.loops_.contains(key); }
+    bool has(const Key& key) const {
+      loops_.mutex_.assume_held();
+      return loops_.loops_.contains(key);
+    }
     // Returns the running loop with this key, or null.
     Loop* keep(const Key& key) {
+      loops_.mutex_.assume_held();
       auto known = before_.extract(key);
       if (known.empty()) return nullptr;
       return loops_.loops_.insert(std::move(known)).position->second.get();
     }
     // Ends the loop that keep() has returned, so that another one can take its place.
     void drop(const Key& key) {
+      loops_.mutex_.assume_held();
       if (auto kept = loops_.loops_.extract(key); !kept.empty()) kept.mapped()->end();
     }
     void add(const Key& key, std::shared_ptr<Loop> loop) {
+      loops_.mutex_.assume_held();
       if (loops_.is_running_) loops_.spawn(loop);
       loops_.loops_.emplace(key, std::move(loop));
     }
 
    private:
     ProfilingLoops& loops_;
-    const std::lock_guard<std::mutex> lock_;
+    const MutexLock lock_;  // The compiler doesn't follow a lock that is a member.
     Loops before_;
   };
 
   void start() {
     stop_ = StopSource();
     is_running_ = true;
+    const MutexLock lock(mutex_);
     for (const auto& [key, loop] : loops_) spawn(loop);
   }
   Task<> stop() {
@@ -67,7 +74,7 @@ class ProfilingLoops {
   // From any thread.
   template <class Visit>
   void for_each(const Visit& visit) const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     for (const auto& [key, loop] : loops_) visit(key, *loop);
   }
 
@@ -79,8 +86,8 @@ class ProfilingLoops {
   bool is_running_ = false;
   StopSource stop_;
   TaskGroup tasks_;
-  mutable std::mutex mutex_;  // Guards the following for those who are not on the strand.
-  Loops loops_;
+  mutable Mutex mutex_;
+  Loops loops_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::pyroscope

@@ -54,7 +54,6 @@ int64_t Outbox::next_id() {
   return last_id_;
 }
 
-// The caller holds the lock.
 bool Outbox::has_backlog() const {
   return std::ranges::any_of(endpoints_, [&](const std::string& key) {
     return log_->reader_stats(key).records_pending > requests_usual;
@@ -69,7 +68,7 @@ Result<> Outbox::receive(const ProfileBatch& batch) {
   if (size > queue::record_payload_bytes_max)
     return fail(fmt::format("a profile of {} bytes is too large", size), ErrorKind::invalid);
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     record.info.time_min = record.info.time_max = next_id();
     // Senders that all wait through an outage can't pass on their next profiles, and drop them.
     was_wait_in_vain_ = was_wait_in_vain_ && has_backlog();
@@ -93,7 +92,7 @@ Result<> Outbox::receive(const ProfileBatch& batch) {
 }
 
 bool Outbox::is_full() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const uint64_t pending_max = log_->limits().memory_bytes_max / 2;
   if (log_->bytes_in_memory() < pending_max) return false;
   return !endpoints_.empty() && std::ranges::all_of(endpoints_, [&](const std::string& key) {
@@ -102,7 +101,7 @@ bool Outbox::is_full() const {
 }
 
 void Outbox::set_endpoints(std::vector<std::string> keys) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   endpoints_ = std::move(keys);
 }
 
@@ -115,7 +114,7 @@ static void raise_to(std::atomic<int>& highest, int status) {
 
 void Outbox::settle(const queue::Record& record, const outgoing::Answer* refusal) {
   Waiting settled;  // Let go of without the lock: its sender goes on from there.
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = waiting_.find(record.header.info.time_min);
   if (found == waiting_.end()) return;
   Waiting& waiting = found->second;
@@ -133,7 +132,7 @@ void Outbox::settle(const queue::Record& record, const outgoing::Answer* refusal
 // Returns false if the client no longer waits.
 bool Outbox::release_overdue() {
   std::vector<Waiting> overdue;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const SteadyTime now = clock_.steady();
   while (!waiting_.empty() && waiting_.begin()->second.until <= now) {
     overdue.push_back(std::move(waiting_.begin()->second));
@@ -162,7 +161,7 @@ Task<> Outbox::serve(std::shared_ptr<Outbox> self, Task<> write_behind, StopToke
   co_await beside.join();
   // The remaining profiles are safe on disk.
   std::map<int64_t, Waiting> rest;
-  const std::lock_guard lock(self->mutex_);
+  const MutexLock lock(self->mutex_);
   std::swap(rest, self->waiting_);
 }
 

@@ -7,11 +7,11 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "base/clock.h"
+#include "base/mutex.h"
 #include "base/task.h"
 #include "components/shared/outgoing/transport.h"
 #include "components/shared/outgoing/write_behind.h"
@@ -55,8 +55,8 @@ class Outbox {
     SteadyTime until;
   };
 
-  int64_t next_id();
-  bool has_backlog() const;
+  int64_t next_id() REQUIRES(mutex_);
+  bool has_backlog() const REQUIRES(mutex_);
   static Task<> serve(std::shared_ptr<Outbox> self, Task<> write_behind, StopToken stop);
   bool release_overdue();
 
@@ -66,11 +66,12 @@ class Outbox {
   const AnyExecutor executor_;
   const std::shared_ptr<outgoing::WriteBehind> write_behind_;
   Event somebody_waits_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::vector<std::string> endpoints_;
-  int64_t last_id_ = 0;
-  bool was_wait_in_vain_ = false;       // That of a sender, since there was last no backlog.
-  std::map<int64_t, Waiting> waiting_;  // The key is the id in the record.
+  mutable Mutex mutex_;
+  std::vector<std::string> endpoints_ GUARDED_BY(mutex_);
+  int64_t last_id_ GUARDED_BY(mutex_) = 0;
+  // That of a sender, since there was last no backlog.
+  bool was_wait_in_vain_ GUARDED_BY(mutex_) = false;
+  std::map<int64_t, Waiting> waiting_ GUARDED_BY(mutex_);  // The key is the id in the record.
 };
 
 }  // namespace alloy::pyroscope::write

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/formats/url_credentials.h"
+#include "base/mutex.h"
 #include "base/text.h"
 #include "component/component.h"
 #include "components/pyroscope/shared/debug_info.h"
@@ -77,11 +78,11 @@ class WriterInput final : public outgoing::WriterInput<ProfileBatch, Outbox>,
                                   "Profiles that were taken in.", flow::in(flow::profiles))) {}
 
   void set_debug_info_endpoint(std::optional<DebugInfoEndpoint> endpoint) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     endpoint_ = std::move(endpoint);
   }
   std::optional<DebugInfoEndpoint> debug_info_endpoint() const override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return endpoint_;
   }
 
@@ -101,8 +102,8 @@ class WriterInput final : public outgoing::WriterInput<ProfileBatch, Outbox>,
   }
 
   Counter& received_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::optional<DebugInfoEndpoint> endpoint_;
+  mutable Mutex mutex_;
+  std::optional<DebugInfoEndpoint> endpoint_ GUARDED_BY(mutex_);
 };
 
 // Each record is whole when it is there: no process leaves an open one.

@@ -1,8 +1,8 @@
 // remote.vault exposes a secret of HashiCorp Vault to other components: logs in, reads it, and
 // keeps the token and the secret alive.
-#include <mutex>
 #include <random>
 
+#include "base/mutex.h"
 #include "component/dry_run.h"
 #include "component/load_stop.h"
 #include "components/remote/vault/lease.h"
@@ -41,7 +41,7 @@ class Vault final : public AwaitingComponentWith<Arguments, Exports> {
 
   Task<Result<>> get_token(std::shared_ptr<Setup> setup, StopToken stop);
   Task<Result<>> get_secret(std::shared_ptr<Setup> setup, StopToken stop);
-  Result<> keep(Kept& kept, std::optional<Answer> answer, const Result<>& result);
+  Result<> keep(Kept& kept, std::optional<Answer> answer, const Result<>& result) REQUIRES(mutex_);
   Task<> look_after_token(std::shared_ptr<Setup> setup, StopToken stop);
   Task<> look_after_secret(std::shared_ptr<Setup> setup, StopToken stop);
   Task<> renew(Kept* kept, Client::Write write, std::shared_ptr<Setup> setup, StopToken stop);
@@ -52,10 +52,10 @@ class Vault final : public AwaitingComponentWith<Arguments, Exports> {
   const std::string nonce_ = random_nonce();
   std::shared_ptr<Setup> setup_;
   SteadyTime reread_at_{};
-  StopSource updated_;        // Asked when there is another setup.
-  mutable std::mutex mutex_;  // Guards the leases, which the API reads.
-  Kept token_;
-  Kept secret_;
+  StopSource updated_;   // Asked when there is another setup.
+  mutable Mutex mutex_;  // The API reads the leases.
+  Kept token_ GUARDED_BY(mutex_);
+  Kept secret_ GUARDED_BY(mutex_);
 };
 
 Vault::Vault(Options options) : AwaitingComponentWith(std::move(options)) {
@@ -87,7 +87,7 @@ Task<Result<>> Vault::update(Arguments arguments) {
   if (result) {
     result = co_await get_secret(setup, LoadStop::of(options().services));
   } else {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     secret_.lease.fail(clock());
   }
   report();
@@ -105,6 +105,7 @@ Task<Result<>> Vault::get_token(std::shared_ptr<Setup> setup, StopToken stop) {
                                  .nonce = nonce_},
                                 std::move(stop));
   if (setup != setup_) co_return Result<>();  // A new update has begun meanwhile.
+  const MutexLock lock(mutex_);
   if (!answer) co_return keep(token_, std::nullopt, std::unexpected(answer.error()));
   co_return keep(token_, *std::move(answer), {});
 }
@@ -113,14 +114,14 @@ Task<Result<>> Vault::get_secret(std::shared_ptr<Setup> setup, StopToken stop) {
   auto answer = co_await setup->client->read_secret(setup->path, std::move(stop));
   if (setup != setup_) co_return Result<>();
   reread_at_ = clock().steady() + setup->arguments.reread_frequency;
+  if (answer) publish(*answer);
+  const MutexLock lock(mutex_);
   if (!answer) co_return keep(secret_, std::nullopt, std::unexpected(answer.error()));
-  publish(*answer);
   co_return keep(secret_, *std::move(answer), {});
 }
 
 // Notes what became of an attempt to get a token or a secret.
 Result<> Vault::keep(Kept& kept, std::optional<Answer> answer, const Result<>& result) {
-  const std::lock_guard lock(mutex_);
   if (!result) {
     kept.error = result.error().message();
     kept.lease.fail(clock());
@@ -142,7 +143,7 @@ void Vault::publish(const Answer& answer) {
 }
 
 void Vault::report() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const std::string& error = token_.error.empty() ? secret_.error : token_.error;
   if (error.empty())
     report_healthy("retrieved token");
@@ -172,14 +173,19 @@ Duration Vault::next_wait() const {
   Duration wait = Duration::max() / 2;
   const auto at_most = [&](SteadyTime time) { wait = std::min<Duration>(wait, time - now); };
   if (setup_->arguments.reread_frequency > Duration::zero()) at_most(reread_at_);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const Kept* kept : {&token_, &secret_})
     if (const auto next = kept->lease.next()) at_most(*next);
   return std::max<Duration>(wait, 10ms);
 }
 
 Task<> Vault::look_after_token(std::shared_ptr<Setup> setup, StopToken stop) {
-  switch (token_.lease.duty(clock().steady())) {
+  Lease::Duty duty = Lease::Duty::none;
+  {
+    const MutexLock lock(mutex_);
+    duty = token_.lease.duty(clock().steady());
+  }
+  switch (duty) {
     case Lease::Duty::none:
       co_return;
     case Lease::Duty::renew:
@@ -198,14 +204,19 @@ Task<> Vault::look_after_secret(std::shared_ptr<Setup> setup, StopToken stop) {
     co_await get_secret(std::move(setup), std::move(stop));
     co_return;
   }
-  switch (secret_.lease.duty(now)) {
+  Lease::Duty duty = Lease::Duty::none;
+  std::string lease_id;
+  {
+    const MutexLock lock(mutex_);
+    duty = secret_.lease.duty(now);
+    if (duty == Lease::Duty::renew) lease_id = secret_.lease.answer()->lease_id;
+  }
+  switch (duty) {
     case Lease::Duty::none:
       co_return;
     case Lease::Duty::renew:
       co_return co_await renew(
-          &secret_,
-          {.path = "sys/leases/renew",
-           .body = json_object({{"lease_id", secret_.lease.answer()->lease_id}})},
+          &secret_, {.path = "sys/leases/renew", .body = json_object({{"lease_id", lease_id}})},
           setup, std::move(stop));
     case Lease::Duty::get_anew:
       co_await get_secret(std::move(setup), std::move(stop));
@@ -217,7 +228,7 @@ Task<> Vault::look_after_secret(std::shared_ptr<Setup> setup, StopToken stop) {
 Task<> Vault::renew(Kept* kept, Client::Write write, std::shared_ptr<Setup> setup, StopToken stop) {
   const auto answer = co_await setup->client->write(std::move(write), std::move(stop));
   if (setup != setup_) co_return;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (!answer) {
     logger().warn("failed to renew", {{"err", answer.error()}});
     kept->lease.postpone(clock());
@@ -228,7 +239,7 @@ Task<> Vault::renew(Kept* kept, Client::Write write, std::shared_ptr<Setup> setu
 }
 
 std::optional<Described> Vault::debug_info() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return described(DebugInfo{.auth_token = token_.lease.info(), .secret = secret_.lease.info()});
 }
 

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "base/mutex.h"
 #include "component/testing/component_harness.h"
 #include "components/remote/vault/client.h"
 #include "components/remote/vault/lease.h"
@@ -30,16 +31,16 @@ class Server {
     executor_.run(tasks_.join());
   }
   void set(const std::string& request, int status, std::string body) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     answers_[request] = {status, std::move(body)};
   }
   // Before what set() says.
   void refuse_once(const std::string& request, int status, net::Headers headers) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     refusals_[request] = {.status = status, .headers = std::move(headers)};
   }
   size_t count(const std::string& request) const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return static_cast<size_t>(std::ranges::count(requests_, request));
   }
   std::string url() const { return "http://" + server_->address(); }
@@ -48,7 +49,7 @@ class Server {
   static Task<net::ServerResponse> answer(Server* self, net::ServerRequest request) {
     const auto body = co_await request.body->read_all(1 << 20);
     const std::string asked = fmt::format("{} {}", request.method, request.target);
-    const std::lock_guard lock(self->mutex_);
+    const MutexLock lock(self->mutex_);
     self->requests_.push_back(
         fmt::format("{} {} {}", asked, request.headers.get("X-Vault-Token"), body.value_or("")));
     if (auto refusal = self->refusals_.extract(asked)) co_return std::move(refusal.mapped());
@@ -58,10 +59,10 @@ class Server {
   }
 
   Executor executor_{1};
-  mutable std::mutex mutex_;  // Guards the next three.
-  std::map<std::string, std::pair<int, std::string>> answers_;
-  std::map<std::string, net::ServerResponse> refusals_;
-  std::vector<std::string> requests_;
+  mutable Mutex mutex_;
+  std::map<std::string, std::pair<int, std::string>> answers_ GUARDED_BY(mutex_);
+  std::map<std::string, net::ServerResponse> refusals_ GUARDED_BY(mutex_);
+  std::vector<std::string> requests_ GUARDED_BY(mutex_);
   StopSource stop_;
   TaskGroup tasks_{executor_.any()};
   std::unique_ptr<net::HttpServer> server_;

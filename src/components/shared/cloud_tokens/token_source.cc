@@ -27,12 +27,12 @@ int64_t expiry_of(std::string_view json) {
 Task<Result<OAuth2Token>> TokenSource::get(std::shared_ptr<TokenSource> self, StopToken stop) {
   const SteadyTime now = self->clock_.steady();
   {
-    const std::lock_guard lock(self->mutex_);
+    const MutexLock lock(self->mutex_);
     if (now < self->renew_at_) co_return self->token_;
   }
   // Two at once may both get one: no harm.
   auto fresh = co_await self->fetch_(std::move(stop));
-  const std::lock_guard lock(self->mutex_);
+  const MutexLock lock(self->mutex_);
   if (!fresh) {
     // The old one does until it expires.
     const bool has_token = !self->token_.authorization.empty();

@@ -3,9 +3,9 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 
+#include "base/mutex.h"
 #include "components/shared/clouds/cloud_context.h"
 #include "net/http/client/oauth2.h"
 
@@ -30,9 +30,9 @@ class TokenSource {
  private:
   const Fetch fetch_;
   Clock& clock_;
-  std::mutex mutex_;  // Guards everything below.
-  OAuth2Token token_;
-  SteadyTime renew_at_{};
+  Mutex mutex_;
+  OAuth2Token token_ GUARDED_BY(mutex_);
+  SteadyTime renew_at_ GUARDED_BY(mutex_){};
 };
 
 // Requests a token from an OAuth 2.0 endpoint, or from a service of an Azure machine. The latter

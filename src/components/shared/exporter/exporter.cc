@@ -1,12 +1,12 @@
 #include "components/shared/exporter/exporter.h"
 
 #include <algorithm>
-#include <mutex>
 #include <unistd.h>
 
 #include <fmt/format.h>
 
 #include "base/executor.h"
+#include "base/mutex.h"
 #include "services/cluster/cluster.h"
 #include "services/http/metrics_endpoint.h"
 #include "services/http/served_page.h"
@@ -19,9 +19,9 @@ namespace alloy {
 // State that the handler and its component share. The component may be gone while a request is
 // answered.
 struct ServedExporter {
-  std::mutex mutex;  // Guards everything below.
-  std::shared_ptr<MetricsHandler> source;
-  AnyExecutor strand;  // None: that of the request.
+  Mutex mutex;
+  std::shared_ptr<MetricsHandler> source GUARDED_BY(mutex);
+  AnyExecutor strand GUARDED_BY(mutex);  // None: that of the request.
 };
 
 namespace {
@@ -93,7 +93,7 @@ Task<net::ServerResponse> answer_with(std::shared_ptr<ServedExporter> served,
   std::shared_ptr<MetricsHandler> source;
   AnyExecutor strand;
   {
-    const std::lock_guard lock(served->mutex);
+    const MutexLock lock(served->mutex);
     source = served->source;
     strand = served->strand;
   }
@@ -160,7 +160,7 @@ Result<TargetList> ExporterServer::serve(const Options& options, Exporter export
   const bool is_first = served_ == nullptr;
   if (is_first) served_ = std::make_shared<ServedExporter>();
   {
-    const std::lock_guard lock(served_->mutex);
+    const MutexLock lock(served_->mutex);
     served_->source = std::move(exporter.source);
     served_->strand = std::move(exporter.strand);
   }

@@ -3,8 +3,9 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <utility>
+
+#include "base/mutex.h"
 
 namespace alloy {
 
@@ -13,18 +14,18 @@ template <class Connection>
 class Idle {
  public:
   std::unique_ptr<Connection> take() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return std::move(kept_);
   }
 
   void keep(std::unique_ptr<Connection> connection) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     kept_.swap(connection);
   }
 
  private:
-  std::mutex mutex_;
-  std::unique_ptr<Connection> kept_;
+  Mutex mutex_;
+  std::unique_ptr<Connection> kept_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy

@@ -7,7 +7,7 @@ void Problems::note(std::string_view subject, const Result<>& result) {
   const std::string message = result ? "" : result.error().message();
   bool is_new = false;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     std::string& present = present_[std::string(subject)];
     is_new = present != message;
     present = message;

@@ -2,12 +2,12 @@
 #pragma once
 
 #include <map>
-#include <mutex>
 #include <string>
 #include <string_view>
 
 #include "base/error.h"
 #include "base/log.h"
+#include "base/mutex.h"
 
 namespace alloy {
 
@@ -20,8 +20,9 @@ class Problems {
 
  private:
   const Logger logger_;
-  std::mutex mutex_;                                         // Guards everything below.
-  std::map<std::string, std::string, std::less<>> present_;  // The key is the subject.
+  Mutex mutex_;
+  // The key is the subject.
+  std::map<std::string, std::string, std::less<>> present_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy

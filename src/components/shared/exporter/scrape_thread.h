@@ -6,9 +6,9 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 
 #include "base/executor.h"
+#include "base/mutex.h"
 #include "component/services.h"
 
 namespace alloy {
@@ -24,8 +24,8 @@ class ScrapeThread {
 
  private:
   Executor& usual_;
-  std::mutex mutex_;               // Guards everything below.
-  std::unique_ptr<Executor> own_;  // Null: not asked for yet.
+  Mutex mutex_;
+  std::unique_ptr<Executor> own_ GUARDED_BY(mutex_);  // Null: not asked for yet.
 };
 
 // The program's own; a strand of `usual` where there is none.

@@ -5,7 +5,7 @@
 namespace alloy::file_tail {
 
 DeliveryPointer DeliveryLedger::begin(Range range) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   end_ = std::max(end_, range.end);
   const auto underway = underway_.emplace(range.begin, range.end);
   const auto ledger = shared_from_this();
@@ -21,7 +21,7 @@ DeliveryPointer DeliveryLedger::begin(Range range) {
 void DeliveryLedger::settle(Ranges::iterator underway, Delivery::Outcome outcome) {
   std::function<void()> on_failure;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const Range range{underway->first, underway->second};
     underway_.erase(underway);
     if (outcome == Delivery::Outcome::failed) failed_.emplace(range.begin, range.end);
@@ -55,7 +55,7 @@ void DeliveryLedger::note_delivered(Range range) {
 }
 
 std::optional<Range> DeliveryLedger::find_failed() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (failed_.empty()) return std::nullopt;
   Range first{failed_.begin()->first, failed_.begin()->second};
   for (auto next = failed_.begin(); next != failed_.end() && next->first < first.end; ++next)
@@ -67,28 +67,28 @@ std::optional<Range> DeliveryLedger::find_failed() const {
 
 DeliveryPointer DeliveryLedger::begin_again(Range failed) {
   DeliveryPointer delivery = begin(failed);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   failed_.erase(failed_.lower_bound(failed.begin), failed_.lower_bound(failed.end));
   return delivery;
 }
 
 bool DeliveryLedger::is_settled() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return underway_.empty() && failed_.empty();
 }
 
 int64_t DeliveryLedger::committed() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return committed_;
 }
 
 void DeliveryLedger::silence() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   on_failure_ = nullptr;
 }
 
 void DeliveryLedger::abandon() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   mark_.reset();
   on_failure_ = nullptr;
 }

@@ -6,9 +6,9 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 
+#include "base/mutex.h"
 #include "components/shared/file_tail/rotation/read_marks.h"
 #include "components/shared/line_holds.h"
 
@@ -46,18 +46,18 @@ class DeliveryLedger : public std::enable_shared_from_this<DeliveryLedger> {
   using Ranges = std::multimap<int64_t, int64_t>;  // From the beginning to the end. They may nest.
 
   void settle(Ranges::iterator underway, Delivery::Outcome outcome);
-  void note_delivered(Range range);
+  void note_delivered(Range range) REQUIRES(mutex_);
 
   std::atomic<SourceState> state_ = SourceState::open;
   const std::shared_ptr<ReadMarks> marks_;  // Keeps the mark's memory.
-  mutable std::mutex mutex_;                // Guards everything below.
-  std::optional<ReadMark> mark_;
-  int64_t committed_;
-  int64_t end_;  // Everything before it has been begun.
-  bool has_notes_;
-  std::function<void()> on_failure_;
-  Ranges underway_;
-  Ranges failed_;
+  mutable Mutex mutex_;
+  std::optional<ReadMark> mark_ GUARDED_BY(mutex_);
+  int64_t committed_ GUARDED_BY(mutex_);
+  int64_t end_ GUARDED_BY(mutex_);  // Everything before it has been begun.
+  bool has_notes_ GUARDED_BY(mutex_);
+  std::function<void()> on_failure_ GUARDED_BY(mutex_);
+  Ranges underway_ GUARDED_BY(mutex_);
+  Ranges failed_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::file_tail

@@ -33,7 +33,7 @@ std::shared_ptr<const Listing> Directories::list(const std::string& directory) {
   const int64_t now_ns = std::chrono::system_clock::now().time_since_epoch() / 1ns;
   const auto info = inspect(directory);
   if (info) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const auto known = known_.find(directory);
     if (known != known_.end() && known->second.inode == info->inode &&
         known->second.changed_ns == info->changed_ns)
@@ -55,7 +55,7 @@ std::shared_ptr<const Listing> Directories::list(const std::string& directory) {
     return listing;
   // The next change may have the same time as one that has only just been.
   if (now_ns - info->changed_ns < file_time_grain_ns) return listing;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (known_.size() >= kept_max) known_.clear();
   known_[directory] = {info->inode, info->changed_ns, listing};
   return listing;

@@ -6,12 +6,12 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/mutex.h"
 #include "components/shared/file_tail/rotation/file_identity.h"
 
 namespace alloy::file_tail {
@@ -48,8 +48,8 @@ class Directories {
     std::shared_ptr<const Listing> listing;
   };
 
-  std::mutex mutex_;  // Guards everything below.
-  std::map<std::string, Known> known_;
+  Mutex mutex_;
+  std::map<std::string, Known> known_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::file_tail

@@ -4,13 +4,13 @@
 
 #include <atomic>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/mutex.h"
 #include "base/system/file_events.h"
 #include "components/shared/file_tail/byte_source.h"
 #include "components/shared/file_tail/delivery_ledger.h"
@@ -58,11 +58,11 @@ struct ReadEnvironment {
   FileEvents* events = nullptr;  // Null: everything has to be polled.
   std::shared_ptr<ReadMarks> marks;
   CrashWatch crashes = {};
-  std::timed_mutex* huge_batch_turn = nullptr;  // It is the FileTable's, if there is one.
+  SerialMutex* huge_batch_turn = nullptr;  // It is the FileTable's, if there is one.
 
   // Receivers copy a batch several times, so the huge ones of all files take turns. A turn that
   // hangs, as on a network file system, only delays the others.
-  std::unique_lock<std::timed_mutex> turn_for(size_t batch_bytes) const {
+  SerialLock turn_for(size_t batch_bytes) const {
     constexpr size_t usual_bytes_max = size_t{2} << 20;
     if (huge_batch_turn == nullptr || batch_bytes <= usual_bytes_max) return {};
     return {*huge_batch_turn, std::chrono::system_clock::now() + 5s};

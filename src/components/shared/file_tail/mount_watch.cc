@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <condition_variable>
 #include <filesystem>
 #include <set>
 #include <sys/statvfs.h>
@@ -108,9 +107,10 @@ MountWatch::System MountWatch::real_system() {
 
 // State that the threads of queries share. They may outlive the watch.
 struct MountWatch::Queries {
-  std::mutex mutex;  // Guards everything below.
-  std::condition_variable answered;
-  std::set<std::string> open;  // The mounts that owe an answer, and other work that isn't done.
+  Mutex mutex;
+  ConditionVariable answered;
+  // The mounts that owe an answer, and other work that isn't done.
+  std::set<std::string> open GUARDED_BY(mutex);
 };
 
 MountWatch::MountWatch(System system)
@@ -120,22 +120,24 @@ MountWatch::MountWatch(System system)
 // this name isn't done yet.
 bool MountWatch::is_done_in_time(const std::string& name, std::function<void()> work) const {
   {
-    const std::lock_guard lock(queries_->mutex);
+    const MutexLock lock(queries_->mutex);
     if (!queries_->open.insert(name).second) return false;
   }
   auto thread = start_thread([queries = queries_, work = std::move(work), name] {
     work();
-    const std::lock_guard lock(queries->mutex);
+    const MutexLock lock(queries->mutex);
     queries->open.erase(name);
     queries->answered.notify_all();
   });
-  std::unique_lock lock(queries_->mutex);
+  MutexLock lock(queries_->mutex);
   if (!thread) {
     queries_->open.erase(name);  // Nobody can tell, so mounts are used as if they answered.
     return true;
   }
-  const bool is_done = queries_->answered.wait_for(lock, system_.timeout,
-                                                   [&] { return !queries_->open.contains(name); });
+  const auto deadline = std::chrono::steady_clock::now() + system_.timeout;
+  while (queries_->open.contains(name))
+    if (!queries_->answered.wait_until(queries_->mutex, deadline)) break;
+  const bool is_done = !queries_->open.contains(name);
   lock.unlock();
   // The kernel may hold the thread for ever; it touches nothing but what it shares.
   is_done ? thread->join() : thread->detach();
@@ -143,12 +145,12 @@ bool MountWatch::is_done_in_time(const std::string& name, std::function<void()> 
 }
 
 HangingMounts MountWatch::look() {
-  const std::lock_guard looking(looking_);
+  const SerialLock looking(looking_);
   std::vector<std::string> folders = system_.list();
   std::erase_if(folders, [this](const std::string& mount) {
     return is_done_in_time(mount, [ask = system_.ask, mount] { ask(mount); });
   });
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   hanging_ = HangingMounts(std::move(folders));
   return hanging_;
 }
@@ -162,7 +164,7 @@ void MountWatch::touch_files(std::function<void()> touch) const {
 }
 
 HangingMounts MountWatch::hanging() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return hanging_;
 }
 

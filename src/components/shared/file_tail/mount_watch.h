@@ -4,12 +4,12 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/duration.h"
+#include "base/mutex.h"
 
 namespace alloy::file_tail {
 
@@ -63,9 +63,9 @@ class MountWatch {
 
   const System system_;
   const std::shared_ptr<Queries> queries_;
-  std::mutex looking_;        // Held by a look: another one would take its queries for unanswered.
-  mutable std::mutex mutex_;  // Guards the following.
-  HangingMounts hanging_;
+  SerialMutex looking_;  // Held by a look: another one would take its queries for unanswered.
+  mutable Mutex mutex_;
+  HangingMounts hanging_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::file_tail

@@ -8,7 +8,7 @@ namespace alloy::file_tail {
 
 void OpenFiles::add(ReadMark mark, std::weak_ptr<Tail> tail) {
   const Tail* address = tail.lock().get();
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   readers_.emplace(mark.inode().number, Reader{address, std::move(tail), mark});
 }
 
@@ -20,24 +20,24 @@ OpenFiles::Readers::iterator OpenFiles::find(ReadMark mark) {
 }
 
 void OpenFiles::set_open(ReadMark mark, bool is_open) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (const auto found = find(mark); found != readers_.end()) found->second.is_open = is_open;
 }
 
 bool OpenFiles::has(ReadMark mark) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return find(mark) != readers_.end();
 }
 
 void OpenFiles::remove(ReadMark mark) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (const auto found = find(mark); found != readers_.end()) readers_.erase(found);
 }
 
 std::shared_ptr<Tail> OpenFiles::find_other(const FoundFile& found, const Tail& tail) {
   std::vector<std::shared_ptr<Tail>> candidates;  // Outlive the lock, since they may be the last.
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const auto [begin, end] = readers_.equal_range(found.info.inode.number);
     for (auto at = begin; at != end; ++at) {
       const Reader& reader = at->second;

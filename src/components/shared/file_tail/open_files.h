@@ -3,9 +3,9 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <unordered_map>
 
+#include "base/mutex.h"
 #include "components/shared/file_tail/byte_source.h"
 #include "components/shared/file_tail/rotation/read_marks.h"
 #include "components/shared/file_tail/rotation/rotated_files.h"
@@ -32,8 +32,8 @@ class OpenFiles {
   // Held from the question whether anybody reads a file until its reader is added: two targets that
   // find one file at the same time, as it is renamed, must not both begin it.
   // Archives have their own lock, because it takes long to compare them.
-  std::unique_lock<std::mutex> lock_taking(Compression compression) {
-    return std::unique_lock(compression == Compression::none ? taking_ : taking_archive_);
+  SerialLock lock_taking(Compression compression) {
+    return SerialLock(compression == Compression::none ? taking_ : taking_archive_);
   }
 
  private:
@@ -44,12 +44,12 @@ class OpenFiles {
     bool is_open = false;
   };
   using Readers = std::unordered_multimap<uint64_t, Reader>;
-  Readers::iterator find(ReadMark mark);
+  Readers::iterator find(ReadMark mark) REQUIRES(mutex_);
 
-  std::mutex taking_;
-  std::mutex taking_archive_;
-  std::mutex mutex_;  // Guards everything below.
-  Readers readers_;   // The key is the inode.
+  SerialMutex taking_;
+  SerialMutex taking_archive_;
+  Mutex mutex_;
+  Readers readers_ GUARDED_BY(mutex_);  // The key is the inode.
 };
 
 }  // namespace alloy::file_tail

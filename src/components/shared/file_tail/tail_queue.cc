@@ -28,7 +28,7 @@ TailQueue::TailQueue(Executor& executor, Clock& clock, MountWatch& mounts,
 }
 
 void TailQueue::wake(std::shared_ptr<Tail> tail) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   wake_locked(std::move(tail));
 }
 
@@ -53,7 +53,7 @@ void TailQueue::cancel_alarm(Place& place) {
 }
 
 std::shared_ptr<Tail> TailQueue::take_next(Worker& worker) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   worker.is_idle = queue_.empty();
   if (queue_.empty()) return nullptr;
   auto tail = std::move(queue_.front());
@@ -65,7 +65,7 @@ std::shared_ptr<Tail> TailQueue::take_next(Worker& worker) {
 
 void TailQueue::put_back(const std::shared_ptr<Tail>& tail, const Tail::Next& next) {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const auto found = places_.find(tail.get());
     if (!next.is_over) {
       Place& place = found->second;
@@ -102,7 +102,7 @@ Task<> TailQueue::work(Worker* worker, StopToken stop) {
   while (!stop.stop_requested()) {
     bool is_idle;
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       is_idle = worker->is_idle = queue_.empty();
     }
     if (is_idle && co_await worker->wake.wait(stop) != Wake::notified) co_return;
@@ -113,14 +113,14 @@ Task<> TailQueue::work(Worker* worker, StopToken stop) {
 // Wakes those whose time has come.
 Task<> TailQueue::ring(StopToken stop) {
   std::stop_callback on_stop(stop, [this] {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     pause_.request_stop();
   });
   while (!stop.stop_requested()) {
     StopToken pause;
     SteadyTime next = SteadyTime::max();
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       while (!alarms_.empty() && alarms_.begin()->first <= clock_.steady()) {
         // The alarm goes with the map's entry, which the waking removes.
         auto tail = alarms_.begin()->second;
@@ -137,7 +137,7 @@ Task<> TailQueue::ring(StopToken stop) {
 }
 
 size_t TailQueue::count_stuck() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const SteadyTime now = real_clock().steady();
   return static_cast<size_t>(std::ranges::count_if(workers_, [now](const auto& worker) {
     return !worker->is_idle && now - worker->turn_began > turn_stuck;
@@ -150,7 +150,7 @@ Task<> TailQueue::replace_stuck(TaskGroup* tasks, StopToken stop) {
     const size_t stuck = count_stuck();
     if (stuck == 0 && mounts_.hanging().empty()) continue;
     co_await run_blocking(executor_.blocking(), [this] { mounts_.look(); });
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (stuck < workers_.size() || queue_.empty() || stuck >= workers_max) continue;
     workers_.push_back(std::make_unique<Worker>());
     tasks->spawn(work(workers_.back().get(), stop));
@@ -162,11 +162,11 @@ Task<> TailQueue::run(StopToken stop) {
   tasks.spawn(ring(stop));
   tasks.spawn(replace_stuck(&tasks, stop));
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     for (const auto& worker : workers_) tasks.spawn(work(worker.get(), stop));
   }
   co_await tasks.join();
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   queue_.clear();
   alarms_.clear();
   places_.clear();

@@ -5,11 +5,11 @@
 #include <deque>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <unordered_map>
 #include <vector>
 
 #include "base/executor.h"
+#include "base/mutex.h"
 #include "components/shared/file_tail/mount_watch.h"
 #include "components/shared/file_tail/tail.h"
 
@@ -45,24 +45,24 @@ class TailQueue {
   Task<> ring(StopToken stop);
   size_t count_stuck();
   Task<> replace_stuck(TaskGroup* tasks, StopToken stop);
-  void wake_locked(std::shared_ptr<Tail> tail);
+  void wake_locked(std::shared_ptr<Tail> tail) REQUIRES(mutex_);
   void take_turns(Worker& worker);
   std::shared_ptr<Tail> take_next(Worker& worker);
   void put_back(const std::shared_ptr<Tail>& tail, const Tail::Next& next);
-  void cancel_alarm(Place& place);
+  void cancel_alarm(Place& place) REQUIRES(mutex_);
 
   Executor& executor_;
   Clock& clock_;
   MountWatch& mounts_;
   const std::function<void(const std::shared_ptr<Tail>&)> on_over_;
 
-  std::mutex mutex_;  // Guards everything below, and of the workers all but their buffers.
-  std::vector<std::unique_ptr<Worker>> workers_;
-  std::deque<std::shared_ptr<Tail>> queue_;
-  std::unordered_map<const Tail*, Place> places_;
-  std::multimap<SteadyTime, std::shared_ptr<Tail>> alarms_;
-  StopSource pause_;  // Ends the wait for the next alarm.
-  SteadyTime next_alarm_ = SteadyTime::max();
+  Mutex mutex_;  // It also guards the workers, except their buffers.
+  std::vector<std::unique_ptr<Worker>> workers_ GUARDED_BY(mutex_);
+  std::deque<std::shared_ptr<Tail>> queue_ GUARDED_BY(mutex_);
+  std::unordered_map<const Tail*, Place> places_ GUARDED_BY(mutex_);
+  std::multimap<SteadyTime, std::shared_ptr<Tail>> alarms_ GUARDED_BY(mutex_);
+  StopSource pause_ GUARDED_BY(mutex_);  // Ends the wait for the next alarm.
+  SteadyTime next_alarm_ GUARDED_BY(mutex_) = SteadyTime::max();
 };
 
 }  // namespace alloy::file_tail

@@ -50,13 +50,13 @@ TailEnvironment TailedTargets::make_environment() {
           .wake = [this](std::shared_ptr<Tail> tail) { queue_.wake(std::move(tail)); },
           .is_target =
               [this](const std::string& path) {
-                const std::lock_guard lock(mutex_);
+                const MutexLock lock(mutex_);
                 const auto next = tails_.lower_bound({path, ""});
                 return next != tails_.end() && next->first.path == path;
               },
           .is_target_key =
               [this](const PositionKey& key) {
-                const std::lock_guard lock(mutex_);
+                const MutexLock lock(mutex_);
                 return tails_.contains(key);
               },
           .find_target = [this](const PositionKey& key) { return find_target(key); },
@@ -67,7 +67,7 @@ TailEnvironment TailedTargets::make_environment() {
 
 // One without a file under its path still knows what its copies have.
 std::shared_ptr<Tail> TailedTargets::find_target(const PositionKey& key) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (const auto found = tails_.find(key); found != tails_.end()) return found->second;
   const auto [begin, end] = retired_.equal_range(key);
   return begin == end ? nullptr : std::prev(end)->second;
@@ -76,7 +76,7 @@ std::shared_ptr<Tail> TailedTargets::find_target(const PositionKey& key) const {
 // The files that are being read and are not wanted any more.
 std::vector<std::string> TailedTargets::paths_besides(const Labels& wanted) const {
   std::vector<std::string> paths;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [key, tail] : tails_)
     if (!wanted.contains(key)) paths.push_back(key.path);
   return paths;
@@ -106,10 +106,11 @@ bool TailedTargets::reconcile(const FileSearch& search) {
   const auto archive_settings = std::make_shared<TailSettings>(*settings);
   archive_settings->read.compression = Compression::gz;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     settings_ = settings;
     archive_settings_ = archive_settings;
     const auto renew = [this](const auto& entry) {
+      mutex_.assume_held();
       const auto& own = settings_of(entry.first.path);
       if (entry.second->compression() == own->read.compression) entry.second->set_settings(own);
     };
@@ -159,7 +160,7 @@ void TailedTargets::leave_out_quiet(Labels& wanted, Duration age_max,
     if (hanging.concern(key.path) || !is_older_than(key.path, age_max)) return false;
     if (!find_target(key)) return !has_unread_rest(key);
     const auto file = inspect(key.path);
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const auto tail = tails_.find(key);
     return tail == tails_.end() ||
            (file && tail->second->durable() == Tail::Durable{file->inode, file->size});
@@ -168,7 +169,7 @@ void TailedTargets::leave_out_quiet(Labels& wanted, Duration age_max,
 
 // A target that only has other labels than before keeps its position.
 void TailedTargets::relabel(const Labels& wanted) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [key, labels] : wanted) {
     if (tails_.contains(key)) continue;
     const auto same_path = [&](const auto& entry) {
@@ -195,7 +196,7 @@ const std::shared_ptr<const TailSettings>& TailedTargets::settings_of(
 
 // A target whose compression changes has to begin again.
 void TailedTargets::retire_others(const Labels& wanted) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (auto entry = tails_.begin(); entry != tails_.end();) {
     const std::string& path = entry->first.path;
     const bool is_wanted = wanted.contains(entry->first);
@@ -234,7 +235,7 @@ bool TailedTargets::is_leaving(const std::string& path) const {
 
 std::vector<std::shared_ptr<Tail>> TailedTargets::begin_new(const Labels& wanted) {
   std::vector<std::shared_ptr<Tail>> fresh;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [key, labels] : wanted) {
     if (tails_.contains(key)) continue;
     const auto leaving = retired_.find(key);
@@ -263,7 +264,7 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_new(const Labels& wanted
 std::vector<std::shared_ptr<Tail>> TailedTargets::begin_vanished(
     const Labels& wanted, std::span<const std::shared_ptr<Tail>> fresh) {
   std::vector<std::shared_ptr<Tail>> vanished;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& tail : fresh) {
     const PositionKey rotated = tail->key();
     for (const std::string& path : original_paths(rotated.path)) {
@@ -295,7 +296,7 @@ void TailedTargets::begin_rotated_away(const FileSearch& search, const HangingMo
     const bool is_gone = !pattern || count_rotated(directories_, key.path) == 0;
     int64_t lost = 0;
     for (const ReadMark mark : marks) lost += options_.marks->undelivered_bytes(mark);
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (is_gone && lost > 0) {
       losses_.bytes += static_cast<uint64_t>(lost);
       options_.logger.error("a file is gone with lines that the last run had not delivered",
@@ -312,12 +313,12 @@ void TailedTargets::begin_rotated_away(const FileSearch& search, const HangingMo
   options_.logger.warn(
       "logs have gone or been rotated away since the last run, and may have unread lines",
       {{"files", gone.size()}, {"first", gone.front()}});
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   losses_.vanished += gone.size();
 }
 
 void TailedTargets::forget(const std::shared_ptr<Tail>& tail) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto [begin, end] = retired_.equal_range(tail->key());
   const auto found = std::find_if(begin, end, [&](const auto& e) { return e.second == tail; });
   if (found == end) return;
@@ -330,8 +331,9 @@ void TailedTargets::forget(const std::shared_ptr<Tail>& tail) {
 // path is read with its rotated files.
 void TailedTargets::forget_departed() {
   const SteadyTime now = options_.clock.steady();
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   std::erase_if(departed_, [&](const auto& entry) {
+    mutex_.assume_held();
     const auto& [key, since] = entry;
     if (tails_.contains(key) || retired_.contains(key)) return true;
     if (now - since < discovery_time_max || options_.positions->get(key)) return false;
@@ -348,7 +350,7 @@ Task<> TailedTargets::run(StopToken stop) {
   co_await tasks.join();
   co_await run_blocking(options_.executor.blocking(), [this] {
     const HangingMounts hanging = mounts_.hanging();
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     for (const auto& [key, tail] : tails_)
       if (!hanging.concern(key.path)) tail->announce_pause();
     const auto abandon = [&](const auto& entry) {
@@ -363,7 +365,7 @@ Task<> TailedTargets::run(StopToken stop) {
 Task<> TailedTargets::await_vanished(StopToken stop) {
   while (co_await options_.clock.sleep(return_interval, stop) == Wake::elapsed) {
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       if (retired_.empty()) continue;
     }
     co_await run_blocking(options_.executor.blocking(), [this] { wake_returned(); });
@@ -375,7 +377,7 @@ void TailedTargets::wake_returned() {
   std::vector<std::pair<std::string, std::shared_ptr<Tail>>> vanished;  // In the order of paths.
   const HangingMounts hanging = mounts_.hanging();
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     for (const auto& [key, tail] : retired_)
       if (tail->is_lingering() && !hanging.concern(key.path)) vanished.emplace_back(key.path, tail);
   }
@@ -404,7 +406,7 @@ void TailedTargets::wake_returned() {
 void TailedTargets::save_positions() {
   std::vector<std::shared_ptr<Tail>> tails;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     for (const auto& [key, tail] : retired_) tails.push_back(tail);
     for (const auto& [key, tail] : tails_) tails.push_back(tail);
   }
@@ -428,7 +430,7 @@ void TailedTargets::save_positions() {
 
 std::vector<TailState> TailedTargets::states() const {
   std::vector<TailState> states;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [key, tail] : tails_) {
     if (!tail->has_begun()) continue;
     states.push_back({.key = key,
@@ -442,7 +444,7 @@ std::vector<TailState> TailedTargets::states() const {
 }
 
 std::set<std::string> TailedTargets::problems() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   std::set<std::string> problems = search_problems_;
   for (const auto& [key, tail] : tails_)
     if (std::string problem = tail->problem(); !problem.empty())

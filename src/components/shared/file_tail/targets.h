@@ -4,12 +4,12 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <span>
 #include <string>
 #include <vector>
 
+#include "base/mutex.h"
 #include "components/shared/file_tail/mount_watch.h"
 #include "components/shared/file_tail/rotation/stored_positions.h"
 #include "components/shared/file_tail/searched_folders.h"
@@ -123,14 +123,15 @@ class TailedTargets {
   bool leave_out_second_names(Labels& wanted, const HangingMounts& hanging);
   void take_over_marks(Labels& wanted, const HangingMounts& hanging);
   void retire_at_once(const std::string& path);
-  bool is_undecided() const;
+  bool is_undecided() const REQUIRES(mutex_);
   void leave_table();
   std::vector<Glob> exclusions_of(const FileSearch& search) const;
   void forget_departed();
   SeriesRef series_of(const PositionKey& key, const LabelSet& labels) const;
-  const std::shared_ptr<const TailSettings>& settings_of(const std::string& path) const;
+  const std::shared_ptr<const TailSettings>& settings_of(const std::string& path) const
+      REQUIRES(mutex_);
   void retire_others(const Labels& wanted);
-  bool is_leaving(const std::string& path) const;
+  bool is_leaving(const std::string& path) const REQUIRES(mutex_);
   std::vector<std::shared_ptr<Tail>> begin_new(const Labels& wanted);
   std::vector<std::shared_ptr<Tail>> begin_vanished(const Labels& wanted,
                                                     std::span<const std::shared_ptr<Tail>> fresh);
@@ -161,18 +162,19 @@ class TailedTargets {
   // Folders with vanished files changed at these times. Only wake_returned() uses them.
   std::map<std::string, int64_t, std::less<>> folders_;
 
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::shared_ptr<const FileTable::Section> section_;
-  std::shared_ptr<const TailSettings> settings_;
-  std::shared_ptr<const TailSettings> archive_settings_;  // They are for is_compressed_target.
-  std::map<PositionKey, std::shared_ptr<Tail>> tails_;
+  mutable Mutex mutex_;
+  std::shared_ptr<const FileTable::Section> section_ GUARDED_BY(mutex_);
+  std::shared_ptr<const TailSettings> settings_ GUARDED_BY(mutex_);
+  // They are for is_compressed_target.
+  std::shared_ptr<const TailSettings> archive_settings_ GUARDED_BY(mutex_);
+  std::map<PositionKey, std::shared_ptr<Tail>> tails_ GUARDED_BY(mutex_);
   // Targets that are ending, and those whose file has disappeared and may return.
   using Retired = std::multimap<PositionKey, std::shared_ptr<Tail>>;
-  Retired retired_;
+  Retired retired_ GUARDED_BY(mutex_);
   // Targets that have ended, and when. Their marks stay as long as their files exist.
-  std::map<PositionKey, SteadyTime> departed_;
-  std::set<std::string> search_problems_;  // Those of the last search.
-  mutable Losses losses_;                  // The losses of removed targets.
+  std::map<PositionKey, SteadyTime> departed_ GUARDED_BY(mutex_);
+  std::set<std::string> search_problems_ GUARDED_BY(mutex_);  // Those of the last search.
+  mutable Losses losses_ GUARDED_BY(mutex_);                  // The losses of removed targets.
 };
 
 }  // namespace alloy::file_tail

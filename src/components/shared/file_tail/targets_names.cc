@@ -90,7 +90,7 @@ std::optional<TailedTargets::Labels> TailedTargets::find_wanted(const FileSearch
     }
   }
   // Known targets on a hanging mount stay, because no search can tell whether they are gone.
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   search_problems_ = std::move(problems);
   for (const auto& [key, tail] : tails_)
     if (hanging.concern(key.path)) wanted.emplace(key, LabelSet());
@@ -145,7 +145,7 @@ std::vector<Glob> TailedTargets::exclusions_of(const FileSearch& search) const {
         const auto is_its = [&, labels = public_labels(target).describe()](const auto& entry) {
           return entry.first.labels == labels && has_pattern_for(target, entry.first.path);
         };
-        const std::lock_guard lock(mutex_);
+        const MutexLock lock(mutex_);
         if (std::ranges::any_of(tails_, is_its) || std::ranges::any_of(retired_, is_its) ||
             std::ranges::any_of(options_.positions->all(), is_its))
           texts.emplace(text);

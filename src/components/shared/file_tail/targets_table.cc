@@ -23,19 +23,19 @@ void TailedTargets::announce(std::function<bool(const std::string& path)> asks_f
       const auto next = tails.lower_bound({path, ""});
       return next != tails.end() && next->first.path == path;
     };
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return has_path(tails_) || has_path(retired_) || (is_undecided() && is_known(path, options_));
   };
   const auto paths = [this] {
     std::set<std::string> followed;
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     for (const auto& [key, tail] : tails_) followed.insert(followed.end(), key.path);
     for (const auto& [key, tail] : retired_) followed.insert(key.path);
     for (const auto& [key, since] : departed_) followed.insert(key.path);
     return followed;
   };
   const auto gives_up = [this](const std::string& path) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const auto first = retired_.lower_bound({path, ""});
     auto at = first;
     for (; at != retired_.end() && at->first.path == path; ++at) {
@@ -44,7 +44,7 @@ void TailedTargets::announce(std::function<bool(const std::string& path)> asks_f
     }
     return at != first;
   };
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   const int64_t announced_ns = is_undecided() ? begun_ns_ : file_time_now();
   lock.unlock();
   auto section = options_.table->add({.marks = options_.marks,
@@ -69,7 +69,7 @@ bool TailedTargets::is_undecided() const {
 void TailedTargets::finish() {
   save_positions();
   leave_table();
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [key, tail] : retired_) {
     const int64_t rest = tail->size() - tail->durable().bytes;
     if (rest > 0 && tail->is_running())
@@ -86,7 +86,7 @@ void TailedTargets::Losses::add(const ReadCounters& target) {
 }
 
 TailedTargets::Losses TailedTargets::losses() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (options_.table != nullptr && !is_stopped_) losses_.bytes += options_.table->take_lost_bytes();
   Losses losses = losses_;
   for (const auto& [key, tail] : retired_) losses.add(tail->counters());
@@ -95,7 +95,7 @@ TailedTargets::Losses TailedTargets::losses() const {
 }
 
 void TailedTargets::leave_table() {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   const auto section = std::exchange(section_, nullptr);
   lock.unlock();
   if (section != nullptr) options_.table->leave(*section);
@@ -103,7 +103,7 @@ void TailedTargets::leave_table() {
 
 // The targets of the path neither linger nor read on, since another one takes the rest.
 void TailedTargets::retire_at_once(const std::string& path) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (auto at = tails_.lower_bound({path, ""}); at != tails_.end() && at->first.path == path;)
     retired_.insert(tails_.extract(at++));
   for (auto at = retired_.lower_bound({path, ""}); at != retired_.end() && at->first.path == path;
@@ -115,7 +115,7 @@ void TailedTargets::retire_at_once(const std::string& path) {
 
 // Targets that have to wait for their former readers are taken out of `wanted`.
 void TailedTargets::take_over_marks(Labels& wanted, const HangingMounts& hanging) {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   const auto section = section_;
   lock.unlock();
   if (section == nullptr) return;

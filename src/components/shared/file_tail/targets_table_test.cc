@@ -3,6 +3,7 @@
 
 #include <doctest/doctest.h>
 
+#include "base/mutex.h"
 #include "components/shared/file_tail/targets.h"
 #include "components/shared/testing/tail_fixture.h"
 
@@ -16,11 +17,11 @@ class Gate final : public LogsReceiver {
       ++refusals;
       return fail("no room", ErrorKind::full);
     }
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return collector_.receive(batch);
   }
   std::string lines() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return collector_.lines;
   }
 
@@ -28,8 +29,8 @@ class Gate final : public LogsReceiver {
   std::atomic<int> refusals = 0;
 
  private:
-  std::mutex mutex_;  // Guards the collector.
-  Collector collector_;
+  Mutex mutex_;
+  Collector collector_ GUARDED_BY(mutex_);
 };
 
 // A component that reads until its end, which is a stop. Its clock only moves when the test says

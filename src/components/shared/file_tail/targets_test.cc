@@ -2,12 +2,12 @@
 #include "components/shared/file_tail/targets.h"
 
 #include <algorithm>
-#include <condition_variable>
 #include <initializer_list>
 #include <thread>
 
 #include <doctest/doctest.h>
 
+#include "base/mutex.h"
 #include "components/shared/testing/tail_fixture.h"
 
 namespace alloy::file_tail {
@@ -18,7 +18,7 @@ class SharedCollector final : public LogsReceiver {
  public:
   Result<> receive(const LogBatch& batch) override {
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       for (const LogEntry& entry : batch.entries) lines_.emplace_back(entry.line);
     }
     has_more_.notify_all();
@@ -26,21 +26,23 @@ class SharedCollector final : public LogsReceiver {
   }
   // Returns once it has the line, or when that takes too long.
   void wait_for(const std::string& line) {
-    std::unique_lock lock(mutex_);
-    has_more_.wait_for(lock, 100s, [&] { return std::ranges::find(lines_, line) != lines_.end(); });
+    const MutexLock lock(mutex_);
+    const auto deadline = std::chrono::steady_clock::now() + 100s;
+    while (std::ranges::find(lines_, line) == lines_.end())
+      if (!has_more_.wait_until(mutex_, deadline)) break;
   }
   // In the order of their text, since that of different files doesn't matter.
   std::string sorted() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     std::vector<std::string> lines = lines_;
     std::ranges::sort(lines);
     return fmt::format("{}", fmt::join(lines, " "));
   }
 
  private:
-  std::condition_variable has_more_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::vector<std::string> lines_;
+  ConditionVariable has_more_;
+  mutable Mutex mutex_;
+  std::vector<std::string> lines_ GUARDED_BY(mutex_);
 };
 
 // A network mount in a folder. It answers only when it is told to.

@@ -62,13 +62,13 @@ void HeldFiles::enter(const std::filesystem::path& file, std::set<uint64_t>& num
   if (read.ec != std::errc() || read.ptr != name.data() + name.size()) return;
   if (!numbers.insert(number).second) return;
   std::error_code ignored;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   bytes_in_all_ += bytes_[number] = std::filesystem::file_size(file, ignored);
   next_ = std::max(next_, number + 1);
 }
 
 Result<uint64_t> HeldFiles::reserve(uint64_t bytes) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (bytes_in_all_ + bytes > bytes_max_)
     return fail("the held lines have reached their limit", ErrorKind::full);
   bytes_in_all_ += bytes;
@@ -89,7 +89,7 @@ Result<uint64_t> HeldFiles::add(const Batch& batch) {
   file << head << batch.bytes;
   file.close();
   if (file && ::rename(written.c_str(), path(number).c_str()) == 0) {
-    std::unique_lock lock(mutex_);
+    MutexLock lock(mutex_);
     unsynced_.insert(number);
     lock.unlock();
     if (stored_ == nullptr || !stored_->is_synced() || sync()) return number;
@@ -102,8 +102,8 @@ Result<uint64_t> HeldFiles::add(const Batch& batch) {
 }
 
 Result<> HeldFiles::sync() {
-  const std::lock_guard syncing(syncing_);
-  std::unique_lock lock(mutex_);
+  const SerialLock syncing(syncing_);
+  MutexLock lock(mutex_);
   const std::set<uint64_t> numbers = unsynced_;
   lock.unlock();
   queue::FileSystem& files = queue::real_file_system();
@@ -139,7 +139,7 @@ Result<std::string> HeldFiles::set_aside(uint64_t number) {
 void HeldFiles::remove(uint64_t number) {
   std::error_code ignored;
   std::filesystem::remove(path(number), ignored);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   unsynced_.erase(number);
   const auto held = bytes_.find(number);
   if (held == bytes_.end()) return;

@@ -5,12 +5,12 @@
 #include <cstdint>
 #include <filesystem>
 #include <map>
-#include <mutex>
 #include <set>
 #include <string>
 #include <string_view>
 
 #include "base/error.h"
+#include "base/mutex.h"
 #include "components/shared/outgoing/storage/stored_data.h"
 
 namespace alloy::incoming {
@@ -55,12 +55,12 @@ class HeldFiles {
   const uint64_t bytes_max_;
   outgoing::StoredData* const stored_;
   const std::shared_ptr<outgoing::StoredData::Claim> claim_;
-  std::mutex syncing_;
-  std::mutex mutex_;                    // Guards everything below.
-  std::map<uint64_t, uint64_t> bytes_;  // The key is the number of the file.
-  std::set<uint64_t> unsynced_;
-  uint64_t bytes_in_all_ = 0;
-  uint64_t next_ = 1;
+  SerialMutex syncing_;
+  Mutex mutex_;
+  std::map<uint64_t, uint64_t> bytes_ GUARDED_BY(mutex_);  // The key is the number of the file.
+  std::set<uint64_t> unsynced_ GUARDED_BY(mutex_);
+  uint64_t bytes_in_all_ GUARDED_BY(mutex_) = 0;
+  uint64_t next_ GUARDED_BY(mutex_) = 1;
 };
 
 }  // namespace alloy::incoming

@@ -1,11 +1,10 @@
 // A member of a consumer group whose events come from the test.
-#include <condition_variable>
 #include <deque>
-#include <mutex>
 #include <set>
 
 #include <doctest/doctest.h>
 
+#include "base/mutex.h"
 #include "components/shared/kafka/group.h"
 
 namespace alloy::kafka {
@@ -18,23 +17,26 @@ const std::string full_message(size_t{8} << 20, 'x');
 class Deeds {
  public:
   void note(std::string deed) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     deeds_.push_back(std::move(deed));
     changed_.notify_all();
   }
   // Waits for the next one; empty if there is none.
   std::string next() {
-    std::unique_lock lock(mutex_);
-    if (!changed_.wait_for(lock, 100s, [&] { return !deeds_.empty(); })) return "";
+    const MutexLock lock(mutex_);
+    const auto deadline = std::chrono::steady_clock::now() + 100s;
+    while (deeds_.empty())
+      if (!changed_.wait_until(mutex_, deadline)) break;
+    if (deeds_.empty()) return "";
     std::string deed = std::move(deeds_.front());
     deeds_.pop_front();
     return deed;
   }
 
  private:
-  std::mutex mutex_;  // Guards everything below.
-  std::condition_variable changed_;
-  std::deque<std::string> deeds_;
+  Mutex mutex_;
+  ConditionVariable changed_;
+  std::deque<std::string> deeds_ GUARDED_BY(mutex_);
 };
 
 // Hands out events in their order, but no messages of partitions that are paused.
@@ -43,17 +45,17 @@ class ScriptedConsumer final : public Consumer {
   explicit ScriptedConsumer(std::shared_ptr<Deeds> deeds) : deeds_(std::move(deeds)) {}
 
   void put(ConsumerEvent event) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     events_.push_back(std::move(event));
     if (wake_) wake_();
   }
   void set_wake(std::function<void()> wake) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     wake_ = std::move(wake);
   }
 
   std::optional<ConsumerEvent> poll() override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (events_.empty()) return std::nullopt;
     if (std::holds_alternative<Message>(events_.front()) && is_paused_) return std::nullopt;
     ConsumerEvent event = std::move(events_.front());
@@ -96,15 +98,15 @@ class ScriptedConsumer final : public Consumer {
 
  private:
   void set_paused(bool is_paused) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     is_paused_ = is_paused;
   }
 
   const std::shared_ptr<Deeds> deeds_;
-  std::mutex mutex_;  // Guards everything below.
-  std::deque<ConsumerEvent> events_;
-  std::function<void()> wake_;
-  bool is_paused_ = false;
+  Mutex mutex_;
+  std::deque<ConsumerEvent> events_ GUARDED_BY(mutex_);
+  std::function<void()> wake_ GUARDED_BY(mutex_);
+  bool is_paused_ GUARDED_BY(mutex_) = false;
 };
 
 // The first batch is on its way until partitions are taken back.

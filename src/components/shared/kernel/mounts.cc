@@ -1,7 +1,5 @@
 #include "components/shared/kernel/mounts.h"
 
-#include <condition_variable>
-#include <mutex>
 #include <set>
 #include <sys/vfs.h>
 #include <thread>
@@ -9,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/file.h"
+#include "base/mutex.h"
 #include "base/system/thread.h"
 #include "base/text.h"
 
@@ -58,17 +57,17 @@ Result<std::vector<Mount>> read_mounts(const Paths& paths) {
 
 // State that a reader and its helper thread share. The thread may outlive the reader.
 struct UsageReader::Batch {
-  std::mutex mutex;  // Guards everything below.
-  std::condition_variable progress;
+  Mutex mutex;
+  ConditionVariable progress;
   std::vector<std::string> paths;
-  std::vector<Usage> usages;
-  size_t done = 0;
-  bool is_abandoned = false;
+  std::vector<Usage> usages GUARDED_BY(mutex);
+  size_t done GUARDED_BY(mutex) = 0;
+  bool is_abandoned GUARDED_BY(mutex) = false;
 };
 
 struct UsageReader::Stuck {
-  mutable std::mutex mutex;  // Guards everything below.
-  std::set<std::string> paths;
+  mutable Mutex mutex;
+  std::set<std::string> paths GUARDED_BY(mutex);
 };
 
 UsageReader::UsageReader(Duration timeout, Ask ask)
@@ -87,20 +86,20 @@ Usage UsageReader::ask_system(const std::string& path) {
 }
 
 bool UsageReader::is_stuck(const std::string& path) const {
-  const std::lock_guard lock(stuck_->mutex);
+  const MutexLock lock(stuck_->mutex);
   return stuck_->paths.contains(path);
 }
 
 // Answers one path after the other, until one of them has timed out.
 void UsageReader::work(std::shared_ptr<Batch> batch, std::shared_ptr<Stuck> stuck, Ask ask) {
-  std::unique_lock lock(batch->mutex);
+  MutexLock lock(batch->mutex);
   while (batch->done < batch->paths.size()) {
     const std::string path = batch->paths[batch->done];
     lock.unlock();
     const Usage usage = ask(path);
     lock.lock();
     if (batch->is_abandoned) {
-      const std::lock_guard stuck_lock(stuck->mutex);
+      const MutexLock stuck_lock(stuck->mutex);
       stuck->paths.erase(path);
       return;
     }
@@ -123,12 +122,17 @@ std::vector<Usage> UsageReader::read(const std::vector<std::string>& paths) {
     auto batch = std::make_shared<Batch>();
     batch->paths.assign(paths.begin() + static_cast<ptrdiff_t>(next),
                         paths.begin() + static_cast<ptrdiff_t>(end));
+    MutexLock lock(batch->mutex);
     batch->usages.resize(batch->paths.size());
+    lock.unlock();
     auto helper = start_thread([=, stuck = stuck_, ask = ask_] { work(batch, stuck, ask); });
     if (!helper) break;  // The rest is not known this time.
-    std::unique_lock lock(batch->mutex);
+    lock.lock();
     for (size_t seen = 0; seen < batch->paths.size(); seen = batch->done) {
-      if (batch->progress.wait_for(lock, timeout_, [&] { return batch->done > seen; })) continue;
+      const auto deadline = std::chrono::steady_clock::now() + timeout_;
+      while (batch->done == seen)
+        if (!batch->progress.wait_until(batch->mutex, deadline)) break;
+      if (batch->done > seen) continue;
       batch->is_abandoned = true;
       break;
     }
@@ -136,7 +140,7 @@ std::vector<Usage> UsageReader::read(const std::vector<std::string>& paths) {
     next += batch->done;
     if (batch->is_abandoned) {
       {
-        const std::lock_guard stuck_lock(stuck_->mutex);
+        const MutexLock stuck_lock(stuck_->mutex);
         stuck_->paths.insert(paths[next]);
       }
       lock.unlock();

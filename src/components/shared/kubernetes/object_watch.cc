@@ -24,7 +24,7 @@ Informer ObjectWatch::make_informer(size_t index) {
                    .clock = clock_,
                    .on_changes =
                        [this, index](ObjectChanges changes) {
-                         const std::lock_guard lock(mutex_);
+                         const MutexLock lock(mutex_);
                          news_.emplace_back(index, std::move(changes));
                          has_news_.notify();
                        },
@@ -33,7 +33,7 @@ Informer ObjectWatch::make_informer(size_t index) {
                          Followed& followed = followed_[index];
                          logger_.warn("failed to list or watch objects",
                                       {{"resource", followed.wanted.type->plural}, {"err", error}});
-                         const std::lock_guard lock(mutex_);
+                         const MutexLock lock(mutex_);
                          followed.failure = error;
                          failure_ = error.message();
                          has_news_.notify();
@@ -56,7 +56,7 @@ Task<bool> ObjectWatch::next(StopToken stop, Duration timeout) {
   if (co_await has_news_.wait(std::move(stop), timeout) == Wake::stopped) co_return false;
   std::vector<std::pair<size_t, ObjectChanges>> news;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     news.swap(news_);
   }
   for (auto& [index, changes] : news) apply(followed_[index], std::move(changes));
@@ -99,7 +99,7 @@ bool ObjectWatch::is_listed(const ObjectType& type) const {
 }
 
 bool ObjectWatch::is_forbidden() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return std::ranges::any_of(followed_, [](const Followed& followed) {
     return !followed.is_listed && followed.failure &&
            followed.failure->kind() == ErrorKind::invalid;
@@ -112,7 +112,7 @@ bool ObjectWatch::is_complete() const {
 
 std::string ObjectWatch::missing() const {
   std::string missing;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const Followed& followed : followed_) {
     if (followed.is_listed) continue;
     if (!missing.empty()) missing += ", ";
@@ -125,7 +125,7 @@ std::string ObjectWatch::missing() const {
 const ObjectTable& ObjectWatch::objects(const ObjectType& type) const { return tables_.at(&type); }
 
 std::string ObjectWatch::take_failure() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return std::exchange(failure_, {});
 }
 

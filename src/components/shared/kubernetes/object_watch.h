@@ -5,11 +5,11 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "base/log.h"
+#include "base/mutex.h"
 #include "components/shared/kubernetes/api/api_client.h"
 #include "components/shared/kubernetes/api/informer.h"
 
@@ -83,9 +83,9 @@ class ObjectWatch {
   std::vector<Change> changes_;
   std::map<const ObjectType*, ObjectTable> tables_;
 
-  mutable std::mutex mutex_;  // Guards the next two.
-  std::vector<std::pair<size_t, ObjectChanges>> news_;
-  std::string failure_;
+  mutable Mutex mutex_;
+  std::vector<std::pair<size_t, ObjectChanges>> news_ GUARDED_BY(mutex_);
+  std::string failure_ GUARDED_BY(mutex_);
   Event has_news_;
 };
 

@@ -48,7 +48,7 @@ Informer TargetWatch::make_informer(size_t index) {
 // From any thread.
 void TargetWatch::add_news(News news) {
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     news_.push_back(std::move(news));
   }
   has_news_.notify();
@@ -84,7 +84,7 @@ Task<> TargetWatch::run(StopToken stop) {
   while (co_await has_news_.wait(stop) == Wake::notified) {
     std::vector<News> all;
     {
-      std::lock_guard lock(mutex_);
+      MutexLock lock(mutex_);
       all.swap(news_);
     }
     bool has_changed = false;

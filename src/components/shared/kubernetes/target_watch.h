@@ -3,11 +3,11 @@
 #pragma once
 
 #include <functional>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "base/mutex.h"
 #include "components/shared/kubernetes/api/informer.h"
 #include "components/shared/kubernetes/object_stores.h"
 
@@ -60,8 +60,8 @@ class TargetWatch {
   ObjectStores stores_;
   std::vector<Followed> followed_;
 
-  std::mutex mutex_;  // Guards the next one.
-  std::vector<News> news_;
+  Mutex mutex_;
+  std::vector<News> news_ GUARDED_BY(mutex_);
   Event has_news_;
 };
 

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/mutex.h"
 #include "component/dry_run.h"
 #include "components/shared/cache_sweeps.h"
 #include "components/shared/outgoing/endpoint_identity.h"
@@ -102,7 +103,7 @@ class EndpointSet {
   // These are the endpoints from now on.
   Result<> update(std::vector<Plan> plans) {
     TRY(DryRun::check_folder_of_original(component_, place_.inner));
-    MutexLock lock(changing_);
+    SerialLock lock(changing_);
     const bool is_first = store() == nullptr;
     TRY(queue_.open(place_));
     std::vector<DurableQueue::Output> outputs;
@@ -131,7 +132,7 @@ class EndpointSet {
   Task<> run(StopToken stop) {
     TaskGroup tasks(executor_);
     {
-      const MutexLock lock(changing_);
+      const SerialLock lock(changing_);
       queue_.begin_run();
     }
     queue_.start_senders();
@@ -144,7 +145,7 @@ class EndpointSet {
       if (co_await changed_.wait(stop, tidy_interval) == Wake::elapsed) {
         queue_.tidy();
         owner_.housekeep();
-        const MutexLock lock(changing_);
+        const SerialLock lock(changing_);
         queue_.finish_moves();
       }
       run_outboxes(tasks);
@@ -221,7 +222,7 @@ class EndpointSet {
   }
 
   void settle(Settling step) {
-    const MutexLock lock(changing_);
+    const SerialLock lock(changing_);
     queue_.settle(step);
   }
 
@@ -240,8 +241,8 @@ class EndpointSet {
   std::vector<RunningOutbox> running_;
   Duration drain_time_ = Sender::drain_time_default;
   Event changed_;
-  Mutex changing_;      // Is held while the outputs of the queue change.
-  DurableQueue queue_;  // It ends first, because it calls the others.
+  SerialMutex changing_;  // Is held while the outputs of the queue change.
+  DurableQueue queue_;    // It ends first, because it calls the others.
 };
 
 }  // namespace alloy::outgoing

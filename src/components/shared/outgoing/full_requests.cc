@@ -19,17 +19,17 @@ constexpr ptrdiff_t unpacked_max = 3;
 class FullRequests::Spares {
  public:
   void add(std::unique_ptr<FullRequest> request) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     spaces_.push_back(std::exchange(request->space_, {}));
     requests_.push_back(std::move(request));
   }
   void add_last(std::unique_ptr<FullRequest> request) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     requests_.insert(requests_.begin(), std::move(request));
   }
   // Null: there is none.
   std::unique_ptr<FullRequest> take() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (requests_.empty()) return nullptr;
     auto request = std::move(requests_.back());
     requests_.pop_back();
@@ -38,21 +38,21 @@ class FullRequests::Spares {
   // Far fewer requests are being packed or borrowed than have a file, so they share the memory for
   // it.
   PackingSpace take_space() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (spaces_.empty()) return {};
     PackingSpace space = std::move(spaces_.back());
     spaces_.pop_back();
     return space;
   }
   void free_spaces() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     spaces_.clear();
   }
 
  private:
-  std::mutex mutex_;  // Guards the following.
-  std::vector<PackingSpace> spaces_;
-  std::vector<std::unique_ptr<FullRequest>> requests_;
+  Mutex mutex_;
+  std::vector<PackingSpace> spaces_ GUARDED_BY(mutex_);
+  std::vector<std::unique_ptr<FullRequest>> requests_ GUARDED_BY(mutex_);
 };
 
 // A request that the log reads from its file. If the log ends before it is done, the file stays for
@@ -77,14 +77,14 @@ FullRequests::FullRequests(std::shared_ptr<queue::Log> log)
     : log_(std::move(log)), spares_(std::make_shared<Spares>()) {}
 
 std::unique_ptr<FullRequest> FullRequests::take_spare() {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   const auto unpacked = std::ranges::count(line_, FullRequest::State::waiting,
                                            [](const auto& request) { return request->state_; });
   if (unpacked >= unpacked_max || line_.size() >= requests_max) {
     lock.unlock();
     work();
     lock.lock();
-    moved_.wait(lock, [this] { return line_.size() < requests_max; });
+    while (line_.size() >= requests_max) moved_.wait(mutex_);
   }
   lock.unlock();
   auto request = spares_->take();
@@ -99,14 +99,14 @@ void FullRequests::put_back(std::unique_ptr<FullRequest> spare) {
 
 void FullRequests::add(std::unique_ptr<FullRequest> request) {
   request->state_ = FullRequest::State::waiting;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   line_.push_back(std::move(request));
   ++added_;
 }
 
 void FullRequests::work() {
   using State = FullRequest::State;
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   while (true) {
     const auto next = std::ranges::find_if(
         line_, [](const auto& request) { return request->state_ == State::waiting; });
@@ -121,23 +121,19 @@ void FullRequests::work() {
     request.pack = nullptr;
     lock.lock();
     request.state_ = State::packed;
-    append_packed(lock);
+    // Takes those from the front of the line that are packed, unless somebody does so already.
+    if (std::exchange(is_appending_, true)) continue;
+    while (!line_.empty() && line_.front()->state_ == FullRequest::State::packed) {
+      auto first = std::move(line_.front());
+      line_.pop_front();
+      lock.unlock();
+      append(std::move(first));
+      lock.lock();
+      ++appended_;
+    }
+    is_appending_ = false;
+    moved_.notify_all();
   }
-}
-
-// Takes those from the front of the line that are packed, unless somebody does so already.
-void FullRequests::append_packed(std::unique_lock<std::mutex>& lock) {
-  if (std::exchange(is_appending_, true)) return;
-  while (!line_.empty() && line_.front()->state_ == FullRequest::State::packed) {
-    auto first = std::move(line_.front());
-    line_.pop_front();
-    lock.unlock();
-    append(std::move(first));
-    lock.lock();
-    ++appended_;
-  }
-  is_appending_ = false;
-  moved_.notify_all();
 }
 
 void FullRequests::append(std::unique_ptr<FullRequest> request) {
@@ -162,8 +158,9 @@ bool FullRequests::lend(std::unique_ptr<FullRequest>& request) {
 void FullRequests::finish() {
   work();
   {
-    std::unique_lock lock(mutex_);
-    moved_.wait(lock, [this, last = added_] { return appended_ >= last; });
+    const MutexLock lock(mutex_);
+    const uint64_t last = added_;
+    while (appended_ < last) moved_.wait(mutex_);
   }
   log_->write_borrowed();
 }

@@ -6,17 +6,16 @@
 // The log only borrows a request from its file if the reader is about to finish it.
 #pragma once
 
-#include <condition_variable>
 #include <cstdint>
 #include <deque>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/mutex.h"
 #include "queue/log.h"
 #include "queue/open_batch.h"
 #include "signals/delivery.h"
@@ -75,18 +74,18 @@ class FullRequests {
   class Spares;
   class Borrowed;
 
-  void append_packed(std::unique_lock<std::mutex>& lock);
   void append(std::unique_ptr<FullRequest> request);
   bool lend(std::unique_ptr<FullRequest>& request);
 
   const std::shared_ptr<queue::Log> log_;
   const std::shared_ptr<Spares> spares_;  // Shared with requests that the log has borrowed.
-  std::mutex mutex_;                      // Guards everything below.
-  std::deque<std::unique_ptr<FullRequest>> line_;
-  bool is_appending_ = false;  // Somebody is, and goes on with what is packed meanwhile.
-  uint64_t added_ = 0;
-  uint64_t appended_ = 0;
-  std::condition_variable moved_;  // Some were appended.
+  Mutex mutex_;
+  std::deque<std::unique_ptr<FullRequest>> line_ GUARDED_BY(mutex_);
+  // Somebody is, and goes on with what is packed meanwhile.
+  bool is_appending_ GUARDED_BY(mutex_) = false;
+  uint64_t added_ GUARDED_BY(mutex_) = 0;
+  uint64_t appended_ GUARDED_BY(mutex_) = 0;
+  ConditionVariable moved_;  // Some were appended.
 };
 
 }  // namespace alloy::outgoing

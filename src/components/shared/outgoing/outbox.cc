@@ -85,25 +85,23 @@ void Outbox::commit() {
 }
 
 // The lock is mostly free again in less time than it takes to fall asleep and wake up.
-std::unique_lock<std::mutex> Outbox::lock_soon() {
+void Outbox::lock_soon() {
   constexpr int tries = 20;
-  std::unique_lock lock(mutex_, std::try_to_lock);
-  for (int i = 0; i < tries && !lock.owns_lock(); ++i) {
+  for (int i = 0; i < tries; ++i) {
+    if (mutex_.try_lock()) return;
     std::this_thread::yield();
-    (void)lock.try_lock();
   }
-  if (!lock.owns_lock()) lock.lock();
-  return lock;
+  mutex_.lock();
 }
 
 void Outbox::prepare_spare() {
   {
-    const std::lock_guard lock(spare_mutex_);
+    const MutexLock lock(spare_mutex_);
     if (spare_) return;
   }
   auto spare = full_.take_spare();
   if (!spare) return;
-  const std::lock_guard lock(spare_mutex_);
+  const MutexLock lock(spare_mutex_);
   if (spare_) return full_.put_back(std::move(spare));
   spare_ = std::move(spare);
   spare_checked_at_ = options_.clock.steady();
@@ -114,7 +112,7 @@ std::unique_ptr<FullRequest> Outbox::take_spare() {
   std::unique_ptr<FullRequest> spare;
   SteadyTime checked_at;
   {
-    const std::lock_guard lock(spare_mutex_);
+    const MutexLock lock(spare_mutex_);
     spare = std::move(spare_);
     checked_at = spare_checked_at_;
   }
@@ -150,7 +148,7 @@ void Outbox::enlarge(OpenRequest& request, size_t bytes) {
 
 void Outbox::seal() {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     std::vector<OpenRequest*> requests;
     for (const auto& request : open_) requests.push_back(request.get());
     std::ranges::sort(requests, {}, [](const OpenRequest* request) {
@@ -182,13 +180,14 @@ bool Outbox::has_room_for_lanes() const { return 2 * open_.size() <= open_reques
 void Outbox::sweep_all() {
   sweep();
   std::erase_if(open_, [&](const auto& request) {
+    mutex_.assume_held();
     const bool was_idle = std::exchange(request->is_idle_, request->is_empty());
     if (!was_idle || !request->is_idle_) return false;
     close(*request);
     return true;
   });
   {
-    const std::lock_guard lock(spare_mutex_);
+    const MutexLock lock(spare_mutex_);
     if (spare_) full_.put_back(std::move(spare_));
   }
   full_.give_back();
@@ -196,14 +195,14 @@ void Outbox::sweep_all() {
 
 void Outbox::give_back() {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     sweep_all();
   }
   full_.work();
 }
 
 SteadyTime Outbox::seal_due() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const SteadyTime now = options_.clock.steady();
   SteadyTime due = SteadyTime::max();
   for (const auto& request : open_) {

@@ -8,11 +8,11 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <vector>
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/mutex.h"
 #include "base/task.h"
 #include "components/shared/outgoing/open_request.h"
 #include "queue/log.h"
@@ -51,7 +51,8 @@ class Outbox {
   template <class Write>
   void take(const DeliveryPointer& delivery, Write write) {
     {
-      const std::unique_lock lock = lock_soon();
+      lock_soon();
+      const MutexLock lock(mutex_, std::adopt_lock);
       delivery_ = &delivery;
       write();
       commit();
@@ -63,70 +64,72 @@ class Outbox {
     if (options_.log->is_synced()) seal();
   }
 
-  // All that follows is called within take().
-
   // The open request for items of this hash. Valid until the next call.
-  OpenRequest& find(const TenantPointer& tenant, uint64_t hash) {
+  OpenRequest& find(const TenantPointer& tenant, uint64_t hash) REQUIRES(mutex_) {
     const size_t lane = lane_count_ == 1 ? 0 : hash % lane_count_;
     if (lane < tenant->lanes.size() && tenant->lanes[lane] != nullptr) [[likely]]
       return *tenant->lanes[lane];
     return open(tenant, lane);
   }
   // An item was written into the request, and is counted in its info.
-  void note(OpenRequest& request) {
+  void note(OpenRequest& request) REQUIRES(mutex_) {
     if (!request.is_dirty_) begin_to_write(request);
   }
   // Takes what the request has for full, if anything, and starts anew.
-  void seal(OpenRequest& request);
+  void seal(OpenRequest& request) REQUIRES(mutex_);
   // Called if the request is empty and its file is too small for an item: enlarges the file.
-  void enlarge(OpenRequest& request, size_t bytes);
-  const std::vector<std::unique_ptr<OpenRequest>>& open_requests() const { return open_; }
+  void enlarge(OpenRequest& request, size_t bytes) REQUIRES(mutex_);
+  const std::vector<std::unique_ptr<OpenRequest>>& open_requests() const REQUIRES(mutex_) {
+    return open_;
+  }
   // Distributes new data over this many requests per tenant.
-  void set_lanes(size_t lanes);
+  void set_lanes(size_t lanes) REQUIRES(mutex_);
   // Requests that begin from now on wait for all earlier ones, whatever their lanes.
-  void begin_generation() { ++generation_; }
+  void begin_generation() REQUIRES(mutex_) { ++generation_; }
   // Tells whether the tenants could have twice as many open requests.
-  bool has_room_for_lanes() const;
+  bool has_room_for_lanes() const REQUIRES(mutex_);
 
-  std::mutex& mutex() const { return mutex_; }
   Clock& clock() const { return options_.clock; }
   const Logger& logger() const { return options_.logger; }
 
+  mutable Mutex mutex_;  // Derived classes use it too.
+
  private:
   virtual std::unique_ptr<OpenRequest> make_request(queue::OpenBatch::Options options) = 0;
-  // Deletes state that hasn't been used for a while. The caller must hold the lock.
-  virtual void sweep() {}
+  // Deletes state that hasn't been used for a while.
+  virtual void sweep() REQUIRES(mutex_) {}
 
-  std::unique_lock<std::mutex> lock_soon();
+  void lock_soon() ACQUIRES(mutex_);
   void prepare_spare();
   std::unique_ptr<FullRequest> take_spare();
-  queue::OpenBatch::Options next_file();
-  OpenRequest& open(const TenantPointer& tenant, size_t lane);
-  OpenRequest& take_oldest();
-  void start(OpenRequest& request);
-  void begin_to_write(OpenRequest& request);
-  void commit();
-  void close(OpenRequest& request);
-  void sweep_all();
+  queue::OpenBatch::Options next_file() REQUIRES(mutex_);
+  OpenRequest& open(const TenantPointer& tenant, size_t lane) REQUIRES(mutex_);
+  OpenRequest& take_oldest() REQUIRES(mutex_);
+  void start(OpenRequest& request) REQUIRES(mutex_);
+  void begin_to_write(OpenRequest& request) REQUIRES(mutex_);
+  void commit() REQUIRES(mutex_);
+  void close(OpenRequest& request) REQUIRES(mutex_);
+  void sweep_all() REQUIRES(mutex_);
   // Seals what is due; returns when to look again.
   SteadyTime seal_due();
 
   const Options options_;
   FullRequests full_;
-  Event opened_;            // A request got its first item.
-  std::mutex spare_mutex_;  // Guards the following two. May be locked after the other mutex.
+  Event opened_;       // A request got its first item.
+  Mutex spare_mutex_;  // It may be locked after the other mutex.
   // The file for the next request. Looking after a file takes as long as filling half of it, so it
   // is done before it is needed.
-  std::unique_ptr<FullRequest> spare_;
-  SteadyTime spare_checked_at_;
-  mutable std::mutex mutex_;  // Guards everything below, and what derived classes have.
-  const DeliveryPointer* delivery_ = nullptr;  // The delivery of the current batch.
-  size_t lane_count_;
-  uint32_t generation_ = 0;  // Lanes of different generations are not in step with each other.
-  std::vector<std::unique_ptr<OpenRequest>> open_;
-  size_t next_file_ = 0;
-  uint64_t begun_ = 0;  // So many requests, as their files say.
-  SteadyTime swept_at_;
+  std::unique_ptr<FullRequest> spare_ GUARDED_BY(spare_mutex_);
+  SteadyTime spare_checked_at_ GUARDED_BY(spare_mutex_);
+  // The delivery of the current batch.
+  const DeliveryPointer* delivery_ GUARDED_BY(mutex_) = nullptr;
+  size_t lane_count_ GUARDED_BY(mutex_);
+  // Lanes of different generations are not in step with each other.
+  uint32_t generation_ GUARDED_BY(mutex_) = 0;
+  std::vector<std::unique_ptr<OpenRequest>> open_ GUARDED_BY(mutex_);
+  size_t next_file_ GUARDED_BY(mutex_) = 0;
+  uint64_t begun_ GUARDED_BY(mutex_) = 0;  // So many requests, as their files say.
+  SteadyTime swept_at_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::outgoing

@@ -7,7 +7,7 @@
 namespace alloy::outgoing {
 
 Executor& SendingThreads::executor() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (own_.size() < usable_cores()) {
     if (auto created = Executor::create(1)) own_.push_back(*std::move(created));
   }

@@ -7,10 +7,10 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <vector>
 
 #include "base/executor.h"
+#include "base/mutex.h"
 #include "component/services.h"
 
 namespace alloy::outgoing {
@@ -26,9 +26,9 @@ class SendingThreads {
 
  private:
   Executor& usual_;
-  std::mutex mutex_;  // Guards everything below.
-  std::vector<std::unique_ptr<Executor>> own_;
-  size_t given_ = 0;  // The number of times that a thread has been handed out.
+  Mutex mutex_;
+  std::vector<std::unique_ptr<Executor>> own_ GUARDED_BY(mutex_);
+  size_t given_ GUARDED_BY(mutex_) = 0;  // The number of times that a thread has been handed out.
 };
 
 // One of those of the program; `usual` where there are none.

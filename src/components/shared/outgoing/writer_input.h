@@ -3,9 +3,9 @@
 
 #include <functional>
 #include <memory>
-#include <shared_mutex>
 #include <vector>
 
+#include "base/mutex.h"
 #include "components/shared/outgoing/storage/durable_queue.h"
 #include "signals/receiver.h"
 
@@ -26,7 +26,7 @@ class WriterInput : public ExportedReceiver<Batch> {
   }
   // Runs `make` while the outboxes are not in use, and continues with its result.
   void change_outboxes(const std::function<Outboxes(const Outboxes&)>& make) {
-    const std::unique_lock lock(outboxes_mutex_);
+    const WriteLock lock(outboxes_mutex_);
     outboxes_ = make(outboxes_);
   }
   Outboxes outboxes() const {
@@ -37,7 +37,7 @@ class WriterInput : public ExportedReceiver<Batch> {
   // Calls `use` with the outboxes, which stay the same meanwhile.
   template <class Use>
   auto with_outboxes(Use use) const {
-    const std::shared_lock lock(outboxes_mutex_);
+    const ReadLock lock(outboxes_mutex_);
     return use(outboxes_);
   }
   Result<> admit(const Batch& batch, DurableQueue::Source source) {
@@ -46,8 +46,8 @@ class WriterInput : public ExportedReceiver<Batch> {
 
  private:
   DurableQueue* queue_ = nullptr;
-  mutable std::shared_mutex outboxes_mutex_;  // Is held for reading while they are used.
-  Outboxes outboxes_;
+  mutable SharedMutex outboxes_mutex_;  // Is held for reading while they are used.
+  Outboxes outboxes_ GUARDED_BY(outboxes_mutex_);
 };
 
 }  // namespace alloy::outgoing

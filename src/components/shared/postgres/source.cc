@@ -215,7 +215,7 @@ Result<> Source::read_other_databases(const DataSource& source, const sql::Limit
 Result<sql::Rows> Source::ask_custom(const std::string& key, const CustomQuery& query,
                                      sql::Connection& connection) {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const auto cached = cache_.find(key);
     if (cached != cache_.end() && cached->second.until > real_clock().steady())
       return cached->second.rows;
@@ -223,7 +223,7 @@ Result<sql::Rows> Source::ask_custom(const std::string& key, const CustomQuery& 
   // Times are read in this style, whatever the server's is.
   TRY(sql::Rows rows, connection.query("SET LOCAL datestyle = 'ISO, MDY'; " + query.query));
   if (query.cached_for > Duration::zero()) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     cache_.insert_or_assign(key, Cached{real_clock().steady() + query.cached_for, rows});
   }
   return rows;
@@ -250,7 +250,7 @@ Result<> Source::run_custom(const DataSource& source, sql::Connection& connectio
 }
 
 std::shared_ptr<const std::vector<CustomQuery>> Source::custom_queries() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return custom_queries_;
 }
 
@@ -259,7 +259,7 @@ void Source::load_custom_queries(Metrics& out) {
   const auto text = read_file(path);
   Result<> result;
   if (text) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (custom_text_ != *text) {
       auto queries = read_custom_queries(*text);
       if (queries) {

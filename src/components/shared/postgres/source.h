@@ -3,8 +3,8 @@
 
 #include <atomic>
 #include <map>
-#include <mutex>
 
+#include "base/mutex.h"
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/idle.h"
 #include "components/shared/exporter/problems.h"
@@ -63,11 +63,12 @@ class Source final : public MetricsSource {
   std::atomic<uint64_t> scrapes_ = 0;
   std::vector<Idle<sql::Connection>> idle_;  // One for each data source.
 
-  std::mutex mutex_;  // Guards everything below.
-  std::string custom_text_;
-  std::shared_ptr<const std::vector<CustomQuery>> custom_queries_ =
+  Mutex mutex_;
+  std::string custom_text_ GUARDED_BY(mutex_);
+  std::shared_ptr<const std::vector<CustomQuery>> custom_queries_ GUARDED_BY(mutex_) =
       std::make_shared<const std::vector<CustomQuery>>();
-  std::map<std::string, Cached> cache_;  // The key is the database and the query.
+  // The key is the database and the query.
+  std::map<std::string, Cached> cache_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::postgres

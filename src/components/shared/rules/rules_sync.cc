@@ -80,7 +80,7 @@ Task<> RulesSync::run(StopToken stop) {
     if (!is_leading_) {
       options_.logger.info("skipping startup because we are not the leader");
       options_.host.set_health(HealthState::healthy, "");
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       resources_.clear();
       current_.clear();
       continue;
@@ -106,7 +106,7 @@ Task<Result<>> RulesSync::reconcile(std::shared_ptr<const Setup> setup,
                                     StopToken stop) {
   if (lists) CO_TRY(co_await list(setup, stop));
   const RuleGroups wanted = wanted_groups(*setup, *cluster);
-  RuleGroups before = current_;
+  RuleGroups before = current();
   for (const auto& [name, groups] : wanted) before.try_emplace(name);
   Result<> result;
   bool has_changed = false;
@@ -127,9 +127,7 @@ Task<Result<>> RulesSync::apply(std::shared_ptr<const Setup> setup, std::string 
                                 std::vector<RuleGroup> wanted, StopToken stop) {
   const std::string path = setup->settings.path + "/" + net::escape_path_segment(name_space);
   const std::string operation = setup->settings.path + "/<namespace>";
-  const auto known = current_.find(name_space);
-  const std::vector<RuleGroup> before =
-      known == current_.end() ? std::vector<RuleGroup>() : known->second;
+  const std::vector<RuleGroup> before = current_of(name_space).value_or(std::vector<RuleGroup>());
   Result<> result;
   for (const RuleGroup& group : wanted) {
     const auto same = std::ranges::find(before, group.name, &RuleGroup::name);
@@ -168,7 +166,7 @@ Task<Result<>> RulesSync::list(std::shared_ptr<const Setup> setup, StopToken sto
   std::erase_if(groups, [&](const auto& entry) {
     return !is_managed_namespace(setup->settings.prefix, setup->settings.separator, entry.first);
   });
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   current_ = std::move(groups);
   co_return Result<>();
 }
@@ -201,21 +199,33 @@ RuleGroups RulesSync::wanted_groups(const Setup& setup, const kubernetes::Object
     }
     options_.logger.error("failed to convert rule group", {{"key", key}, {"err", adapted.error()}});
     // The previous rules of the resource stay in the ruler.
-    if (const auto before = current_.find(name); before != current_.end()) wanted.insert(*before);
+    if (auto before = current_of(name)) wanted.emplace(name, *std::move(before));
   }
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   resources_ = std::move(infos);
   return wanted;
 }
 
+RuleGroups RulesSync::current() const {
+  const MutexLock lock(mutex_);
+  return current_;
+}
+
+std::optional<std::vector<RuleGroup>> RulesSync::current_of(const std::string& name_space) const {
+  const MutexLock lock(mutex_);
+  const auto known = current_.find(name_space);
+  if (known == current_.end()) return std::nullopt;
+  return known->second;
+}
+
 std::vector<RuleResourceInfo> RulesSync::resources() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return resources_;
 }
 
 std::vector<RulerNamespaceInfo> RulesSync::namespaces() const {
   std::vector<RulerNamespaceInfo> infos;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [name, groups] : current_)
     infos.push_back({.name = name, .num_rule_groups = static_cast<int64_t>(groups.size())});
   return infos;

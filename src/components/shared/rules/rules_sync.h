@@ -4,10 +4,10 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
+#include "base/mutex.h"
 #include "component/component.h"
 #include "components/shared/kubernetes/reconciler.h"
 #include "components/shared/rules/rule_groups.h"
@@ -58,6 +58,8 @@ class RulesSync {
                        std::vector<RuleGroup> wanted, StopToken stop);
   Task<Result<>> list(std::shared_ptr<const Setup> setup, StopToken stop);
   RuleGroups wanted_groups(const Setup& setup, const kubernetes::ObjectWatch& cluster);
+  RuleGroups current() const;
+  std::optional<std::vector<RuleGroup>> current_of(const std::string& name_space) const;
 
   const Options& options_;
   const std::string metrics_prefix_;
@@ -66,9 +68,9 @@ class RulesSync {
   bool is_leading_ = true;
   Event changed_;
 
-  mutable std::mutex mutex_;  // Guards the next two.
-  std::vector<RuleResourceInfo> resources_;
-  RuleGroups current_;  // Ours, as the ruler has them.
+  mutable Mutex mutex_;
+  std::vector<RuleResourceInfo> resources_ GUARDED_BY(mutex_);
+  RuleGroups current_ GUARDED_BY(mutex_);  // Ours, as the ruler has them.
 };
 
 // Tells whether a ruler's namespace has a name that this component gives: the prefix, the

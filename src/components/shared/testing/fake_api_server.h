@@ -3,7 +3,6 @@
 #pragma once
 
 #include <map>
-#include <mutex>
 #include <string>
 #include <vector>
 
@@ -11,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/executor.h"
+#include "base/mutex.h"
 #include "net/http/server/http_server.h"
 #include "net/url.h"
 
@@ -46,7 +46,7 @@ class FakeApiServer {
   // one.
   void put(const std::string& path, const std::string& name, const std::string& rest,
            const std::string& meta = "") {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     const bool has_own_namespace =
         path.ends_with("/namespaces") || meta.contains(R"("namespace":)");
     const std::string object = fmt::format(R"({{"metadata":{{"name":"{0}",{3}"uid":"u-{0}",)"
@@ -59,7 +59,7 @@ class FakeApiServer {
          fmt::format(R"({{"type":"{}","object":{}}})", is_new ? "ADDED" : "MODIFIED", object)});
   }
   void remove(const std::string& path, const std::string& name) {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     // The event has the object's last state, with the version of its removal.
     std::string object = objects_[path].at(name);
     constexpr std::string_view key = R"("resourceVersion":")";
@@ -70,28 +70,28 @@ class FakeApiServer {
   }
   // The next watches that begin report this error within their stream, one each.
   void fail_watches(int count, int code) {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     failing_watches_ = count;
     watch_failure_ = code;
   }
   // The next request that continues a list is refused with this status.
   void refuse_next_page(int status) {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     page_refusal_ = status;
   }
   // Sets the response for simple requests ("/version", or a single object).
   void answer_with(const std::string& path, std::string body) {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     texts_[path] = std::move(body);
   }
   // Adds a line, "<time> <text>", to the log at a path ("/api/v1/namespaces/d/pods/p/log").
   void add_log_line(const std::string& path, const std::string& line) {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     logs_[path].push_back(line + "\n");
   }
   // Only a bookmark: nothing has changed up to here.
   void bookmark(const std::string& path) {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     events_.push_back(
         {++version_, path,
          fmt::format(R"({{"type":"BOOKMARK","object":{{"metadata":{{"resourceVersion":"{}"}}}}}})",
@@ -99,32 +99,32 @@ class FakeApiServer {
   }
   // Ends all watches; those who want to go on from before now get 410 Gone.
   void forget() {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     ++generation_;
     oldest_ = ++version_;
   }
   // Ends all watches and logs: `proper` as servers do after some time, `abrupt` as proxies do.
   enum class End : unsigned char { proper, abrupt };
   void disconnect(End end = End::proper) {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     ++generation_;
     end_ = end;
   }
   // Watches that are open or begin meanwhile fall silent for good, as behind a proxy that has lost
   // its backend.
   void set_silent(bool is_silent) {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     silent_before_ = is_silent ? SIZE_MAX : requests_.size();
   }
   // Everything, or what has `part` in its path, is refused with this status from now on; 0:
   // nothing.
   void refuse(int status, std::string part = "") {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     refusal_ = status;
     refused_part_ = std::move(part);
   }
   std::vector<std::string> requests() const {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     return requests_;
   }
   size_t count(std::string_view part) const {
@@ -152,7 +152,7 @@ class FakeApiServer {
   static Task<net::ServerResponse> answer(FakeApiServer* self, net::ServerRequest request) {
     std::map<std::string, std::string> query;
     for (auto& [name, value] : net::parse_query(request.query)) query[name] = value;
-    std::lock_guard lock(self->mutex_);
+    MutexLock lock(self->mutex_);
     self->requests_.push_back(request.target);
     if (self->refusal_ != 0 && request.path.contains(self->refused_part_))
       co_return self->refusal(request.path);
@@ -225,7 +225,7 @@ class FakeApiServer {
   }
 
   // The message doesn't contain the number of the status.
-  net::ServerResponse refusal(std::string_view path) const {
+  net::ServerResponse refusal(std::string_view path) const REQUIRES(mutex_) {
     const std::string_view resource = path.substr(path.rfind('/') + 1);
     return status(refusal_,
                   refusal_ == 403 ? fmt::format("{} is forbidden: not now", resource) : "not now");
@@ -233,7 +233,8 @@ class FakeApiServer {
 
   // As from the cache of a real server, all objects of version 0 come at once, whatever the limit
   // is. Other lists have pages.
-  net::ServerResponse list(const std::string& path, std::map<std::string, std::string> query) {
+  net::ServerResponse list(const std::string& path, std::map<std::string, std::string> query)
+      REQUIRES(mutex_) {
     if (!query["continue"].empty() && page_refusal_ != 0)
       return status(std::exchange(page_refusal_, 0), "not this page");
     const int limit = query["resourceVersion"] == "0" ? 0 : std::atoi(query["limit"].c_str());
@@ -261,7 +262,7 @@ class FakeApiServer {
     CO_TRY(co_await writer->write(wanted.first + "\n"));
     while (!stop.stop_requested() && !self->stop_.stop_requested()) {
       std::string lines;
-      if (std::lock_guard lock(self->mutex_); wanted.number > self->silent_before_) {
+      if (MutexLock lock(self->mutex_); wanted.number > self->silent_before_) {
         if (self->generation_ != wanted.generation) co_return self->end();
         if (real_clock().steady() >= wanted.end) break;
         for (const EventLine& event : self->events_) {
@@ -284,7 +285,7 @@ class FakeApiServer {
     while (!stop.stop_requested() && !self->stop_.stop_requested()) {
       std::string text;
       {
-        std::lock_guard lock(self->mutex_);
+        MutexLock lock(self->mutex_);
         const auto& lines = self->logs_[path];
         for (; next < lines.size(); ++next)
           if (since.empty() || lines[next].substr(0, 19) >= since.substr(0, 19))
@@ -297,26 +298,26 @@ class FakeApiServer {
     co_return Result<>();
   }
 
-  Result<> end() const { return end_ == End::proper ? Result<>() : fail("cut"); }
+  Result<> end() const REQUIRES(mutex_) { return end_ == End::proper ? Result<>() : fail("cut"); }
 
   Lists lists_;
   Executor executor_{1};
-  mutable std::mutex mutex_;  // Guards everything up to the server.
-  std::map<std::string, std::map<std::string, std::string>> objects_;
-  std::map<std::string, std::string> texts_;
-  std::map<std::string, std::vector<std::string>> logs_;
-  std::vector<EventLine> events_;
-  std::vector<std::string> requests_;
-  unsigned version_ = 100;
-  unsigned oldest_ = 0;
-  unsigned generation_ = 0;
-  size_t silent_before_ = 0;
-  End end_ = End::proper;
-  int failing_watches_ = 0;
-  int watch_failure_ = 0;
-  int page_refusal_ = 0;
-  int refusal_ = 0;
-  std::string refused_part_;
+  mutable Mutex mutex_;
+  std::map<std::string, std::map<std::string, std::string>> objects_ GUARDED_BY(mutex_);
+  std::map<std::string, std::string> texts_ GUARDED_BY(mutex_);
+  std::map<std::string, std::vector<std::string>> logs_ GUARDED_BY(mutex_);
+  std::vector<EventLine> events_ GUARDED_BY(mutex_);
+  std::vector<std::string> requests_ GUARDED_BY(mutex_);
+  unsigned version_ GUARDED_BY(mutex_) = 100;
+  unsigned oldest_ GUARDED_BY(mutex_) = 0;
+  unsigned generation_ GUARDED_BY(mutex_) = 0;
+  size_t silent_before_ GUARDED_BY(mutex_) = 0;
+  End end_ GUARDED_BY(mutex_) = End::proper;
+  int failing_watches_ GUARDED_BY(mutex_) = 0;
+  int watch_failure_ GUARDED_BY(mutex_) = 0;
+  int page_refusal_ GUARDED_BY(mutex_) = 0;
+  int refusal_ GUARDED_BY(mutex_) = 0;
+  std::string refused_part_ GUARDED_BY(mutex_);
   StopSource stop_;
   TaskGroup tasks_{executor_.any()};
   std::unique_ptr<net::HttpServer> server_;

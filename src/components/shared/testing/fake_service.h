@@ -3,13 +3,13 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include <doctest/doctest.h>
 
 #include "base/executor.h"
+#include "base/mutex.h"
 #include "base/task.h"
 #include "net/http/server/http_server.h"
 
@@ -37,22 +37,22 @@ class FakeService {
 
   std::string url() const { return "http://" + server_->address(); }
   std::vector<std::string> requests() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return requests_;
   }
 
  private:
   static Task<net::ServerResponse> respond(FakeService* self, net::ServerRequest request) {
     const std::string text = request.method + " " + request.target;
-    const std::lock_guard lock(self->mutex_);
+    const MutexLock lock(self->mutex_);
     self->requests_.push_back(text);
     co_return self->answer_(text);
   }
 
   const Answer answer_;
   Executor executor_{1};
-  mutable std::mutex mutex_;  // Guards the next one, and the answers.
-  std::vector<std::string> requests_;
+  mutable Mutex mutex_;  // It is also held while an answer is made.
+  std::vector<std::string> requests_ GUARDED_BY(mutex_);
   StopSource stop_;
   TaskGroup tasks_{executor_.any()};
   std::unique_ptr<net::HttpServer> server_;

@@ -5,13 +5,13 @@
 #include <atomic>
 #include <functional>
 #include <map>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include <snappy.h>
 
 #include "base/executor.h"
+#include "base/mutex.h"
 #include "base/testing/wait_until.h"
 #include "net/http/server/http_server.h"
 
@@ -37,7 +37,7 @@ class TestEndpoint {
   std::string url() const { return "http://" + server_->address() + "/api/v1/write"; }
 
   void set_answer(Answer answer) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     answer_ = std::move(answer);
   }
   void set_status(int status) {
@@ -51,13 +51,13 @@ class TestEndpoint {
 
   // The unpacked bodies that were answered with success.
   std::vector<std::string> bodies() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return bodies_;
   }
   size_t requests() const { return requests_; }
   // Headers of the last request, names in lower case.
   std::map<std::string, std::string> headers() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return headers_;
   }
   // Waits (in real time) until this holds.
@@ -96,7 +96,7 @@ class TestEndpoint {
     if (!snappy::Uncompress(body->data(), body->size(), &unpacked)) {
       co_return net::text_response(400, "not snappy");
     }
-    const std::lock_guard lock(self->mutex_);
+    const MutexLock lock(self->mutex_);
     self->headers_.clear();
     for (const net::Header& header : request.headers) {
       std::string name = header.name;
@@ -115,10 +115,10 @@ class TestEndpoint {
   std::unique_ptr<net::HttpServer> server_;
   std::atomic<size_t> requests_ = 0;
   std::atomic<bool> is_paused_ = false;
-  mutable std::mutex mutex_;  // Guards everything below.
-  Answer answer_;
-  std::vector<std::string> bodies_;
-  std::map<std::string, std::string> headers_;
+  mutable Mutex mutex_;
+  Answer answer_ GUARDED_BY(mutex_);
+  std::vector<std::string> bodies_ GUARDED_BY(mutex_);
+  std::map<std::string, std::string> headers_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::outgoing

@@ -13,7 +13,7 @@ Task<> stop_at(Clock* clock, SteadyTime deadline, StopSource source) {
 }  // namespace
 
 Result<> AnswerStream::take(std::string_view piece) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   unread_ += piece;
   if (unread_.size() >= unread_max_) throttle_->close();
   changed_.notify();
@@ -25,14 +25,14 @@ Task<> AnswerStream::fill(std::shared_ptr<AnswerStream> self, std::shared_ptr<Ht
   request.throttle = self->throttle_;
   request.on_head = [self, own = std::move(request.on_head)](const Response& head) -> Result<> {
     if (own) TRY(own(head));
-    const std::lock_guard lock(self->mutex_);
+    const MutexLock lock(self->mutex_);
     self->status_ = head.status;
     self->status_line_ = head.status_line;
     return Result<>();
   };
   request.on_body = [self](std::string_view piece) { return self->take(piece); };
   const auto response = co_await client->fetch(std::move(request), std::move(stop));
-  const std::lock_guard lock(self->mutex_);
+  const MutexLock lock(self->mutex_);
   self->outcome_ = response ? Result<>() : std::unexpected(response.error());
   self->changed_.notify();
 }
@@ -40,7 +40,7 @@ Task<> AnswerStream::fill(std::shared_ptr<AnswerStream> self, std::shared_ptr<Ht
 Task<Result<std::string>> AnswerStream::read(StopToken stop) {
   while (true) {
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       if (!unread_.empty()) {
         std::string bytes = std::exchange(unread_, {});
         throttle_->open();
@@ -72,12 +72,12 @@ Task<Result<std::optional<std::string>>> AnswerStream::read_until(
 }
 
 int AnswerStream::status() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return status_;
 }
 
 std::string AnswerStream::status_line() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return status_line_;
 }
 

@@ -14,6 +14,7 @@
 #include <string>
 
 #include "base/clock.h"
+#include "base/mutex.h"
 #include "net/http/client/http_client.h"
 #include "net/socket/throttle.h"
 
@@ -45,11 +46,11 @@ class AnswerStream {
   const size_t unread_max_;
   std::shared_ptr<Throttle> throttle_ = std::make_shared<Throttle>();
   Event changed_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::string unread_;
-  std::optional<Result<>> outcome_;  // Once there is nothing more to come.
-  int status_ = 0;
-  std::string status_line_;
+  mutable Mutex mutex_;
+  std::string unread_ GUARDED_BY(mutex_);
+  std::optional<Result<>> outcome_ GUARDED_BY(mutex_);  // Once there is nothing more to come.
+  int status_ GUARDED_BY(mutex_) = 0;
+  std::string status_line_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::net

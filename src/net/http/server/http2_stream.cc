@@ -43,14 +43,14 @@ Http2Stream::Http2Stream(std::weak_ptr<Connection> connection, int32_t id, Limit
       read_timeout_(limits.body_timeout) {}
 
 void Http2Stream::set_read_timeout(Duration timeout) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   read_timeout_ = timeout;
 }
 
 Http2Stream::Received Http2Stream::receive(std::string_view piece) {
   Received result = Received::kept;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     received_ += piece.size();
     const bool is_over = limits_.body_bytes_max != 0 && received_ > limits_.body_bytes_max;
     if (is_over || is_abandoned_) {
@@ -69,7 +69,7 @@ Http2Stream::Received Http2Stream::receive(std::string_view piece) {
 void Http2Stream::abandon_body() {
   size_t unread = 0;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     is_abandoned_ = true;
     unread = in_.size();
     std::string().swap(in_);
@@ -79,13 +79,13 @@ void Http2Stream::abandon_body() {
 }
 
 void Http2Stream::receive_trailer(std::string name, std::string value) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   in_trailers_.add(std::move(name), std::move(value));
 }
 
 void Http2Stream::receive_end() {
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     is_in_ended_ = true;
   }
   readable_.notify();
@@ -93,7 +93,7 @@ void Http2Stream::receive_end() {
 
 void Http2Stream::close(std::string reason) {
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (!closed_) closed_ = std::move(reason);
   }
   readable_.notify();
@@ -103,7 +103,7 @@ void Http2Stream::close(std::string reason) {
 
 void Http2Stream::sent(size_t size) {
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     sent_ += size;
     if (sent_ + out_bytes_max <= written_) return;
   }
@@ -111,7 +111,7 @@ void Http2Stream::sent(size_t size) {
 }
 
 uint64_t Http2Stream::written_bytes() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return written_;
 }
 
@@ -120,7 +120,7 @@ Task<Result<std::string>> Http2Stream::read() {
   while (true) {
     Duration timeout = Duration::max();
     {
-      std::unique_lock lock(mutex_);
+      MutexLock lock(mutex_);
       if (read_timeout_ > Duration::zero()) timeout = read_timeout_;
       if (is_too_large_) co_return fail("http: request body too large", ErrorKind::full);
       if (!in_.empty()) {
@@ -142,7 +142,7 @@ Task<Result<std::string>> Http2Stream::read() {
 Task<Result<>> Http2Stream::write(std::string chunk) {
   const auto self = shared_from_this();
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (closed_) co_return fail(*closed_);
     written_ += chunk.size();
   }
@@ -151,7 +151,7 @@ Task<Result<>> Http2Stream::write(std::string chunk) {
       limits_.write_timeout > Duration::zero() ? limits_.write_timeout : Duration::max();
   uint64_t sent_before = 0;
   for (Wake wake = Wake::notified;; wake = co_await writable_.wait(StopToken{}, timeout)) {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (closed_) co_return fail(*closed_);
     if (written_ < sent_ + out_bytes_max) co_return Result<>{};
     if (std::exchange(sent_before, sent_) == sent_ && wake == Wake::elapsed)
@@ -160,19 +160,19 @@ Task<Result<>> Http2Stream::write(std::string chunk) {
 }
 
 void Http2Stream::set_trailers(Headers trailers) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   out_trailers_ = std::move(trailers);
 }
 
 Headers Http2Stream::received_trailers() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return in_trailers_;
 }
 
 void Http2Stream::finish(End end) {
   Headers trailers;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     trailers = std::move(out_trailers_);
   }
   if (const auto connection = connection_.lock())

@@ -3,10 +3,10 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 
+#include "base/mutex.h"
 #include "net/http/http_message.h"
 
 namespace alloy::net {
@@ -69,18 +69,18 @@ class Http2Stream : public std::enable_shared_from_this<Http2Stream> {
   Event readable_;
   Event writable_;
 
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::string in_;
-  uint64_t received_ = 0;
-  Duration read_timeout_;
-  bool is_in_ended_ = false;
-  bool is_too_large_ = false;
-  bool is_abandoned_ = false;
-  Headers in_trailers_;
-  uint64_t written_ = 0;
-  uint64_t sent_ = 0;
-  Headers out_trailers_;
-  std::optional<std::string> closed_;
+  mutable Mutex mutex_;
+  std::string in_ GUARDED_BY(mutex_);
+  uint64_t received_ GUARDED_BY(mutex_) = 0;
+  Duration read_timeout_ GUARDED_BY(mutex_);
+  bool is_in_ended_ GUARDED_BY(mutex_) = false;
+  bool is_too_large_ GUARDED_BY(mutex_) = false;
+  bool is_abandoned_ GUARDED_BY(mutex_) = false;
+  Headers in_trailers_ GUARDED_BY(mutex_);
+  uint64_t written_ GUARDED_BY(mutex_) = 0;
+  uint64_t sent_ GUARDED_BY(mutex_) = 0;
+  Headers out_trailers_ GUARDED_BY(mutex_);
+  std::optional<std::string> closed_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::net

@@ -3,12 +3,12 @@
 #pragma once
 
 #include <map>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include <doctest/doctest.h>
 
+#include "base/mutex.h"
 #include "component/testing/component_harness.h"
 #include "net/http/server/http_server.h"
 #include "signals/targets.h"
@@ -34,12 +34,12 @@ class FakeServer {
 
   // Sets the responses for a path. They are returned in turn, and the last one is repeated.
   void set(const std::string& path, std::string body, int status = 200, net::Headers headers = {}) {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     answers_[path] = {Answer{status, std::move(body), std::move(headers)}};
   }
   void then(const std::string& path, std::string body, int status = 200,
             net::Headers headers = {}) {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     answers_[path].push_back({status, std::move(body), std::move(headers)});
   }
   std::string address() const { return server_->address(); }
@@ -48,14 +48,14 @@ class FakeServer {
   }
   // "GET /path?query" of each request so far; with one header's value if asked for.
   std::vector<std::string> requests(std::string_view header = {}) const {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     std::vector<std::string> lines;
     for (const auto& [line, headers] : requests_)
       lines.push_back(header.empty() ? line : line + " " + std::string(headers.get(header)));
     return lines;
   }
   std::vector<std::string> bodies() const {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     return bodies_;
   }
   bool was_asked(std::string_view line) const {
@@ -73,7 +73,7 @@ class FakeServer {
 
   static Task<net::ServerResponse> answer(FakeServer* self, net::ServerRequest request) {
     auto body = co_await request.body->read_all(1 << 20);
-    std::lock_guard lock(self->mutex_);
+    MutexLock lock(self->mutex_);
     const std::string path(request.path);
     const std::string query(request.query);
     self->requests_.emplace_back(
@@ -94,10 +94,10 @@ class FakeServer {
   }
 
   Executor executor_{1};
-  mutable std::mutex mutex_;  // Guards the next three.
-  std::map<std::string, std::vector<Answer>> answers_;
-  std::vector<std::pair<std::string, net::Headers>> requests_;
-  std::vector<std::string> bodies_;  // Of the requests.
+  mutable Mutex mutex_;
+  std::map<std::string, std::vector<Answer>> answers_ GUARDED_BY(mutex_);
+  std::vector<std::pair<std::string, net::Headers>> requests_ GUARDED_BY(mutex_);
+  std::vector<std::string> bodies_ GUARDED_BY(mutex_);  // Of the requests.
   StopSource stop_;
   TaskGroup tasks_{executor_.any()};
   std::unique_ptr<net::HttpServer> server_;

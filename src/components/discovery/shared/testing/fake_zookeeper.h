@@ -2,7 +2,6 @@
 #pragma once
 
 #include <map>
-#include <mutex>
 #include <string>
 #include <thread>
 
@@ -10,6 +9,7 @@
 #include <boost/asio/read.hpp>
 #include <boost/asio/write.hpp>
 
+#include "base/mutex.h"
 #include "components/discovery/shared/zookeeper_messages.h"
 
 namespace alloy::discovery {
@@ -43,13 +43,13 @@ class FakeZookeeper {
     thread_.join();
   }
   int pings() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return pings_;
   }
   uint16_t port() const { return acceptor_.local_endpoint().port(); }
   // Changes a node and announces it at the next ping or request.
   void set(const std::string& path, const std::string& data) {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     nodes_[path] = data;
     has_changed_ = true;
   }
@@ -77,7 +77,7 @@ class FakeZookeeper {
     return text(number(0, 4) + number(granted_ms_, 4) + std::string(29, '\0'));
   }
   std::string answer(const std::string& message) {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     std::string answers;
     if (std::exchange(has_changed_, false))
       answers += text(number(-1, 4) + number(0, 8) + number(0, 4));
@@ -105,10 +105,10 @@ class FakeZookeeper {
     return answers + text(reply);
   }
 
-  mutable std::mutex mutex_;  // Guards the next three.
-  std::map<std::string, std::string> nodes_;
-  int pings_ = 0;
-  bool has_changed_ = false;
+  mutable Mutex mutex_;
+  std::map<std::string, std::string> nodes_ GUARDED_BY(mutex_);
+  int pings_ GUARDED_BY(mutex_) = 0;
+  bool has_changed_ GUARDED_BY(mutex_) = false;
   const int32_t granted_ms_;
   boost::asio::io_context io_;
   tcp::acceptor acceptor_;

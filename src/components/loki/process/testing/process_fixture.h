@@ -1,12 +1,12 @@
 // loki.process with a receiver behind it, for tests.
 #pragma once
 
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include <doctest/doctest.h>
 
+#include "base/mutex.h"
 #include "component/testing/component_harness.h"
 #include "signals/log_batch_builder.h"
 #include "signals/logs_receiver.h"
@@ -21,7 +21,7 @@ class ProcessSink final : public LogsReceiver {
   explicit ProcessSink(SeriesStore& store) : store_(store) {}
 
   Result<> receive(const LogBatch& batch) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (refuses_) return fail("not now", ErrorKind::full);
     for (const LogEntry& entry : batch.entries) {
       lines_.push_back(store_.describe(*entry.labels) + " " + std::string(entry.line));
@@ -31,27 +31,27 @@ class ProcessSink final : public LogsReceiver {
     return {};
   }
   std::vector<std::string> take() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return std::exchange(lines_, {});
   }
   // Returns the times of all received entries.
   std::vector<int64_t> times() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return times_;
   }
   void set_refuses(bool refuses) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     refuses_ = refuses;
   }
 
  private:
   SeriesStore& store_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::vector<std::string> lines_;
-  std::vector<int64_t> times_;
-  std::vector<DeliveryPointer> held_;
-  bool refuses_ = false;
-  bool holds_ = false;
+  mutable Mutex mutex_;
+  std::vector<std::string> lines_ GUARDED_BY(mutex_);
+  std::vector<int64_t> times_ GUARDED_BY(mutex_);
+  std::vector<DeliveryPointer> held_ GUARDED_BY(mutex_);
+  bool refuses_ GUARDED_BY(mutex_) = false;
+  bool holds_ GUARDED_BY(mutex_) = false;
 };
 
 class ProcessFixture {

@@ -102,17 +102,17 @@ bool PodTailer::is_exact(const PositionKey& key) {
 }
 
 PodTailer::Status PodTailer::status() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return status_;
 }
 
 std::optional<uint64_t> PodTailer::load() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return volume_.load(environment_.clock.wall());
 }
 
 void PodTailer::report(WallTime when, std::string error) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   status_ = {.last_error = std::move(error), .last_entry = when};
 }
 
@@ -377,7 +377,7 @@ Task<Result<>> PodTailer::deliver(std::shared_ptr<Batch> batch, PodLogPosition b
     batch->entries.push_back(
         {.labels = &*labels_, .timestamp_ns = line.timestamp_ns, .line = line.text});
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     volume_.add(WallTime(Duration(batch->lines.front().timestamp_ns)), batch->text.size());
   }
   CO_TRY(co_await Forwarder::deliver(environment_.forwarder, batch->entries, batch, Duration::max(),

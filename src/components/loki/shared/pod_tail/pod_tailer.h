@@ -4,12 +4,12 @@
 
 #include <atomic>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/metrics.h"
+#include "base/mutex.h"
 #include "components/loki/shared/forwarder.h"
 #include "components/loki/shared/pod_tail/line_rhythm.h"
 #include "components/loki/shared/pod_tail/log_volume.h"
@@ -124,9 +124,9 @@ class PodTailer {
   Event left_;
   StopSource finishing_;  // The container has stopped and is no target, so one request is left.
 
-  mutable std::mutex mutex_;  // Guards everything below.
-  Status status_;
-  LogVolume volume_{environment_.clock.wall()};
+  mutable Mutex mutex_;
+  Status status_ GUARDED_BY(mutex_);
+  LogVolume volume_ GUARDED_BY(mutex_){environment_.clock.wall()};
 };
 
 }  // namespace alloy::loki

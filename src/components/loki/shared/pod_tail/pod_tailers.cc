@@ -85,7 +85,7 @@ Task<> PodTailers::run(StopToken stop) {
   saving.spawn(keep_saving(environment_.positions, executor_, environment_.clock, stop));
   saving.spawn(look_again(stop));
   while (co_await changed_.wait(stop) == Wake::notified) co_await reconcile(stop);
-  for (auto& [key, running] : running_) running->stop.request_stop();
+  for (const auto& [key, running] : all_running()) running->stop.request_stop();
   asking_.request_stop();
   co_await tasks_.join();
   co_await saving.join();
@@ -107,8 +107,9 @@ Task<> PodTailers::reconcile(StopToken stop) {
   co_await end_unwanted(by_key, wanted.elsewhere, restarts_all);
   if (stop.stop_requested()) co_return;
   // This must come first, because targets whose labels have changed continue from the old position.
+  const auto kept = all_running();
   for (const auto& [key, target] : by_key)
-    if (!running_.contains(key)) start(*target, stop);
+    if (!kept.contains(key)) start(*target, stop);
   forget_gone(by_key, wanted.elsewhere);
 }
 
@@ -146,7 +147,8 @@ Task<> PodTailers::end_unwanted(std::map<Key, const PodTarget*> wanted, std::set
                                 bool restarts_all) {
   for (const auto& [key, target] : wanted) paths.insert(key.path);
   std::vector<Key> ending;
-  for (auto& [key, running] : running_) {
+  const auto all = all_running();
+  for (const auto& [key, running] : all) {
     if (!restarts_all && wanted.contains(key) && !running->is_leaving) continue;
     if (!restarts_all && !paths.contains(key.path) && !running->has_ended) {
       if (!running->is_leaving.exchange(true)) running->tailer->leave();
@@ -156,8 +158,8 @@ Task<> PodTailers::end_unwanted(std::map<Key, const PodTarget*> wanted, std::set
     ending.push_back(key);
   }
   for (const Key& key : ending) {
-    while (!running_.at(key)->has_ended) co_await ended_.wait({});
-    const std::lock_guard lock(mutex_);
+    while (!all.at(key)->has_ended) co_await ended_.wait({});
+    const MutexLock lock(mutex_);
     running_.erase(key);
   }
 }
@@ -166,10 +168,17 @@ void PodTailers::start(const PodTarget& target, StopToken stop) {
   auto running = std::make_unique<Running>();
   running->tailer = std::make_unique<PodTailer>(environment_, settings_, target);
   if (stop.stop_requested()) return;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   auto& place = running_[target.position_key()];
   place = std::move(running);
   tasks_.spawn(follow(place.get()));
+}
+
+std::map<PodTailers::Key, PodTailers::Running*> PodTailers::all_running() const {
+  std::map<Key, Running*> all;
+  const MutexLock lock(mutex_);
+  for (const auto& [key, running] : running_) all.emplace(key, running.get());
+  return all;
 }
 
 void PodTailers::forget(const Key& key) {
@@ -201,7 +210,7 @@ Task<> PodTailers::learn_version(PodTailSettings settings, StopToken stop) {
 
 void PodTailers::add_costs(const ClusterView& view, uint64_t (*key_of)(const Target&),
                            std::vector<cluster::TargetCost>& costs) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [key, running] : running_) {
     if (running->has_ended || running->is_leaving) continue;
     const PodTarget& target = running->tailer->target();
@@ -216,7 +225,7 @@ void PodTailers::add_costs(const ClusterView& view, uint64_t (*key_of)(const Tar
 
 std::vector<PodTargetInfo> PodTailers::infos() const {
   std::vector<PodTargetInfo> infos;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [key, running] : running_) {
     if (running->is_leaving) continue;
     const PodTailer::Status status = running->tailer->status();

@@ -3,11 +3,11 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "base/mutex.h"
 #include "component/component.h"
 #include "components/loki/shared/pod_tail/pod_tailer.h"
 
@@ -74,6 +74,8 @@ class PodTailers {
   void forget_gone(const std::map<Key, const PodTarget*>& wanted,
                    const std::set<std::string>& elsewhere);
   void forget(const Key& key);
+  // Only the strand removes any, so it may use them without the lock.
+  std::map<Key, Running*> all_running() const;
   Task<> look_again(StopToken stop);
   Task<> follow(Running* running);
   Task<> learn_version(PodTailSettings settings, StopToken stop);
@@ -92,8 +94,8 @@ class PodTailers {
   Event changed_;
   Event ended_;
 
-  mutable std::mutex mutex_;  // Guards the keys of the next one.
-  std::map<Key, std::unique_ptr<Running>> running_;
+  mutable Mutex mutex_;
+  std::map<Key, std::unique_ptr<Running>> running_ GUARDED_BY(mutex_);
 };
 
 // Tells whether a server with this version ("v1.28.3") only continues with a rotated log after a

@@ -1,12 +1,12 @@
 // For tests of sources: keeps the entries that it gets as text.
 #pragma once
 
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "signals/logs_receiver.h"
 
 namespace alloy::loki {
@@ -16,7 +16,7 @@ class TestCollector final : public LogsReceiver {
   explicit TestCollector(const SeriesStore& store) : store_(store) {}
 
   Result<> receive(const LogBatch& batch) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (refusals_left_ > 0) {
       --refusals_left_;
       return fail("full", ErrorKind::full);
@@ -28,20 +28,20 @@ class TestCollector final : public LogsReceiver {
 
   // "{job="x"} text", in the order of arrival.
   std::vector<std::string> lines() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return lines_;
   }
   // Refuses so many batches from now on.
   void refuse(int times) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     refusals_left_ = times;
   }
 
  private:
   const SeriesStore& store_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::vector<std::string> lines_;
-  int refusals_left_ = 0;
+  mutable Mutex mutex_;
+  std::vector<std::string> lines_ GUARDED_BY(mutex_);
+  int refusals_left_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace alloy::loki

@@ -1,6 +1,7 @@
 // loki.source.awsfirehose takes the logs that Amazon Data Firehose delivers to an HTTP endpoint.
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "base/text.h"
 #include "component/component.h"
 #include "components/loki/shared/http_source.h"
@@ -47,7 +48,7 @@ class Reader {
                                       default_buckets())) {}
 
   void set_access_key(std::optional<Secret> key) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     access_key_ = std::move(key);
   }
   static Task<HttpSourceResult> read(std::shared_ptr<Reader> self,
@@ -80,12 +81,12 @@ class Reader {
   MetricRegistry& metrics_;
   Histogram& batch_size_;
   mutable CountedNames<std::string> counted_tenants_{"(others)"};
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::optional<Secret> access_key_;
+  mutable Mutex mutex_;
+  std::optional<Secret> access_key_ GUARDED_BY(mutex_);
 };
 
 bool Reader::is_allowed(std::string_view key) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return !access_key_ || incoming::is_right_key(key, access_key_->value);
 }
 

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/backoff.h"
+#include "base/mutex.h"
 #include "base/system/environment.h"
 #include "base/text.h"
 #include "base/time/time_text.h"
@@ -125,6 +126,7 @@ class Cloudflare final : public AwaitingComponentWith<Arguments> {
   std::optional<WallTime> position_of(const Target& target) const;
   Task<> save_positions(StopToken stop);
   void set_error(std::string error);
+  TargetPointer current_target() const;
 
   SeriesStore& store_;
   const std::shared_ptr<Forwarder> forwarder_;
@@ -135,9 +137,9 @@ class Cloudflare final : public AwaitingComponentWith<Arguments> {
   std::shared_ptr<PositionsFile> positions_;
   std::shared_ptr<net::HttpClient> client_;
   Event changed_;
-  mutable std::mutex mutex_;  // Guards what follows against debug_info().
-  TargetPointer target_;
-  std::string error_;
+  mutable Mutex mutex_;
+  TargetPointer target_ GUARDED_BY(mutex_);
+  std::string error_ GUARDED_BY(mutex_);
 };
 
 Cloudflare::Cloudflare(Options options)
@@ -175,7 +177,7 @@ Task<Result<>> Cloudflare::update(Arguments arguments) {
   target->key = {"cursor-" + arguments.zone_id, labels.build().describe()};
   forwarder_->set_receivers(arguments.forward_to);
   target->arguments = std::move(arguments);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   target_ = std::move(target);
   changed_.notify();
   co_return Result<>();
@@ -190,9 +192,9 @@ Task<> Cloudflare::run(StopToken stop) {
     StopSource end;
     const std::stop_callback pass_on(stop, [&end] { end.request_stop(); });
     TaskGroup pulling(options().strand, TaskGroup::Strands::shared);
-    const TargetPointer target = target_;
+    const TargetPointer target = current_target();
     pulling.spawn(pull_windows(target, end.get_token()));
-    while (!stop.stop_requested() && target == target_) co_await changed_.wait(stop);
+    while (!stop.stop_requested() && target == current_target()) co_await changed_.wait(stop);
     end.request_stop();
     co_await pulling.join();
   }
@@ -361,13 +363,18 @@ Task<> Cloudflare::save_positions(StopToken stop) {
   }
 }
 
+Cloudflare::TargetPointer Cloudflare::current_target() const {
+  const MutexLock lock(mutex_);
+  return target_;
+}
+
 void Cloudflare::set_error(std::string error) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   error_ = std::move(error);
 }
 
 std::optional<Described> Cloudflare::debug_info() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return described(DebugInfo{.ready = error_.empty(),
                              .details = {{"zone_id", target_->arguments.zone_id},
                                          {"error", error_},

@@ -1,6 +1,7 @@
 // loki.source.cloudflare as its users see it, with a fake of Cloudflare's API.
 #include <cstdlib>
 
+#include "base/mutex.h"
 #include "components/loki/shared/testing/http_source_fixture.h"
 #include "components/loki/source/cloudflare/fields.h"
 
@@ -38,13 +39,13 @@ class FakeApi {
     executor_.run(tasks_.join());
   }
   Lines requests() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return requests_;
   }
 
  private:
   static Task<net::ServerResponse> answer(FakeApi* self, net::ServerRequest request) {
-    const std::lock_guard lock(self->mutex_);
+    const MutexLock lock(self->mutex_);
     const std::string what =
         fmt::format("{}?{} {}", request.path, request.query, request.headers.get("Authorization"));
     const auto times = static_cast<size_t>(std::ranges::count(self->requests_, what));
@@ -54,8 +55,8 @@ class FakeApi {
 
   const Answer answer_;
   Executor executor_{1};
-  mutable std::mutex mutex_;  // Guards the next one.
-  Lines requests_;
+  mutable Mutex mutex_;
+  Lines requests_ GUARDED_BY(mutex_);
   StopSource stop_;
   TaskGroup tasks_{executor_.any()};
   std::unique_ptr<net::HttpServer> server_;

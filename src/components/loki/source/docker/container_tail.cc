@@ -406,19 +406,19 @@ void ContainerTail::note_untimed(uint64_t lines) {
 }
 
 ContainerTail::Status ContainerTail::status() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return {.is_running = is_running_,
           .last_error = last_error_,
           .position = environment_.places->text(container_id_, labels_text_)};
 }
 
 void ContainerTail::set_running(bool is_running) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   is_running_ = is_running;
 }
 
 void ContainerTail::set_error(std::string error) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   last_error_ = std::move(error);
 }
 

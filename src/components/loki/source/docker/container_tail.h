@@ -3,11 +3,11 @@
 
 #include <array>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "base/mutex.h"
 #include "component/component.h"
 #include "components/loki/shared/forwarder.h"
 #include "components/loki/shared/saved_positions.h"
@@ -151,10 +151,10 @@ class ContainerTail {
   SteadyTime due_ = {};  // They wait until then at most.
   StopSource reading_;
   bool is_leaving_ = false;
-  std::string end_read_;      // When the container ended, once its logs have been read after that.
-  mutable std::mutex mutex_;  // Guards everything below.
-  bool is_running_ = false;
-  std::string last_error_;
+  std::string end_read_;  // When the container ended, once its logs have been read after that.
+  mutable Mutex mutex_;
+  bool is_running_ GUARDED_BY(mutex_) = false;
+  std::string last_error_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::loki::source_docker

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/backoff.h"
+#include "base/mutex.h"
 #include "base/system/private_storage.h"
 #include "base/text.h"
 #include "components/loki/source/docker/container_tail.h"
@@ -144,6 +145,9 @@ class Docker final : public AwaitingComponentWith<Arguments> {
   Task<> finish_ended(StopToken stop);
   void forget_target(const std::string& id);
   Result<> save();
+  // Only the strand removes any, so it may use them without the lock.
+  std::map<std::string, Followed*> all_followed() const;
+  Followed* find_followed(const std::string& id) const;
 
   SeriesStore& store_;
   const std::shared_ptr<Forwarder> forwarder_;
@@ -156,8 +160,8 @@ class Docker final : public AwaitingComponentWith<Arguments> {
   std::shared_ptr<const Arguments> arguments_;
   std::shared_ptr<DockerEngine> engine_;
   Event changed_;
-  mutable std::mutex mutex_;  // Guards what follows against debug_info(), which only reads.
-  std::map<std::string, std::unique_ptr<Followed>> followed_;
+  mutable Mutex mutex_;
+  std::map<std::string, std::unique_ptr<Followed>> followed_ GUARDED_BY(mutex_);
 };
 
 Docker::Docker(Options options)
@@ -217,7 +221,7 @@ Task<> Docker::reconcile() {
   const auto engine = engine_;
   const auto wanted = containers_of(*arguments);
   std::vector<std::string> ending;
-  for (const auto& [id, followed] : followed_) {
+  for (const auto& [id, followed] : all_followed()) {
     const auto found = wanted.find(id);
     if (found == wanted.end() && !followed->is_over) {
       if (!followed->tail->is_leaving())
@@ -232,20 +236,20 @@ Task<> Docker::reconcile() {
                          old.relabel_rules == arguments->relabel_rules;
     if (!is_same) ending.push_back(id);
   }
-  for (const std::string& id : ending) followed_.at(id)->stop.request_stop();
+  for (const std::string& id : ending) find_followed(id)->stop.request_stop();
   for (const std::string& id : ending) {
     co_await end(id);
     forget_target(id);
   }
   for (const auto& [id, labels] : wanted)
-    if (!followed_.contains(id)) begin(id, labels);
+    if (find_followed(id) == nullptr) begin(id, labels);
 }
 
 Task<> Docker::end(std::string id) {
-  Followed& followed = *followed_.at(id);
+  Followed& followed = *find_followed(id);
   followed.stop.request_stop();
   co_await followed.tasks.join();
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   followed_.erase(id);
 }
 
@@ -267,7 +271,7 @@ void Docker::begin(const std::string& id, const LabelSet& labels) {
       logger().with({{"component", "tailer"}, {"container", "docker/" + id}}), engine_, id, labels,
       arguments_->relabel_rules);
   followed->tasks.spawn(follow(followed.get()));
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   followed_.emplace(id, std::move(followed));
 }
 
@@ -292,8 +296,9 @@ Task<> Docker::run(StopToken stop) {
     co_await reconcile();
     co_await changed_.wait(stop);
   }
-  for (const auto& [id, followed] : followed_) followed->stop.request_stop();
-  while (!followed_.empty()) co_await end(followed_.begin()->first);
+  for (const auto& [id, followed] : all_followed()) followed->stop.request_stop();
+  for (auto left = all_followed(); !left.empty(); left = all_followed())
+    for (const auto& [id, followed] : left) co_await end(id);
   co_await tasks.join();
   (void)co_await run_blocking(options().executor.blocking(), [this] { return save(); });
   owner_.leave();
@@ -317,7 +322,7 @@ Task<> Docker::finish_ended(StopToken stop) {
         co_await clock().sleep(backoff.next(), stop);
       if (stop.stop_requested()) co_return;
     }
-    if (followed_.contains(id)) continue;
+    if (find_followed(id) != nullptr) continue;
     const Positions stored = targets_->all_of(id);
     forget_target(id);
     if (stored.empty() || !about || about->root()["State"]["Running"].boolean()) continue;
@@ -326,6 +331,19 @@ Task<> Docker::finish_ended(StopToken stop) {
     begin(id, labels.build());
     changed_.notify();
   }
+}
+
+std::map<std::string, Docker::Followed*> Docker::all_followed() const {
+  std::map<std::string, Followed*> all;
+  const MutexLock lock(mutex_);
+  for (const auto& [id, followed] : followed_) all.emplace(id, followed.get());
+  return all;
+}
+
+Docker::Followed* Docker::find_followed(const std::string& id) const {
+  const MutexLock lock(mutex_);
+  const auto found = followed_.find(id);
+  return found == followed_.end() ? nullptr : found->second.get();
 }
 
 Result<> Docker::save() {
@@ -347,10 +365,10 @@ Task<> Docker::forget_removed(StopToken stop) {
   while (co_await clock().sleep(forget_interval, stop) == Wake::elapsed) {
     const auto engine = engine_;
     for (const std::string& id : places_->containers()) {
-      if (followed_.contains(id)) continue;
+      if (find_followed(id) != nullptr) continue;
       const auto about = co_await engine->get(fmt::format("/containers/{}/json", id), stop);
       if (stop.stop_requested()) co_return;
-      if (!about && about.error().kind() == ErrorKind::not_found && !followed_.contains(id))
+      if (!about && about.error().kind() == ErrorKind::not_found && find_followed(id) == nullptr)
         places_->forget(id);
     }
   }
@@ -358,7 +376,7 @@ Task<> Docker::forget_removed(StopToken stop) {
 
 std::optional<Described> Docker::debug_info() const {
   DebugInfo info;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [id, followed] : followed_) {
     ContainerTail::Status status = followed->tail->status();
     info.targets.push_back({.id = id,

@@ -6,6 +6,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "component/testing/component_harness.h"
 #include "components/loki/shared/testing/test_collector.h"
 #include "components/loki/source/docker/container_tail.h"
@@ -37,7 +38,7 @@ class FakeEngine {
     executor_.run(tasks_.join());
   }
   void set_logs(const std::string& id, std::string logs) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     logs_[id] = std::move(logs);
   }
   // The next answer ends only when end_answer() is called.
@@ -46,28 +47,28 @@ class FakeEngine {
   void set_framed() { has_terminal_ = false; }
   // From now on the containers have ended, at this time.
   void set_finished(std::string when) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     finished_ = std::move(when);
   }
   void remove(const std::string& id) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     logs_.erase(id);
   }
   std::string url() const { return "http://" + server_->address(); }
   // Returns the number of requests about containers.
   size_t looks() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return looks_;
   }
   // The `since` of each request for logs.
   Lines sinces() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return sinces_;
   }
 
  private:
   static Task<net::ServerResponse> answer(FakeEngine* self, net::ServerRequest request) {
-    const std::lock_guard lock(self->mutex_);
+    const MutexLock lock(self->mutex_);
     if (request.path == "/_ping")
       co_return net::ServerResponse{.headers = {{"Api-Version", "1.44"}}};
     for (const auto& [id, logs] : self->logs_) {
@@ -103,11 +104,11 @@ class FakeEngine {
   Event may_end_;
   std::atomic<bool> keeps_open_ = false;
   std::atomic<bool> has_terminal_ = true;
-  mutable std::mutex mutex_;  // Guards the next four.
-  std::map<std::string, std::string> logs_;
-  std::string finished_;
-  size_t looks_ = 0;
-  Lines sinces_;
+  mutable Mutex mutex_;
+  std::map<std::string, std::string> logs_ GUARDED_BY(mutex_);
+  std::string finished_ GUARDED_BY(mutex_);
+  size_t looks_ GUARDED_BY(mutex_) = 0;
+  Lines sinces_ GUARDED_BY(mutex_);
   StopSource stop_;
   TaskGroup tasks_{executor_.any()};
   std::unique_ptr<net::HttpServer> server_;

@@ -1,9 +1,9 @@
 #include <filesystem>
 #include <fstream>
-#include <mutex>
 
 #include <doctest/doctest.h>
 
+#include "base/mutex.h"
 #include "component/testing/component_harness.h"
 #include "components/shared/positions.h"
 #include "signals/logs_receiver.h"
@@ -21,7 +21,7 @@ class Collector final : public LogsReceiver {
   explicit Collector(const SeriesStore& store) : store_(store) {}
 
   Result<> receive(const LogBatch& batch) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (refuses_ > 0) {
       --refuses_;
       return fail("refused", refusal_);
@@ -34,26 +34,26 @@ class Collector final : public LogsReceiver {
     return {};
   }
   std::vector<std::string> lines() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return lines_;
   }
   std::string last_job() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return jobs_.empty() ? "" : jobs_.back();
   }
   void refuse(int times, ErrorKind kind = ErrorKind::full) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     refusal_ = kind;
     refuses_ = times;
   }
   void keep_deliveries() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     keeps_ = true;
   }
   void settle(Delivery::Outcome outcome) {
     std::vector<DeliveryPointer> kept;
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       keeps_ = false;
       kept = std::move(kept_);
     }
@@ -63,13 +63,13 @@ class Collector final : public LogsReceiver {
 
  private:
   const SeriesStore& store_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::vector<std::string> lines_;
-  std::vector<std::string> jobs_;
-  int refuses_ = 0;
-  ErrorKind refusal_ = ErrorKind::full;
-  bool keeps_ = false;
-  std::vector<DeliveryPointer> kept_;
+  mutable Mutex mutex_;
+  std::vector<std::string> lines_ GUARDED_BY(mutex_);
+  std::vector<std::string> jobs_ GUARDED_BY(mutex_);
+  int refuses_ GUARDED_BY(mutex_) = 0;
+  ErrorKind refusal_ GUARDED_BY(mutex_) = ErrorKind::full;
+  bool keeps_ GUARDED_BY(mutex_) = false;
+  std::vector<DeliveryPointer> kept_ GUARDED_BY(mutex_);
 };
 
 struct Fixture {

@@ -1,10 +1,10 @@
 // loki.source.gcplog takes the logs of Google Cloud from Pub/Sub: it pulls them, or they are
 // pushed.
 #include <map>
-#include <mutex>
 
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "components/loki/source/gcplog/pull.h"
 #include "components/loki/source/gcplog/push.h"
 #include "schema/byte_size.h"
@@ -163,19 +163,19 @@ class GcpLog final : public AwaitingComponentWith<Arguments> {
   StopSource stop_pulling_;
   TaskGroup tasks_;
 
-  mutable std::mutex mutex_;  // Guards what follows.
-  DebugInfo info_;
+  mutable Mutex mutex_;
+  DebugInfo info_ GUARDED_BY(mutex_);
 };
 
 std::optional<Described> GcpLog::debug_info() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return described(info_);
 }
 
 void GcpLog::show(std::string_view strategy, const std::map<std::string, std::string>& labels) {
   std::vector<Label> list;
   for (const auto& [name, value] : labels) list.push_back({name, value});
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   info_.target = {{"strategy", std::string(strategy)}, {"labels", describe(list)}};
   if (listener_) info_.target.emplace("server_address", listener_->server.address());
 }

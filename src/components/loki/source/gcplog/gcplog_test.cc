@@ -1,6 +1,7 @@
 // loki.source.gcplog as its users see it: pushed to, and pulling from a fake of Pub/Sub.
 #include <cstdlib>
 
+#include "base/mutex.h"
 #include "components/loki/shared/testing/http_source_fixture.h"
 #include "signals/relabel.h"
 #include "text/base64.h"
@@ -102,14 +103,14 @@ class FakePubSub {
   }
   std::string address() const { return server_->address(); }
   Lines requests() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return requests_;
   }
 
  private:
   static Task<net::ServerResponse> answer(FakePubSub* self, net::ServerRequest request) {
     const auto body = co_await request.body->read_all(1 << 20);
-    const std::lock_guard lock(self->mutex_);
+    const MutexLock lock(self->mutex_);
     const bool is_pull = request.path.ends_with(":pull");
     const bool is_done = std::ranges::any_of(
         self->requests_, [](const std::string& made) { return made.contains(":acknowledge"); });
@@ -122,8 +123,8 @@ class FakePubSub {
   }
 
   Executor executor_{1};
-  mutable std::mutex mutex_;  // Guards the next one.
-  Lines requests_;
+  mutable Mutex mutex_;
+  Lines requests_ GUARDED_BY(mutex_);
   StopSource stop_;
   TaskGroup tasks_{executor_.any()};
   std::unique_ptr<net::HttpServer> server_;

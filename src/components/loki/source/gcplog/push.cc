@@ -14,7 +14,7 @@ constexpr size_t body_bytes_max = 64 << 20;
 }  // namespace
 
 void PushReader::configure(EntryOptions options) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   options_ = std::make_shared<const EntryOptions>(std::move(options));
 }
 
@@ -46,7 +46,7 @@ Result<> PushReader::add(std::string_view body, std::string_view tenant, LogBatc
   if (!text) return fail("failed to decode data: illegal base64 data");
   std::shared_ptr<const EntryOptions> options;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     options = options_;
   }
   auto added = add_log_entry(*text, labels, *options, store_,

@@ -1,6 +1,7 @@
 // Parses the requests of Pub/Sub: one per message, which is wrapped in JSON.
 #pragma once
 
+#include "base/mutex.h"
 #include "components/loki/shared/http_source.h"
 #include "components/loki/source/gcplog/log_entry.h"
 
@@ -22,8 +23,8 @@ class PushReader {
   SeriesStore& store_;
   Clock& clock_;
   MetricRegistry& metrics_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::shared_ptr<const EntryOptions> options_;
+  mutable Mutex mutex_;
+  std::shared_ptr<const EntryOptions> options_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::loki::source_gcplog

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "base/text.h"
 #include "base/time/time_layout.h"
 #include "component/component.h"
@@ -233,8 +234,8 @@ class Heroku final : public AwaitingComponentWith<Arguments> {
 
   const std::shared_ptr<HttpSource> source_;
   OwnHttpServer server_;
-  mutable std::mutex mutex_;  // Guards what follows.
-  std::string address_;
+  mutable Mutex mutex_;
+  std::string address_ GUARDED_BY(mutex_);
 };
 
 Heroku::Heroku(Options options)
@@ -268,7 +269,7 @@ Task<Result<>> Heroku::update(Arguments arguments) {
       co_await server_.update(arguments.server, [source = source_](net::ServerRequest request) {
         return HttpSource::handle(source, std::move(request));
       });
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   address_ = server_.address();
   co_return listening;
 }
@@ -281,7 +282,7 @@ Task<> Heroku::run(StopToken stop) {
 }
 
 std::optional<Described> Heroku::debug_info() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return described(DebugInfo{.ready = !address_.empty(), .address = address_});
 }
 

@@ -77,7 +77,7 @@ Task<> Follower::run(StopToken stop) {
 // From any thread.
 void Follower::take(kubernetes::ObjectChanges changes) {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     waiting_ += changes.changes.size();
     if (waiting_ >= waiting_max) throttle_->close();
     news_.push_back(std::move(changes));
@@ -89,7 +89,7 @@ Task<> Follower::hand_on(StopToken stop) {
   while (co_await has_news_.wait(stop) == Wake::notified) {
     std::vector<kubernetes::ObjectChanges> news;
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       news.swap(news_);
       waiting_ = 0;
     }

@@ -4,11 +4,11 @@
 #include <atomic>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "base/log.h"
+#include "base/mutex.h"
 #include "components/loki/shared/forwarder.h"
 #include "components/loki/source/kubernetes_events/cluster_event.h"
 #include "components/shared/kubernetes/api/api_client.h"
@@ -69,9 +69,9 @@ class Follower {
   std::atomic<int64_t> newest_us_ = 0;
   std::map<std::string, std::string> known_;  // The version of each event that there is.
 
-  std::mutex mutex_;  // Guards the next two.
-  std::vector<kubernetes::ObjectChanges> news_;
-  size_t waiting_ = 0;  // Changes in there.
+  Mutex mutex_;
+  std::vector<kubernetes::ObjectChanges> news_ GUARDED_BY(mutex_);
+  size_t waiting_ GUARDED_BY(mutex_) = 0;  // Changes in there.
   Event has_news_;
 };
 

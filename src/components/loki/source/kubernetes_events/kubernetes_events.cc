@@ -1,6 +1,7 @@
 // loki.source.kubernetes_events makes log lines of the events of a Kubernetes cluster.
 #include <set>
 
+#include "base/mutex.h"
 #include "components/loki/shared/saved_positions.h"
 #include "components/loki/source/kubernetes_events/follower.h"
 #include "components/shared/clustering_arguments.h"
@@ -84,6 +85,8 @@ class Events final : public AwaitingComponentWith<Arguments> {
   Task<> reconcile(StopToken stop);
   void start(const std::string& name_space);
   Task<> follow(Running* running);
+  // Only the strand removes any, so it may use them without the lock.
+  std::map<std::string, Running*> all_running();
 
   SeriesStore& store_;
   const std::shared_ptr<Forwarder> forwarder_;
@@ -96,8 +99,8 @@ class Events final : public AwaitingComponentWith<Arguments> {
   Event changed_;
   Event ended_;
 
-  mutable std::mutex mutex_;  // Guards the next one: debug_info() reads it.
-  std::map<std::string, Running> running_;
+  mutable Mutex mutex_;
+  std::map<std::string, Running> running_ GUARDED_BY(mutex_);
 };
 
 Events::Events(Options options)
@@ -149,7 +152,7 @@ Task<> Events::run(StopToken stop) {
   upkeep.spawn(Forwarder::run(forwarder_, stop));
   upkeep.spawn(keep_saving(positions_, options().executor, clock(), stop));
   while (co_await changed_.wait(stop) == Wake::notified) co_await reconcile(stop);
-  for (auto& [name, running] : running_) running.stop.request_stop();
+  for (const auto& [name, running] : all_running()) running->stop.request_stop();
   co_await tasks_.join();
   co_await upkeep.join();
   co_await save_at_last(positions_, options().executor);
@@ -162,21 +165,23 @@ Task<> Events::reconcile(StopToken stop) {
   const auto wanted = own_namespaces();
   const bool is_alike = running_setup_ != nullptr && running_setup_->follows_alike(*setup);
   std::vector<std::string> ending;
-  for (auto& [name, running] : running_) {
+  const auto all = all_running();
+  for (const auto& [name, running] : all) {
     if (is_alike && wanted.contains(name)) continue;
-    running.stop.request_stop();
+    running->stop.request_stop();
     ending.push_back(name);
   }
   for (const std::string& name : ending) {
     // The position must be saved before another node continues from it.
-    while (!running_.at(name).has_ended) co_await ended_.wait({});
-    const std::lock_guard lock(mutex_);
+    while (!all.at(name)->has_ended) co_await ended_.wait({});
+    const MutexLock lock(mutex_);
     running_.erase(name);
   }
   running_setup_ = setup;
   if (stop.stop_requested()) co_return;
+  const auto kept = all_running();
   for (const std::string& name : wanted)
-    if (!running_.contains(name)) start(name);
+    if (!kept.contains(name)) start(name);
 }
 
 void Events::start(const std::string& name_space) {
@@ -192,11 +197,18 @@ void Events::start(const std::string& name_space) {
       .job = arguments.job_name,
       .instance = options().global_id(),
       .format = arguments.log_format == "json" ? LineFormat::json : LineFormat::logfmt};
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   Running& running = running_[name_space];
   running.follower =
       std::make_unique<Follower>(environment, running_setup_->client, name_space, spelling);
   tasks_.spawn(follow(&running));
+}
+
+std::map<std::string, Events::Running*> Events::all_running() {
+  std::map<std::string, Running*> all;
+  const MutexLock lock(mutex_);
+  for (auto& [name, running] : running_) all.emplace(name, &running);
+  return all;
 }
 
 Task<> Events::follow(Running* running) {
@@ -208,7 +220,7 @@ Task<> Events::follow(Running* running) {
 std::optional<Described> Events::debug_info() const {
   if (positions_ == nullptr) return std::nullopt;
   DebugInfo info;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [name, running] : running_) {
     const WallTime newest(std::chrono::microseconds(running.follower->newest_us()));
     info.followed.push_back(

@@ -2,6 +2,7 @@
 // cluster ask for.
 #include <cstdlib>
 
+#include "base/mutex.h"
 #include "components/loki/shared/pod_tail/pod_tailers.h"
 #include "components/loki/shared/saved_positions.h"
 #include "components/loki/source/podlogs/pod_logs.h"
@@ -114,8 +115,8 @@ class SourcePodLogs final : public AwaitingComponentWith<Arguments> {
   std::shared_ptr<kubernetes::ObjectWatch> cluster_;  // While it is followed.
   Event changed_;                                     // The setup, or who shares the work.
 
-  mutable std::mutex mutex_;  // Guards the next one.
-  std::vector<PodLogsInfo> infos_;
+  mutable Mutex mutex_;
+  std::vector<PodLogsInfo> infos_ GUARDED_BY(mutex_);
 };
 
 Task<Result<>> SourcePodLogs::update(Arguments arguments) {
@@ -243,7 +244,7 @@ void SourcePodLogs::reconcile(const kubernetes::ObjectWatch& cluster) {
     std::ranges::move(found.targets, std::back_inserter(targets));
   }
   tailers_.update(distribute(std::move(targets)));
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   infos_ = std::move(infos);
 }
 
@@ -265,7 +266,7 @@ WantedPods SourcePodLogs::distribute(std::vector<PodTarget> targets) const {
 
 std::optional<Described> SourcePodLogs::debug_info() const {
   DebugInfo info{.pod_logs = {}, .targets = tailers_.infos()};
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   info.pod_logs = infos_;
   return described(std::move(info));
 }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/mutex.h"
 #include "component/component.h"
 #include "component/dry_run.h"
 #include "components/loki/source/syslog/arguments.h"
@@ -97,8 +98,8 @@ class Syslog final : public ComponentWith<Arguments> {
   bool awaits_closing_ = false;    // The receivers change once the ports that move are closed.
   std::vector<Listening> wanted_;  // What each port is for, also if it couldn't move there yet.
   std::vector<std::unique_ptr<incoming::LineServer>> tried_;  // Only a copy has these.
-  mutable std::mutex mutex_;                                  // Guards what follows.
-  DebugInfo shown_;
+  mutable Mutex mutex_;
+  DebugInfo shown_ GUARDED_BY(mutex_);
 };
 
 Result<> Syslog::update(Arguments arguments) {
@@ -255,12 +256,12 @@ void Syslog::show_ports() {
     info.listeners.push_back(
         {.ready = true, .listen_address = port->address(), .labels = describe(labels)});
   }
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   shown_ = std::move(info);
 }
 
 std::optional<Described> Syslog::debug_info() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return described(shown_);
 }
 

@@ -4,10 +4,10 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <mutex>
 
 #include <doctest/doctest.h>
 
+#include "base/mutex.h"
 #include "components/shared/testing/fake_api_server.h"
 
 namespace alloy::mimir {
@@ -30,26 +30,26 @@ class Mimir {
   std::string url() const { return "http://" + server_->address(); }
   // Tells whether there was a request whose method and target begin with this text.
   bool was_asked(std::string_view request) const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     for (const std::string& one : requests_)
       if (one.starts_with(request)) return true;
     return false;
   }
   std::string last_body() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return last_body_;
   }
   void set_list(std::string list) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     list_ = std::move(list);
   }
   // From now on, the server refuses every post that contains this text for good.
   void refuse_text(std::string text) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     refused_text_ = std::move(text);
   }
   void refuse(int times, int status = 500) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     refusals_ = times;
     refusal_status_ = status;
   }
@@ -60,7 +60,7 @@ class Mimir {
     const std::string target = request.target;
     std::string body;
     if (auto read = co_await request.body->read_all(1 << 20)) body = *std::move(read);
-    const std::lock_guard lock(self->mutex_);
+    const MutexLock lock(self->mutex_);
     self->requests_.push_back(method + " " + target);
     net::ServerResponse response;
     if (self->refusals_ > 0) {
@@ -78,13 +78,13 @@ class Mimir {
   }
 
   Executor executor_{1};
-  mutable std::mutex mutex_;  // Guards everything up to the server.
-  std::vector<std::string> requests_;
-  std::string list_;
-  std::string last_body_;
-  std::string refused_text_;
-  int refusals_ = 0;
-  int refusal_status_ = 500;
+  mutable Mutex mutex_;
+  std::vector<std::string> requests_ GUARDED_BY(mutex_);
+  std::string list_ GUARDED_BY(mutex_);
+  std::string last_body_ GUARDED_BY(mutex_);
+  std::string refused_text_ GUARDED_BY(mutex_);
+  int refusals_ GUARDED_BY(mutex_) = 0;
+  int refusal_status_ GUARDED_BY(mutex_) = 500;
   StopSource stop_;
   TaskGroup tasks_{executor_.any()};
   std::unique_ptr<net::HttpServer> server_;

@@ -1,9 +1,9 @@
 #include "components/otelcol/auth/google/handler.h"
 
-#include <mutex>
-
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+
+#include "base/mutex.h"
 
 namespace alloy::otelcol::auth_google {
 namespace {
@@ -39,11 +39,11 @@ class Handler final : public AuthHandler {
   // Projects that the user hasn't set are requested once.
   Task<Result<GoogleProjects>> find_projects(StopToken stop) {
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       if (knows_projects_) co_return projects_;
     }
     auto found = co_await cloud_tokens::find_google_projects(cloud_context_, std::move(stop));
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (!found && projects_.project.empty()) co_return std::unexpected(std::move(found).error());
     if (found && projects_.project.empty()) projects_.project = found->project;
     if (found && projects_.quota_project.empty()) projects_.quota_project = found->quota_project;
@@ -56,9 +56,9 @@ class Handler final : public AuthHandler {
 
   const std::shared_ptr<clouds::CloudContext> cloud_context_;
   const std::shared_ptr<TokenSource> tokens_;
-  std::mutex mutex_;  // Guards everything below.
-  GoogleProjects projects_;
-  bool knows_projects_ = false;
+  Mutex mutex_;
+  GoogleProjects projects_ GUARDED_BY(mutex_);
+  bool knows_projects_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "component/testing/component_harness.h"
 #include "components/otelcol/auth/oauth2/statement.h"
 #include "components/otelcol/shared/auth.h"
@@ -35,14 +36,14 @@ class Issuer {
   std::string url() const { return "http://" + server_->address() + "/token"; }
   // Returns the Authorization field and the form of each request.
   std::vector<std::string> asked() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return asked_;
   }
 
  private:
   static Task<net::ServerResponse> answer(Issuer* self, net::ServerRequest request) {
     const auto form = co_await request.body->read_all(1 << 20);
-    const std::lock_guard lock(self->mutex_);
+    const MutexLock lock(self->mutex_);
     self->asked_.push_back(
         fmt::format("{} {}", request.headers.get("Authorization"), form.value_or("?")));
     net::ServerResponse response = net::text_response(
@@ -55,8 +56,8 @@ class Issuer {
   TaskGroup tasks_;
   StopSource stop_;
   std::unique_ptr<net::HttpServer> server_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::vector<std::string> asked_;
+  mutable Mutex mutex_;
+  std::vector<std::string> asked_ GUARDED_BY(mutex_);
 };
 
 std::string authorization_of(ComponentHarness& auth, const AuthHandlerPointer& handler) {

@@ -1,8 +1,8 @@
 // otelcol.connector.host_info names the hosts that send traces, as a metric.
 #include <map>
-#include <mutex>
 #include <set>
 
+#include "base/mutex.h"
 #include "components/otelcol/shared/processing/connector_output.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/flushing_processor.h"
@@ -48,7 +48,7 @@ class HostInfo final : public FlushingProcessor<Arguments> {
   bool accepts(otlp::Signal signal) const override { return signal == otlp::Signal::traces; }
   Result<> configure(const Arguments& arguments) override {
     TRY(check_connector_output(arguments.output));
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     arguments_ = arguments;
     return {};
   }
@@ -58,16 +58,17 @@ class HostInfo final : public FlushingProcessor<Arguments> {
   static constexpr size_t bytes_max = size_t{64} << 20;
 
   Duration interval() override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return arguments_.metrics_flush_interval;
   }
 
   Result<> hold(const otlp::Batch& batch) override {
     const std::string sender = sender_of(batch);
     EditedBatch edited(batch, options().clock);
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return edited.visit(
         ottl::Level::resource, [&](ottl::Context& context) -> Result<ottl::Verdict> {
+          mutex_.assume_held();
           for (const std::string& identifier : arguments_.host_identifiers) {
             const AnyValue* host = context.resource->read().attributes.find(identifier);
             if (host == nullptr) continue;
@@ -77,8 +78,7 @@ class HostInfo final : public FlushingProcessor<Arguments> {
         });
   }
 
-  // With the lock.
-  void add(const std::string& sender, std::string host) {
+  void add(const std::string& sender, std::string host) REQUIRES(mutex_) {
     const auto known = hosts_.find(sender);
     if (known != hosts_.end() && known->second.contains(host)) return;
     if (count_ >= hosts_max || bytes_ >= bytes_max) return dropped_.add();
@@ -89,7 +89,7 @@ class HostInfo final : public FlushingProcessor<Arguments> {
 
   // Passes on the hosts since the last time.
   void flush(Flush) override {
-    std::unique_lock lock(mutex_);
+    MutexLock lock(mutex_);
     const auto all = std::exchange(hosts_, {});
     count_ = bytes_ = 0;
     lock.unlock();
@@ -122,11 +122,11 @@ class HostInfo final : public FlushingProcessor<Arguments> {
   }
 
   Counter& dropped_;
-  std::mutex mutex_;  // Guards everything below.
-  Arguments arguments_;
-  std::map<std::string, std::set<std::string>> hosts_;  // The key is the sender.
-  size_t count_ = 0;                                    // The number and the size of all hosts.
-  size_t bytes_ = 0;
+  Mutex mutex_;
+  Arguments arguments_ GUARDED_BY(mutex_);
+  std::map<std::string, std::set<std::string>> hosts_ GUARDED_BY(mutex_);  // The key is the sender.
+  size_t count_ GUARDED_BY(mutex_) = 0;  // The number and the size of all hosts.
+  size_t bytes_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace

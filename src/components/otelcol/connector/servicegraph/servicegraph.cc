@@ -1,10 +1,10 @@
 // otelcol.connector.servicegraph pairs the spans of callers and called services, and measures the
 // calls between them.
 #include <map>
-#include <mutex>
 
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "components/otelcol/shared/processing/connector_output.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/flushing_processor.h"
@@ -139,7 +139,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
   bool accepts(otlp::Signal signal) const override { return signal == otlp::Signal::traces; }
   Result<> configure(const Arguments& arguments) override {
     TRY(check_connector_output(arguments.output));
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (given_ && !differ_besides_output(*given_, arguments)) return {};
     // The series begin anew, after what they have counted has gone to the new outputs.
     retired_ = encode_all();
@@ -172,7 +172,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
   using Encoded = std::map<std::string, otlp::Part>;  // The key is the sender.
 
   Duration interval() override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const Duration flush = arguments_.metrics_flush_interval;
     return flush > 0s ? std::min(flush, arguments_.store_expiration_loop)
                       : arguments_.store_expiration_loop;
@@ -181,7 +181,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
   Result<> hold(const otlp::Batch& batch) override {
     const std::string sender = sender_of(batch);
     EditedBatch edited(batch, options().clock);
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     // A batch that fails halfway would be counted in part, so its cost is checked first.
     const Lazy<otlp::Telemetry<otlp::Span>> traces(batch.encoded, edited.scratch());
     for (const auto& resource : traces.read().resources) {
@@ -192,6 +192,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     }
     TRY(edited.budget().check());
     TRY(edited.visit(ottl::Level::span, [&](ottl::Context& context) -> Result<ottl::Verdict> {
+      mutex_.assume_held();
       see(context, sender);
       return ottl::Verdict::keep;
     }));
@@ -200,7 +201,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
   }
 
   // Returns how much each call copies of its resource.
-  size_t bytes_from(const Attributes& resource) const {
+  size_t bytes_from(const Attributes& resource) const REQUIRES(mutex_) {
     const auto bytes_of = [&](std::string_view key) {
       const AnyValue* value = resource.find(key);
       return value == nullptr ? 0 : otlp::bytes_of(*value);
@@ -211,7 +212,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     return bytes;
   }
 
-  void see(const ottl::Context& context, const std::string& sender) {
+  void see(const ottl::Context& context, const std::string& sender) REQUIRES(mutex_) {
     enum Kind : uint32_t { server = 2, client = 3, producer = 4, consumer = 5 };
     const otlp::Span& span = context.span->read();
     const Attributes& resource = context.resource->read().attributes;
@@ -279,8 +280,9 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
         .append(side == Side::client ? span.span_id : span.parent_span_id);
   }
 
-  void wait_for_other_side(std::string key, Call call) {
+  void wait_for_other_side(std::string key, Call call) REQUIRES(mutex_) {
     const auto is_full = [this] {
+      mutex_.assume_held();
       return static_cast<int64_t>(waiting_.size()) >= arguments_.store.max_items;
     };
     if (is_full()) expire();
@@ -291,7 +293,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
   }
 
   // The other side of these sends no spans, or they got lost.
-  void expire() {
+  void expire() REQUIRES(mutex_) {
     const SteadyTime now = options().clock.steady();
     if (now < expires_next_) return;  // Avoids searching a full store for each span.
     expires_next_ = now + arguments_.store.ttl;
@@ -307,7 +309,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     }
   }
 
-  void count_virtual(Call& call) {
+  void count_virtual(Call& call) REQUIRES(mutex_) {
     const bool is_lost = call.client.empty() && !call.is_root;
     if (arguments_.virtual_node_peer_attributes.empty() || is_lost) return;
     call.connection_type = "virtual_node";
@@ -321,12 +323,13 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     count(call);
   }
 
-  void count(const Call& call) {
+  void count(const Call& call) REQUIRES(mutex_) {
     Scratch& scratch = scratch_of_call_;
     scratch.reset();
     const auto point = Lazy<otlp::NumberDataPoint>::create(scratch);
     Attributes& attributes = point.edit().attributes;
     const auto add = [&](std::string_view key, std::string_view text) {
+      mutex_.assume_held();
       attributes.push_back(scratch, {key, AnyValue::text(text)});
     };
     add("client", call.client);
@@ -356,7 +359,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
 
   // It sends with the lock, so that totals leave in the order in which they were read.
   void flush(Flush kind) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const SteadyTime now = options().clock.steady();
     expire();
     forget_old(now);
@@ -365,9 +368,10 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     send_all(encode_all());
   }
 
-  void forget_old(SteadyTime now) {
+  void forget_old(SteadyTime now) REQUIRES(mutex_) {
     for (auto& [sender, all] : series_) {
       series_count_ -= std::erase_if(all, [&](const auto& each) {
+        mutex_.assume_held();
         const bool is_old = now - each.second.seen > series_age_max;
         if (is_old) series_bytes_ -= each.second.attributes.size();
         return is_old;
@@ -380,8 +384,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     for (auto& [sender, metrics] : all) send(std::move(metrics.encoded), metrics.items, sender);
   }
 
-  // With the lock.
-  Encoded encode_all() {
+  Encoded encode_all() REQUIRES(mutex_) {
     Encoded encoded;
     for (const auto& [sender, all] : series_) {
       TelemetryBuilder<Metric> metrics;
@@ -398,7 +401,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
   }
 
   void add_counts(otlp::ScopeItems<Metric>& scope, std::string_view name, const SeriesMap& all,
-                  int64_t Series::* count, Scratch& scratch) {
+                  int64_t Series::* count, Scratch& scratch) REQUIRES(mutex_) {
     const auto metric = Lazy<Metric>::create(scratch);
     metric.edit().name = name;
     metric.edit().sum = Lazy<otlp::Sum>::create(scratch);
@@ -416,12 +419,12 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     if (!sum.points.empty()) scope.items.push_back(scratch, metric);
   }
 
-  uint64_t time_of_points() const {
+  uint64_t time_of_points() const REQUIRES(mutex_) {
     return unix_nano() - static_cast<uint64_t>(arguments_.metrics_timestamp_offset.count());
   }
 
   void add_durations(otlp::ScopeItems<Metric>& scope, std::string_view name, const SeriesMap& all,
-                     RecordedHistogram Series::* durations, Scratch& scratch) {
+                     RecordedHistogram Series::* durations, Scratch& scratch) REQUIRES(mutex_) {
     const auto metric = Lazy<Metric>::create(scratch);
     metric.edit().name = name;
     metric.edit().unit = "s";
@@ -440,16 +443,17 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
   Counter& dropped_;
   Counter& expired_;
   Counter& total_;
-  std::mutex mutex_;                // Guards everything below.
-  std::optional<Arguments> given_;  // As they were written.
-  Arguments arguments_;
-  HistogramShape shape_;
-  SteadyTime expires_next_;                  // No call waits too long before that.
-  std::map<std::string, Call> waiting_;      // By the trace, the client's span and the sender.
-  std::map<std::string, SeriesMap> series_;  // The key is the sender.
-  size_t series_count_ = 0;
-  size_t series_bytes_ = 0;
-  Scratch scratch_of_call_{size_t{4} << 10};
+  Mutex mutex_;
+  std::optional<Arguments> given_ GUARDED_BY(mutex_);  // As they were written.
+  Arguments arguments_ GUARDED_BY(mutex_);
+  HistogramShape shape_ GUARDED_BY(mutex_);
+  SteadyTime expires_next_ GUARDED_BY(mutex_);  // No call waits too long before that.
+  // By the trace, the client's span and the sender.
+  std::map<std::string, Call> waiting_ GUARDED_BY(mutex_);
+  std::map<std::string, SeriesMap> series_ GUARDED_BY(mutex_);  // The key is the sender.
+  size_t series_count_ GUARDED_BY(mutex_) = 0;
+  size_t series_bytes_ GUARDED_BY(mutex_) = 0;
+  Scratch scratch_of_call_ GUARDED_BY(mutex_){size_t{4} << 10};
 };
 
 }  // namespace

@@ -1,10 +1,10 @@
 // otelcol.connector.signaltometrics makes metrics of values that expressions take from telemetry.
 #include <map>
-#include <mutex>
 #include <set>
 
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "components/otelcol/connector/signaltometrics/number_arguments.h"
 #include "components/otelcol/shared/processing/connector_output.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
@@ -281,7 +281,7 @@ class SignalToMetrics final : public Processor<Arguments> {
   bool accepts(otlp::Signal) const override { return true; }
   Result<> configure(const Arguments& arguments) override {
     TRY(check_connector_output(arguments.output));
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     program_ = arguments.program;
     error_mode_ = arguments.error_mode;
     instance_ = arguments.instance_id.empty() ? random_instance_ : arguments.instance_id;
@@ -290,7 +290,7 @@ class SignalToMetrics final : public Processor<Arguments> {
 
  private:
   Result<> take(const otlp::Batch& batch) override {
-    std::unique_lock lock(mutex_);
+    MutexLock lock(mutex_);
     const std::shared_ptr<const Program> program = program_;
     const ottl::ErrorMode mode = error_mode_;
     const std::string instance = instance_;
@@ -468,10 +468,10 @@ class SignalToMetrics final : public Processor<Arguments> {
   }
 
   const std::string random_instance_;
-  std::mutex mutex_;  // Guards everything below.
-  std::string instance_;
-  std::shared_ptr<const Program> program_;
-  ottl::ErrorMode error_mode_ = ottl::ErrorMode::propagate;
+  Mutex mutex_;
+  std::string instance_ GUARDED_BY(mutex_);
+  std::shared_ptr<const Program> program_ GUARDED_BY(mutex_);
+  ottl::ErrorMode error_mode_ GUARDED_BY(mutex_) = ottl::ErrorMode::propagate;
 };
 
 }  // namespace

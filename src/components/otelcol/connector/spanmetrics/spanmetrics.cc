@@ -1,7 +1,7 @@
 // otelcol.connector.spanmetrics counts spans and measures how long they take.
 #include <array>
-#include <mutex>
 
+#include "base/mutex.h"
 #include "components/otelcol/connector/spanmetrics/arguments.h"
 #include "components/otelcol/connector/spanmetrics/report.h"
 #include "components/otelcol/connector/spanmetrics/series.h"
@@ -47,7 +47,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   Result<> configure(const Arguments& arguments) override {
     TRY(check_connector_output(arguments.output));
     if (arguments.resource_metrics_cache_size <= 0) return fail("must provide a positive size");
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (reader_ && !differ_besides_output(arguments_, arguments)) return {};
     retired_ = {.arguments = arguments_, .resources = std::exchange(resources_, {})};
     arguments_ = arguments;
@@ -60,8 +60,11 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   void on_configured() override {
     FlushingProcessor::on_configured();
     Retired retired = std::exchange(retired_, {});
-    std::unique_lock lock(mutex_);
-    report(retired.arguments, retired.resources, Flush::last, lock);
+    for (auto& [sender, resources] : retired.resources) {
+      Report report = begin_report(retired.arguments, resources, Flush::last);
+      while (const size_t points = report.make_batch(resources))
+        send(std::string(report.batch()), points, sender);
+    }
   }
 
  private:
@@ -84,14 +87,14 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   };
 
   Duration interval() override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return arguments_.metrics_flush_interval;
   }
 
   Result<> hold(const otlp::Batch& batch) override {
     const std::string sender = sender_of(batch);
     EditedBatch edited(batch, options().clock);
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const auto cache_size = static_cast<size_t>(arguments_.resource_metrics_cache_size);
     if (sizes_.resources > cache_size &&
         (sizes_.resources - cache_size > surplus_resources_max || sizes_.bytes > bytes_max)) {
@@ -106,7 +109,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   }
 
   void measure_resource(const std::string& sender, const otlp::ResourceItems<Span>& items,
-                        Scratch& scratch) {
+                        Scratch& scratch) REQUIRES(mutex_) {
     const Attributes& attributes = items.resource.read().attributes;
     if (attributes.find("service.name") == nullptr) return;
     const otlp::Digest hash = otlp::Digest().add(attributes);
@@ -126,7 +129,8 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
 
   // Each step is made for all spans before the next one, so that the processor waits for the memory
   // of all their series at once.
-  void measure(std::span<const Lazy<Span>> spans, const otlp::Digest& around, const Place& place) {
+  void measure(std::span<const Lazy<Span>> spans, const otlp::Digest& around, const Place& place)
+      REQUIRES(mutex_) {
     std::array<MeasuredSpan, spans_at_once> measured;
     std::array<SeriesOfSpan, spans_at_once> series;
     for (size_t i = 0; i < spans.size(); ++i)
@@ -159,7 +163,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   }
 
   ResourceMetrics& find_or_add(Resources& resources, const otlp::Lazy<otlp::Resource>& resource,
-                               Scratch& scratch) {
+                               Scratch& scratch) REQUIRES(mutex_) {
     const Attributes& attributes = resource.read().attributes;
     Attributes key;
     for (const std::string& name : arguments_.resource_metrics_key_attributes) {
@@ -177,7 +181,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   }
 
   // Removes the resources that were used longest ago, whose counts have just been sent.
-  void evict_surplus() {
+  void evict_surplus() REQUIRES(mutex_) {
     std::vector<uint64_t> uses;
     for (const auto& [sender, resources] : resources_) {
       for (const auto& [key, metrics] : resources) uses.push_back(metrics.last_use);
@@ -199,7 +203,8 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     }
   }
 
-  Attributes default_dimensions(const Span& span, const Place& place, Scratch& scratch) const {
+  Attributes default_dimensions(const Span& span, const Place& place, Scratch& scratch) const
+      REQUIRES(mutex_) {
     constexpr std::string_view kinds[] = {"SPAN_KIND_UNSPECIFIED", "SPAN_KIND_INTERNAL",
                                           "SPAN_KIND_SERVER",      "SPAN_KIND_CLIENT",
                                           "SPAN_KIND_PRODUCER",    "SPAN_KIND_CONSUMER"};
@@ -209,6 +214,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     const uint32_t code = span.status.read().code;
     Attributes dimensions;
     const auto add = [&](std::string_view key, const AnyValue& value) {
+      mutex_.assume_held();
       const auto& excluded = arguments_.exclude_dimensions;
       if (std::ranges::find(excluded, key) != excluded.end()) return;
       dimensions.push_back(scratch, {key, value});
@@ -235,7 +241,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   }
 
   // Values count as their texts: 200 and "200" are the same label in Prometheus.
-  otlp::Digest key_of(const Attributes& attributes) {
+  otlp::Digest key_of(const Attributes& attributes) REQUIRES(mutex_) {
     Attributes texts;
     scratch_of_key_.reset();
     for (const otlp::KeyValue& pair : attributes) {
@@ -250,7 +256,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   // Finds or makes a series. A new one shares the attributes of `sibling` if they are the same.
   template <class Kind>
   Kind& series_of(SeriesMap<Kind>& map, const Attributes& attributes, Scratch& scratch,
-                  const Series* sibling = nullptr) {
+                  const Series* sibling = nullptr) REQUIRES(mutex_) {
     const int64_t limit = arguments_.aggregation_cardinality_limit;
     // Half a request can't be refused, so what is beyond its budget is counted as overflow.
     const bool is_affordable = budget_.add_bytes(otlp::bytes_of(attributes) / reads_per_copy);
@@ -282,7 +288,8 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   }
 
   // Finds the series of a span by its dimensions, and remembers them under this hash.
-  SeriesOfSpan learn_series(const Span& span, const otlp::Digest& hash, const Place& place) {
+  SeriesOfSpan learn_series(const Span& span, const otlp::Digest& hash, const Place& place)
+      REQUIRES(mutex_) {
     Scratch& scratch = scratch_of_series_;
     scratch.reset();
     ResourceMetrics& metrics = place.metrics;
@@ -307,7 +314,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   }
 
   void count_events(const Lazy<Span>& span, uint64_t represented, double duration,
-                    const Place& place) {
+                    const Place& place) REQUIRES(mutex_) {
     Scratch& scratch = scratch_of_series_;
     const Program& program = *arguments_.program;
     // Each event would search all attributes again.
@@ -343,7 +350,8 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     return all;
   }
 
-  void add_exemplar(Series& series, const Lazy<Span>& span, double duration, Scratch& scratch) {
+  void add_exemplar(Series& series, const Lazy<Span>& span, double duration, Scratch& scratch)
+      REQUIRES(mutex_) {
     if (!arguments_.exemplars.enabled || series.is_overflow) return;
     const auto count = static_cast<int64_t>(series.exemplars ? series.exemplars->size() : 0);
     if (count >= arguments_.exemplars.max_per_data_point) return;
@@ -358,38 +366,40 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   }
 
   void flush(Flush kind) override {
-    std::unique_lock lock(mutex_);
+    MutexLock lock(mutex_);
     forget_old();
-    if (arguments_.is_delta()) {
-      ResourcesBySender ended = std::exchange(resources_, {});
+    const bool is_delta = arguments_.is_delta();
+    ResourcesBySender ended;
+    if (is_delta) {
+      ended.swap(resources_);
       sizes_ = {};
-      return report(arguments_, ended, kind, lock);
+    } else {
+      uses_at_flush_ = uses_;
     }
-    uses_at_flush_ = uses_;
-    report(arguments_, resources_, kind, lock);
-    evict_surplus();
-    count_sizes();
-  }
-
-  // Spans may come between two batches. The arguments stay, as they change on the same strand, and
-  // so do the senders.
-  void report(const Arguments& arguments, ResourcesBySender& all, Flush kind,
-              std::unique_lock<std::mutex>& lock) {
-    for (auto& [sender, resources] : all) {
-      size_t series = 0;
-      for (const auto& [key, metrics] : resources) series += metrics.size();
-      Report report(arguments, {.time_unix_nano = unix_nano(),
-                                .points_max = std::max(batch_points_min, series / batches_max),
-                                .is_last = kind == Flush::last});
+    // Spans may come between two batches. The arguments stay, as they change on the same strand,
+    // and so do the senders.
+    for (auto& [sender, resources] : is_delta ? ended : resources_) {
+      Report report = begin_report(arguments_, resources, kind);
       while (const size_t points = report.make_batch(resources)) {
         lock.unlock();
         send(std::string(report.batch()), points, sender);
         lock.lock();
       }
     }
+    if (is_delta) return;
+    evict_surplus();
+    count_sizes();
   }
 
-  void forget_old() {
+  Report begin_report(const Arguments& arguments, const Resources& resources, Flush kind) const {
+    size_t series = 0;
+    for (const auto& [key, metrics] : resources) series += metrics.size();
+    return Report(arguments, {.time_unix_nano = unix_nano(),
+                              .points_max = std::max(batch_points_min, series / batches_max),
+                              .is_last = kind == Flush::last});
+  }
+
+  void forget_old() REQUIRES(mutex_) {
     const SteadyTime now = options().clock.steady();
     const auto older_than = [now](Duration expiration) {
       return [=](const auto& each) { return now - each.second.seen > expiration; };
@@ -408,10 +418,11 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     }
   }
 
-  void count_sizes() {
+  void count_sizes() REQUIRES(mutex_) {
     std::erase_if(resources_, [](const auto& each) { return each.second.empty(); });
     sizes_ = {};
     const auto add = [this](const auto& all) {
+      mutex_.assume_held();
       sizes_.series += all.size();
       for (const auto& [key, series] : all) sizes_.bytes += series.attributes->size();
     };
@@ -428,18 +439,18 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
 
   Retired retired_;  // Between configure() and on_configured().
   const std::string instance_;
-  std::mutex mutex_;  // Guards everything below.
-  Arguments arguments_;
-  std::optional<SpanReader> reader_;
-  ResourcesBySender resources_;
-  Sizes sizes_;
-  uint64_t uses_ = 0;  // As in ResourceMetrics::last_use.
-  uint64_t uses_at_flush_ = 0;
-  Scratch scratch_of_series_{size_t{8} << 10};
-  Scratch scratch_of_key_{size_t{4} << 10};
-  otlp::RequestBudget budget_;  // That of the batch that is being measured.
-  SteadyTime now_;              // That of the batch that is being measured.
-  std::string encoded_;         // Room for the attributes of a new series.
+  Mutex mutex_;
+  Arguments arguments_ GUARDED_BY(mutex_);
+  std::optional<SpanReader> reader_ GUARDED_BY(mutex_);
+  ResourcesBySender resources_ GUARDED_BY(mutex_);
+  Sizes sizes_ GUARDED_BY(mutex_);
+  uint64_t uses_ GUARDED_BY(mutex_) = 0;  // As in ResourceMetrics::last_use.
+  uint64_t uses_at_flush_ GUARDED_BY(mutex_) = 0;
+  Scratch scratch_of_series_ GUARDED_BY(mutex_){size_t{8} << 10};
+  Scratch scratch_of_key_ GUARDED_BY(mutex_){size_t{4} << 10};
+  otlp::RequestBudget budget_ GUARDED_BY(mutex_);  // That of the batch that is being measured.
+  SteadyTime now_ GUARDED_BY(mutex_);              // That of the batch that is being measured.
+  std::string encoded_ GUARDED_BY(mutex_);         // Room for the attributes of a new series.
 };
 
 }  // namespace

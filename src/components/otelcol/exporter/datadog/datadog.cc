@@ -2,11 +2,11 @@
 // host.
 #include <array>
 #include <deque>
-#include <mutex>
 
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include "base/mutex.h"
 #include "components/otelcol/exporter/datadog/host_name.h"
 #include "components/otelcol/exporter/datadog/log_items.h"
 #include "components/otelcol/exporter/datadog/metric_payloads.h"
@@ -75,7 +75,7 @@ class DatadogSender final : public PieceWriter {
 
   Sending prepare(StopToken stop) override {
     std::string host = co_await parts_.host->get(std::move(stop));
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     host_ = std::move(host);
     co_return std::nullopt;
   }
@@ -139,7 +139,7 @@ class DatadogSender final : public PieceWriter {
     if (arguments_.host_metadata.hostname_source != "first_resource") {
       co_return co_await parts_.host->get(std::move(stop));
     }
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     co_return first_host_;
   }
 
@@ -170,13 +170,13 @@ class DatadogSender final : public PieceWriter {
   }
 
   std::string own_host() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return host_;
   }
 
   void notice_resource(const ExportRequest& request, const std::string& usual) {
     if (arguments_.host_metadata.hostname_source != "first_resource") return;
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (!first_host_.empty()) return;
     first_host_ = first_host(request);
     if (first_host_.empty()) first_host_ = usual;
@@ -222,9 +222,9 @@ class DatadogSender final : public PieceWriter {
   const std::string traces_url_;
   const std::string logs_url_;
   Clock& clock_;
-  std::mutex mutex_;  // Guards everything below.
-  std::string host_;
-  std::string first_host_;
+  Mutex mutex_;
+  std::string host_ GUARDED_BY(mutex_);
+  std::string first_host_ GUARDED_BY(mutex_);
 };
 
 Result<> check_arguments(const Arguments& arguments) {

@@ -11,13 +11,13 @@ Deltas::Deltas(const Options& component)
           "Counters that were forgotten before their time because there are too many.")) {}
 
 void Deltas::set_lifetime(Duration lifetime) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   lifetime_ = lifetime;
 }
 
 Deltas::Answer Deltas::take(std::string_view series, uint64_t start, uint64_t time, double value,
                             Changes& changes) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const SteadyTime now = clock_.steady();
   series_.forget(now - lifetime_);
   const otlp::Digest key = otlp::Digest().add(series);
@@ -32,7 +32,7 @@ Deltas::Answer Deltas::take(std::string_view series, uint64_t start, uint64_t ti
 }
 
 void Deltas::undo(const Changes& changes) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const SteadyTime now = clock_.steady();
   for (auto change = changes.rbegin(); change != changes.rend(); ++change)
     if (Last* last = series_.find(change->first, now)) *last = change->second;

@@ -2,11 +2,11 @@
 #pragma once
 
 #include <cstdint>
-#include <mutex>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "base/mutex.h"
 #include "component/component.h"
 #include "components/otelcol/shared/processing/series_table.h"
 
@@ -46,9 +46,9 @@ class Deltas {
 
   Clock& clock_;
   Counter& forgotten_;
-  std::mutex mutex_;  // Guards everything below.
-  SeriesTable<Last> series_;
-  Duration lifetime_ = 1h;
+  Mutex mutex_;
+  SeriesTable<Last> series_ GUARDED_BY(mutex_);
+  Duration lifetime_ GUARDED_BY(mutex_) = 1h;
 };
 
 }  // namespace alloy::otelcol::exporter_datadog

@@ -16,11 +16,11 @@ Task<> stop_after(Clock* clock, Duration timeout, StopSource source) {
 
 Task<std::string> HostName::get(StopToken stop) {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (!name_.empty()) co_return name_;
   }
   std::string found = co_await find(std::move(stop));
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   name_ = std::move(found);
   co_return name_;
 }

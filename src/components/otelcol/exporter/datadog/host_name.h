@@ -1,9 +1,9 @@
 // Determines the name of this machine in Datadog.
 #pragma once
 
-#include <mutex>
 #include <string>
 
+#include "base/mutex.h"
 #include "component/component.h"
 
 namespace alloy::otelcol::exporter_datadog {
@@ -20,8 +20,8 @@ class HostName {
  private:
   Task<std::string> find(StopToken stop) const;
 
-  std::mutex mutex_;  // Guards name_.
-  std::string name_;
+  Mutex mutex_;
+  std::string name_ GUARDED_BY(mutex_);
   const Duration timeout_;
   const Options& component_;
 };

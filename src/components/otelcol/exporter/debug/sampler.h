@@ -2,11 +2,11 @@
 #pragma once
 
 #include <cstdint>
-#include <mutex>
 #include <string_view>
 #include <unordered_map>
 
 #include "base/clock.h"
+#include "base/mutex.h"
 
 namespace alloy::otelcol::exporter_debug {
 
@@ -17,7 +17,7 @@ class Sampler {
   Sampler(int64_t initial, int64_t thereafter) : initial_(initial), thereafter_(thereafter) {}
 
   bool lets_through(std::string_view message, SteadyTime now) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (seen_.size() >= messages_max) {
       std::erase_if(seen_, [now](const auto& entry) { return entry.second.until <= now; });
       // Nobody reads this many different messages per second, so counting starts again.
@@ -39,8 +39,8 @@ class Sampler {
 
   const int64_t initial_;
   const int64_t thereafter_;
-  std::mutex mutex_;  // Guards everything below.
-  std::unordered_map<size_t, Seen> seen_;
+  Mutex mutex_;
+  std::unordered_map<size_t, Seen> seen_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::otelcol::exporter_debug

@@ -82,7 +82,7 @@ Result<> create_folders(const Arguments& arguments) {
 }  // namespace
 
 Result<> TelemetryFiles::configure(const Arguments& arguments) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const std::optional<Rotation> rotation = rotation_of(arguments);
   if (arguments.create_directory) TRY(create_folders(arguments));
   if (!arguments.has_groups() && !files_.contains(arguments.path)) {
@@ -105,7 +105,7 @@ Result<> TelemetryFiles::configure(const Arguments& arguments) {
 }
 
 void TelemetryFiles::close() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   files_.clear();
   is_open_ = false;
 }
@@ -178,7 +178,7 @@ Result<> TelemetryFiles::write_to(const std::string& path, otlp::Signal signal,
 }
 
 Result<TelemetryFiles::Outcome> TelemetryFiles::write(const otlp::Batch& batch) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (!is_open_) return fail("the file is not open", ErrorKind::stopped);
   Outcome outcome;
   if (!arguments_.has_groups()) {
@@ -211,7 +211,7 @@ Result<TelemetryFiles::Outcome> TelemetryFiles::write(const otlp::Batch& batch) 
 Result<> TelemetryFiles::sync() {
   std::vector<int> unsynced;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     for (auto& [path, open] : files_) {
       std::ranges::copy(open.file->take_unsynced(), std::back_inserter(unsynced));
     }

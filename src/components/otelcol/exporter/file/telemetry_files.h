@@ -3,11 +3,11 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <unordered_set>
 #include <vector>
 
+#include "base/mutex.h"
 #include "components/otelcol/exporter/file/arguments.h"
 #include "components/otelcol/exporter/file/rotated_file.h"
 #include "signals/otlp/batch.h"
@@ -44,20 +44,22 @@ class TelemetryFiles {
     size_t items = 0;
   };
 
-  Result<std::string> path_of(std::string_view group) const;
-  Result<RotatedFile*> file_at(const std::string& path);
-  Result<std::string> record_of(otlp::Signal signal, std::string_view encoded) const;
-  Result<> write_to(const std::string& path, otlp::Signal signal, std::string_view encoded);
+  Result<std::string> path_of(std::string_view group) const REQUIRES(mutex_);
+  Result<RotatedFile*> file_at(const std::string& path) REQUIRES(mutex_);
+  Result<std::string> record_of(otlp::Signal signal, std::string_view encoded) const
+      REQUIRES(mutex_);
+  Result<> write_to(const std::string& path, otlp::Signal signal, std::string_view encoded)
+      REQUIRES(mutex_);
 
   Clock& clock_;
-  std::mutex mutex_;  // Guards everything below.
-  Arguments arguments_;
-  std::optional<Rotation> rotation_;
-  std::map<std::string, Open> files_;
+  Mutex mutex_;
+  Arguments arguments_ GUARDED_BY(mutex_);
+  std::optional<Rotation> rotation_ GUARDED_BY(mutex_);
+  std::map<std::string, Open> files_ GUARDED_BY(mutex_);
   // Hashes of the paths that were opened: only the first time a file begins empty.
-  std::unordered_set<size_t> begun_;
-  uint64_t uses_ = 0;
-  bool is_open_ = false;
+  std::unordered_set<size_t> begun_ GUARDED_BY(mutex_);
+  uint64_t uses_ GUARDED_BY(mutex_) = 0;
+  bool is_open_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace alloy::otelcol::exporter_file

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "components/otelcol/exporter/googlecloud/partial_refusal.h"
 #include "components/otelcol/exporter/googlecloud/requests.h"
 #include "components/otelcol/shared/exporting/exporter.h"
@@ -87,7 +88,7 @@ class GoogleSender final : public PieceWriter {
   }
 
   std::string known_project() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return project_;
   }
 
@@ -108,12 +109,12 @@ class GoogleSender final : public PieceWriter {
 
   Task<Result<std::string>> find_project(StopToken stop) {
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       if (!project_.empty()) co_return project_;
     }
     CO_TRY(std::string project,
            co_await find_google_project(parts_.cloud_context, std::move(stop)));
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     project_ = std::move(project);
     co_return project_;
   }
@@ -125,7 +126,7 @@ class GoogleSender final : public PieceWriter {
       if (stop.stop_requested()) break;
       const otlp::Digest key = otlp::Digest().add(descriptor.project).add(descriptor.type);
       {
-        const std::lock_guard lock(mutex_);
+        const MutexLock lock(mutex_);
         if (described_.contains(key)) continue;
         // Senders choose the names. Describing a metric again does no harm.
         if (described_.size() >= described_max) described_.clear();
@@ -137,7 +138,7 @@ class GoogleSender final : public PieceWriter {
       if (response.status.is_ok()) continue;
       logger_.warn("can't describe a metric",
                    {{"metric", descriptor.type}, {"err", response.status.to_string()}});
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       if (!refusal_of(response.status).is_permanent) {
         described_.erase(key);
       }
@@ -148,9 +149,9 @@ class GoogleSender final : public PieceWriter {
   const Arguments arguments_;
   Clock& clock_;
   const Logger logger_;
-  std::mutex mutex_;  // Guards everything below.
-  std::string project_;
-  std::set<otlp::Digest> described_;
+  Mutex mutex_;
+  std::string project_ GUARDED_BY(mutex_);
+  std::set<otlp::Digest> described_ GUARDED_BY(mutex_);
 };
 
 class GoogleCloudExporter final : public ExporterComponent<Arguments> {

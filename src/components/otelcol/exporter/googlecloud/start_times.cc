@@ -30,7 +30,7 @@ double base_number(const CumulativePoint& base, const CumulativePoint& point, si
 Result<std::optional<CumulativePoint>> StartTimes::settle(const std::string& series,
                                                           CumulativePoint point) {
   if (point.start != 0 && point.start < point.time) return point;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const SteadyTime now = clock_.steady();
   forget_idle(now);
   const auto [found, is_new] = series_.try_emplace(otlp::Digest().add(series));

@@ -4,13 +4,13 @@
 
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/mutex.h"
 #include "signals/otlp/digest.h"
 
 namespace alloy::otelcol::exporter_googlecloud {
@@ -50,14 +50,14 @@ class StartTimes {
     size_t bytes = 0;
   };
   // Goes by our own clock: a sender's may be years ahead.
-  void forget_idle(SteadyTime now);
+  void forget_idle(SteadyTime now) REQUIRES(mutex_);
 
   Clock& clock_;
   const size_t bytes_max_;
-  std::mutex mutex_;  // Guards everything below.
-  std::map<otlp::Digest, Series> series_;
-  size_t bytes_ = 0;
-  SteadyTime looked_at_;  // When idle ones were searched for.
+  Mutex mutex_;
+  std::map<otlp::Digest, Series> series_ GUARDED_BY(mutex_);
+  size_t bytes_ GUARDED_BY(mutex_) = 0;
+  SteadyTime looked_at_ GUARDED_BY(mutex_);  // When idle ones were searched for.
 };
 
 }  // namespace alloy::otelcol::exporter_googlecloud

@@ -5,7 +5,7 @@
 namespace alloy::otelcol::exporter_kafka {
 
 int32_t PartitionChooser::choose(std::string_view topic, int32_t partitions) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   auto found = topics_.find(topic);
   if (found == topics_.end()) found = topics_.emplace(std::string(topic), Topic()).first;
   Topic& state = found->second;
@@ -23,7 +23,7 @@ int32_t PartitionChooser::choose(std::string_view topic, int32_t partitions) {
 }
 
 void PartitionChooser::release(std::string_view topic, int32_t partition) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = topics_.find(topic);
   if (found == topics_.end() || partition < 0) return;
   std::vector<int64_t>& under_way = found->second.under_way;

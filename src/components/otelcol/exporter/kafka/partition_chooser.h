@@ -3,10 +3,11 @@
 
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "base/mutex.h"
 
 namespace alloy::otelcol::exporter_kafka {
 
@@ -26,8 +27,8 @@ class PartitionChooser {
     std::vector<int64_t> under_way;  // The index is the partition.
   };
   const Way way_;
-  std::mutex mutex_;  // Guards everything below.
-  std::map<std::string, Topic, std::less<>> topics_;
+  Mutex mutex_;
+  std::map<std::string, Topic, std::less<>> topics_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::otelcol::exporter_kafka

@@ -2,7 +2,6 @@
 
 #include <array>
 #include <map>
-#include <mutex>
 #include <set>
 
 #include <fmt/format.h>
@@ -118,13 +117,15 @@ class LibraryProducer final : public Producer {
   const ProducerOptions options_;
   PartitionChooser chooser_;
   rd_kafka_t* client_ = nullptr;
-  std::mutex mutex_;  // Guards everything below.
-  std::map<uint32_t, std::shared_ptr<Shipment>> shipments_;
-  uint32_t next_shipment_ = 0;
-  std::set<std::string> known_topics_;
-  std::set<std::string> refused_topics_;  // The library remembers that until it asks again.
-  std::optional<Result<>> last_lookup_ = Result<>();  // It is empty while one is under way.
-  std::string connection_problem_;                    // The last one since a message was taken.
+  Mutex mutex_;
+  std::map<uint32_t, std::shared_ptr<Shipment>> shipments_ GUARDED_BY(mutex_);
+  uint32_t next_shipment_ GUARDED_BY(mutex_) = 0;
+  std::set<std::string> known_topics_ GUARDED_BY(mutex_);
+  // The library remembers that until it asks again.
+  std::set<std::string> refused_topics_ GUARDED_BY(mutex_);
+  // It is empty while one is under way.
+  std::optional<Result<>> last_lookup_ GUARDED_BY(mutex_) = Result<>();
+  std::string connection_problem_ GUARDED_BY(mutex_);  // The last one since a message was taken.
 };
 
 Result<> LibraryProducer::start() {
@@ -204,14 +205,14 @@ void LibraryProducer::note_error(rd_kafka_resp_err_t code, std::string_view text
   std::string problem = kafka::explained(text);
   options_.logger.warn("Kafka", {{"err", problem}});
   if (code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) return;  // It only sums up the others.
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   connection_problem_ = std::move(problem);
 }
 
 void LibraryProducer::take_report(const rd_kafka_message_t& message) {
   note(message);
   const auto opaque = reinterpret_cast<uint64_t>(message._private);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = shipments_.find(static_cast<uint32_t>(opaque >> 32));
   if (found == shipments_.end()) return;  // Its sender was asked to stop.
   Shipment& shipment = *found->second;
@@ -290,7 +291,7 @@ Result<> LibraryProducer::look_up_topics() {
   const int wants_all = options_.creates_topics ? 0 : 1;
   const auto code = library_.metadata(client_, wants_all, nullptr, &metadata, metadata_timeout_ms);
   if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return fail(library_.err2str(code));
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   known_topics_.clear();
   for (int i = 0; i < metadata->topic_cnt; ++i) known_topics_.insert(metadata->topics[i].topic);
   library_.metadata_destroy(metadata);
@@ -300,7 +301,7 @@ Result<> LibraryProducer::look_up_topics() {
 // Requests that come together share one lookup, which takes a thread.
 Task<Result<>> LibraryProducer::refresh_topics(StopToken stop) {
   const auto exchange_last = [this](std::optional<Result<>> next) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return std::exchange(last_lookup_, std::move(next));
   };
   if (exchange_last(std::nullopt)) {
@@ -309,7 +310,7 @@ Task<Result<>> LibraryProducer::refresh_topics(StopToken stop) {
     co_return done;
   }
   while (co_await sleep_for(lookup_poll, stop) != Wake::stopped)
-    if (const std::lock_guard lock(mutex_); last_lookup_) co_return *last_lookup_;
+    if (const MutexLock lock(mutex_); last_lookup_) co_return *last_lookup_;
   co_return fail("context canceled");
 }
 
@@ -319,7 +320,7 @@ Task<Result<std::set<std::string>>> LibraryProducer::missing_topics(const KafkaM
   std::set<std::string> unknown;
   bool was_refused = false;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     for (const KafkaMessage& message : std::span(messages->messages).subspan(first)) {
       was_refused |= refused_topics_.erase(message.topic) > 0;
       if (!options_.creates_topics && !known_topics_.contains(message.topic))
@@ -327,8 +328,11 @@ Task<Result<std::set<std::string>>> LibraryProducer::missing_topics(const KafkaM
     }
   }
   if (was_refused || !unknown.empty()) CO_TRY(co_await refresh_topics(std::move(stop)));
-  const std::lock_guard lock(mutex_);
-  std::erase_if(unknown, [&](const std::string& topic) { return known_topics_.contains(topic); });
+  const MutexLock lock(mutex_);
+  std::erase_if(unknown, [&](const std::string& topic) {
+    mutex_.assume_held();
+    return known_topics_.contains(topic);
+  });
   co_return unknown;
 }
 
@@ -343,7 +347,7 @@ Task<std::vector<MessageOutcome>> LibraryProducer::send(const KafkaMessages* mes
   shipment->open = count + 1;
   uint32_t number = 0;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     number = next_shipment_++;
     shipments_.emplace(number, shipment);
   }
@@ -359,7 +363,7 @@ Task<std::vector<MessageOutcome>> LibraryProducer::send(const KafkaMessages* mes
           hand_over(*messages, message, to_opaque(number, static_cast<uint32_t>(handed_over)));
     }
     if (!refused) continue;
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const bool is_skipped = refused->is_permanent || is_missing;
     shipment->outcomes[handed_over] = *std::move(refused);
     --shipment->open;
@@ -367,14 +371,14 @@ Task<std::vector<MessageOutcome>> LibraryProducer::send(const KafkaMessages* mes
     if (!is_skipped) break;
   }
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const size_t left = handed_over < count ? count - handed_over - 1 : 0;
     shipment->open -= left + 1;
     shipment->outcomes.resize(count - left);
     if (shipment->open == 0) shipment->done.notify();
   }
   const Wake wake = co_await shipment->done.wait(std::move(stop));
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   shipments_.erase(number);
   if (wake == Wake::stopped) co_return std::vector<MessageOutcome>();
   for (size_t i = 0; i < shipment->outcomes.size(); ++i) {

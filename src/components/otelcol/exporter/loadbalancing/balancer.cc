@@ -63,7 +63,7 @@ Balancer::Balancer(const Options& options, std::shared_ptr<outgoing::Outages> ou
 }
 
 std::shared_ptr<const Balancer::Routes> Balancer::routes() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return routes_;
 }
 
@@ -72,7 +72,7 @@ Result<> Balancer::configure(const Arguments& arguments,
   const OtlpArguments& otlp = arguments.protocol.otlp;
   // All backends share the client's settings, so checking them for one is enough.
   TRY(make_grpc_sender({.endpoint = "localhost:4317", .client = otlp.client}, options_));
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   otlp_ = otlp;
   destination_ = std::move(destination);
   client_keys_ = std::make_shared<const otlp::ClientKeys>(otlp::client_keys_of(otlp.client.auth));
@@ -156,7 +156,7 @@ void Balancer::set_backends(std::vector<std::string> names, std::string_view res
   names.erase(std::ranges::unique(names).begin(), names.end());
   std::vector<BackendPointer> gone;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const auto& known = routes_->backends;
     if (over_.stop_requested()) return;
     if (!known.empty() && std::ranges::equal(known, names, {}, &Backend::name)) return;
@@ -188,10 +188,10 @@ void Balancer::set_backends(std::vector<std::string> names, std::string_view res
 void Balancer::retire(Backend& backend) {
   backend.input->metrics().set_role(ExporterMetrics::Role::removed_backend);
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     backend.input->configure(settings_for_retired());
   }
-  const std::lock_guard lock(outcomes_mutex_);
+  const SerialLock lock(outcomes_mutex_);
   backend.is_retired = true;
   backend.retired.notify();
   options_.metrics.remove_all_with({"endpoint", backend.name});
@@ -216,7 +216,7 @@ std::vector<std::string> Balancer::find_leftovers() const {
 void Balancer::take_up_leftovers() {
   std::vector<BackendPointer> left;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     for (const std::string& folder : find_leftovers()) {
       if (!folders_.contains(folder)) left.push_back(add_backend("", folder));
     }
@@ -233,7 +233,7 @@ Task<> Balancer::serve(BackendPointer backend) {
   std::error_code ignored;
   std::filesystem::remove_all(fmt::format("{}/backends/{}", options_.data_path, backend->folder),
                               ignored);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   folders_.erase(backend->folder);
 }
 
@@ -247,7 +247,7 @@ Task<> Balancer::stop_when_handed_over(BackendPointer backend) {
 
 Task<> Balancer::run(StopToken stop) {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     is_running_ = true;
     for (BackendPointer& backend : waiting_) serving_.spawn(serve(std::move(backend)));
     waiting_.clear();
@@ -264,7 +264,7 @@ Task<> Balancer::run(StopToken stop) {
 }
 
 void Balancer::note_outcome(const Backend& backend, Duration latency, bool is_success) {
-  const std::lock_guard lock(outcomes_mutex_);
+  const SerialLock lock(outcomes_mutex_);
   if (backend.is_retired) return;
   const std::string& endpoint = backend.name;
   options_.metrics
@@ -324,7 +324,7 @@ Task<std::optional<Refusal>> Balancer::send(ExportRequest request, StopToken sto
   whole.reset();
   Duration timeout = Duration::max();
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (timeout_ > 0s) timeout = timeout_;
   }
   const Wake wake = co_await outcome->settled.wait(std::move(stop), timeout);

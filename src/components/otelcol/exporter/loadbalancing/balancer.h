@@ -6,10 +6,10 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
+#include "base/mutex.h"
 #include "components/otelcol/exporter/loadbalancing/arguments.h"
 #include "components/otelcol/exporter/loadbalancing/taken_parts.h"
 #include "components/otelcol/shared/call_metrics.h"
@@ -47,13 +47,12 @@ class Balancer final : public RequestSender {
     std::vector<BackendPointer> backends;  // In the order of the ring's names.
   };
 
-  // Functions with "with the lock" in their comment need the lock; the others acquire it.
-  std::string claim_folder(std::string_view name);                    // With the lock.
-  BackendPointer add_backend(std::string name, std::string folder);   // With the lock.
-  SignalQueue::Settings settings_for(const std::string& name) const;  // With the lock.
-  SignalQueue::Settings settings_for_retired();                       // With the lock.
+  std::string claim_folder(std::string_view name) REQUIRES(mutex_);
+  BackendPointer add_backend(std::string name, std::string folder) REQUIRES(mutex_);
+  SignalQueue::Settings settings_for(const std::string& name) const REQUIRES(mutex_);
+  SignalQueue::Settings settings_for_retired() REQUIRES(mutex_);
   void retire(Backend& backend);
-  std::vector<std::string> find_leftovers() const;  // With the lock.
+  std::vector<std::string> find_leftovers() const REQUIRES(mutex_);
   void take_up_leftovers();
   Task<> serve(BackendPointer backend);
   Task<> stop_when_handed_over(BackendPointer backend);
@@ -67,19 +66,20 @@ class Balancer final : public RequestSender {
   std::atomic<std::shared_ptr<const otlp::ClientKeys>> client_keys_ =
       std::make_shared<const otlp::ClientKeys>();
   // Is held while the series of a backend are used, because they are removed with it.
-  std::mutex outcomes_mutex_;
+  SerialMutex outcomes_mutex_;
   const std::shared_ptr<ClientCalls> calls_ = std::make_shared<ClientCalls>(options_.metrics);
   TaskGroup serving_;
   StopSource over_;
   Event configured_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  OtlpArguments otlp_;
-  outgoing::DestinationIdentity destination_;
-  Duration timeout_ = 0s;
-  std::shared_ptr<const Routes> routes_ = std::make_shared<const Routes>();
-  std::map<std::string, BackendPointer> folders_;  // It also has the removed backends.
-  std::vector<BackendPointer> waiting_;            // To be served once this runs.
-  bool is_running_ = false;
+  mutable Mutex mutex_;
+  OtlpArguments otlp_ GUARDED_BY(mutex_);
+  outgoing::DestinationIdentity destination_ GUARDED_BY(mutex_);
+  Duration timeout_ GUARDED_BY(mutex_) = 0s;
+  std::shared_ptr<const Routes> routes_ GUARDED_BY(mutex_) = std::make_shared<const Routes>();
+  // It also has the removed backends.
+  std::map<std::string, BackendPointer> folders_ GUARDED_BY(mutex_);
+  std::vector<BackendPointer> waiting_ GUARDED_BY(mutex_);  // To be served once this runs.
+  bool is_running_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace alloy::otelcol::loadbalancing

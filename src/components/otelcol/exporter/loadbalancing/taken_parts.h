@@ -6,11 +6,11 @@
 #include <deque>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string_view>
 #include <unordered_set>
 #include <vector>
 
+#include "base/mutex.h"
 #include "signals/otlp/batch.h"
 
 namespace alloy::otelcol::loadbalancing {
@@ -23,7 +23,7 @@ class TakenParts {
   }
 
   void remember(size_t part) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (!parts_.insert(part).second) return;
     order_.push_back(part);
     if (order_.size() <= parts_max) return;
@@ -32,7 +32,7 @@ class TakenParts {
   }
   // Tells whether the part was taken earlier. The same part counts as new after that.
   bool claim(size_t part) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (parts_.erase(part) == 0) return false;
     std::erase(order_, part);
     return true;
@@ -42,9 +42,9 @@ class TakenParts {
   // Senders that don't come back leave theirs behind.
   static constexpr size_t parts_max = 10'000;
 
-  std::mutex mutex_;  // Guards everything below.
-  std::unordered_set<size_t> parts_;
-  std::deque<size_t> order_;  // The oldest comes first.
+  Mutex mutex_;
+  std::unordered_set<size_t> parts_ GUARDED_BY(mutex_);
+  std::deque<size_t> order_ GUARDED_BY(mutex_);  // The oldest comes first.
 };
 
 // The parts of one request. They are remembered if it fails, also those that are taken later.
@@ -53,11 +53,11 @@ class PartsOfRequest {
   explicit PartsOfRequest(std::shared_ptr<TakenParts> all) : all_(std::move(all)) {}
 
   void add_taken(size_t part) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     has_failed_ ? all_->remember(part) : taken_.push_back(part);
   }
   void fail() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     has_failed_ = true;
     for (const size_t part : taken_) all_->remember(part);
     taken_.clear();
@@ -65,9 +65,9 @@ class PartsOfRequest {
 
  private:
   const std::shared_ptr<TakenParts> all_;
-  std::mutex mutex_;  // Guards everything below.
-  std::vector<size_t> taken_;
-  bool has_failed_ = false;
+  Mutex mutex_;
+  std::vector<size_t> taken_ GUARDED_BY(mutex_);
+  bool has_failed_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace alloy::otelcol::loadbalancing

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "component/testing/component_harness.h"
 #include "components/otelcol/shared/testing/test_consumer.h"
 #include "net/grpc/server.h"
@@ -33,23 +34,23 @@ class Backend {
   }
   std::string address() const { return server_->address(); }
   void answer(net::grpc::Status status) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     status_ = std::move(status);
   }
   // Returns how often a text was sent, whether it was accepted or not.
   size_t attempts(std::string_view text) const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return static_cast<size_t>(std::ranges::count_if(
         offered_, [&](const std::string& message) { return message.contains(text); }));
   }
   bool has(std::string_view text) const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return taken_.contains(text);
   }
 
  private:
   static Task<net::grpc::Reply> take(Backend* self, std::string message) {
-    const std::lock_guard lock(self->mutex_);
+    const MutexLock lock(self->mutex_);
     self->offered_.push_back(message);
     if (!self->status_.is_ok()) co_return self->status_;
     self->taken_ += message;
@@ -60,10 +61,10 @@ class Backend {
   TaskGroup tasks_;
   StopSource stop_;
   std::unique_ptr<net::grpc::Server> server_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::vector<std::string> offered_;
-  std::string taken_;
-  net::grpc::Status status_;
+  mutable Mutex mutex_;
+  std::vector<std::string> offered_ GUARDED_BY(mutex_);
+  std::string taken_ GUARDED_BY(mutex_);
+  net::grpc::Status status_ GUARDED_BY(mutex_);
 };
 
 }  // namespace

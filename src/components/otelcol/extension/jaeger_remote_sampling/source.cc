@@ -1,9 +1,9 @@
 #include "components/otelcol/extension/jaeger_remote_sampling/source.h"
 
 #include <map>
-#include <mutex>
 
 #include "base/file.h"
+#include "base/mutex.h"
 #include "base/protobuf.h"
 #include "net/grpc/client.h"
 
@@ -21,7 +21,7 @@ class DocumentSource final : public Source {
   }
 
   Task<Found> find(std::string service, StopToken) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     co_return strategies_.find(service);
   }
 
@@ -39,7 +39,7 @@ class DocumentSource final : public Source {
         continue;
       }
       warn_about(*strategies);
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       strategies_ = *std::move(strategies);
     }
   }
@@ -55,8 +55,8 @@ class DocumentSource final : public Source {
       options_.logger.warn("a sampling strategy has no effect", {{"err", problem}});
   }
 
-  std::mutex mutex_;  // Guards the following.
-  Strategies strategies_;
+  Mutex mutex_;
+  Strategies strategies_ GUARDED_BY(mutex_);
   const SourceArguments arguments_;
   const Options& options_;
 };
@@ -102,14 +102,14 @@ class RemoteSource final : public Source {
 
   std::optional<Strategy> find_kept(std::string_view service) {
     if (arguments_.reload_interval <= 0s) return std::nullopt;
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const auto found = kept_.find(service);
     if (found == kept_.end() || found->second.until <= clock_.steady()) return std::nullopt;
     return found->second.strategy;
   }
   void keep(const std::string& service, const Strategy& strategy) {
     if (arguments_.reload_interval <= 0s) return;
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (kept_.size() >= kept_max) kept_.clear();
     kept_[service] = {strategy, clock_.steady() + arguments_.reload_interval};
   }
@@ -117,8 +117,8 @@ class RemoteSource final : public Source {
   const std::shared_ptr<net::grpc::Client> client_;
   const SourceArguments arguments_;
   Clock& clock_;
-  std::mutex mutex_;  // Guards everything below.
-  std::map<std::string, Kept, std::less<>> kept_;
+  Mutex mutex_;
+  std::map<std::string, Kept, std::less<>> kept_ GUARDED_BY(mutex_);
 };
 
 }  // namespace

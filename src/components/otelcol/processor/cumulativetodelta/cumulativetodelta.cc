@@ -2,10 +2,10 @@
 #include <algorithm>
 #include <cmath>
 #include <map>
-#include <mutex>
 
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/processor.h"
 #include "components/otelcol/shared/processing/series_steps.h"
@@ -157,7 +157,7 @@ class CumulativeToDelta final : public Processor<Arguments> {
     if (arguments.exclude) {
       TRY(settings->exclude, Chooser::create(*arguments.exclude));
     }
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     settings_ = std::move(settings);
     return {};
   }
@@ -168,19 +168,21 @@ class CumulativeToDelta final : public Processor<Arguments> {
   Result<> take(const otlp::Batch& batch) override {
     EditedBatch edited(batch, options().clock);
     SeriesSteps steps;
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const Duration staleness = settings_->arguments.max_staleness;
     keys_ = SeriesKeys(sender_of(batch));
     table_.forget(options().clock.steady() - (staleness > 0s ? staleness : Duration(1h)));
     TRY(edited.visit(
         ottl::Level::metric,
         [&](ottl::Context& context) -> Result<ottl::Verdict> {
+          mutex_.assume_held();
           const Metric& metric = context.metric().read();
           const bool is_chosen = (!settings_->include || settings_->include->chooses(metric)) &&
                                  !(settings_->exclude && settings_->exclude->chooses(metric));
           if (!is_chosen) return ottl::Verdict::keep;
           ottl::Verdict verdict = ottl::Verdict::keep;
           otlp::visit_data(metric, [&](const auto& data) {
+            mutex_.assume_held();
             if constexpr (!std::is_same_v<std::remove_cvref_t<decltype(data)>,
                                           Lazy<otlp::Summary>>) {
               if (otlp::temporality_of(metric) != otlp::Temporality::cumulative) return;
@@ -202,11 +204,12 @@ class CumulativeToDelta final : public Processor<Arguments> {
   }
 
   void convert(const ottl::Context& context, const Metric& metric, const auto& data,
-               SeriesSteps& steps) {
+               SeriesSteps& steps) REQUIRES(mutex_) {
     auto& changed = data.edit();
     changed.temporality = otlp::Temporality::delta;
     uint32_t without_value = 0;
     const uint32_t erased = changed.points.erase_if([&](const auto& point) {
+      mutex_.assume_held();
       if ((point.read().flags & otlp::no_recorded_value) != 0) return ++without_value > 0;
       if constexpr (requires { point.read().value; }) {
         if (std::isnan(point.read().value.as_real())) return false;
@@ -217,7 +220,7 @@ class CumulativeToDelta final : public Processor<Arguments> {
     count_converted(otlp::type_of(metric), changed.points.size());
   }
 
-  void count_converted(MetricType type, size_t points) {
+  void count_converted(MetricType type, size_t points) REQUIRES(mutex_) {
     Counter*& counter = converted_[type];
     if (counter == nullptr) {
       const char* const name = type == MetricType::sum         ? "sum"
@@ -232,7 +235,8 @@ class CumulativeToDelta final : public Processor<Arguments> {
 
   // A restarted process begins new series, with another start.
   template <class Point>
-  otlp::Digest key_of(const ottl::Context& context, const Metric& metric, const Point& point) {
+  otlp::Digest key_of(const ottl::Context& context, const Metric& metric, const Point& point)
+      REQUIRES(mutex_) {
     otlp::Digest key = keys_.of(context, metric, point.attributes);
     key.add(point.start_time_unix_nano);
     if constexpr (requires { point.value; }) key.add(static_cast<uint64_t>(point.value.kind));
@@ -242,7 +246,7 @@ class CumulativeToDelta final : public Processor<Arguments> {
   // False: the point gives no difference, and goes.
   template <class Point>
   bool becomes_difference(const ottl::Context& context, const Metric& metric,
-                          const Lazy<Point>& point, SeriesSteps& steps) {
+                          const Lazy<Point>& point, SeriesSteps& steps) REQUIRES(mutex_) {
     const otlp::Digest key = key_of(context, metric, point.read());
     LastPoint& last = table_.find_or_replace(key, options().clock.steady(), series_max, forgotten_);
     const uint64_t time = point.read().time_unix_nano;
@@ -275,11 +279,11 @@ class CumulativeToDelta final : public Processor<Arguments> {
   Gauge& tracked_;
   Counter& dropped_;
   Counter& forgotten_;
-  std::mutex mutex_;  // Guards everything below.
-  std::shared_ptr<const Settings> settings_;
-  SeriesKeys keys_;  // For the current batch.
-  SeriesTable<LastPoint> table_;
-  std::map<MetricType, Counter*> converted_;
+  Mutex mutex_;
+  std::shared_ptr<const Settings> settings_ GUARDED_BY(mutex_);
+  SeriesKeys keys_ GUARDED_BY(mutex_);  // For the current batch.
+  SeriesTable<LastPoint> table_ GUARDED_BY(mutex_);
+  std::map<MetricType, Counter*> converted_ GUARDED_BY(mutex_);
 };
 
 }  // namespace

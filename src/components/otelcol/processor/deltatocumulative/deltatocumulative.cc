@@ -1,8 +1,8 @@
 // otelcol.processor.deltatocumulative adds up the deltas of each series.
-#include <mutex>
 
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/processor.h"
 #include "components/otelcol/shared/processing/series_steps.h"
@@ -57,7 +57,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
     return signal == otlp::Signal::metrics && Processor::accepts(signal);
   }
   Result<> configure(const Arguments& arguments) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     arguments_ = arguments;
     limit_.set(static_cast<double>(arguments.max_streams));
     max_stale_.set(static_cast<double>(arguments.max_stale / 1s));
@@ -73,7 +73,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
   Result<> take(const otlp::Batch& batch) override {
     EditedBatch edited(batch, options().clock);
     SeriesSteps steps;
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     keys_ = SeriesKeys(sender_of(batch));
     table_.forget(options().clock.steady() - arguments_.max_stale);
     TRY(edited.visit(
@@ -87,8 +87,10 @@ class DeltaToCumulative final : public Processor<Arguments> {
               if (otlp::temporality_of(metric) != otlp::Temporality::delta) return;
               auto& changed = data.edit();
               changed.temporality = otlp::Temporality::cumulative;
-              changed.points.erase_if(
-                  [&](const auto& point) { return !becomes_total(context, metric, point, steps); });
+              changed.points.erase_if([&](const auto& point) {
+                mutex_.assume_held();
+                return !becomes_total(context, metric, point, steps);
+              });
               if (changed.points.empty()) verdict = ottl::Verdict::remove;
             }
           });
@@ -132,7 +134,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
   // False: the point can't be added, and goes.
   template <class Point>
   bool becomes_total(const ottl::Context& context, const Metric& metric, const Lazy<Point>& point,
-                     SeriesSteps& steps) {
+                     SeriesSteps& steps) REQUIRES(mutex_) {
     const otlp::Digest key = keys_.of(context, metric, point.read().attributes);
     LastPoint* total = table_.find_or_add(key, options().clock.steady(),
                                           static_cast<size_t>(arguments_.max_streams));
@@ -168,10 +170,10 @@ class DeltaToCumulative final : public Processor<Arguments> {
   Gauge& limit_;
   Gauge& max_stale_;
   Counter& points_;
-  std::mutex mutex_;  // Guards everything below.
-  Arguments arguments_;
-  SeriesKeys keys_;               // For the current batch.
-  SeriesTable<LastPoint> table_;  // The last points that were passed on.
+  Mutex mutex_;
+  Arguments arguments_ GUARDED_BY(mutex_);
+  SeriesKeys keys_ GUARDED_BY(mutex_);               // For the current batch.
+  SeriesTable<LastPoint> table_ GUARDED_BY(mutex_);  // The last points that were passed on.
 };
 
 }  // namespace

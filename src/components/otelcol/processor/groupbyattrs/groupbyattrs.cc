@@ -1,10 +1,10 @@
 // otelcol.processor.groupbyattrs moves attributes of items to their resource, and joins resources
 // that are equal.
 #include <algorithm>
-#include <mutex>
 
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/processor.h"
 #include "components/otelcol/shared/processing/regroup.h"
@@ -40,14 +40,14 @@ class GroupByAttributes final : public Processor<Arguments> {
     for (const std::string& key : arguments.keys) {
       if (!key.empty() && std::ranges::find(*keys, key) == keys->end()) keys->push_back(key);
     }
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     keys_ = std::move(keys);
     return {};
   }
 
  private:
   Result<> take(const otlp::Batch& batch) override {
-    std::unique_lock lock(mutex_);
+    MutexLock lock(mutex_);
     const std::shared_ptr<const std::vector<std::string>> keys = keys_;
     lock.unlock();
     EditedBatch edited(batch, options().clock);
@@ -148,8 +148,8 @@ class GroupByAttributes final : public Processor<Arguments> {
     return groups.encoded();
   }
 
-  std::mutex mutex_;  // Guards keys_.
-  std::shared_ptr<const std::vector<std::string>> keys_;
+  Mutex mutex_;
+  std::shared_ptr<const std::vector<std::string>> keys_ GUARDED_BY(mutex_);
 };
 
 }  // namespace

@@ -1,6 +1,6 @@
 // otelcol.processor.interval passes on only the last point of each series in an interval.
-#include <mutex>
 
+#include "base/mutex.h"
 #include "components/otelcol/processor/interval/last_points.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/flushing_processor.h"
@@ -49,7 +49,7 @@ class Interval final : public FlushingProcessor<Arguments> {
     return signal == otlp::Signal::metrics && Processor::accepts(signal);
   }
   Result<> configure(const Arguments& arguments) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     arguments_ = arguments;
     arguments_.output = {};
     return {};
@@ -57,11 +57,11 @@ class Interval final : public FlushingProcessor<Arguments> {
 
  private:
   Duration interval() override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return arguments_.interval;
   }
 
-  bool is_kept(const Metric& metric) const {
+  bool is_kept(const Metric& metric) const REQUIRES(mutex_) {
     if (metric.gauge.exists()) return !arguments_.passthrough.gauge;
     if (metric.summary.exists()) return !arguments_.passthrough.summary;
     bool is_cumulative = false;
@@ -75,16 +75,18 @@ class Interval final : public FlushingProcessor<Arguments> {
   Result<> hold(const otlp::Batch& batch) override {
     const std::string sender = sender_of(batch);
     EditedBatch edited(batch, options().clock);
-    std::unique_lock lock(mutex_);
+    MutexLock lock(mutex_);
     TRY(edited.visit(
         ottl::Level::metric,
         [&](ottl::Context& context) -> Result<ottl::Verdict> {
+          mutex_.assume_held();
           const Metric& metric = context.metric().read();
           if (!is_kept(metric)) return ottl::Verdict::keep;
           points_.begin_metric(sender, context);
           bool is_empty = true;
           otlp::visit_data(metric, [&](const auto& data) {
             data.edit().points.erase_if([&](const auto& point) {
+              mutex_.assume_held();
               return points_.keep(point.read().attributes, point.read().time_unix_nano,
                                   point.encoded());
             });
@@ -98,7 +100,7 @@ class Interval final : public FlushingProcessor<Arguments> {
   }
 
   void flush(Flush) override {
-    std::unique_lock lock(mutex_);
+    MutexLock lock(mutex_);
     const LastPoints points = std::exchange(points_, {});
     lock.unlock();
     for (auto& [sender, metrics] : points.encode()) {
@@ -106,9 +108,9 @@ class Interval final : public FlushingProcessor<Arguments> {
     }
   }
 
-  std::mutex mutex_;  // Guards everything below.
-  Arguments arguments_;
-  LastPoints points_;
+  Mutex mutex_;
+  Arguments arguments_ GUARDED_BY(mutex_);
+  LastPoints points_ GUARDED_BY(mutex_);
 };
 
 }  // namespace

@@ -1,9 +1,9 @@
 // otelcol.processor.metric_start_time gives cumulative points the start time that they lack.
 #include <cmath>
-#include <mutex>
 
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/processor.h"
 #include "components/otelcol/shared/processing/series_table.h"
@@ -70,7 +70,7 @@ class MetricStartTime final : public Processor<Arguments> {
       TRY(start_metric,
           SearchExpression::create(regex.empty() ? "^process_start_time_seconds$" : regex));
     }
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     arguments_ = arguments;
     start_metric_ = std::move(start_metric);
     return {};
@@ -95,12 +95,13 @@ class MetricStartTime final : public Processor<Arguments> {
 
   Result<> take(const otlp::Batch& batch) override {
     EditedBatch edited(batch, options().clock);
-    std::unique_lock lock(mutex_);
+    MutexLock lock(mutex_);
     keys_ = SeriesKeys(sender_of(batch));
     table_.forget(options().clock.steady() - arguments_.gc_interval);
     std::optional<uint64_t> process_start;
     if (start_metric_) {
       TRY(edited.visit(ottl::Level::metric, [&](ottl::Context& context) -> Result<ottl::Verdict> {
+        mutex_.assume_held();
         const Metric& metric = context.metric().read();
         if (!process_start && start_metric_->matches(metric.name)) {
           process_start = start_told_by(metric).value_or(started_);
@@ -111,6 +112,7 @@ class MetricStartTime final : public Processor<Arguments> {
     TRY(edited.visit(ottl::Level::metric, [&](ottl::Context& context) -> Result<ottl::Verdict> {
       const Metric& metric = context.metric().read();
       otlp::visit_data(metric, [&](const auto& data) {
+        mutex_.assume_held();
         if (metric.gauge.exists() || !adjusts(metric, data.read().temporality)) return;
         std::vector<bool> removed;
         for (const auto& point : data.read().points) {
@@ -133,7 +135,7 @@ class MetricStartTime final : public Processor<Arguments> {
     return nanoseconds_of(points.begin()->read().value.as_real());
   }
 
-  bool adjusts(const Metric& metric, otlp::Temporality temporality) const {
+  bool adjusts(const Metric& metric, otlp::Temporality temporality) const REQUIRES(mutex_) {
     if (metric.summary.exists() || temporality == otlp::Temporality::cumulative) return true;
     return start_metric_ || (metric.sum.exists() && arguments_.strategy == "true_reset_point");
   }
@@ -153,7 +155,7 @@ class MetricStartTime final : public Processor<Arguments> {
   // False: it is the first point of a series whose values are counted from there.
   template <class Point>
   bool gets_start(const ottl::Context& context, const Metric& metric, const Lazy<Point>& point,
-                  uint64_t process_start) {
+                  uint64_t process_start) REQUIRES(mutex_) {
     const uint64_t time = point.read().time_unix_nano;
     const uint64_t start = point.read().start_time_unix_nano;
     if (start != 0 && start != time) return true;
@@ -194,11 +196,11 @@ class MetricStartTime final : public Processor<Arguments> {
 
   const uint64_t started_;
   Counter& forgotten_;
-  std::mutex mutex_;  // Guards everything below.
-  Arguments arguments_;
-  std::optional<SearchExpression> start_metric_;
-  SeriesKeys keys_;  // For the current batch.
-  SeriesTable<Series> table_;
+  Mutex mutex_;
+  Arguments arguments_ GUARDED_BY(mutex_);
+  std::optional<SearchExpression> start_metric_ GUARDED_BY(mutex_);
+  SeriesKeys keys_ GUARDED_BY(mutex_);  // For the current batch.
+  SeriesTable<Series> table_ GUARDED_BY(mutex_);
 };
 
 }  // namespace

@@ -1,8 +1,8 @@
 // otelcol.processor.resourcedetection says where this program runs.
 #include <algorithm>
-#include <mutex>
 #include <stop_token>
 
+#include "base/mutex.h"
 #include "components/otelcol/processor/resourcedetection/detectors.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/held_batches.h"
@@ -28,7 +28,7 @@ class ResourceDetection final : public Processor<Arguments> {
     }
     auto copy = std::make_shared<Arguments>(arguments);
     copy->output = {};
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     arguments_ = std::move(copy);
     detected_ = nullptr;
     if (is_running_) changed_.notify();
@@ -50,14 +50,14 @@ class ResourceDetection final : public Processor<Arguments> {
 
  private:
   std::shared_ptr<const Arguments> start() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     is_running_ = true;
     return arguments_;
   }
 
   void finish(const std::shared_ptr<const Arguments>& arguments,
               std::shared_ptr<const Detected> detected) {
-    std::unique_lock lock(mutex_);
+    MutexLock lock(mutex_);
     if (arguments != arguments_) return;  // The arguments have changed, so detection starts again.
     if (detected_ != nullptr) {
       if (!detected->problem.empty() || detected->facts.empty()) return;
@@ -73,7 +73,7 @@ class ResourceDetection final : public Processor<Arguments> {
   }
 
   Result<> take(const otlp::Batch& batch) override {
-    std::unique_lock lock(mutex_);
+    MutexLock lock(mutex_);
     const std::shared_ptr<const Arguments> arguments = arguments_;
     const std::shared_ptr<const Detected> detected = detected_;
     if (detected == nullptr) {
@@ -111,11 +111,12 @@ class ResourceDetection final : public Processor<Arguments> {
   }
 
   Event changed_;
-  std::mutex mutex_;  // Guards everything below.
-  std::shared_ptr<const Arguments> arguments_;
-  std::shared_ptr<const Detected> detected_;  // Null until all detectors were asked.
-  bool is_running_ = false;
-  HeldBatches held_;
+  Mutex mutex_;
+  std::shared_ptr<const Arguments> arguments_ GUARDED_BY(mutex_);
+  // Null until all detectors were asked.
+  std::shared_ptr<const Detected> detected_ GUARDED_BY(mutex_);
+  bool is_running_ GUARDED_BY(mutex_) = false;
+  HeldBatches held_ GUARDED_BY(mutex_);
 };
 
 }  // namespace

@@ -61,7 +61,7 @@ void Sharing::set_enabled(bool is_enabled) {
 void Sharing::note(const TraceKey& key, uint8_t hops) {
   if (!is_enabled_ || hops >= hops_max) return;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const std::string* owner = owners_.elsewhere(key);
     if (owner == nullptr) return;
     nodes_[*owner].waiting.push_back(key);
@@ -106,12 +106,13 @@ void Sharing::look_at_view() {
   const Store::Decisions decided = store_.decided();
   auto view = is_enabled_ ? cluster_.view() : nullptr;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const Owners before = owners_;
     owners_.set_view(std::move(view));
     for (auto& [name, node] : nodes_) node.waiting.clear();
     const auto tell = [&](const std::vector<TraceKey>& keys,
                           std::vector<TraceKey> Store::Decisions::* which) {
+      mutex_.assume_held();
       for (const TraceKey& key : keys) {
         const std::string* owner = owners_.elsewhere(key);
         if (owner == nullptr || before.elsewhere(key) != nullptr) continue;
@@ -132,7 +133,7 @@ void Sharing::ask_left_out(TaskGroup& sending) {
   const SteadyTime now = component_.clock.steady();
   if (now < next_asking_) return;
   next_asking_ = now + ask_interval;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const std::string& name : owners_.left_out()) sending.spawn(ask(name));
 }
 
@@ -141,7 +142,7 @@ Task<> Sharing::ask(std::string name) {
       co_await calls_.send(name, component_.global_id(), head_of(Kind::greeting, 0));
   if (!answered) co_return;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     owners_.take_back(name);
   }
   sort_out(store_.waiting());
@@ -150,7 +151,7 @@ Task<> Sharing::ask(std::string name) {
 bool Sharing::send_all(TaskGroup& sending) {
   const SteadyTime now = component_.clock.steady();
   bool is_any = false;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (auto& [name, node] : nodes_) {
     const bool has_something =
         !node.waiting.empty() || !node.decisions.kept.empty() || !node.decisions.dropped.empty();
@@ -180,7 +181,7 @@ Task<> Sharing::send_to(std::string name) {
     sort_out(keys);
     goes_on = false;
   }
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   nodes_[name].is_busy = false;
 }
 
@@ -188,7 +189,7 @@ Task<> Sharing::send_to(std::string name) {
 Task<bool> Sharing::send_decisions(std::string name) {
   Store::Decisions decisions;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     decisions = std::exchange(nodes_[name].decisions, {});
   }
   for (const auto& [kind, keys] :
@@ -206,7 +207,7 @@ Task<bool> Sharing::send_decisions(std::string name) {
 std::vector<Sharing::Store::Part> Sharing::take_out_for(const std::string& name) {
   std::vector<TraceKey> keys;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     keys.swap(nodes_[name].waiting);
   }
   std::vector<Store::Part> parts;
@@ -219,7 +220,7 @@ std::vector<Sharing::Store::Part> Sharing::take_out_for(const std::string& name)
     parts.push_back(*std::move(part));
   }
   keys.erase(keys.begin(), keys.begin() + static_cast<std::ptrdiff_t>(taken));
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   std::vector<TraceKey>& waiting = nodes_[name].waiting;
   waiting.insert(waiting.end(), keys.begin(), keys.end());
   return parts;
@@ -232,7 +233,7 @@ void Sharing::give_up(const std::string& name, const Error& error) {
                           {{"node", name}, {"err", error}});
   std::vector<TraceKey> keys;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     Node& node = nodes_[name];
     node.again = component_.clock.steady() + again_after;
     if (!has_no_component && !is_ending_) return;

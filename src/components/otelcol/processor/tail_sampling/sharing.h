@@ -7,11 +7,11 @@
 
 #include <atomic>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "base/mutex.h"
 #include "component/component.h"
 #include "components/otelcol/processor/tail_sampling/owners.h"
 #include "components/otelcol/processor/tail_sampling/waiting_traces.h"
@@ -95,9 +95,9 @@ class Sharing {
   std::atomic<bool> is_view_old_ = true;
   std::atomic<bool> is_ending_ = false;
   SteadyTime next_asking_;  // Only run() looks at it.
-  std::mutex mutex_;        // Guards everything below. Never held while the store is called.
-  Owners owners_;
-  std::map<std::string, Node> nodes_;
+  Mutex mutex_;             // It is never held while the store is called.
+  Owners owners_ GUARDED_BY(mutex_);
+  std::map<std::string, Node> nodes_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::otelcol::tail_sampling

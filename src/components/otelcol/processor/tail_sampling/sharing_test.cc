@@ -1,10 +1,10 @@
 // Several nodes of a cluster in one program: the network between them is a table.
 #include <deque>
 #include <map>
-#include <mutex>
 
 #include <doctest/doctest.h>
 
+#include "base/mutex.h"
 #include "components/otelcol/shared/testing/test_processor.h"
 #include "services/cluster/cluster_calls.h"
 
@@ -19,10 +19,10 @@ std::string id_of(int trace) { return fmt::format("{:032x}", trace * 7919 + 1); 
 
 // The network that all nodes share.
 struct TestNetwork {
-  std::mutex mutex;  // Guards everything below, also while a node takes a message.
-  std::map<std::string, ClusterCalls::Take> takers;
-  std::vector<std::string> members;
-  bool is_broken = false;
+  Mutex mutex;  // It is also held while a node takes a message.
+  std::map<std::string, ClusterCalls::Take> takers GUARDED_BY(mutex);
+  std::vector<std::string> members GUARDED_BY(mutex);
+  bool is_broken GUARDED_BY(mutex) = false;
 };
 
 class TestNode final : public Cluster, public ClusterCalls {
@@ -51,28 +51,28 @@ class TestNode final : public Cluster, public ClusterCalls {
   }
 
   std::shared_ptr<const ClusterView> view() const override {
-    const std::lock_guard lock(network_.mutex);
+    const MutexLock lock(network_.mutex);
     return std::make_shared<const ClusterView>(
         ClusterView{.ring = cluster::Ring(network_.members), .self = name_});
   }
   Subscription subscribe(std::function<void()> changed) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     changed_ = std::move(changed);
     return Subscription([this] {
-      const std::lock_guard relock(mutex_);
+      const MutexLock relock(mutex_);
       changed_ = nullptr;
     });
   }
   Subscription serve(std::string, Take take) override {
-    const std::lock_guard lock(network_.mutex);
+    const MutexLock lock(network_.mutex);
     network_.takers[name_] = std::move(take);
     return Subscription([this] {
-      const std::lock_guard relock(network_.mutex);
+      const MutexLock relock(network_.mutex);
       network_.takers.erase(name_);
     });
   }
   Task<Result<>> send(std::string node, std::string, std::string message) override {
-    const std::lock_guard lock(network_.mutex);
+    const MutexLock lock(network_.mutex);
     if (network_.is_broken) co_return fail("no route to host");
     if (message.size() > message_bytes_max) co_return fail("message too large");
     const auto taker = network_.takers.find(node);
@@ -81,7 +81,7 @@ class TestNode final : public Cluster, public ClusterCalls {
   }
 
   void hear_of_change() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (changed_) changed_();
   }
   void take(const std::string& spans) {
@@ -104,8 +104,8 @@ class TestNode final : public Cluster, public ClusterCalls {
  private:
   TestNetwork& network_;
   const std::string name_;
-  std::mutex mutex_;  // Guards changed_, also while it is called.
-  std::function<void()> changed_;
+  Mutex mutex_;  // It is also held while changed_ is called.
+  std::function<void()> changed_ GUARDED_BY(mutex_);
   const std::shared_ptr<TestConsumer> consumer_ = std::make_shared<TestConsumer>();
   ComponentHarness harness_;
 };
@@ -117,7 +117,7 @@ class TestCluster {
     for (const std::string& name : nodes) nodes_.emplace_back(network_, name);
     REQUIRE(wait_until(
         [&] {
-          const std::lock_guard lock(network_.mutex);
+          const MutexLock lock(network_.mutex);
           return network_.takers.size() == nodes.size();
         },
         0ms));
@@ -127,7 +127,7 @@ class TestCluster {
 
   void set_members(std::vector<std::string> members) {
     {
-      const std::lock_guard lock(network_.mutex);
+      const MutexLock lock(network_.mutex);
       network_.members = std::move(members);
     }
     for (TestNode& node : nodes_) node.hear_of_change();
@@ -232,7 +232,11 @@ TEST_CASE("a trace that is too large for a message holds up no other") {
 
 TEST_CASE("what can't be brought to its owner is decided where it is") {
   TestCluster cluster({"a", "b", "c"});
-  cluster.network().is_broken = true;
+  {
+    TestNetwork& network = cluster.network();
+    const MutexLock lock(network.mutex);
+    network.is_broken = true;
+  }
   cluster.take_traces(0, 50);
   for (int span = 2; span < 4; ++span) {
     cluster[0].take(fmt::format(R"({{"traceId":"{}","spanId":"{:016x}"}})", id_of(0), span));

@@ -1,9 +1,9 @@
 // otelcol.processor.tail_sampling waits for the spans of a trace and then decides whether the whole
 // trace is kept.
-#include <mutex>
 
 #include "base/current.h"
 #include "base/memory/memory_budget.h"
+#include "base/mutex.h"
 #include "components/otelcol/processor/tail_sampling/arguments.h"
 #include "components/otelcol/processor/tail_sampling/decided_traces.h"
 #include "components/otelcol/processor/tail_sampling/judge.h"
@@ -54,7 +54,7 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
         options());
     judge_.set(judge ? *judge : nullptr);
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       fault_ = judge ? std::string() : judge.error().message();
       forget_policies_besides(arguments.policies);
       arguments_ = arguments;
@@ -76,8 +76,8 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
   std::optional<Described> debug_info() const override { return described(totals()); }
 
  private:
-  // With the lock, after the judge that counts in their metrics has been replaced.
-  void forget_policies_besides(const std::vector<PolicyArguments>& policies) {
+  // Call it after the judge that counts in their metrics has been replaced.
+  void forget_policies_besides(const std::vector<PolicyArguments>& policies) REQUIRES(mutex_) {
     for (const PolicyArguments& old : arguments_.policies) {
       const auto is_same = [&](const PolicyArguments& each) {
         return each.policy.name == old.policy.name;
@@ -96,7 +96,7 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     while (true) {
       Duration tick = 1s;
       {
-        const std::lock_guard lock(mutex_);
+        const MutexLock lock(mutex_);
         fault = fault_;
         tick = std::clamp<Duration>(arguments_.decision_wait, 10ms, 1s);
       }
@@ -137,10 +137,11 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     }
     SpansBySender late;
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       if (!fault_.empty()) return fail(fault_);
       TRY(check_overflow(traces));
       std::erase_if(traces, [&](const auto& trace) {
+        mutex_.assume_held();
         return follow_decision(trace.first, trace.second, late);
       });
       add(traces);
@@ -151,10 +152,10 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     return {};
   }
 
-  // With the lock.
-  Result<> check_overflow(const SpansByTrace& traces) {
+  Result<> check_overflow(const SpansByTrace& traces) REQUIRES(mutex_) {
     if (!arguments_.block_on_overflow || traces_.size() == 0) return {};
     const auto is_new = [this](const auto& trace) {
+      mutex_.assume_held();
       return !traces_.has(trace.first) && !kept_.has(trace.first) && !dropped_.has(trace.first);
     };
     const auto added = static_cast<size_t>(std::ranges::count_if(traces, is_new));
@@ -162,8 +163,9 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     return fail("too many traces wait for their decision", ErrorKind::full);
   }
 
-  // Returns false if the trace hasn't been decided yet. With the lock.
-  bool follow_decision(const TraceKey& key, const Spans& spans, SpansBySender& late) {
+  // Returns false if the trace hasn't been decided yet.
+  bool follow_decision(const TraceKey& key, const Spans& spans, SpansBySender& late)
+      REQUIRES(mutex_) {
     const auto count = static_cast<double>(spans.outline.span_count);
     if (kept_.has(key)) {
       metrics_.late_kept.add(count);
@@ -176,8 +178,7 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     return true;
   }
 
-  // With the lock.
-  void add(const SpansByTrace& traces) {
+  void add(const SpansByTrace& traces) REQUIRES(mutex_) {
     const SteadyTime now = options().clock.steady();
     const Duration after_root = arguments_.decision_wait_after_root_received;
     for (const auto& [key, spans] : traces) {
@@ -199,21 +200,20 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     show_sizes();
   }
 
-  // With the lock.
-  void forget(const TraceKey& key, Counter& spans) {
+  void forget(const TraceKey& key, Counter& spans) REQUIRES(mutex_) {
     dropped_.add(key);
     spans.add(static_cast<double>(traces_.drop(key)));
   }
-  void forget_oldest() {
+  void forget_oldest() REQUIRES(mutex_) {
     const std::optional<TraceKey> oldest = traces_.first_due();
     if (!oldest) return;
     metrics_.too_early.add();
     forget(*oldest, metrics_.too_early_spans);
   }
 
-  // With the lock. Where the disk refuses, traces stay in memory; where its share is used up, the
+  // Where the disk refuses, traces stay in memory; where its share is used up, the
   // oldest go.
-  void make_room(uint64_t memory_bytes_max) {
+  void make_room(uint64_t memory_bytes_max) REQUIRES(mutex_) {
     const SteadyTime now = options().clock.steady();
     if (now < disk_again_) return;
     while (true) {
@@ -233,7 +233,7 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
   // Called while the program is short of memory.
   void relieve() {
     while (true) {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       const uint64_t before = traces_.memory_bytes();
       make_room(before - std::min(before, relief_bytes));
       show_sizes();
@@ -241,8 +241,7 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     }
   }
 
-  // With the lock.
-  void show_sizes() {
+  void show_sizes() REQUIRES(mutex_) {
     metrics_.in_memory.set(static_cast<double>(traces_.size() - traces_.on_disk()));
     metrics_.waiting_spans.set(static_cast<double>(traces_.spans()));
     metrics_.on_disk.set(static_cast<double>(traces_.on_disk()));
@@ -254,7 +253,7 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     bool is_done = false;
     SpansBySender kept;
     while (!is_done && kept.bytes() < batch_bytes_max) {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       const std::shared_ptr<const Judge> judge = judge_.get();
       is_done = !judge;  // The component is about to end.
       for (int i = 0; !is_done && i < decisions_at_once && kept.bytes() < batch_bytes_max; ++i) {
@@ -268,8 +267,7 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     return !is_done;
   }
 
-  // With the lock.
-  void decide_one(const Judge& judge, const TraceKey& key, SpansBySender& kept) {
+  void decide_one(const Judge& judge, const TraceKey& key, SpansBySender& kept) REQUIRES(mutex_) {
     {
       Trace trace(traces_, key, options().clock);
       // Another node may have decided already, before the trace came here.
@@ -300,7 +298,7 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
 
   // If the arguments say so at the end.
   bool drop_all() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (!arguments_.drop_pending_traces_on_shutdown) return false;
     for (const TraceKey& key : traces_.keys()) forget(key, metrics_.abandoned_spans);
     show_sizes();
@@ -313,15 +311,15 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
   }
 
   std::vector<TraceKey> waiting() const override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return traces_.keys();
   }
   Decisions decided() const override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return {.kept = kept_.all(), .dropped = dropped_.all()};
   }
   std::optional<Part> take_out(const TraceKey& key) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (traces_.bytes_of(key) > part_bytes_max) return std::nullopt;
     const int64_t before = traces_.spans();
     auto trace = traces_.take(key);
@@ -334,7 +332,7 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     return Part{.key = key, .spans = std::move(trace->spans), .due = trace->due};
   }
   void put_back(const std::vector<Part>& parts) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     for (const Part& part : parts) traces_.add(part.key, part.spans, part.due);
     show_sizes();
   }
@@ -343,21 +341,21 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     return hold(spans, hops);
   }
   void take_in(const Decisions& decisions) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     for (const TraceKey& key : decisions.kept) kept_.add(key);
     for (const TraceKey& key : decisions.dropped) dropped_.add(key);
   }
 
   SamplingMetrics metrics_;
   Current<Judge> judge_;
-  mutable std::mutex mutex_;  // Guards everything below, up to `sharing_`.
-  Arguments arguments_;
-  std::string fault_;  // Why there is no judge.
-  uint64_t memory_bytes_max_ = 0;
-  SteadyTime disk_again_ = SteadyTime::min();  // Nothing is written before.
-  WaitingTraces traces_;
-  DecidedTraces kept_;
-  DecidedTraces dropped_;
+  mutable Mutex mutex_;
+  Arguments arguments_ GUARDED_BY(mutex_);
+  std::string fault_ GUARDED_BY(mutex_);  // Why there is no judge.
+  uint64_t memory_bytes_max_ GUARDED_BY(mutex_) = 0;
+  SteadyTime disk_again_ GUARDED_BY(mutex_) = SteadyTime::min();  // Nothing is written before.
+  WaitingTraces traces_ GUARDED_BY(mutex_);
+  DecidedTraces kept_ GUARDED_BY(mutex_);
+  DecidedTraces dropped_ GUARDED_BY(mutex_);
   std::unique_ptr<Sharing> sharing_;  // Null without a cluster.
 };
 

@@ -88,7 +88,7 @@ void fill_buckets(const Buckets& from, Scratch& scratch,
 }  // namespace
 
 uint64_t SeriesTimes::exchange(std::string_view series, uint64_t time_ns) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const SteadyTime now = clock_.steady();
   if (timeout_ > 0s && now - looked_at_ >= interval_) {
     std::erase_if(last_, [&](const auto& entry) { return now - entry.second.seen >= timeout_; });

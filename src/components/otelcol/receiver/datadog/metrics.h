@@ -2,12 +2,12 @@
 #pragma once
 
 #include <map>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 
 #include "base/clock.h"
+#include "base/mutex.h"
 #include "components/otelcol/receiver/datadog/tags.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "signals/otlp/request_budget.h"
@@ -35,9 +35,9 @@ class SeriesTimes {
   Clock& clock_;
   const Duration timeout_;
   const Duration interval_;
-  std::mutex mutex_;                         // Guards everything below.
-  std::unordered_map<uint64_t, Last> last_;  // The key is a hash of the series.
-  SteadyTime looked_at_;
+  Mutex mutex_;
+  std::unordered_map<uint64_t, Last> last_ GUARDED_BY(mutex_);  // The key is a hash of the series.
+  SteadyTime looked_at_ GUARDED_BY(mutex_);
 };
 
 enum class SeriesType : uint8_t { gauge, count, rate, sketch };

@@ -99,7 +99,7 @@ std::optional<double> priority_of(const Chunk& chunk) {
 }  // namespace
 
 void UpperHalves::remember(uint64_t lower, uint64_t upper) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (const auto known = by_lower_.find(lower); known != by_lower_.end()) {
     known->second->second = upper;
     entries_.splice(entries_.begin(), entries_, known->second);
@@ -113,7 +113,7 @@ void UpperHalves::remember(uint64_t lower, uint64_t upper) {
 }
 
 uint64_t UpperHalves::find(uint64_t lower) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto known = by_lower_.find(lower);
   if (known == by_lower_.end()) return 0;
   entries_.splice(entries_.begin(), entries_, known->second);

@@ -3,13 +3,13 @@
 
 #include <list>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
 
+#include "base/mutex.h"
 #include "components/otelcol/shared/receiving/span_ids.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "signals/otlp/request_budget.h"
@@ -100,9 +100,9 @@ class UpperHalves {
  private:
   using Entry = std::pair<uint64_t, uint64_t>;
   const size_t size_max_;
-  std::mutex mutex_;          // Guards everything below.
-  std::list<Entry> entries_;  // The most recently used ones come first.
-  std::unordered_map<uint64_t, std::list<Entry>::iterator> by_lower_;
+  Mutex mutex_;
+  std::list<Entry> entries_ GUARDED_BY(mutex_);  // The most recently used ones come first.
+  std::unordered_map<uint64_t, std::list<Entry>::iterator> by_lower_ GUARDED_BY(mutex_);
 };
 
 class SpanWriter {

@@ -81,17 +81,17 @@ Result<> RecordMaker::update(const Arguments& arguments) {
   RulesPointer former;
   Sources sources;
   {
-    const std::unique_lock no_one_else(making_);
-    const std::lock_guard lock(mutex_);
+    const WriteLock no_one_else(making_);
+    const MutexLock lock(mutex_);
     if (rules_ != nullptr) rules->chain->take_over(*rules_->chain);
     former = std::exchange(rules_, std::move(rules));
-    const std::lock_guard sources_lock(sources_mutex_);
+    const MutexLock sources_lock(sources_mutex_);
     sources.swap(sources_);
   }
   if (former == nullptr || !former->has_memory) return {};
   // What waits was begun with the former rules, and ends with them.
   Batch batch;
-  finish_waiting(former, sources, SteadyTime::max(), batch);
+  finish_waiting(former, &sources, SteadyTime::max(), batch);
   (void)pass_on(batch, true);  // Refused records wait.
   return {};
 }
@@ -106,7 +106,7 @@ Duration RecordMaker::flush_interval() const {
 
 std::shared_ptr<RecordMaker::Source> RecordMaker::source_of(const Series& labels) {
   const std::string path(store_.label(labels, "filename"));
-  const std::lock_guard lock(sources_mutex_);
+  const MutexLock lock(sources_mutex_);
   std::shared_ptr<Source>& source = sources_[path];
   if (source == nullptr) source = std::make_shared<Source>(Source{.path = path});
   source->used_at = options_.clock.steady();
@@ -300,6 +300,29 @@ void RecordMaker::add_joined(Source& source, const Rules& rules, Batch& batch,
   source.text.erase(0, taken);
 }
 
+void RecordMaker::add_lines(const LogBatch& lines, const FilePlace& place, Source& source,
+                            const Rules& rules, Batch& batch, std::vector<Entry>& entries) {
+  source.file->before = source.file->now;
+  source.file->now.offset = place.end;
+  for (const LogEntry& line : lines.entries) add_line(line.line, source, rules, batch, entries);
+  add_joined(source, rules, batch, entries);
+  std::vector<DeliveryPointer> holds;
+  std::deque<Part>& parts = source.parts;
+  size_t kept = 0;
+  for (Part& part : parts) {
+    if (part.line.data() != nullptr) {
+      hold_line(lines.delivery, {.line = std::exchange(part.line, {})}, holds);
+      part.delivery = holds.back();
+    }
+    // A part for each line would take many times the memory of short lines.
+    if (kept > 0 && parts[kept - 1].delivery == part.delivery)
+      parts[kept - 1].bytes += part.bytes;
+    else
+      std::swap(parts[kept++], part);
+  }
+  parts.resize(kept);
+}
+
 Result<> RecordMaker::receive(const LogBatch& lines) {
   if (lines.entries.empty()) return {};
   const FilePlace* const place = place_of(lines.delivery);
@@ -309,42 +332,27 @@ Result<> RecordMaker::receive(const LogBatch& lines) {
   batch.delivery = lines.delivery;
   std::vector<Entry> entries;
   entries.reserve(lines.entries.size());
-  std::shared_lock making(making_);
+  ReadLock making(making_);
   const RulesPointer rules = this->rules();
   const std::shared_ptr<Source> source = source_of(*lines.entries.front().labels);
-  std::unique_lock lock(sources_mutex_, std::defer_lock);
-  if (rules->has_memory) lock.lock();
-  go_to(*place, *source, *rules, batch, entries);
-  if (rules->has_memory) lock.unlock();
+  if (rules->has_memory) {
+    const MutexLock lock(sources_mutex_);
+    go_to(*place, *source, *rules, batch, entries);
+  } else {
+    go_to(*place, *source, *rules, batch, entries);
+  }
   auto reached =
       needs_earlier_lines(rules->arguments) ? count_earlier(*place, *source, *rules) : Result<>();
-  if (rules->has_memory) lock.lock();
-  if (reached) {
-    source->file->before = source->file->now;
-    source->file->now.offset = place->end;
-    for (const LogEntry& line : lines.entries) add_line(line.line, *source, *rules, batch, entries);
-    add_joined(*source, *rules, batch, entries);
-    std::vector<DeliveryPointer> holds;
-    std::deque<Part>& parts = source->parts;
-    size_t kept = 0;
-    for (Part& part : parts) {
-      if (part.line.data() != nullptr) {
-        hold_line(lines.delivery, {.line = std::exchange(part.line, {})}, holds);
-        part.delivery = holds.back();
-      }
-      // A part for each line would take many times the memory of short lines.
-      if (kept > 0 && parts[kept - 1].delivery == part.delivery)
-        parts[kept - 1].bytes += part.bytes;
-      else
-        std::swap(parts[kept++], part);
+  if (rules->has_memory) {
+    const MutexLock lock(sources_mutex_);
+    if (reached) add_lines(lines, *place, *source, *rules, batch, entries);
+    if (rules->pattern) {
+      recount(*source);
+      limit_held(*rules, batch, entries);
     }
-    parts.resize(kept);
+  } else if (reached) {
+    add_lines(lines, *place, *source, *rules, batch, entries);
   }
-  if (rules->pattern) {
-    recount(*source);
-    limit_held(*rules, batch, entries);
-  }
-  if (lock.owns_lock()) lock.unlock();
   rules->chain->process(entries, batch);
   making.unlock();
   TRY(pass_on(batch, rules->has_memory));
@@ -363,7 +371,7 @@ Result<> RecordMaker::pass_on(Batch& batch, bool has_memory) {
   }
   const auto taken = offer(made);
   if (taken || !has_memory) return taken;
-  const std::lock_guard lock(sources_mutex_);
+  const MutexLock lock(sources_mutex_);
   refused_.push_back(std::move(made));
   return {};
 }
@@ -384,7 +392,7 @@ Result<> RecordMaker::offer(const Refused& records) {
 }
 
 Result<> RecordMaker::pass_on_refused() {
-  const std::lock_guard lock(sources_mutex_);
+  const MutexLock lock(sources_mutex_);
   while (!refused_.empty()) {
     TRY(offer(refused_.front()));
     refused_.pop_front();
@@ -392,14 +400,14 @@ Result<> RecordMaker::pass_on_refused() {
   return {};
 }
 
-void RecordMaker::finish_waiting(const RulesPointer& rules, const Sources& sources, SteadyTime now,
+void RecordMaker::finish_waiting(const RulesPointer& rules, const Sources* former, SteadyTime now,
                                  Batch& batch) {
   std::vector<Entry> entries;
   batch.kept.push_back(rules);
   if (rules->pattern) {
-    const std::lock_guard lock(sources_mutex_);
+    const MutexLock lock(sources_mutex_);
     const Duration timeout = rules->arguments.force_flush_period;
-    for (const auto& [path, source] : sources) {
+    for (const auto& [path, source] : former != nullptr ? *former : sources_) {
       if (source->text.empty()) continue;
       const SourceState state = source_state(source->parts.back().delivery);
       const bool is_due =
@@ -423,14 +431,14 @@ void RecordMaker::flush(SteadyTime now) {
   if (!pass_on_refused() && !is_end) return;
   Batch batch;
   {
-    const std::shared_lock making(making_);
+    const ReadLock making(making_);
     const RulesPointer rules = this->rules();
-    if (rules != nullptr && rules->has_memory) finish_waiting(rules, sources_, now, batch);
+    if (rules != nullptr && rules->has_memory) finish_waiting(rules, nullptr, now, batch);
   }
   (void)pass_on(batch, true);  // Refused records wait.
   if (!is_end) return;
   // A delivery that is only dropped would count as acknowledged.
-  const std::lock_guard lock(sources_mutex_);
+  const MutexLock lock(sources_mutex_);
   for (const Refused& records : std::exchange(refused_, {}))
     if (records.delivery) records.delivery->fail();
 }
@@ -438,7 +446,7 @@ void RecordMaker::flush(SteadyTime now) {
 void RecordMaker::forget_others(const std::vector<std::string>& followed) {
   constexpr Duration look_interval = 1min;
   constexpr Duration idle_max = 10min;  // The rest of a removed file may still be read.
-  const std::lock_guard lock(sources_mutex_);
+  const MutexLock lock(sources_mutex_);
   const SteadyTime now = options_.clock.steady();
   if (now - looked_at_ < look_interval) return;
   looked_at_ = now;

@@ -6,13 +6,12 @@
 #include <deque>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
-#include <shared_mutex>
 #include <string>
 #include <unordered_map>
 #include <vector>
 
+#include "base/mutex.h"
 #include "components/otelcol/receiver/filelog/arguments.h"
 #include "components/otelcol/receiver/filelog/file_facts.h"
 #include "components/otelcol/shared/operators/operator_failures.h"
@@ -91,18 +90,20 @@ class RecordMaker final : public LogsReceiver {
   };
 
   RulesPointer rules() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return rules_;
   }
-  std::shared_ptr<Source> source_of(const Series& labels);
+  std::shared_ptr<Source> source_of(const Series& labels) REQUIRES_SHARED(making_);
   Result<> count_earlier(const FilePlace& place, const Source& source, const Rules& rules);
   void go_to(const FilePlace& place, Source& source, const Rules& rules, operators::Batch& batch,
              std::vector<operators::Entry>& entries);
   void end_record(Source& source, const Rules& rules, operators::Batch& batch,
                   std::vector<operators::Entry>& entries) const;
-  void recount(Source& source);
+  void recount(Source& source) REQUIRES(sources_mutex_);
   void limit_held(const Rules& rules, operators::Batch& batch,
-                  std::vector<operators::Entry>& entries);
+                  std::vector<operators::Entry>& entries) REQUIRES(sources_mutex_);
+  void add_lines(const LogBatch& lines, const FilePlace& place, Source& source, const Rules& rules,
+                 operators::Batch& batch, std::vector<operators::Entry>& entries);
   void add_line(std::string_view line, Source& source, const Rules& rules, operators::Batch& batch,
                 std::vector<operators::Entry>& entries);
   // Looks for records in what was added since the last time.
@@ -113,8 +114,8 @@ class RecordMaker final : public LogsReceiver {
   void add_entry(otlp::AnyValue body, Source& source, const Rules& rules, operators::Batch& batch,
                  std::vector<operators::Entry>& entries) const;
   void add_attributes(const Rules& rules, operators::Entry& entry, Scratch& scratch) const;
-  // Finishes records that have waited long enough by now.
-  void finish_waiting(const RulesPointer& rules, const Sources& sources, SteadyTime now,
+  // Finishes records that have waited long enough by now, in the `former` sources if there are any.
+  void finish_waiting(const RulesPointer& rules, const Sources* former, SteadyTime now,
                       operators::Batch& batch);
   Result<> pass_on(operators::Batch& batch, bool has_memory);
   Result<> offer(const Refused& records);
@@ -128,14 +129,15 @@ class RecordMaker final : public LogsReceiver {
   std::optional<Arguments> given_;  // Only update() uses them.
 
   // Shared by those that make records: the rules and sources stay the same until they are done.
-  std::shared_mutex making_;
-  mutable std::mutex mutex_;  // Guards the following.
-  RulesPointer rules_;
-  std::mutex sources_mutex_;  // Guards everything below; sources, too, where records wait.
-  Sources sources_;
-  size_t held_bytes_ = 0;  // It is the size of all records that may go on.
-  SteadyTime looked_at_;   // When files that are gone were looked for.
-  std::deque<Refused> refused_;
+  SharedMutex making_;
+  mutable Mutex mutex_;
+  RulesPointer rules_ GUARDED_BY(mutex_);
+  Mutex sources_mutex_;  // It also guards each source if records may wait.
+  Sources sources_ GUARDED_BY(sources_mutex_);
+  // It is the size of all records that may go on.
+  size_t held_bytes_ GUARDED_BY(sources_mutex_) = 0;
+  SteadyTime looked_at_ GUARDED_BY(sources_mutex_);  // When files that are gone were looked for.
+  std::deque<Refused> refused_ GUARDED_BY(sources_mutex_);
 };
 
 }  // namespace alloy::otelcol::receiver_filelog

@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "base/protobuf.h"
 #include "components/otelcol/shared/testing/test_fetcher.h"
 #include "net/grpc/server.h"
@@ -53,7 +54,7 @@ class TestSubscription {
     answer_.message(1, received);
   }
   std::string requests() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return requests_;
   }
   // Instead of sending messages, connections wait for end_connection().
@@ -70,7 +71,7 @@ class TestSubscription {
       const auto request = co_await stream->read();
       if (!request) co_return net::grpc::Status();
       {
-        const std::lock_guard lock(self->mutex_);
+        const MutexLock lock(self->mutex_);
         self->requests_ += *request;
       }
       if (self->is_empty_) {
@@ -88,8 +89,8 @@ class TestSubscription {
   ProtobufWriter answer_;
   std::atomic<bool> is_empty_ = false;
   alloy::Event over_;
-  mutable std::mutex mutex_;  // Guards requests_.
-  std::string requests_;
+  mutable Mutex mutex_;
+  std::string requests_ GUARDED_BY(mutex_);
 };
 
 std::string of_subscription(const TestSubscription& subscription, std::string_view more = "") {

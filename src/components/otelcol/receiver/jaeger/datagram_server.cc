@@ -1,9 +1,9 @@
 #include "components/otelcol/receiver/jaeger/datagram_server.h"
 
 #include <deque>
-#include <mutex>
 #include <optional>
 
+#include "base/mutex.h"
 #include "components/otelcol/receiver/jaeger/thrift_batch.h"
 #include "components/shared/incoming/line_server.h"
 
@@ -51,7 +51,7 @@ struct DatagramServer::State {
 
   // Passes a batch to a free worker, or else to the queue.
   void pass_on(Batch batch, const StopToken& stop) {
-    const std::lock_guard lock(mutex);
+    const MutexLock lock(mutex);
     if (working < options.workers) {
       ++working;
       tasks.spawn(work(this, std::move(batch), stop));
@@ -65,7 +65,7 @@ struct DatagramServer::State {
   }
 
   std::optional<Batch> next() {
-    const std::lock_guard lock(mutex);
+    const MutexLock lock(mutex);
     if (waiting.empty()) {
       --working;
       return std::nullopt;
@@ -113,10 +113,10 @@ struct DatagramServer::State {
   MetricRegistry& metrics;
   std::unique_ptr<incoming::LineServer> server;
   TaskGroup tasks;
-  std::mutex mutex;  // Guards everything below.
-  size_t working = 0;
-  std::deque<Batch> waiting;
-  size_t waiting_datagrams = 0;
+  Mutex mutex;
+  size_t working GUARDED_BY(mutex) = 0;
+  std::deque<Batch> waiting GUARDED_BY(mutex);
+  size_t waiting_datagrams GUARDED_BY(mutex) = 0;
 };
 
 DatagramServer::DatagramServer(std::unique_ptr<State> state) : state_(std::move(state)) {}

@@ -1,12 +1,12 @@
 #include <atomic>
 #include <chrono>
 #include <functional>
-#include <mutex>
 #include <thread>
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "components/otelcol/receiver/kafka/jaeger_json.h"
 #include "components/otelcol/receiver/kafka/messages.h"
 #include "components/otelcol/receiver/kafka/settings.h"
@@ -46,24 +46,24 @@ struct SilentHost final : ComponentHost {
 class LateConsumer final : public Consumer {
  public:
   Result<> receive(const otlp::Batch& batch) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     CHECK(batch.is_stored);
     waiting_.push_back(batch.delivery);
     return {};
   }
   size_t waiting() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return waiting_.size();
   }
   void answer() {
     std::vector<DeliveryPointer> answered;
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     answered.swap(waiting_);
   }
 
  private:
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::vector<DeliveryPointer> waiting_;
+  mutable Mutex mutex_;
+  std::vector<DeliveryPointer> waiting_ GUARDED_BY(mutex_);
 };
 
 // Knows where the partition ends, and one header.

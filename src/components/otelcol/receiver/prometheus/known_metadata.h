@@ -2,7 +2,6 @@
 #pragma once
 
 #include <map>
-#include <mutex>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -13,7 +12,7 @@ namespace alloy::otelcol::receiver_prometheus {
 
 class KnownMetadata {
  public:
-  // Not for several threads at once: hold mutex() for this and as long as what find() gave is used.
+  // Not for several threads at once: hold a lock for this and as long as what find() gave is used.
   // `family` is the series' name without what the series of a family differ in.
   void learn(const SeriesMetadata& told, std::string_view family) {
     // Beyond so many all are forgotten, until they are told again.
@@ -47,7 +46,6 @@ class KnownMetadata {
   void forget(const Series& series) {
     if (series.slot() < entries_.size()) entries_[series.slot()] = {};
   }
-  std::mutex& mutex() { return mutex_; }
 
  private:
   static constexpr size_t kept_max = 100'000;
@@ -77,7 +75,6 @@ class KnownMetadata {
     return &kept.metadata;
   }
 
-  std::mutex mutex_;
   size_t bytes_ = 0;
   std::vector<Entry> entries_;  // The index is the slot of the series.
   std::unordered_map<std::string, Kept> kept_;

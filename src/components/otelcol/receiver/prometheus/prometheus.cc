@@ -1,4 +1,5 @@
 // otelcol.receiver.prometheus turns samples of prometheus components into metrics of OpenTelemetry.
+#include "base/mutex.h"
 #include "components/otelcol/receiver/prometheus/telemetry_writer.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/processing/converter_component.h"
@@ -48,7 +49,7 @@ class Converter final : public ExportedReceiver<MetricBatch>, public CountTolera
         outputs_(options) {}
   void configure(const Arguments& arguments) {
     outputs_.set(arguments.output);
-    const std::lock_guard lock(known_.mutex());
+    const MutexLock lock(mutex_);
     rules_ = arguments.collector_rules;
   }
   bool takes_inexact_counts() override { return true; }
@@ -63,7 +64,7 @@ class Converter final : public ExportedReceiver<MetricBatch>, public CountTolera
   Result<> take(const MetricBatch& batch) override {
     Written written;
     {
-      const std::lock_guard lock(known_.mutex());
+      const MutexLock lock(mutex_);
       for (const SeriesMetadata& told : batch.metadata) {
         known_.learn(told, family_name(store_.label(*told.series, metric_name_label)));
       }
@@ -103,8 +104,9 @@ class Converter final : public ExportedReceiver<MetricBatch>, public CountTolera
   Counter& without_count_;
   Counter& accepted_;
   Counter& refused_;
-  KnownMetadata known_;
-  std::optional<CollectorRules> rules_;  // The mutex of `known_` guards them.
+  Mutex mutex_;
+  KnownMetadata known_ GUARDED_BY(mutex_);
+  std::optional<CollectorRules> rules_ GUARDED_BY(mutex_);
   Outputs outputs_;
 };
 

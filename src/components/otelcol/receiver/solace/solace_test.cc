@@ -1,8 +1,8 @@
-#include <mutex>
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "base/protobuf.h"
 #include "components/otelcol/receiver/solace/amqp_value.h"
 #include "components/otelcol/receiver/solace/spans.h"
@@ -84,7 +84,7 @@ class TestBroker {
 
   std::string address() const { return server_->address(); }
   bool has_heard(std::string_view bytes) const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return heard_.contains(bytes);
   }
 
@@ -95,7 +95,7 @@ class TestBroker {
     while (true) {
       const auto got = co_await transport->read(bytes, sizeof bytes, 0s);
       if (!got || *got == 0) co_return;
-      const std::lock_guard lock(self->mutex_);
+      const MutexLock lock(self->mutex_);
       self->heard_.append(bytes, *got);
     }
   }
@@ -105,8 +105,8 @@ class TestBroker {
   StopSource stop_;
   std::string script_;
   std::unique_ptr<net::StreamServer> server_;
-  mutable std::mutex mutex_;  // Guards heard_.
-  std::string heard_;
+  mutable Mutex mutex_;
+  std::string heard_ GUARDED_BY(mutex_);
 };
 
 std::string from_broker(const TestBroker& broker) {

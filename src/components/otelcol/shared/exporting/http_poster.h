@@ -3,9 +3,9 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 
+#include "base/mutex.h"
 #include "component/component.h"
 #include "components/otelcol/shared/arguments/client_arguments.h"
 #include "net/http/client/http_client.h"
@@ -18,7 +18,7 @@ namespace alloy::otelcol {
 class CookieJar {
  public:
   void take(const net::Headers& headers) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     for (const net::Header& header : headers) {
       if (!net::equals_ignoring_case(header.name, "Set-Cookie")) continue;
       const std::string_view pair =
@@ -34,7 +34,7 @@ class CookieJar {
     }
   }
   std::string header() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     std::string text;
     for (const auto& [name, value] : cookies_) {
       if (!text.empty()) text += "; ";
@@ -44,8 +44,8 @@ class CookieJar {
   }
 
  private:
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::map<std::string, std::string> cookies_;
+  mutable Mutex mutex_;
+  std::map<std::string, std::string> cookies_ GUARDED_BY(mutex_);
 };
 
 class HttpPoster {

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/executor.h"
+#include "base/mutex.h"
 #include "base/testing/wait_until.h"
 #include "component/testing/component_harness.h"
 #include "components/otelcol/shared/batches/batch_file.h"
@@ -27,14 +28,14 @@ class GatedBackend final : public RequestSender {
       }
     }
     if (is_away) co_return Refusal{.message = "away", .retry_after = std::nullopt};
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     taken_.emplace_back(request.encoded);
     has_own_memory =
         otelcol::has_own_memory({.encoded = request.encoded, .memory = request.memory});
     co_return std::nullopt;
   }
   std::vector<std::string> taken() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return taken_;
   }
 
@@ -44,8 +45,8 @@ class GatedBackend final : public RequestSender {
   std::atomic<bool> has_own_memory = false;  // Whether the last request could be shared.
 
  private:
-  mutable std::mutex mutex_;
-  std::vector<std::string> taken_;
+  mutable Mutex mutex_;
+  std::vector<std::string> taken_ GUARDED_BY(mutex_);
 };
 
 // Takes the first three items of each request, and never the rest.
@@ -64,20 +65,20 @@ class PickyBackend final : public RequestSender {
     if (is_picky && request.encoded.starts_with("bad")) {
       co_return Refusal{.message = "forbidden", .retry_after = std::nullopt};
     }
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     taken_ += request.encoded;
     co_return std::nullopt;
   }
   std::string taken() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return taken_;
   }
 
   std::atomic<bool> is_picky = true;
 
  private:
-  mutable std::mutex mutex_;
-  std::string taken_;
+  mutable Mutex mutex_;
+  std::string taken_ GUARDED_BY(mutex_);
 };
 
 // Ends each request itself, as proxies do that are shutting down.

@@ -100,7 +100,7 @@ void Chain::process(std::span<Entry> entries, Batch& batch) {
     batch.entries.assign(entries.begin(), entries.end());
     return;
   }
-  std::unique_lock lock(mutex_, std::defer_lock);
+  SerialLock lock(mutex_, std::defer_lock);
   if (has_state_) lock.lock();
   constexpr size_t operators_growth_max = 64;
   const size_t too_large = batch.too_large;
@@ -115,7 +115,7 @@ void Chain::process(std::span<Entry> entries, Batch& batch) {
 }
 
 void Chain::flush(SteadyTime now, Batch& batch) {
-  const std::lock_guard lock(mutex_);
+  const SerialLock lock(mutex_);
   batch.bytes_max = batch.scratch.bytes() + Batch::operators_bytes_base;
   const size_t too_large = batch.too_large;
   for (Operator* each : in_order_) each->flush(now, batch);

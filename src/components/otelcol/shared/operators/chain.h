@@ -3,10 +3,10 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
+#include "base/mutex.h"
 #include "components/otelcol/shared/operators/operator.h"
 #include "schema/fields.h"
 #include "signals/otlp/batch.h"
@@ -41,7 +41,7 @@ class Chain {
   std::vector<OperatorPointer> operators_;
   std::vector<Operator*> in_order_;  // Each before those that it outputs to.
   bool has_state_ = false;
-  std::mutex mutex_;  // Guards operators that hold records back.
+  SerialMutex mutex_;  // Threads take turns if an operator holds records back.
 };
 
 // Returns what `validate --strict` reports about the operators in this field.

@@ -1,9 +1,9 @@
 // Operators that read JSON, CSV, pairs of keys and values, URIs and regular expressions.
 #include <algorithm>
-#include <mutex>
 
 #include <fmt/format.h>
 
+#include "base/mutex.h"
 #include "base/text.h"
 #include "components/otelcol/shared/json_value.h"
 #include "components/otelcol/shared/operators/expression_values.h"
@@ -183,23 +183,30 @@ class CsvParser final : public Parser {
         return fail(fmt::format("failed to read dynamic header attribute {}", header_attribute_));
       TRY(const auto names, ottl::split_fields(header->as_text(), header_delimiter_));
       // Each record has a header of its own, and comes from any thread.
-      const std::lock_guard lock(mutex_);
-      names_.assign(names.begin(), names.end());
+      const MutexLock lock(mutex_);
+      record_names_.assign(names.begin(), names.end());
       return Parser::transform(entry, scratch);
     }
     return Parser::transform(entry, scratch);
   }
 
   Result<AnyValue> parse(const AnyValue& value, Scratch& scratch) override {
+    if (header_attribute_.empty()) return parse_row(value, names_, scratch);
+    mutex_.assume_held();  // The call comes from transform().
+    return parse_row(value, record_names_, scratch);
+  }
+
+  Result<AnyValue> parse_row(const AnyValue& value, const std::vector<std::string>& names,
+                             Scratch& scratch) const {
     TRY(const std::string_view text, text_or_bytes_to_parse(value, "csv"));
     TRY(const auto fields, ottl::parse_csv_row(text, delimiter_, quotes_));
-    if (fields.size() != names_.size()) {
-      return fail(fmt::format("wrong number of fields: expected {}, found {}", names_.size(),
+    if (fields.size() != names.size()) {
+      return fail(fmt::format("wrong number of fields: expected {}, found {}", names.size(),
                               fields.size()));
     }
     const AnyValue made = AnyValue::map(scratch);
     for (size_t i = 0; i < fields.size(); ++i)
-      put(scratch, made.as_map(), scratch.keep(std::string_view(names_[i])),
+      put(scratch, made.as_map(), scratch.keep(std::string_view(names[i])),
           keep_text(scratch, fields[i]));
     return made;
   }
@@ -208,8 +215,9 @@ class CsvParser final : public Parser {
   std::string header_delimiter_;
   std::string header_attribute_;
   ottl::CsvQuotes quotes_ = ottl::CsvQuotes::strict;
-  std::mutex mutex_;  // Guards the names where records bring them.
   std::vector<std::string> names_;
+  Mutex mutex_;
+  std::vector<std::string> record_names_ GUARDED_BY(mutex_);  // They come from the attribute.
 };
 
 class KeyValueParser final : public Parser {

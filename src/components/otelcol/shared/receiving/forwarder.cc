@@ -10,7 +10,7 @@ Forwarder::Forwarder(const Options& options, std::string_view type)
       outputs_(options) {}
 
 Forwarder::Counters& Forwarder::counters(otlp::Signal signal, std::string_view transport) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto key = std::pair(signal, std::string(transport));
   const auto known = counters_.find(key);
   if (known != counters_.end()) return known->second;

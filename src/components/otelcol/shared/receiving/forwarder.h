@@ -4,11 +4,11 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "base/mutex.h"
 #include "components/otelcol/shared/consumer.h"
 
 namespace alloy::otelcol {
@@ -61,8 +61,9 @@ class Forwarder {
   MetricRegistry& metrics_;
   const std::string receiver_;  // "otlp/otelcol.receiver.otlp.default"
   Outputs outputs_;
-  std::mutex mutex_;  // Guards everything below.
-  std::map<std::pair<otlp::Signal, std::string>, Counters, std::less<>> counters_;
+  Mutex mutex_;
+  std::map<std::pair<otlp::Signal, std::string>, Counters, std::less<>> counters_
+      GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::otelcol

@@ -4,13 +4,13 @@
 
 #include <algorithm>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include <doctest/doctest.h>
 
+#include "base/mutex.h"
 #include "component/testing/component_harness.h"
 #include "components/otelcol/shared/exporting/exporter.h"
 #include "components/otelcol/shared/testing/test_consumer.h"
@@ -46,23 +46,23 @@ class TestBackend {
   Value input() const { return encapsulate<Consumer>(harness_.exports<ConsumerExports>()->input); }
   // From now on, requests fail if their JSON contains `part`.
   void refuse(Refusal refusal = {.message = "Connection refused"}, std::string part = "") {
-    const std::lock_guard lock(sender_->mutex);
+    const MutexLock lock(sender_->mutex);
     sender_->refusal = std::move(refusal);
     sender_->refused_part = std::move(part);
   }
   void recover() {
-    const std::lock_guard lock(sender_->mutex);
+    const MutexLock lock(sender_->mutex);
     sender_->refusal.reset();
   }
   // Returns the sorted bodies of the log records that have arrived.
   Texts arrived() const {
-    const std::lock_guard lock(sender_->mutex);
+    const MutexLock lock(sender_->mutex);
     Texts texts = sender_->arrived;
     std::ranges::sort(texts);
     return texts;
   }
   size_t attempts() const {
-    const std::lock_guard lock(sender_->mutex);
+    const MutexLock lock(sender_->mutex);
     return sender_->attempts;
   }
 
@@ -71,7 +71,7 @@ class TestBackend {
     Task<std::optional<Refusal>> send(ExportRequest request, StopToken /*stop*/) override {
       std::string json;
       wire::append_otlp_json(request.signal, request.encoded, json);
-      const std::lock_guard lock(mutex);
+      const MutexLock lock(mutex);
       ++attempts;
       if (refusal && json.contains(refused_part)) co_return refusal;
       const auto document = JsonDocument::parse(json);
@@ -82,11 +82,11 @@ class TestBackend {
       co_return std::nullopt;
     }
 
-    std::mutex mutex;  // Guards everything below.
-    std::optional<Refusal> refusal;
-    std::string refused_part;
-    Texts arrived;
-    size_t attempts = 0;
+    Mutex mutex;
+    std::optional<Refusal> refusal GUARDED_BY(mutex);
+    std::string refused_part GUARDED_BY(mutex);
+    Texts arrived GUARDED_BY(mutex);
+    size_t attempts GUARDED_BY(mutex) = 0;
   };
   struct Arguments {
     std::optional<SendingQueueArguments> sending_queue;

@@ -1,12 +1,12 @@
 // For tests of otelcol components: keeps what it is given, as OTLP's JSON.
 #pragma once
 
-#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/mutex.h"
 #include "components/otelcol/shared/consumer.h"
 #include "values/scope.h"
 #include "wire/otlp_json.h"
@@ -16,7 +16,7 @@ namespace alloy::otelcol {
 class TestConsumer final : public Consumer {
  public:
   Result<> receive(const otlp::Batch& batch) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     has_refused_ |= is_full_ || refusal_.has_value();
     if (is_full_) return fail("full", ErrorKind::full);
     if (refusal_ && batch.delivery) {
@@ -29,35 +29,35 @@ class TestConsumer final : public Consumer {
   }
   // Returns the batches that have arrived since the last call.
   std::vector<std::string> take() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return std::exchange(batches_, {});
   }
   size_t items() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return items_;
   }
   bool has_refused() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return has_refused_;
   }
   // From now on everything fails so; nothing: no longer.
   void refuse(std::optional<Refusal> refusal) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     refusal_ = std::move(refusal);
   }
   // Makes the consumer refuse every batch, or accept them again.
   void set_full(bool is_full) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     is_full_ = is_full;
   }
 
  private:
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::vector<std::string> batches_;
-  size_t items_ = 0;
-  std::optional<Refusal> refusal_;
-  bool is_full_ = false;
-  bool has_refused_ = false;
+  mutable Mutex mutex_;
+  std::vector<std::string> batches_ GUARDED_BY(mutex_);
+  size_t items_ GUARDED_BY(mutex_) = 0;
+  std::optional<Refusal> refusal_ GUARDED_BY(mutex_);
+  bool is_full_ GUARDED_BY(mutex_) = false;
+  bool has_refused_ GUARDED_BY(mutex_) = false;
 };
 
 // Makes "test" of the configuration's expressions a consumer.

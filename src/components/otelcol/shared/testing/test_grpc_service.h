@@ -4,7 +4,6 @@
 
 #include <atomic>
 #include <initializer_list>
-#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,6 +11,7 @@
 #include <doctest/doctest.h>
 
 #include "base/executor.h"
+#include "base/mutex.h"
 #include "net/grpc/server.h"
 
 namespace alloy::otelcol {
@@ -48,13 +48,13 @@ class TestGrpcService {
   std::string address() const { return server_->address(); }
   // From now on.
   void answer(net::grpc::Status status) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     status_ = std::move(status);
   }
   size_t calls() const { return calls_; }
   // Methods and messages that were taken.
   std::vector<std::pair<std::string, std::string>> taken() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return taken_;
   }
   bool has(std::string_view text) const {
@@ -67,7 +67,7 @@ class TestGrpcService {
  private:
   static Task<net::grpc::Reply> take(TestGrpcService* self, std::string method,
                                      std::string message) {
-    const std::lock_guard lock(self->mutex_);
+    const MutexLock lock(self->mutex_);
     ++self->calls_;
     if (!self->status_.is_ok()) co_return self->status_;
     self->taken_.emplace_back(std::move(method), std::move(message));
@@ -79,9 +79,9 @@ class TestGrpcService {
   StopSource stop_;
   std::unique_ptr<net::grpc::Server> server_;
   std::atomic<size_t> calls_ = 0;
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::vector<std::pair<std::string, std::string>> taken_;
-  net::grpc::Status status_;
+  mutable Mutex mutex_;
+  std::vector<std::pair<std::string, std::string>> taken_ GUARDED_BY(mutex_);
+  net::grpc::Status status_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::otelcol

@@ -3,9 +3,9 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 
+#include "base/mutex.h"
 #include "base/protobuf.h"
 #include "components/otelcol/shared/testing/test_processor.h"
 #include "signals/otlp/client_keys.h"
@@ -53,19 +53,19 @@ class TenantsConsumer final : public Consumer, public otlp::ReadsClient {
  public:
   Result<> receive(const otlp::Batch& batch) override {
     const auto* tenant = batch.client ? batch.client->find("tenant") : nullptr;
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     wire::append_otlp_json(batch.signal, batch.encoded, received_[tenant ? tenant->front() : ""]);
     return {};
   }
   otlp::ClientKeys client_keys() const override { return {.headers = {"tenant"}}; }
   std::map<std::string, std::string> received() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return received_;
   }
 
  private:
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::map<std::string, std::string> received_;
+  mutable Mutex mutex_;
+  std::map<std::string, std::string> received_ GUARDED_BY(mutex_);
 };
 
 // Sends `json_of(tenant)` twice for each of the tenants "red" and "blue", with other headers each

@@ -3,13 +3,13 @@
 #pragma once
 
 #include <deque>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include <doctest/doctest.h>
 
 #include "base/executor.h"
+#include "base/mutex.h"
 #include "net/http/body_codec.h"
 #include "net/http/server/http_server.h"
 
@@ -43,21 +43,21 @@ class TestVendor {
   // Whenever these requests come, unless answer_next() says otherwise: a part of the target or of
   // the body tells them.
   void answer(std::string part, std::string body) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     standing_answers_.emplace_back(std::move(part), std::move(body));
   }
   // Requests with this part get no answer.
   void ignore(std::string part) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     ignored_ = std::move(part);
   }
   // The next requests are answered so, one each; later ones with 200.
   void answer_next(net::ServerResponse response) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     answers_.push_back(std::move(response));
   }
   std::vector<Taken> taken() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return taken_;
   }
   size_t count() const { return taken().size(); }
@@ -72,7 +72,7 @@ class TestVendor {
       Event never;
       co_await never.wait(request.stop);
     }
-    const std::lock_guard lock(self->mutex_);
+    const MutexLock lock(self->mutex_);
     self->taken_.push_back({request.method, request.target, request.headers, *std::move(unpacked)});
     const Taken& asked = self->taken_.back();
     if (self->answers_.empty()) {
@@ -88,7 +88,7 @@ class TestVendor {
   }
 
   bool is_ignored(std::string_view body) const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return !ignored_.empty() && body.contains(ignored_);
   }
 
@@ -96,11 +96,11 @@ class TestVendor {
   TaskGroup tasks_;
   StopSource stop_;
   std::unique_ptr<net::HttpServer> server_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::deque<net::ServerResponse> answers_;
-  std::vector<std::pair<std::string, std::string>> standing_answers_;
-  std::vector<Taken> taken_;
-  std::string ignored_;
+  mutable Mutex mutex_;
+  std::deque<net::ServerResponse> answers_ GUARDED_BY(mutex_);
+  std::vector<std::pair<std::string, std::string>> standing_answers_ GUARDED_BY(mutex_);
+  std::vector<Taken> taken_ GUARDED_BY(mutex_);
+  std::string ignored_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::otelcol

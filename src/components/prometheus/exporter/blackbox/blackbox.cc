@@ -1,5 +1,4 @@
 // prometheus.exporter.blackbox probes endpoints from outside: over HTTP, TCP, DNS, ICMP and gRPC.
-#include <mutex>
 
 #include <fmt/format.h>
 

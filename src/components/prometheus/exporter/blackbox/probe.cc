@@ -94,7 +94,7 @@ std::string choose(const std::vector<std::string>& addresses, bool prefers_v4, b
 
 Result<std::shared_ptr<net::HttpClient>> Clients::get(const std::string& key,
                                                       const net::HttpClientOptions& options) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (const auto found = clients_.find(key); found != clients_.end()) return found->second;
   TRY(std::shared_ptr<net::HttpClient> client, net::HttpClient::create(executor_, options));
   if (clients_.size() < clients_max) clients_[key] = client;

@@ -3,12 +3,12 @@
 
 #include <initializer_list>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/metrics.h"
+#include "base/mutex.h"
 #include "base/task.h"
 #include "components/prometheus/exporter/blackbox/module.h"
 #include "net/http/client/http_client.h"
@@ -27,8 +27,8 @@ class Clients {
 
  private:
   const AnyExecutor executor_;
-  std::mutex mutex_;  // Guards everything below.
-  std::map<std::string, std::shared_ptr<net::HttpClient>> clients_;
+  Mutex mutex_;
+  std::map<std::string, std::shared_ptr<net::HttpClient>> clients_ GUARDED_BY(mutex_);
 };
 
 struct Probe {

@@ -210,7 +210,7 @@ Task<std::map<std::string, Container>> Engines::find(std::vector<std::string> id
   std::map<std::string, std::optional<Container>> found;
   std::vector<std::string> unknown;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     for (const std::string& id : ids) {
       const auto known = known_.find(id);
       // Health changes, and the process when the container restarts; names hardly ever do.
@@ -226,7 +226,7 @@ Task<std::map<std::string, Container>> Engines::find(std::vector<std::string> id
     found[unknown[i]] = co_await ask(unknown[i], timeout, stop);
   });
   std::map<std::string, Container> containers;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (auto& [id, container] : found) {
     // An engine that doesn't answer at the moment has not forgotten the container.
     if (const auto before = known_.find(id); !container && before != known_.end())

@@ -3,12 +3,12 @@
 #pragma once
 
 #include <map>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/mutex.h"
 #include "components/shared/docker_engine.h"
 #include "components/shared/exporter/problems.h"
 #include "components/shared/exporter/side_by_side.h"
@@ -64,8 +64,8 @@ class Engines {
   const EngineOptions options_;
   const AnyExecutor executor_;
   Problems problems_;
-  std::mutex mutex_;                                       // Guards everything below.
-  std::map<std::string, std::optional<Container>> known_;  // The key is the id.
+  Mutex mutex_;
+  std::map<std::string, std::optional<Container>> known_ GUARDED_BY(mutex_);  // The key is the id.
 };
 
 }  // namespace alloy::prometheus::exporter_cadvisor

@@ -1,6 +1,6 @@
 // prometheus.exporter.catchpoint exposes the results that Catchpoint sends to its webhook.
-#include <mutex>
 
+#include "base/mutex.h"
 #include "components/prometheus/exporter/catchpoint/results.h"
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/own_http_server.h"
@@ -32,7 +32,7 @@ class Webhook {
       : results_(std::move(results)), logger_(std::move(logger)) {}
 
   void configure(const Arguments& arguments) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     path_ = arguments.webhook_path;
     is_verbose_ = arguments.verbose_logging;
   }
@@ -42,16 +42,16 @@ class Webhook {
  private:
   const std::shared_ptr<Results> results_;
   const Logger logger_;
-  std::mutex mutex_;  // Guards everything below.
-  std::string path_;
-  bool is_verbose_ = false;
+  Mutex mutex_;
+  std::string path_ GUARDED_BY(mutex_);
+  bool is_verbose_ GUARDED_BY(mutex_) = false;
 };
 
 Task<net::ServerResponse> Webhook::answer(std::shared_ptr<Webhook> self,
                                           net::ServerRequest request) {
   bool is_verbose = false;
   {
-    const std::lock_guard lock(self->mutex_);
+    const MutexLock lock(self->mutex_);
     if (request.path != self->path_) co_return net::text_response(404, "404 page not found");
     is_verbose = self->is_verbose_;
   }

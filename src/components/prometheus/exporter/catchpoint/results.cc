@@ -94,7 +94,7 @@ double value_of(JsonNode node) {
 
 Result<> Results::take(std::string_view json, SteadyTime now) {
   const auto document = JsonDocument::parse(json);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   understood_last_ = document.has_value() && document->root().is_object();
   if (!document) return std::unexpected(document.error());
   if (!understood_last_) return fail("the webhook's body is no object");
@@ -112,12 +112,12 @@ Result<> Results::take(std::string_view json, SteadyTime now) {
 }
 
 void Results::sweep(SteadyTime now) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   std::erase_if(runs_, [now](const auto& run) { return now - run.second.at > lifetime; });
 }
 
 void Results::write(Metrics& out) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   out.gauge("catchpoint_up", "Whether the last webhook was understood.", {},
             understood_last_ ? 1 : 0);
   for (const auto& [key, run] : runs_) {

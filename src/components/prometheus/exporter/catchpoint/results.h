@@ -2,13 +2,13 @@
 #pragma once
 
 #include <map>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/mutex.h"
 #include "components/shared/exporter/metrics.h"
 
 namespace alloy::prometheus::exporter_catchpoint {
@@ -28,10 +28,10 @@ class Results {
     std::vector<double> values;  // As the table of measurements goes; NaN: not told.
   };
 
-  std::mutex mutex_;  // Guards everything below.
+  Mutex mutex_;
   // The key consists of the texts that identify the test and the node.
-  std::map<std::vector<std::string>, Run> runs_;
-  bool understood_last_ = true;
+  std::map<std::vector<std::string>, Run> runs_ GUARDED_BY(mutex_);
+  bool understood_last_ GUARDED_BY(mutex_) = true;
 };
 
 }  // namespace alloy::prometheus::exporter_catchpoint

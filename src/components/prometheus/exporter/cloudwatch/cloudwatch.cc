@@ -1,4 +1,5 @@
 // prometheus.exporter.cloudwatch exposes metrics of AWS CloudWatch.
+#include "base/mutex.h"
 #include "components/prometheus/exporter/cloudwatch/collection.h"
 #include "components/shared/exporter/exporter.h"
 #include "text/digest.h"
@@ -19,7 +20,7 @@ class Source final : public MetricsSource {
                                      boost::asio::use_awaitable);
       co_return Result<>();
     }
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (!last_) co_return fail("AWS has not been asked for the first time yet");
     out->add(*last_);
     co_return Result<>();
@@ -30,7 +31,7 @@ class Source final : public MetricsSource {
   static Task<> refresh(std::shared_ptr<Source> self, StopToken stop) {
     Metrics metrics;
     co_await self->collection_.run(stop, &metrics);
-    const std::lock_guard lock(self->mutex_);
+    const MutexLock lock(self->mutex_);
     self->last_ = std::move(metrics);
   }
 
@@ -38,8 +39,8 @@ class Source final : public MetricsSource {
   const DecoupledArguments decoupled_;
   const AnyExecutor strand_;
   Collection collection_;  // On the strand.
-  std::mutex mutex_;       // Guards everything below.
-  std::optional<Metrics> last_;
+  Mutex mutex_;
+  std::optional<Metrics> last_ GUARDED_BY(mutex_);
 };
 
 class CloudWatch final : public ComponentWith<Arguments, ExporterExports> {

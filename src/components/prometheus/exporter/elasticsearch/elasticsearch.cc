@@ -2,11 +2,11 @@
 // cluster.
 #include <array>
 #include <atomic>
-#include <mutex>
 
 #include <fmt/format.h>
 
 #include "base/file.h"
+#include "base/mutex.h"
 #include "components/prometheus/exporter/elasticsearch/answers.h"
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/problems.h"
@@ -182,8 +182,8 @@ class Elasticsearch final : public MetricsSource {
   const std::unique_ptr<net::HttpClient> client_;
   Problems problems_;
   std::array<Counts, section_count> counts_;
-  std::mutex mutex_;  // Guards everything below.
-  Information information_;
+  Mutex mutex_;
+  Information information_ GUARDED_BY(mutex_);
 };
 
 Task<Result<JsonDocument>> Elasticsearch::ask(Scrape scrape, SectionNumber section,
@@ -220,14 +220,14 @@ bool is_there(const Result<>& result) {
 Task<bool> Elasticsearch::refresh_information(Scrape scrape) {
   const SteadyTime now = real_clock().steady();
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (information_.is_up && now - information_.asked < arguments_.clusterinfo_interval)
       co_return true;
     information_.asked = now;
   }
   const auto answer = co_await ask(std::move(scrape), section_count, "/");
   const double seconds = static_cast<double>(to_unix_milliseconds(real_clock().wall()) / 1000);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   information_.is_up = answer.has_value();
   (answer ? information_.succeeded : information_.failed) = seconds;
   if (!answer) co_return is_there(std::unexpected(answer.error()));
@@ -244,7 +244,7 @@ Task<bool> Elasticsearch::refresh_information(Scrape scrape) {
 }
 
 void Elasticsearch::add_information(Metrics& out) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const Metrics::Pairs url = {{"url", url_}};
   out.gauge("elasticsearch_clusterinfo_up", "Up metric for the cluster info collector", url,
             information_.is_up ? 1 : 0);
@@ -264,7 +264,7 @@ void Elasticsearch::add_information(Metrics& out) {
 Task<Result<>> Elasticsearch::read_indices(Scrape scrape, Metrics* out) {
   std::string cluster;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     cluster = information_.cluster;
   }
   CO_TRY(const auto answer,

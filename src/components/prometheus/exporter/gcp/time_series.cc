@@ -100,7 +100,7 @@ std::string metric_name(std::string_view resource, std::string_view metric) {
 }
 
 double DeltaSums::add(const std::string& series, int64_t end, double value, SteadyTime now) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   Entry& entry = entries_[series];
   entry.seen = now;
   if (end > entry.sum.last_end) {
@@ -112,7 +112,7 @@ double DeltaSums::add(const std::string& series, int64_t end, double value, Stea
 
 Metrics::HistogramValues DeltaSums::add(const std::string& series, int64_t end,
                                         const Metrics::HistogramValues& values, SteadyTime now) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   Entry& entry = entries_[series];
   entry.seen = now;
   if (end > entry.sum.last_end) {
@@ -126,7 +126,7 @@ Metrics::HistogramValues DeltaSums::add(const std::string& series, int64_t end,
 }
 
 void DeltaSums::sweep(SteadyTime now) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   std::erase_if(entries_, [now](const auto& one) { return now - one.second.seen > sum_lifetime; });
 }
 

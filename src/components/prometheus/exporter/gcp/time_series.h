@@ -2,11 +2,11 @@
 #pragma once
 
 #include <map>
-#include <mutex>
 #include <string>
 #include <string_view>
 
 #include "base/clock.h"
+#include "base/mutex.h"
 #include "components/shared/exporter/metrics.h"
 #include "text/json_document.h"
 
@@ -47,8 +47,8 @@ class DeltaSums {
     Sum sum;
     SteadyTime seen;
   };
-  std::mutex mutex_;  // Guards everything below.
-  std::map<std::string, Entry> entries_;
+  Mutex mutex_;
+  std::map<std::string, Entry> entries_ GUARDED_BY(mutex_);
 };
 
 // Adds the newest point of a series.

@@ -1,10 +1,10 @@
 // prometheus.exporter.github exposes stars, forks, issues and downloads of repositories on GitHub.
-#include <mutex>
 
 #include <fmt/format.h>
 
 #include "base/executor.h"
 #include "base/file.h"
+#include "base/mutex.h"
 #include "base/text.h"
 #include "components/prometheus/exporter/github/answers.h"
 #include "components/shared/cloud_tokens/json_web_token.h"
@@ -97,9 +97,9 @@ class GitHub final : public MetricsSource {
   const std::unique_ptr<net::HttpClient> client_;
   const AnyExecutor blocking_;
   Problems problems_;
-  std::mutex mutex_;  // Guards everything below.
-  std::string app_token_;
-  SteadyTime app_token_until_;
+  Mutex mutex_;
+  std::string app_token_ GUARDED_BY(mutex_);
+  SteadyTime app_token_until_ GUARDED_BY(mutex_);
 };
 
 Task<Result<Page>> GitHub::ask(Scrape scrape, std::string url, std::string authorization) {
@@ -117,7 +117,7 @@ Task<Result<Page>> GitHub::ask(Scrape scrape, std::string url, std::string autho
 
 Task<Result<std::string>> GitHub::app_token(Scrape scrape) {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (app_token_until_ > real_clock().steady()) co_return app_token_;
   }
   CO_TRY(const std::string key, co_await run_blocking(blocking_, [this] {
@@ -139,7 +139,7 @@ Task<Result<std::string>> GitHub::app_token(Scrape scrape) {
   if (!response.is_success())
     co_return fail("the token of the GitHub App is refused: " + response.status_line);
   CO_TRY(const auto document, JsonDocument::parse(response.body));
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   app_token_ = document.root()["token"].text();
   app_token_until_ = real_clock().steady() + token_lifetime;
   co_return app_token_;

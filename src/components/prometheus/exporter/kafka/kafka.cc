@@ -1,10 +1,10 @@
 // prometheus.exporter.kafka exposes the topics of a Kafka cluster and how far its consumers are.
 #include <algorithm>
-#include <mutex>
 
 #include <fmt/format.h>
 
 #include "base/executor.h"
+#include "base/mutex.h"
 #include "base/text.h"
 #include "components/prometheus/exporter/kafka/lag.h"
 #include "components/shared/exporter/client_library.h"
@@ -189,11 +189,11 @@ class Kafka final : public MetricsSource {
   void add_topics(const ClusterState& state, Metrics& out) const;
   void add_groups(const ClusterState& state, Metrics& out);
   void add_lag(const std::string& group, const PartitionKey& key, int64_t committed, WallTime now,
-               Metrics& out) const;
+               Metrics& out) const REQUIRES(mutex_);
 
   const Plan plan_;
-  std::mutex mutex_;  // Guards the next one.
-  OffsetHistory history_;
+  Mutex mutex_;
+  OffsetHistory history_ GUARDED_BY(mutex_);
   const AnyExecutor blocking_;
   Problems problems_;
 };
@@ -276,7 +276,7 @@ void Kafka::add_lag(const std::string& group, const PartitionKey& key, int64_t c
 
 void Kafka::add_groups(const ClusterState& state, Metrics& out) {
   const WallTime now = real_clock().wall();
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [key, partition] : state.partitions)
     if (partition.newest >= 0) history_.add(key, partition.newest, now);
   history_.forget_before(now - std::chrono::seconds(plan_.arguments.prune_interval_seconds) - 1min);

@@ -1,8 +1,8 @@
 // prometheus.exporter.mssql exposes what a Microsoft SQL Server says of itself, or what one asks
 // it.
-#include <mutex>
 
 #include "base/executor.h"
+#include "base/mutex.h"
 #include "components/prometheus/exporter/mssql/collector.h"
 #include "components/shared/exporter/client_library.h"
 #include "components/shared/exporter/exporter.h"
@@ -90,8 +90,8 @@ class Mssql final : public MetricsSource {
   const mssql::DataSource server_;
   const Collector collector_;
   Problems problems_;
-  std::mutex mutex_;  // Guards everything below.
-  std::optional<Answer> last_;
+  Mutex mutex_;
+  std::optional<Answer> last_ GUARDED_BY(mutex_);
 };
 
 void Mssql::read(const sql::Limits& limits, Metrics& out) {
@@ -112,7 +112,7 @@ void Mssql::read(const sql::Limits& limits, Metrics& out) {
 Result<> Mssql::ask(const sql::Limits& limits, LabelViews labels, Metrics& out) {
   std::optional<Answer> answer;
   if (collector_.min_interval > 0s) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (last_ && real_clock().steady() - last_->at < collector_.min_interval) answer = last_;
   }
   if (!answer) {
@@ -123,7 +123,7 @@ Result<> Mssql::ask(const sql::Limits& limits, LabelViews labels, Metrics& out) 
       problems_.note("the query " + query.name, rows ? Result<>() : fail(rows.error().message()));
       answer->rows.push_back(rows ? *std::move(rows) : sql::Rows());
     }
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     last_ = answer;
   }
   for (size_t i = 0; i < collector_.queries.size(); ++i) {

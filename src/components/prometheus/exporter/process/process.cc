@@ -1,7 +1,7 @@
 // prometheus.exporter.process groups the processes of the machine, and exposes what each group
 // uses.
-#include <mutex>
 
+#include "base/mutex.h"
 #include "components/prometheus/exporter/process/groups.h"
 #include "components/shared/exporter/exporter.h"
 
@@ -42,7 +42,7 @@ class Process final : public BlockingMetricsSource {
       : BlockingMetricsSource(std::move(blocking)), groups_(std::move(groups)) {}
 
   Result<> read(Metrics& out) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     // A failure is counted by one of the metrics.
     (void)groups_.update();
     out.add(groups_.collect());
@@ -50,8 +50,8 @@ class Process final : public BlockingMetricsSource {
   }
 
  private:
-  std::mutex mutex_;  // Guards everything below: one scrape at a time looks at the processes.
-  Groups groups_;
+  Mutex mutex_;  // One scrape at a time looks at the processes.
+  Groups groups_ GUARDED_BY(mutex_);
 };
 
 Result<Exporter> make(Arguments arguments, const Options& options) {

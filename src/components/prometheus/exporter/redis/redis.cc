@@ -3,6 +3,7 @@
 
 #include "base/executor.h"
 #include "base/file.h"
+#include "base/mutex.h"
 #include "base/text.h"
 #include "components/prometheus/exporter/redis/info.h"
 #include "components/prometheus/exporter/redis/keys.h"
@@ -164,9 +165,9 @@ class Redis final : public MetricsSource {
   const std::shared_ptr<const KeyOptions> keys_;
   const AnyExecutor blocking_;
   Problems problems_;
-  std::mutex mutex_;  // Guards everything below.
-  uint64_t scrapes_ = 0;
-  double scrape_seconds_ = 0;
+  Mutex mutex_;
+  uint64_t scrapes_ GUARDED_BY(mutex_) = 0;
+  double scrape_seconds_ GUARDED_BY(mutex_) = 0;
 };
 
 Result<std::shared_ptr<const KeyOptions>> key_options(const Arguments& arguments) {
@@ -246,7 +247,7 @@ Task<Result<>> Redis::collect(Scrape scrape, Metrics* out) {
   uint64_t scrapes = 0;
   double total = 0;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     scrapes = ++scrapes_;
     total = scrape_seconds_ += took;
   }

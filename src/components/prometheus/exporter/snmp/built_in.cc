@@ -57,7 +57,7 @@ std::vector<std::string> built_in_module_names() {
 }
 
 std::shared_ptr<const Module> BuiltInModules::find(std::string_view name) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (const auto known = modules_.find(name); known != modules_.end()) return known->second;
   const std::string all = unpack_tables();
   for (const Table& table : find_tables(all)) {

@@ -3,11 +3,11 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/mutex.h"
 #include "components/prometheus/exporter/snmp/modules.h"
 
 namespace alloy::prometheus::exporter_snmp {
@@ -22,8 +22,8 @@ class BuiltInModules {
   std::shared_ptr<const Module> find(std::string_view name);
 
  private:
-  std::mutex mutex_;  // Guards modules_.
-  std::map<std::string, std::shared_ptr<const Module>, std::less<>> modules_;
+  Mutex mutex_;
+  std::map<std::string, std::shared_ptr<const Module>, std::less<>> modules_ GUARDED_BY(mutex_);
 };
 
 // A module of the user's, or a built-in one. The error names all that there are.

@@ -11,7 +11,7 @@ constexpr Duration full_pause = 5ms;
 }  // namespace
 
 bool EventQueue::is_full() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return !is_replaced_ && batches_.size() >= options_.batches_max;
 }
 
@@ -19,7 +19,7 @@ Task<> EventQueue::add(Events events, StopToken stop) {
   if (events.empty()) co_return;
   while (is_full() && !stop.stop_requested()) co_await sleep_for(full_pause, stop);
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     for (Event& event : events) {
       pending_count_ += static_cast<size_t>(event.count);
       pending_.push_back(std::move(event));
@@ -33,7 +33,7 @@ Task<> EventQueue::add(Events events, StopToken stop) {
 }
 
 void EventQueue::flush() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (pending_.empty()) return;
   pending_count_ = 0;
   batches_.push_back(std::exchange(pending_, {}));
@@ -44,7 +44,7 @@ void EventQueue::hand_over() {
   while (true) {
     Events batch;
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       if (batches_.empty()) return;
       batch = std::move(batches_.front());
       batches_.pop_front();

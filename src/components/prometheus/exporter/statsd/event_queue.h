@@ -3,8 +3,8 @@
 
 #include <atomic>
 #include <deque>
-#include <mutex>
 
+#include "base/mutex.h"
 #include "base/task.h"
 #include "components/prometheus/exporter/statsd/metric_store.h"
 
@@ -38,10 +38,10 @@ class EventQueue {
   SelfCounters& counters_;
   alloy::Event changed_;
   std::atomic<bool> is_replaced_ = false;
-  std::mutex mutex_;  // Guards everything below.
-  Events pending_;
-  size_t pending_count_ = 0;
-  std::deque<Events> batches_;
+  Mutex mutex_;
+  Events pending_ GUARDED_BY(mutex_);
+  size_t pending_count_ GUARDED_BY(mutex_) = 0;
+  std::deque<Events> batches_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::prometheus::exporter_statsd

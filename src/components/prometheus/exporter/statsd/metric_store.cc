@@ -145,7 +145,7 @@ MetricStore::Series* MetricStore::find_or_add(const std::string& name, const Eve
 }
 
 void MetricStore::handle(Event& event) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   MappedName mapped = map(event);
   const Mapping& mapping = mapped.mapping ? *mapped.mapping : mapper_.defaults();
   if (mapping.is_dropped) return counters_.count_action("drop", event.count);
@@ -196,7 +196,7 @@ void MetricStore::record(Series& series, EventType type, const Measurement& meas
 }
 
 void MetricStore::remove_stale() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (auto& [name, family] : families_) remove_stale(family);
   // Names can be as many as series.
   std::erase_if(families_, [](const auto& entry) { return entry.second.series.empty(); });
@@ -245,7 +245,7 @@ void MetricStore::collect_series(const std::string& name, const MetricLabels& la
 }
 
 void MetricStore::collect(MetricFamilies& out) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (auto& [name, family] : families_) {
     if (family.series.empty()) continue;
     MetricFamily& shown = out[name];

@@ -4,7 +4,6 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <variant>
@@ -12,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/metrics.h"
+#include "base/mutex.h"
 #include "components/prometheus/exporter/statsd/mapping_cache.h"
 #include "components/prometheus/exporter/statsd/self_metrics.h"
 #include "components/shared/page_room.h"
@@ -61,13 +61,14 @@ class MetricStore {
   };
 
   // Maps the name of the event.
-  MappedName map(const Event& event);
-  bool has_other_type(const std::string& name, MetricType type) const;
-  bool conflicts(const std::string& name, MetricType type) const;
+  MappedName map(const Event& event) REQUIRES(mutex_);
+  bool has_other_type(const std::string& name, MetricType type) const REQUIRES(mutex_);
+  bool conflicts(const std::string& name, MetricType type) const REQUIRES(mutex_);
   // Null if there is no such series and can't be; that is counted.
-  Series* find_or_add(const std::string& name, const Event& event, const Mapping& mapping);
+  Series* find_or_add(const std::string& name, const Event& event, const Mapping& mapping)
+      REQUIRES(mutex_);
   void record(Series& series, EventType type, const Measurement& measurement);
-  void remove_stale(Family& family);
+  void remove_stale(Family& family) REQUIRES(mutex_);
   void collect_series(const std::string& name, const MetricLabels& labels, Series& series,
                       std::vector<MetricSample>& out);
 
@@ -75,12 +76,12 @@ class MetricStore {
   Clock& clock_;
   const size_t series_max_;
 
-  std::mutex mutex_;  // Guards everything below.
-  PageRoom room_;
-  Mapper mapper_;
-  std::optional<MappingCache> cache_;
-  std::map<std::string, Family> families_;
-  size_t series_ = 0;  // Of all families.
+  Mutex mutex_;
+  PageRoom room_ GUARDED_BY(mutex_);
+  Mapper mapper_ GUARDED_BY(mutex_);
+  std::optional<MappingCache> cache_ GUARDED_BY(mutex_);
+  std::map<std::string, Family> families_ GUARDED_BY(mutex_);
+  size_t series_ GUARDED_BY(mutex_) = 0;  // Of all families.
 };
 
 }  // namespace alloy::prometheus::exporter_statsd

@@ -89,7 +89,7 @@ void Relay::add(std::string_view line) {
     return;
   }
   lines_.add();
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (packet_.size() + line.size() + 1 > packet_size_max_) send_packet();
   const bool is_first = packet_.empty();
   packet_ += line;
@@ -100,10 +100,10 @@ void Relay::add(std::string_view line) {
 Task<> Relay::run(StopToken stop) {
   while (co_await changed_.wait(stop) != Wake::stopped) {
     co_await sleep_for(interval, stop);
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     send_packet();
   }
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   send_packet();
 }
 

@@ -2,12 +2,12 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 
 #include "base/log.h"
 #include "base/metrics.h"
+#include "base/mutex.h"
 #include "base/task.h"
 
 namespace alloy::prometheus::exporter_statsd {
@@ -29,7 +29,7 @@ class Relay {
 
  private:
   Relay(std::string address, size_t packet_size_max, MetricRegistry& metrics, Logger logger);
-  void send_packet();
+  void send_packet() REQUIRES(mutex_);
 
   const std::string address_;
   const size_t packet_size_max_;
@@ -39,9 +39,9 @@ class Relay {
   Counter& lines_;
   Counter& failures_;
   alloy::Event changed_;
-  std::mutex mutex_;  // Guards everything below.
   int socket_ = -1;
-  std::string packet_;
+  Mutex mutex_;
+  std::string packet_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::prometheus::exporter_statsd

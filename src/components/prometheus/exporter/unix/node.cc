@@ -30,13 +30,14 @@ Result<std::shared_ptr<Node>> Node::create(Arguments arguments, const Logger& lo
       return std::unexpected(
           std::move(collector).error().with_context(fmt::format("collector {}", type->name)));
     }
+    const MutexLock lock(node->mutex_);
     node->entries_.push_back({type->name, *std::move(collector), {}});
   }
   return node;
 }
 
 std::string Node::collect(Metrics metrics) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (Entry& entry : entries_) run(entry, metrics);
   std::string text = metrics.write();
   conflicts_ += static_cast<double>(metrics.conflict_count());

@@ -4,13 +4,13 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/mutex.h"
 #include "components/prometheus/exporter/unix/collector.h"
 
 namespace alloy::prometheus::exporter_unix {
@@ -32,17 +32,17 @@ class Node {
 
   Node(Logger logger, Clock& clock) : logger_(std::move(logger)), clock_(clock) {}
   void run(Entry& entry, Metrics& out);
-  void add_own_metrics(Metrics& out) const;
-  void tell_conflicts(const Metrics& metrics);
+  void add_own_metrics(Metrics& out) const REQUIRES(mutex_);
+  void tell_conflicts(const Metrics& metrics) REQUIRES(mutex_);
 
   Logger logger_;
   Clock& clock_;
   bool counts_scrapes_ = false;
-  std::mutex mutex_;  // Guards everything below.
-  std::vector<Entry> entries_;
-  double conflicts_ = 0;
-  double scrapes_ = 0;
-  std::string last_conflict_;
+  Mutex mutex_;
+  std::vector<Entry> entries_ GUARDED_BY(mutex_);
+  double conflicts_ GUARDED_BY(mutex_) = 0;
+  double scrapes_ GUARDED_BY(mutex_) = 0;
+  std::string last_conflict_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::prometheus::exporter_unix

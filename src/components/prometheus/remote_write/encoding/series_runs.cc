@@ -109,16 +109,16 @@ SeriesRun& SourceRuns::learn(std::span<const Sample> samples) {
   return run;
 }
 
-std::shared_ptr<SourceRuns> SeriesRuns::find(const void* source) {
-  const std::lock_guard lock(mutex_);
+std::shared_ptr<GuardedRuns> SeriesRuns::find(const void* source) {
+  const MutexLock lock(mutex_);
   Source& found = sources_[source];
-  if (!found.runs) found.runs = std::make_shared<SourceRuns>(size_);
+  if (!found.runs) found.runs = std::make_shared<GuardedRuns>(size_);
   found.is_in_use = true;
   return found.runs;
 }
 
 void SeriesRuns::sweep() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   std::erase_if(sources_, [](const auto& entry) { return !entry.second.is_in_use; });
   for (auto& [name, source] : sources_) source.is_in_use = false;
 }

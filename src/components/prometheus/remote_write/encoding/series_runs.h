@@ -4,13 +4,13 @@
 
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <span>
 #include <string>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
+#include "base/mutex.h"
 #include "signals/metrics/metric_batch.h"
 
 namespace alloy::prometheus::remote_write {
@@ -92,12 +92,11 @@ struct SeriesRun {
   std::vector<Family> families;  // Of all series, or empty.
 };
 
-// The runs of a source. Not thread-safe; users hold the mutex for the length of a batch.
+// The runs of a source. Not thread-safe.
 class SourceRuns {
  public:
   explicit SourceRuns(size_t size) : size_(size) {}
 
-  std::mutex& mutex() { return mutex_; }
   // The following calls of next() are about another batch.
   void begin();
   // The run that the next samples of the source begin with: the known one if they are its series,
@@ -111,9 +110,16 @@ class SourceRuns {
   SeriesRun& learn(std::span<const Sample> samples);
 
   const size_t size_;
-  std::mutex mutex_;
   std::vector<SeriesRun> runs_;
   size_t next_ = 0;
+};
+
+// Users hold the mutex for the length of a batch.
+struct GuardedRuns {
+  explicit GuardedRuns(size_t size) : runs(size) {}
+
+  Mutex mutex;
+  SourceRuns runs GUARDED_BY(mutex);
 };
 
 // From any thread.
@@ -123,19 +129,19 @@ class SeriesRuns {
   explicit SeriesRuns(size_t size) : size_(size) {}
 
   // The runs of this source (see MetricBatch).
-  std::shared_ptr<SourceRuns> find(const void* source);
+  std::shared_ptr<GuardedRuns> find(const void* source);
   // Forgets the sources that have sent nothing since the last sweep.
   void sweep();
 
  private:
   struct Source {
-    std::shared_ptr<SourceRuns> runs;
+    std::shared_ptr<GuardedRuns> runs;
     bool is_in_use = true;
   };
 
   const size_t size_;
-  std::mutex mutex_;  // Guards the following.
-  std::unordered_map<const void*, Source> sources_;
+  Mutex mutex_;
+  std::unordered_map<const void*, Source> sources_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::prometheus::remote_write

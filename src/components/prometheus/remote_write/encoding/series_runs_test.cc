@@ -47,9 +47,10 @@ struct Fixture {
   size_t add(std::span<const Sample> samples) {
     size_t in_runs = 0;
     const auto source = runs.find(this);
-    source->begin();
+    const MutexLock lock(source->mutex);
+    source->runs.begin();
     while (!samples.empty()) {
-      SeriesRun& run = source->next(samples);
+      SeriesRun& run = source->runs.next(samples);
       const auto now = samples.first(run.size());
       encoded.clear();
       const bool is_added = encode_run(Protocol::v1, store.pool(), run, now, encoded) &&
@@ -217,8 +218,9 @@ TEST_CASE("the series of a run with a huge one are written one by one") {
   f.check_request();
   // That it can't be packed is remembered.
   const auto source = f.runs.find(&f);
-  source->begin();
-  SeriesRun& run = source->next(f.scrape(first_time_ms, one));
+  const MutexLock lock(source->mutex);
+  source->runs.begin();
+  SeriesRun& run = source->runs.next(f.scrape(first_time_ms, one));
   CHECK(run.is_unfit);
   CHECK(!run.is_new);
 }

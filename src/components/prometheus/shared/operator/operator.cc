@@ -3,6 +3,7 @@
 #include <atomic>
 #include <set>
 
+#include "base/mutex.h"
 #include "base/text.h"
 #include "components/shared/measure_load.h"
 #include "services/http/component_json.h"
@@ -66,9 +67,9 @@ struct Operator::Session {
 
 // The state that other threads can read.
 struct Operator::Shown {
-  std::mutex mutex;  // Guards everything below.
-  std::vector<MonitorInfo> monitors;
-  std::map<std::string, std::string> yaml;  // The key is "namespace/name".
+  Mutex mutex;
+  std::vector<MonitorInfo> monitors GUARDED_BY(mutex);
+  std::map<std::string, std::string> yaml GUARDED_BY(mutex);  // The key is "namespace/name".
 };
 
 Operator::Operator(const MonitorKind& kind, const Options& options)
@@ -309,7 +310,7 @@ void Operator::show(const Session& session) {
     monitors.push_back(known.info);
     if (!known.jobs.empty()) yaml.emplace(key, to_yaml(known.jobs, server));
   }
-  const std::lock_guard lock(shown_->mutex);
+  const MutexLock lock(shown_->mutex);
   shown_->monitors = std::move(monitors);
   shown_->yaml = std::move(yaml);
 }
@@ -322,7 +323,7 @@ net::Handler Operator::make_handler() const {
       net::ServerResponse response{.status = 404};
       while (path.ends_with('/')) path.pop_back();
       if (path.starts_with(prefix)) {
-        const std::lock_guard lock(shown->mutex);
+        const MutexLock lock(shown->mutex);
         if (const auto found = shown->yaml.find(path.substr(prefix.size()));
             found != shown->yaml.end()) {
           response.status = 200;
@@ -340,7 +341,7 @@ net::Handler Operator::make_handler() const {
 
 OperatorInfo Operator::info() const {
   OperatorInfo info{.monitors = {}, .targets = pools_.infos()};
-  const std::lock_guard lock(shown_->mutex);
+  const MutexLock lock(shown_->mutex);
   info.monitors = shown_->monitors;
   return info;
 }

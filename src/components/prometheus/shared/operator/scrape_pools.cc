@@ -105,7 +105,7 @@ Result<> ScrapePools::configure(Pool& pool, const ScrapeJob& job,
 void ScrapePools::update(const std::vector<ScrapeJob>& jobs, const ScrapeArguments& arguments) {
   std::set<std::string_view> names;
   for (const ScrapeJob& job : jobs) names.insert(job.name);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (auto& [name, pool] : pools_) {
     if (names.contains(name)) continue;
     // Its series get their markers when they are due.
@@ -138,9 +138,11 @@ Task<> ScrapePools::run(Pool* pool) {
 
 void ScrapePools::set_targets(const std::string& job, const std::vector<Target>& targets,
                               const ClusterView* view) {
+  MutexLock lock(mutex_);
   const auto found = pools_.find(job);
   if (found == pools_.end()) return;
   Pool& pool = *found->second;
+  lock.unlock();  // Only this strand removes pools.
   std::vector<Target> own;
   std::vector<ClusterTerm> terms;
   std::set<uint64_t> others;
@@ -168,14 +170,17 @@ void ScrapePools::set_targets(const std::string& job, const std::vector<Target>&
 
 void ScrapePools::add_costs(const ClusterView& view,
                             std::vector<cluster::TargetCost>& costs) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [name, pool] : pools_)
     pool->targets->add_costs(view, operator_cluster_key, costs);
 }
 
 void ScrapePools::count_targets() {
   size_t count = 0;
-  for (const auto& [name, pool] : pools_) count += pool->count;
+  {
+    const MutexLock lock(mutex_);
+    for (const auto& [name, pool] : pools_) count += pool->count;
+  }
   metrics_.set_targets(count, 0);
 }
 
@@ -186,17 +191,20 @@ void ScrapePools::drop_ended() {
 }
 
 Task<> ScrapePools::close() {
-  for (auto& [name, pool] : pools_) pool->stop.request_stop();
+  {
+    const MutexLock lock(mutex_);
+    for (auto& [name, pool] : pools_) pool->stop.request_stop();
+  }
   for (auto& pool : ending_) pool->stop.request_stop();
   co_await tasks_.join();
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   pools_.clear();
   ending_.clear();
 }
 
 std::vector<scrape::TargetInfo> ScrapePools::infos() const {
   std::vector<scrape::TargetInfo> infos;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [name, pool] : pools_)
     for (const scrape::TargetStatus& status : pool->targets->statuses())
       infos.push_back(scrape::make_target_info(status, name));

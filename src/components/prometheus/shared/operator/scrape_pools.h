@@ -3,10 +3,10 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
+#include "base/mutex.h"
 #include "component/component.h"
 #include "components/prometheus/scrape/target_info.h"
 #include "components/prometheus/scrape/target_set.h"
@@ -58,8 +58,8 @@ class ScrapePools {
   std::vector<CachedClient> clients_;
   std::vector<std::unique_ptr<Pool>> ending_;
 
-  mutable std::mutex mutex_;  // Guards the pools' list, which infos() reads.
-  std::map<std::string, std::unique_ptr<Pool>> pools_;
+  mutable Mutex mutex_;
+  std::map<std::string, std::unique_ptr<Pool>> pools_ GUARDED_BY(mutex_);
 };
 
 // The key that a cluster shares a target by: of its own labels, which is its address alone.

@@ -3,13 +3,13 @@
 
 #include <algorithm>
 #include <functional>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include <doctest/doctest.h>
 
+#include "base/mutex.h"
 #include "component/testing/component_harness.h"
 #include "components/shared/testing/fake_api_server.h"
 #include "signals/metrics_receiver.h"
@@ -21,25 +21,25 @@ class SampleCollector final : public MetricsReceiver {
  public:
   explicit SampleCollector(const SeriesStore& store) : store_(store) {}
   Result<> receive(const MetricBatch& batch) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     for (const Sample& sample : batch.samples)
       samples_.push_back(fmt::format("{} {}", store_.describe(*sample.series), sample.value));
     return {};
   }
   bool has(std::string_view sample) const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return std::ranges::find(samples_, sample) != samples_.end();
   }
   size_t count(std::string_view part) const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return static_cast<size_t>(std::ranges::count_if(
         samples_, [&](const std::string& sample) { return sample.contains(part); }));
   }
 
  private:
   const SeriesStore& store_;
-  mutable std::mutex mutex_;  // Guards the next one.
-  std::vector<std::string> samples_;
+  mutable Mutex mutex_;
+  std::vector<std::string> samples_ GUARDED_BY(mutex_);
 };
 
 struct OperatorFixture {

@@ -2,12 +2,12 @@
 #pragma once
 
 #include <map>
-#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/formats/float_text.h"
+#include "base/mutex.h"
 #include "base/text.h"
 #include "component/testing/component_harness.h"
 #include "signals/metrics_receiver.h"
@@ -59,7 +59,7 @@ class Recorder final : public MetricsReceiver {
   explicit Recorder(const SeriesStore& store) : store_(store) {}
 
   Result<> receive(const MetricBatch& batch) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     for (const auto& [series, time_ms, value] : batch.samples)
       texts_[name_of(store_, *series)] = is_stale_marker(value) ? "stale" : format_float(value);
     for (const HistogramSample& sample : batch.histograms) histograms_.push_back(*sample.histogram);
@@ -67,19 +67,19 @@ class Recorder final : public MetricsReceiver {
   }
   // These return what has arrived since the last call.
   Texts take() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return std::exchange(texts_, {});
   }
   std::vector<NativeHistogram> take_histograms() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return std::exchange(histograms_, {});
   }
 
  private:
   const SeriesStore& store_;
-  std::mutex mutex_;  // Guards everything below.
-  Texts texts_;
-  std::vector<NativeHistogram> histograms_;
+  Mutex mutex_;
+  Texts texts_ GUARDED_BY(mutex_);
+  std::vector<NativeHistogram> histograms_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::prometheus::sample_text

@@ -2,11 +2,11 @@
 #pragma once
 
 #include <functional>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "base/executor.h"
+#include "base/mutex.h"
 #include "net/http/server/http_server.h"
 #include "signals/profiles_receiver.h"
 
@@ -21,7 +21,7 @@ class TestCollector final : public ProfilesReceiver {
   };
 
   Result<> receive(const ProfileBatch& batch) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (!refusal_.empty()) return fail(refusal_, ErrorKind::full);
     Taken& taken = taken_.emplace_back(
         Taken{.labels = describe(batch.labels), .is_ingest = batch.ingest != nullptr});
@@ -29,18 +29,18 @@ class TestCollector final : public ProfilesReceiver {
     return {};
   }
   std::vector<Taken> taken() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return taken_;
   }
   void refuse(std::string why) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     refusal_ = std::move(why);
   }
 
  private:
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::vector<Taken> taken_;
-  std::string refusal_;
+  mutable Mutex mutex_;
+  std::vector<Taken> taken_ GUARDED_BY(mutex_);
+  std::string refusal_ GUARDED_BY(mutex_);
 };
 
 class TestBackend {
@@ -66,23 +66,23 @@ class TestBackend {
   std::string url() const { return "http://" + server_->address(); }
   // Sets the response to all requests from now on.
   void set_answer(net::ServerResponse answer) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     answer_ = std::move(answer);
   }
   // Answers requests that contain this text with an error of the server, whatever the others get.
   void fail_on(std::string text) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     failing_text_ = std::move(text);
   }
   std::vector<Request> requests() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return requests_;
   }
 
  private:
   static Task<net::ServerResponse> answer(TestBackend* self, net::ServerRequest request) {
     auto body = co_await request.body->read_all(16 << 20);
-    const std::lock_guard lock(self->mutex_);
+    const MutexLock lock(self->mutex_);
     self->requests_.push_back({request.target, request.headers, body.value_or("")});
     net::ServerResponse response;
     if (!self->failing_text_.empty() && body.value_or("").contains(self->failing_text_)) {
@@ -99,10 +99,11 @@ class TestBackend {
   TaskGroup tasks_;
   StopSource stop_;
   std::unique_ptr<net::HttpServer> server_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  net::ServerResponse answer_{.headers = {{"Content-Type", "application/proto"}}};
-  std::string failing_text_;
-  std::vector<Request> requests_;
+  mutable Mutex mutex_;
+  net::ServerResponse answer_ GUARDED_BY(mutex_){
+      .headers = {{"Content-Type", "application/proto"}}};
+  std::string failing_text_ GUARDED_BY(mutex_);
+  std::vector<Request> requests_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::pyroscope

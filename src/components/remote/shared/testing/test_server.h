@@ -3,6 +3,7 @@
 
 #include <doctest/doctest.h>
 
+#include "base/mutex.h"
 #include "component/testing/component_harness.h"
 #include "net/http/server/http_server.h"
 #include "values/secret.h"
@@ -25,28 +26,28 @@ class AnsweringServer {
     executor_.run(tasks_.join());
   }
   void set(int status, std::string body) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     status_ = status;
     body_ = std::move(body);
   }
   std::vector<std::string> targets() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return targets_;
   }
   std::string url() const { return "http://" + server_->address(); }
 
  private:
   static Task<net::ServerResponse> answer(AnsweringServer* self, net::ServerRequest request) {
-    const std::lock_guard lock(self->mutex_);
+    const MutexLock lock(self->mutex_);
     self->targets_.push_back(request.target);
     co_return net::ServerResponse{.status = self->status_, .body = self->body_};
   }
 
   Executor executor_{1};
-  mutable std::mutex mutex_;  // Guards the next three.
-  int status_ = 200;
-  std::string body_;
-  std::vector<std::string> targets_;
+  mutable Mutex mutex_;
+  int status_ GUARDED_BY(mutex_) = 200;
+  std::string body_ GUARDED_BY(mutex_);
+  std::vector<std::string> targets_ GUARDED_BY(mutex_);
   StopSource stop_;
   TaskGroup tasks_{executor_.any()};
   std::unique_ptr<net::HttpServer> server_;

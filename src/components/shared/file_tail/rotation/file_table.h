@@ -10,7 +10,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <string>
 #include <vector>
@@ -94,7 +93,7 @@ class FileTable {
   uint64_t take_lost_bytes() { return lost_bytes_.exchange(0); }
 
   // See ReadEnvironment::turn_for().
-  std::timed_mutex* huge_batch_turn() { return &huge_batch_turn_; }
+  SerialMutex* huge_batch_turn() { return &huge_batch_turn_; }
 
  private:
   std::vector<std::shared_ptr<const Section>> sections() const;
@@ -108,7 +107,7 @@ class FileTable {
 
   const std::string storage_;
   const outgoing::StoredData* const stored_;
-  std::timed_mutex huge_batch_turn_;
+  SerialMutex huge_batch_turn_;
   std::atomic<uint64_t> lost_bytes_ = 0;
   Mutex handover_mutex_;  // It is taken first.
   std::set<std::string> searched_ GUARDED_BY(handover_mutex_);

@@ -49,7 +49,7 @@ uint64_t ReadMarks::key_of(std::string_view path) { return hash(path); }
 
 std::vector<uint64_t> ReadMarks::keys() {
   std::vector<uint64_t> keys;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [path, record] : by_path_) keys.insert(keys.end(), {path, record->inode});
   for (const auto& [place, record] : by_place_) keys.push_back(place);
   return keys;
@@ -66,10 +66,10 @@ ReadMarks::~ReadMarks() {
 }
 
 Result<> ReadMarks::load(std::optional<uint64_t> positions_text, uint64_t boot) {
+  const MutexLock lock(mutex_);
   TRY(const FileInfo info, inspect(file_.get()));
   constexpr auto block_bytes = static_cast<int64_t>(block_size);
   const auto count = static_cast<size_t>(std::max<int64_t>(info.size / block_bytes, 1));
-  const std::lock_guard lock(mutex_);
   while (blocks_.size() < count) TRY(add_block());
   ReadMark::Record& first = header();
   if (first.sequence != magic) {
@@ -114,6 +114,7 @@ Result<> ReadMarks::load(std::optional<uint64_t> positions_text, uint64_t boot) 
 
 void ReadMarks::load_delivered(bool is_valid) {
   std::erase_if(free_, [&](ReadMark::Record* range) {
+    mutex_.assume_held();
     if (range->path != range_magic) return false;
     const auto [begin, end] = by_path_.equal_range(range->device);
     const auto mark = std::find_if(
@@ -129,7 +130,7 @@ void ReadMarks::load_delivered(bool is_valid) {
 void ReadMarks::set_place(std::string_view path, uint64_t place) {
   const uint64_t key = hash(path);
   if (place == 0 || place == this->place(key)) return;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   free_place(key);
   if (free_.empty() && !add_free_block()) return;
   ReadMark::Record* record = places_[key] = free_.back();
@@ -149,21 +150,21 @@ void ReadMarks::free_place(uint64_t path_key) {
 }
 
 uint64_t ReadMarks::place(uint64_t path_key) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = places_.find(path_key);
   return found == places_.end() ? 0 : found->second->inode;
 }
 
 std::vector<uint64_t> ReadMarks::path_keys_at(uint64_t place) {
   std::vector<uint64_t> keys;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto [begin, end] = by_place_.equal_range(place);
   for (auto at = begin; at != end; ++at) keys.push_back(at->second->device);
   return keys;
 }
 
 void ReadMarks::add_delivered(ReadMark mark, Range range) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   auto& ranges = delivered_[mark.record_];
   if (const auto next = ranges.extract(range.end)) {
     range.end = static_cast<int64_t>(next.mapped()->print_end);
@@ -186,7 +187,7 @@ void ReadMarks::add_delivered(ReadMark mark, Range range) {
 }
 
 bool ReadMarks::trim_delivered(ReadMark mark) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return free_delivered(mark, mark.offset());
 }
 
@@ -205,7 +206,7 @@ bool ReadMarks::free_delivered(ReadMark mark, int64_t until) {
 
 std::vector<Range> ReadMarks::delivered(ReadMark mark) {
   std::vector<Range> ranges;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (const auto found = delivered_.find(mark.record_); found != delivered_.end())
     for (const auto& [begin, record] : found->second)
       ranges.push_back({begin, static_cast<int64_t>(record->print_end)});
@@ -222,7 +223,7 @@ int64_t ReadMarks::undelivered_bytes(ReadMark mark) {
 Result<> ReadMarks::copy(ReadMarks& other, const std::vector<ReadMark>& marks,
                          const PositionKey& key) {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     while (free_.size() < marks.size()) TRY(add_free_block());
   }
   const std::vector<ReadMark> replaced = find(key);
@@ -253,10 +254,13 @@ void ReadMarks::succeed(ReadMarks& other) {
 
 // Both have just been opened, so no other thread uses them.
 Result<> ReadMarks::absorb(ReadMarks& other) {
+  MutexLock lock(other.mutex_);
+  const Index records = other.by_path_;
+  lock.unlock();
   std::map<uint64_t, const ReadMark::Record*> in_order;
-  for (const auto& [path, record] : other.by_path_) {
+  for (const auto& [path, record] : records) {
     in_order[record->sequence] = record;
-    while (by_path_.contains(path)) free(ReadMark(by_path_.find(path)->second));
+    for (const ReadMark mark : find_key(path)) free(mark);
   }
   for (const auto& [sequence, record] : in_order) TRY(add_record(*record));
   return {};
@@ -273,6 +277,7 @@ Result<> ReadMarks::add_block() {
       ::mmap(nullptr, block_size, PROT_READ | PROT_WRITE, MAP_SHARED, file_.get(), begin);
   if (mapped == MAP_FAILED) return std::unexpected(Error::from_errno("mmap read marks"));
   blocks_.push_back(static_cast<Block>(mapped));
+  if (header_ == nullptr) header_ = blocks_.front();
   return {};
 }
 
@@ -295,13 +300,13 @@ Result<> ReadMarks::add_free_block() {
 
 Result<> ReadMarks::make_room() {
   constexpr size_t few = 32;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (free_.size() < few) TRY(add_free_block());
   return {};
 }
 
 Result<> ReadMarks::keep_file() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   TRY(const FileInfo ours, inspect(file_.get()));
   const auto there = inspect(path_);
   if (there && there->inode == ours.inode) return {};
@@ -331,7 +336,7 @@ Result<> ReadMarks::keep_file() {
 }
 
 void ReadMarks::set_newest(ReadMark mark) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   ReadMark::store(mark.record_->sequence, next_sequence_++);
   if (const auto found = delivered_.find(mark.record_); found != delivered_.end())
     for (const auto& [begin, range] : found->second)
@@ -353,7 +358,7 @@ Result<ReadMark> ReadMarks::add(const PositionKey& key, Inode inode, Head head, 
 }
 
 Result<ReadMark> ReadMarks::add_record(ReadMark::Record fresh) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (free_.empty()) TRY(add_free_block());
   ReadMark::Record* record = free_.back();
   free_.pop_back();
@@ -369,7 +374,7 @@ Result<ReadMark> ReadMarks::add_record(ReadMark::Record fresh) {
 }
 
 void ReadMarks::free(ReadMark mark) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   free_delivered(mark, std::numeric_limits<int64_t>::max());
   erase(by_path_, mark.record_->path, mark.record_);
   erase(by_inode_, mark.record_->inode, mark.record_);
@@ -379,7 +384,7 @@ void ReadMarks::free(ReadMark mark) {
 }
 
 void ReadMarks::move(ReadMark mark, const PositionKey& key) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   erase(by_path_, mark.record_->path, mark.record_);
   ReadMark::store(mark.record_->labels, hash(key.labels));
   ReadMark::store(mark.record_->path, hash(key.path));
@@ -390,7 +395,7 @@ void ReadMarks::move(ReadMark mark, const PositionKey& key) {
 
 void ReadMarks::set_inode(ReadMark mark, const FileInfo& info) {
   const Inode inode = info.inode;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   erase(by_inode_, mark.record_->inode, mark.record_);
   mark.set_born_ns(0);
   ReadMark::store(mark.record_->device, inode.device);
@@ -409,7 +414,7 @@ std::vector<ReadMark> ReadMarks::find(const PositionKey& key) {
 
 std::vector<ReadMark> ReadMarks::find_key(uint64_t path_key) {
   std::vector<ReadMark> found;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto [begin, end] = by_path_.equal_range(path_key);
   for (auto at = begin; at != end; ++at) found.push_back(ReadMark(at->second));
   std::ranges::sort(found, {}, &ReadMark::sequence);
@@ -419,7 +424,7 @@ std::vector<ReadMark> ReadMarks::find_key(uint64_t path_key) {
 std::vector<ReadMark> ReadMarks::find_inode(Inode inode, std::optional<std::string_view> labels) {
   std::vector<ReadMark> found;
   const uint64_t wanted = hash(labels.value_or(""));
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto [begin, end] = by_inode_.equal_range(inode.number);
   for (auto at = begin; at != end; ++at)
     if (!labels || at->second->labels == wanted) found.push_back(ReadMark(at->second));
@@ -429,7 +434,7 @@ std::vector<ReadMark> ReadMarks::find_inode(Inode inode, std::optional<std::stri
 
 std::vector<ReadMark> ReadMarks::find_beginning(std::string_view beginning) {
   std::vector<ReadMark> found;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [path, record] : by_path_) {
     const Head head = ReadMark(record).head();
     if (!head.empty() && Head::of(beginning.substr(0, static_cast<size_t>(head.size()))) == head)

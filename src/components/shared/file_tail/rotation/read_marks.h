@@ -8,12 +8,12 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <unordered_map>
 #include <vector>
 
+#include "base/mutex.h"
 #include "components/shared/file_tail/rotation/file_identity.h"
 #include "components/shared/positions.h"
 
@@ -257,32 +257,35 @@ class ReadMarks {
 
   ReadMarks(std::string path, Descriptor file) : path_(std::move(path)), file_(std::move(file)) {}
   Result<> load(std::optional<uint64_t> positions_text, uint64_t boot);
-  ReadMark::Record& header() { return blocks_.front()[0]; }
-  Result<> add_block();
-  Result<> add_free_block();
+  ReadMark::Record& header() { return *header_; }
+  Result<> add_block() REQUIRES(mutex_);
+  Result<> add_free_block() REQUIRES(mutex_);
   Result<ReadMark> add_record(ReadMark::Record fresh);
-  void load_delivered(bool is_valid);
-  bool free_delivered(ReadMark mark, int64_t until);
-  void free_place(uint64_t path_key);
-  void enter(ReadMark::Record* record);
+  void load_delivered(bool is_valid) REQUIRES(mutex_);
+  bool free_delivered(ReadMark mark, int64_t until) REQUIRES(mutex_);
+  void free_place(uint64_t path_key) REQUIRES(mutex_);
+  void enter(ReadMark::Record* record) REQUIRES(mutex_);
   static void erase(Index& index, uint64_t key, const ReadMark::Record* record);
 
   const std::string path_;
-  Descriptor file_;
+  Descriptor file_ GUARDED_BY(mutex_);
   bool is_unchanged_ = false;  // positions.yml, since it was written here.
   int64_t opened_ns_ = 0;
+  ReadMark::Record* header_ = nullptr;  // The first record, which stays where it is mapped.
   std::atomic<int64_t> first_run_ns_ = 0;
   std::atomic<int64_t> last_run_ns_ = 0;  // The run before this one ended at about this time.
-  std::mutex mutex_;                      // Guards everything below.
-  std::vector<Block> blocks_;
-  std::vector<ReadMark::Record*> free_;
-  uint64_t next_sequence_ = 1;
-  Index by_path_;
-  Index by_inode_;
-  std::unordered_map<uint64_t, ReadMark::Record*> places_;  // The key is that of the path.
-  Index by_place_;
+  Mutex mutex_;
+  std::vector<Block> blocks_ GUARDED_BY(mutex_);
+  std::vector<ReadMark::Record*> free_ GUARDED_BY(mutex_);
+  uint64_t next_sequence_ GUARDED_BY(mutex_) = 1;
+  Index by_path_ GUARDED_BY(mutex_);
+  Index by_inode_ GUARDED_BY(mutex_);
+  // The key is that of the path.
+  std::unordered_map<uint64_t, ReadMark::Record*> places_ GUARDED_BY(mutex_);
+  Index by_place_ GUARDED_BY(mutex_);
   // The records of the delivered ranges of each mark, by their beginnings.
-  std::unordered_map<ReadMark::Record*, std::map<int64_t, ReadMark::Record*>> delivered_;
+  std::unordered_map<ReadMark::Record*, std::map<int64_t, ReadMark::Record*>> delivered_
+      GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::file_tail

@@ -21,7 +21,7 @@ std::string_view last_part_of(std::string_view path) { return path.substr(path.r
 }  // namespace
 
 void StoredData::Claim::end() {
-  const MutexLock lock(mutex_);
+  const SerialLock lock(mutex_);
   has_ended_ = true;
 }
 
@@ -41,7 +41,7 @@ void StoredData::sync() {
   // The second round finds what has moved from a processor's queue to a writer's during the first.
   for (int round = 0; round < 2; ++round) {
     for (const std::shared_ptr<Claim>& claim : live_claims()) {
-      const MutexLock lock(claim->mutex_);
+      const SerialLock lock(claim->mutex_);
       if (!claim->has_ended_) claim->sync_();
     }
   }
@@ -107,12 +107,12 @@ void StoredData::note_new_folder() {
 }
 
 void StoredData::begin_load() {
-  const MutexLock lock(loads_mutex_);
+  const SerialLock lock(loads_mutex_);
   ++loads_;
 }
 
 void StoredData::end_load() {
-  const MutexLock ending(loads_mutex_);
+  const SerialLock ending(loads_mutex_);
   if (loads_ > 1) return void(--loads_);
   settle(Settling::name_outputs);
   settle(Settling::give_up_backlogs);
@@ -124,7 +124,7 @@ void StoredData::end_load() {
 
 void StoredData::settle(Settling step) const {
   for (const std::shared_ptr<Claim>& claim : live_claims()) {
-    const MutexLock lock(claim->mutex_);
+    const SerialLock lock(claim->mutex_);
     if (!claim->has_ended_ && claim->settle_) claim->settle_(step);
   }
 }

@@ -56,7 +56,7 @@ class StoredData final : public LoadObserver {
     friend class StoredData;
     std::atomic<bool> has_ended_ = false;
     std::atomic<bool> is_settled_ = false;
-    Mutex mutex_;  // Is held during a call of a function.
+    SerialMutex mutex_;  // Is held during a call of a function.
     const std::function<void()> sync_;
     const std::function<void(Settling)> settle_;
     // The mutex of StoredData guards the following.
@@ -126,7 +126,7 @@ class StoredData final : public LoadObserver {
   std::atomic<int> sync_demands_ = 0;
   std::atomic<uint64_t> destinations_version_ = 0;
   std::atomic<uint64_t> orphans_ = 0;
-  Mutex loads_mutex_;  // Is held while a load begins or ends.
+  SerialMutex loads_mutex_;  // Is held while a load begins or ends.
   std::atomic<int> loads_ = 0;
   mutable Mutex mutex_;
   // The folders of each family. It is empty when they have to be listed again.

@@ -1,10 +1,11 @@
 #include "net/http/client/transport/curl_library.h"
 
 #include <csignal>
-#include <mutex>
 
 #include <curl/curl.h>
 #include <fmt/format.h>
+
+#include "base/mutex.h"
 
 namespace alloy::net {
 namespace {
@@ -30,13 +31,16 @@ Result<> initialise() {
 }  // namespace
 
 Result<> load_curl() {
-  static std::mutex mutex;
-  static bool is_ready = false;  // Guarded by the mutex.
-  std::lock_guard lock(mutex);
-  if (!is_ready) {
+  struct Loading {
+    Mutex mutex;
+    bool is_ready GUARDED_BY(mutex) = false;
+  };
+  static Loading loading;
+  const MutexLock lock(loading.mutex);
+  if (!loading.is_ready) {
     TRY(initialise());
   }
-  is_ready = true;
+  loading.is_ready = true;
   return {};
 }
 

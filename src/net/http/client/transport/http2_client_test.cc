@@ -2,6 +2,7 @@
 #include <atomic>
 #include <thread>
 
+#include "base/mutex.h"
 #include "net/testing/http_test_support.h"
 #include "net/testing/test_relay.h"
 
@@ -46,7 +47,7 @@ struct Watchers {
       return Result<>();
     };
     const auto response = co_await client->fetch(std::move(request), StopToken{});
-    const std::lock_guard lock(mutex);
+    const MutexLock lock(mutex);
     outcomes.push_back(response ? response->body : response.error().message());
   }
   bool await_heads(int count) const {
@@ -61,7 +62,7 @@ struct Watchers {
   Executor& executor;
   TaskGroup group;
   std::atomic<int> heads = 0;
-  std::mutex mutex;  // Guards the outcomes.
+  Mutex mutex;  // Guards the outcomes.
   std::vector<std::string> outcomes;
 };
 

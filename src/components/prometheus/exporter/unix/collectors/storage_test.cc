@@ -1,8 +1,7 @@
 // Disks and file systems.
-#include <condition_variable>
-#include <mutex>
 #include <thread>
 
+#include "base/mutex.h"
 #include "base/system/thread_shortage.h"
 #include "components/prometheus/exporter/unix/testing/fake_machine.h"
 
@@ -69,8 +68,8 @@ TEST_CASE("filesystem takes the prefix of the root off the mount points") {
 
 // A file system that answers only when it is told to.
 struct Server {
-  std::mutex mutex;
-  std::condition_variable changed;
+  Mutex mutex;
+  ConditionVariable changed;
   bool answers = false;
   int asked = 0;
 };
@@ -80,10 +79,10 @@ Server& server() {
 }
 Usage ask_test(const std::string& path) {
   if (path == "/stuck") {
-    std::unique_lock lock(server().mutex);
+    const MutexLock lock(server().mutex);
     ++server().asked;
     server().changed.notify_all();
-    server().changed.wait(lock, [] { return server().answers; });
+    while (!server().answers) server().changed.wait(server().mutex);
   }
   return {.is_known = true, .size_bytes = static_cast<double>(path.size())};
 }
@@ -99,7 +98,7 @@ TEST_CASE("a file system that is stuck holds the others up once, and is not aske
     CHECK(reader.is_stuck("/stuck"));
   }
   {
-    std::unique_lock lock(server().mutex);
+    const MutexLock lock(server().mutex);
     CHECK(server().asked == 1);
     server().answers = true;
     server().changed.notify_all();
