@@ -6,7 +6,7 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
 option(ALLOY_WERROR "Treat warnings as errors" ON)
-option(ALLOY_JOIN_SOURCES "Compile about a dozen files of a folder as one" ON)
+option(ALLOY_JOIN_SOURCES "Compile about a dozen files as one" ON)
 option(ALLOY_BENCHMARKS "Build the benchmarks in bench/" OFF)
 option(ALLOY_HARDEN "Build releases that stop at memory errors instead of going on (docs/protection.md)" ON)
 option(ALLOY_FUZZERS "Link the fuzz targets against libFuzzer instead of the corpus loop" OFF)
