@@ -10,6 +10,7 @@
 #include "components/shared/measure_load.h"
 #include "components/shared/share_of_targets.h"
 #include "components/shared/shared_http_clients.h"
+#include "schema/encode.h"
 #include "services/cluster/cluster.h"
 
 namespace alloy::prometheus::scrape {
@@ -23,14 +24,24 @@ struct DebugInfo {
   }
 };
 
-class Scrape final : public ComponentWith<Arguments> {
+// Tells whether a job is now scraped in another way, which Prometheus counts as a reload of its
+// pool. Other targets or receivers are none, and another job has another pool.
+bool is_reload(const Arguments& before, Arguments now) {
+  now.targets = before.targets;
+  now.forward_to = before.forward_to;
+  now.clustering = before.clustering;
+  return now.job_name == before.job_name && !equal(before, now);
+}
+
+class Scrape final : public TakingArguments<Arguments, NoExports> {
  public:
   explicit Scrape(Options options);
-  Result<> update(Arguments arguments) override;
+  Task<Result<>> apply(std::shared_ptr<const void> arguments) override;
   Task<> run(StopToken stop) override;
   std::optional<Described> debug_info() const override;
 
  private:
+  Result<> update(Arguments arguments);
   Result<std::shared_ptr<const LoopSettings>> make_settings(const Arguments& arguments,
                                                             const std::string& job);
   Result<std::shared_ptr<net::HttpClient>> make_client(const HttpClientArguments& arguments);
@@ -39,6 +50,7 @@ class Scrape final : public ComponentWith<Arguments> {
   SteadyTime look();
   SteadyTime report_shed();
 
+  std::shared_ptr<const Arguments> applied_;  // The runtime keeps them anyway.
   MetricsFanout fanout_;
   ScrapeMetrics metrics_;
   const int64_t started_ms_;
@@ -64,7 +76,7 @@ class Scrape final : public ComponentWith<Arguments> {
 };
 
 Scrape::Scrape(Options options)
-    : ComponentWith(std::move(options)),
+    : TakingArguments(std::move(options)),
       fanout_(this->options().metrics),
       metrics_(this->options().metrics),
       started_ms_(to_unix_milliseconds(clock().wall())),
@@ -102,6 +114,14 @@ TargetDefaults Scrape::make_defaults(const Arguments& arguments, const std::stri
           .metrics_path = arguments.metrics_path,
           .scheme = arguments.scheme,
           .params = arguments.params};
+}
+
+Task<Result<>> Scrape::apply(std::shared_ptr<const void> arguments) {
+  auto typed = std::static_pointer_cast<const Arguments>(std::move(arguments));
+  CO_TRY(update(*typed));
+  if (applied_ != nullptr && is_reload(*applied_, *typed)) metrics_.count_reload();
+  applied_ = std::move(typed);
+  co_return Result<>();
 }
 
 Result<> Scrape::update(Arguments arguments) {

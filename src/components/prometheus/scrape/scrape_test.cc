@@ -152,6 +152,18 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.scrape passes on samples and says how the
   CHECK(scrape.metric("prometheus_scrape_targets_gauge") == 1);
 }
 
+TEST_CASE_FIXTURE(Fixture, "prometheus.scrape counts other settings of its job as a reload") {
+  const auto reloads = [&] { return scrape.metric("prometheus_target_scrape_pool_reloads_total"); };
+  REQUIRE(update("[]").has_value());
+  REQUIRE(update(one_target).has_value());
+  CHECK(reloads() == 0);
+  REQUIRE(update(one_target, "sample_limit = 5").has_value());
+  CHECK(reloads() == 1);
+  REQUIRE(update("[]", "sample_limit = 5").has_value());
+  REQUIRE(update("[]", "job_name = \"other\"").has_value());
+  CHECK(reloads() == 1);
+}
+
 TEST_CASE_FIXTURE(Fixture, "prometheus.scrape converts histograms of targets that ask for it") {
   http.set(200, "# TYPE h histogram\nh_bucket{le=\"1\"} 2\nh_bucket{le=\"+Inf\"} 3\nh_count 3\n");
   REQUIRE(

@@ -31,6 +31,25 @@ TEST_CASE("prometheus.operator.scrapeconfigs scrapes what resources list, and wh
   CHECK(f.collector->count("job=\"scrapeConfig/d/s/http/0\"") > 0);
 }
 
+TEST_CASE("prometheus.operator.scrapeconfigs counts a changed resource as a reload of its pool") {
+  Fixture f;
+  const auto put = [&](int limit) {
+    f.server.put(scrapeconfigs_path, "s",
+                 fmt::format(R"(,"spec":{{"scrapeInterval":"10s","sampleLimit":{},)"
+                             R"("staticConfigs":[{{"targets":["{}"]}}]}})",
+                             limit, f.address()));
+  };
+  const auto reloads = [&] {
+    return f.harness.metric("prometheus_target_scrape_pool_reloads_total");
+  };
+  put(100);
+  f.start();
+  REQUIRE(f.wait([&] { return f.collector->count("good") > 0; }));
+  CHECK(reloads() == 0);
+  put(200);
+  CHECK(f.wait([&] { return reloads() == 1; }));
+}
+
 TEST_CASE("prometheus.operator.scrapeconfigs takes the resources with the labels it selects") {
   Fixture f;
   f.start("selector {\nmatch_labels = {\"a\" = \"b\"}\n}");

@@ -97,6 +97,7 @@ Result<> ScrapePools::configure(Pool& pool, const ScrapeJob& job,
   pool.settings = std::move(settings);
   pool.target_limit = job.limits.targets;
   pool.defaults = target_defaults_of(job);
+  if (pool.job) metrics_.count_reload();
   pool.job = job;
   pool.arguments = arguments;
   return {};
