@@ -5,6 +5,8 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 
+#include "signals/otlp/request_budget.h"
+
 namespace alloy::app {
 namespace {
 
@@ -17,7 +19,9 @@ void set_soft_limit(decltype(RLIMIT_NOFILE) resource, auto change) {
 
 }  // namespace
 
-void set_up_process() {
+void set_up_process(uint64_t memory_limit) {
+  otlp::RequestBudget::set_memory_limit(memory_limit);
+
   // Each file that is read and each connection needs a descriptor. The lower limit is only there
   // for programs that use select().
   set_soft_limit(RLIMIT_NOFILE, [](const rlimit& limit) { return limit.rlim_max; });

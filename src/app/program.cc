@@ -489,7 +489,7 @@ Result<int> run_program(const RunOptions& options, const std::string& config_pat
                         const OneShotRun* one_shot_run) {
   TRY(auto tls, cluster_tls(options.cluster));
   TRY(MemoryLimit memory_limit, find_memory_limit(memory_limit_sources()));
-  set_up_process();
+  set_up_process(memory_limit.bytes);
   Signals signals;  // Before any thread, so that all of them have the signals blocked.
   TRY(auto executor, Executor::create());
   return Program(options, config_path, console, signals, std::move(executor), std::move(tls),

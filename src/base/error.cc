@@ -1,5 +1,6 @@
 #include "base/error.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
@@ -31,6 +32,33 @@ Error Error::from_errno(std::string_view what) {
   std::string reason = strerror_r(code, buffer, sizeof buffer);
   if (!reason.empty() && reason[0] >= 'A' && reason[0] <= 'Z') reason[0] += 'a' - 'A';
   return Error(fmt::format("{}: {}", what, reason), kind);
+}
+
+Error Error::too_large(std::string message) {
+  Error error(std::move(message), ErrorKind::invalid);
+  error.is_too_large_ = true;
+  return error;
+}
+
+std::optional<size_t> Error::refused_items() const {
+  if (refused_items_ == undecided) return std::nullopt;
+  return refused_items_;
+}
+
+Error Error::with_refused_items(size_t items, std::string message) && {
+  message_ = abridged(message, message_bytes_max);
+  refused_items_ = static_cast<uint32_t>(std::min<size_t>(items, undecided - 1));
+  return std::move(*this);
+}
+
+void Error::join(const Error& other) {
+  message_ = abridged(message_ + "\n" + other.message_, message_bytes_max);
+  // A receiver that is only full may still take the batch, also if another one never will.
+  if (kind_ == ErrorKind::invalid ||
+      (kind_ == ErrorKind::full && other.kind_ != ErrorKind::invalid))
+    kind_ = other.kind_;
+  is_too_large_ = kind_ == ErrorKind::invalid && (is_too_large_ || other.is_too_large_);
+  if (other.refused_items_ != undecided) refused_items_ = other.refused_items_;
 }
 
 Error Error::with_context(std::string_view context) && {

@@ -1,7 +1,9 @@
 // Error and Result: the return values of everything that can fail.
 #pragma once
 
+#include <cstdint>
 #include <expected>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -34,18 +36,31 @@ class [[nodiscard]] Error {
   // For the current errno: "<what>: no such file or directory"; ENOENT not_found, ENOSPC full.
   static Error from_errno(std::string_view what);
 
+  // Makes an `invalid` error for a batch whose items may be taken if fewer come at a time.
+  static Error too_large(std::string message);
+
   const std::string& message() const { return message_; }
   ErrorKind kind() const { return kind_; }
+  bool is_too_large() const { return is_too_large_; }
+  // Returns how many items of a batch are lost, once that is decided. The others were taken.
+  std::optional<size_t> refused_items() const;
 
   // The same error with "<context>: " in front.
   Error with_context(std::string_view context) &&;
+  // Returns the same error with that number, and with a message that states it.
+  Error with_refused_items(size_t items, std::string message) &&;
+  // Adds the refusal of another receiver of the same batch, on a line of its own.
+  void join(const Error& other);
 
  private:
   // Longer messages quote input from outside, and a message may be logged every second.
   static constexpr size_t message_bytes_max = 64 << 10;
+  static constexpr uint32_t undecided = UINT32_MAX;
 
   std::string message_;
   ErrorKind kind_;
+  bool is_too_large_ = false;
+  uint32_t refused_items_ = undecided;
 };
 
 template <class T = void>

@@ -5,6 +5,14 @@
 
 namespace alloy {
 
+Refusal Refusal::of(const Error& error) {
+  const bool is_permanent = error.kind() == ErrorKind::invalid;
+  return {.code = is_permanent ? StatusCode::invalid_argument : StatusCode::unavailable,
+          .message = error.message(),
+          .is_permanent = is_permanent,
+          .refused_items = error.refused_items().value_or(0)};
+}
+
 DeliveryPointer Delivery::create(Settled settled) {
   return std::make_shared<Delivery>(std::move(settled));
 }

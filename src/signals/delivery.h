@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/duration.h"
+#include "base/error.h"
 #include "base/mutex.h"
 #include "base/status_code.h"
 
@@ -31,6 +32,10 @@ struct Refusal {
   std::optional<Duration> retry_after;  // How long the backend asks to wait.
   bool is_permanent = false;            // The same entries would be refused again.
   bool is_too_large = false;            // Fewer entries at a time may be taken.
+  size_t refused_items = 0;             // If it isn't 0, the other items have been taken.
+
+  // Makes the refusal for the error of a receiver.
+  static Refusal of(const Error& error);
 };
 
 // Tells the queues on the way how to treat the entries of a delivery.

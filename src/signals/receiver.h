@@ -158,26 +158,23 @@ Result<> Fanout<Batch>::pass(const Batch& batch) {
 
 template <class Batch>
 Result<> Fanout<Batch>::offer(const Batch& batch, const Receivers& receivers, Delivery* delivery) {
-  std::string errors;
-  std::optional<ErrorKind> kind;
+  std::optional<Error> refused;
   std::vector<ReceiverPointer<Batch>> takers;
   for (const ReceiverPointer<Batch>& receiver : *receivers) {
     if (delivery != nullptr && delivery->is_taken_by(this, receiver.get())) continue;
     if (const auto result = receiver->receive(batch); !result) {
-      if (kind) errors += "\n";
-      errors += result.error().message();
-      const ErrorKind own = result.error().kind();
-      // Whoever is only full may still take the batch, also if another one never will.
-      const bool counts_more = !kind || *kind == ErrorKind::invalid ||
-                               (*kind == ErrorKind::full && own != ErrorKind::invalid);
-      if (counts_more) kind = own;
+      if (refused) {
+        refused->join(result.error());
+      } else {
+        refused = result.error();
+      }
     } else if (delivery != nullptr && receivers->size() > 1) {
       takers.push_back(receiver);
     }
   }
-  if (!kind) return {};
+  if (!refused) return {};
   for (ReceiverPointer<Batch>& taker : takers) delivery->mark_taken_by(this, std::move(taker));
-  return fail(std::move(errors), *kind);
+  return std::unexpected(*std::move(refused));
 }
 
 template <class Batch>

@@ -121,6 +121,29 @@ TEST_CASE_FIXTURE(Fixture, "a fan-out refuses for good only if every receiver th
   CHECK(fanout.receive(batch()).error().kind() == ErrorKind::invalid);
 }
 
+TEST_CASE_FIXTURE(Fixture,
+                  "a fan-out keeps that a batch is too large, and how many items are lost") {
+  struct Refuser final : LogsReceiver {
+    Result<> receive(const LogBatch&) override { return std::unexpected(error); }
+    Error error = Error::too_large("large");
+  };
+  const auto refuser = std::make_shared<Refuser>();
+  SUBCASE("it refuses first") { fanout.set_receivers({refuser, first}); }
+  SUBCASE("it refuses last") { fanout.set_receivers({first, refuser}); }
+  first->refuses = true;
+  CHECK(!fanout.receive(batch()).error().is_too_large());
+  first->kind = ErrorKind::invalid;
+  CHECK(fanout.receive(batch()).error().is_too_large());
+  CHECK(!fanout.receive(batch()).error().refused_items().has_value());
+
+  refuser->error = Error::too_large("large").with_refused_items(3, "some are lost");
+  const Refusal refusal = Refusal::of(fanout.receive(batch()).error().with_context("next"));
+  CHECK(refusal.refused_items == 3);
+  CHECK(refusal.is_permanent);
+  CHECK(refusal.message.contains("some are lost"));
+  CHECK(refusal.message.contains("full"));
+}
+
 TEST_CASE_FIXTURE(Fixture, "a delivery is settled when the last one lets go of it") {
   second->keeps = true;
   CHECK(fanout.receive(batch(delivery())).has_value());

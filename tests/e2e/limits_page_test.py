@@ -58,6 +58,7 @@ LIMITS = [
     ("line of a pod's log", "components/loki/shared/pod_tail", "line_bytes_max"),
     ("or `recombine` joins", "components/shared", "joined_bytes_max joined_bytes_short"),
     ("all open lines of such a stage", "components/shared", "all_joined_bytes_max"),
+    ("what one request becomes", "signals/otlp", "bytes_base memory_base_min growth_max"),
     ("unanswered requests of one component", "components/shared/incoming", "in_progress_bytes_max"),
     ("metadata of a gRPC call", "net/grpc", "field_text_bytes_max"),
     ("| `faro.receiver`", "components/faro/receiver", "body_bytes_max"),

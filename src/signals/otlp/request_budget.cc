@@ -9,17 +9,19 @@ constexpr std::string_view too_large = "the request is too large to process";
 
 }  // namespace
 
-Result<> RequestBudget::check() const {
-  if (!is_exceeded()) return {};
-  return fail(
-      items_ > items_max_
-          ? fmt::format("{}: it has more than {} items", too_large, items_max_)
-          : fmt::format("{}: it would become more than {} MiB", too_large, bytes_max_ >> 20),
-      ErrorKind::invalid);
+// The work on a request holds about two copies of what it becomes, and requests come side by side.
+void RequestBudget::set_memory_limit(uint64_t bytes) {
+  memory_base_ =
+      bytes == 0 ? bytes_base : std::clamp<size_t>(bytes / 4, memory_base_min, bytes_base);
 }
 
-bool RequestBudget::is_refusal(const Error& error) {
-  return error.kind() == ErrorKind::invalid && error.message().contains(too_large);
+Result<> RequestBudget::check() const {
+  if (!is_exceeded()) return {};
+  const size_t bytes_max = memory_ > memory_max_ ? memory_max_ : bytes_max_;
+  return std::unexpected(Error::too_large(
+      items_ > items_max_
+          ? fmt::format("{}: it has more than {} items", too_large, items_max_)
+          : fmt::format("{}: it would become more than {} MiB", too_large, bytes_max >> 20)));
 }
 
 }  // namespace alloy::otlp

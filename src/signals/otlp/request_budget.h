@@ -4,12 +4,13 @@
 //   RequestBudget budget(body.size());
 //   if (!budget.add_items(1) || !budget.add_repeated(tag.size())) return budget.check();
 //
-// Charge the budget before the memory is taken. A refusal is final: the error is `invalid`.
+// Charge the budget before the memory is taken. A refusal is final: the error is_too_large().
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
-#include <string_view>
+#include <cstdint>
 
 #include "base/error.h"
 
@@ -17,9 +18,11 @@ namespace alloy::otlp {
 
 class RequestBudget {
  public:
-  // Every request may become this much.
+  // Every request may become this much. A small memory limit lowers the bytes that it may keep, but
+  // not those that it may read.
   static constexpr size_t items_base = 500'000;
   static constexpr size_t bytes_base = size_t{128} << 20;
+  static constexpr size_t memory_base_min = size_t{32} << 20;
   // A large request may become more, in proportion. Real items are never smaller than this, and
   // real requests don't grow more than this, so they aren't refused for their size alone.
   static constexpr size_t item_bytes_min = 32;
@@ -27,10 +30,16 @@ class RequestBudget {
   // The memory of an empty attribute, event or other part of an item.
   static constexpr size_t part_bytes = 32;
 
+  // Fits later budgets to the limit of the process; 0 means none. It isn't passed to each of them,
+  // so that no parser or processor can leave it out.
+  static void set_memory_limit(uint64_t bytes);
+  static size_t memory_base() { return memory_base_.load(std::memory_order_relaxed); }
+
   // `request_bytes` is the size of the request without compression.
   explicit RequestBudget(size_t request_bytes = 0)
       : items_max_(items_base + request_bytes / item_bytes_min),
-        bytes_max_(bytes_base + request_bytes * growth_max) {}
+        bytes_max_(bytes_base + request_bytes * growth_max),
+        memory_max_(memory_base() + request_bytes * growth_max) {}
 
   // These return false once the budget is exceeded, and from then on. Nothing is to be made then.
   // Items are spans, data points, log records and whatever else a request is a list of.
@@ -39,24 +48,36 @@ class RequestBudget {
     return !is_exceeded();
   }
   bool add_bytes(size_t bytes) {
+    memory_ += std::min(bytes, memory_max_ + 1);
+    return add_reads(bytes);
+  }
+  // Charges work that takes as long as copying this many bytes, but keeps no memory.
+  bool add_reads(size_t bytes) {
     bytes_ += std::min(bytes, bytes_max_ + 1);
     return !is_exceeded();
   }
   // Charges a part of an item, whose text of this size is written once more.
   bool add_repeated(size_t text_bytes) { return add_bytes(part_bytes) && add_bytes(text_bytes); }
 
-  bool is_exceeded() const { return items_ > items_max_ || bytes_ > bytes_max_; }
-  size_t bytes_left() const { return bytes_max_ - std::min(bytes_, bytes_max_); }
+  bool is_exceeded() const {
+    return items_ > items_max_ || bytes_ > bytes_max_ || memory_ > memory_max_;
+  }
+  size_t bytes_left() const {
+    return std::min(bytes_max_ - std::min(bytes_, bytes_max_),
+                    memory_max_ - std::min(memory_, memory_max_));
+  }
   // Fails if the budget is exceeded, and names the limit.
   Result<> check() const;
-  // Tells whether an error comes from check(), so that it can be counted.
-  static bool is_refusal(const Error& error);
 
  private:
+  static inline constinit std::atomic<size_t> memory_base_ = bytes_base;
+
   size_t items_max_;
   size_t bytes_max_;
+  size_t memory_max_;
   size_t items_ = 0;
   size_t bytes_ = 0;
+  size_t memory_ = 0;  // This part of the bytes is kept.
 };
 
 }  // namespace alloy::otlp

@@ -14,7 +14,7 @@ TEST_CASE("a request budget refuses for good what exceeds it, and names the limi
   CHECK(!items.add_bytes(0));
   CHECK(items.check().error().message() ==
         "the request is too large to process: it has more than 500000 items");
-  CHECK(RequestBudget::is_refusal(items.check().error()));
+  CHECK(items.check().error().is_too_large());
 
   RequestBudget bytes;
   CHECK(bytes.add_repeated(100));
@@ -22,6 +22,29 @@ TEST_CASE("a request budget refuses for good what exceeds it, and names the limi
   CHECK(!bytes.add_repeated(std::numeric_limits<size_t>::max()));
   CHECK(bytes.bytes_left() == 0);
   CHECK(bytes.check().error().kind() == ErrorKind::invalid);
+}
+
+TEST_CASE("a request may keep a quarter of a small memory limit, and read as much as ever") {
+  const auto budget_under = [](uint64_t limit) {
+    RequestBudget::set_memory_limit(limit);
+    const RequestBudget budget;
+    RequestBudget::set_memory_limit(0);
+    return budget;
+  };
+  CHECK(budget_under(0).bytes_left() == size_t{128} << 20);
+  CHECK(budget_under(uint64_t{8} << 30).bytes_left() == size_t{128} << 20);
+  CHECK(budget_under(512 << 20).bytes_left() == size_t{128} << 20);
+  CHECK(budget_under(1 << 20).bytes_left() == size_t{32} << 20);
+
+  RequestBudget keeping = budget_under(256 << 20);
+  CHECK(keeping.add_bytes(64 << 20));
+  REQUIRE(!keeping.add_bytes(1));
+  CHECK(keeping.check().error().message().ends_with("it would become more than 64 MiB"));
+
+  RequestBudget reading = budget_under(256 << 20);
+  CHECK(reading.add_reads(128 << 20));
+  REQUIRE(!reading.add_bytes(1));
+  CHECK(reading.check().error().message().ends_with("it would become more than 128 MiB"));
 }
 
 TEST_CASE("a large request has a larger budget") {

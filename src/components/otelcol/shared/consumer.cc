@@ -116,12 +116,8 @@ Task<std::optional<Refusal>> hand_over(Next next, otlp::Batch batch, StopToken s
   if (batch.is_stored) batch.delivery->mark_stored();
   if (admit != Admit::within_size) batch.delivery->set_admit(admit);
   if (auto received = offer_to(next, batch); !received) {
-    const Error& error = received.error();
-    const bool is_permanent = error.kind() == ErrorKind::invalid;
-    Refusal refusal{.code = is_permanent ? StatusCode::invalid_argument : StatusCode::unavailable,
-                    .message = error.message(),
-                    .is_permanent = is_permanent};
-    if (kept != nullptr && !is_permanent) {
+    Refusal refusal = Refusal::of(received.error());
+    if (kept != nullptr && !refusal.is_permanent) {
       *kept = std::move(handover);
       co_return refusal;
     }

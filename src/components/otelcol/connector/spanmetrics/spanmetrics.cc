@@ -259,7 +259,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
                   const Series* sibling = nullptr) REQUIRES(mutex_) {
     const int64_t limit = arguments_.aggregation_cardinality_limit;
     // Half a request can't be refused, so what is beyond its budget is counted as overflow.
-    const bool is_affordable = budget_.add_bytes(otlp::bytes_of(attributes) / reads_per_copy);
+    const bool is_affordable = budget_.add_reads(otlp::bytes_of(attributes) / reads_per_copy);
     otlp::Digest key = is_affordable ? key_of(attributes) : otlp::Digest();
     Attributes shown = attributes;
     const bool is_full = sizes_.series >= series_max || sizes_.bytes >= bytes_max ||

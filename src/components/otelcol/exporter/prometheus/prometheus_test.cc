@@ -305,7 +305,7 @@ TEST_CASE("a resource that is too much as labels of its series is refused before
     arguments.resource_to_telemetry_conversion = true;
     Converter converter(store, arguments, otlp::RequestBudget());
     const auto added = converter.add(metrics.read());
-    return !added && otlp::RequestBudget::is_refusal(added.error()) && converter.samples().empty();
+    return !added && added.error().is_too_large() && converter.samples().empty();
   };
   std::string points = "{}";
   std::string numbers = "1";

@@ -259,6 +259,21 @@ TEST_CASE_FIXTURE(BatchFixture, "only the items that make a batch too large are 
   batch.stop();
 }
 
+TEST_CASE_FIXTURE(BatchFixture, "the words of a refusal don't decide how many items are lost") {
+  struct Quoting final : Consumer {
+    Result<> receive(const otlp::Batch&) override {
+      return fail("the request is too large to process; items that were not passed on: 1",
+                  ErrorKind::invalid);
+    }
+  };
+  name("next", std::make_shared<Quoting>());
+  start("send_batch_size = 10", "next");
+  REQUIRE(send(0, 10));
+  CHECK(batch.wait_until(
+      [&] { return batch.metric("otelcol_processor_batch_dropped_log_records_total") == 10; }));
+  batch.stop();
+}
+
 TEST_CASE_FIXTURE(BatchFixture, "a batch whose items are all too large is only halved so often") {
   const auto choosy = std::make_shared<Choosy>();
   choosy->costly = {"#"};

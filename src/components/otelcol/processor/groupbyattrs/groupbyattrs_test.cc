@@ -1,4 +1,5 @@
 #include "components/otelcol/shared/testing/test_requests.h"
+#include "signals/otlp/request_budget.h"
 
 namespace alloy {
 
@@ -38,6 +39,21 @@ TEST_CASE("otelcol.processor.groupbyattrs refuses to copy a large resource for m
   CHECK(send_encoded(groups.harness(), otlp::Signal::traces,
                      items_of_large_resource(otlp::Signal::traces, 1000, 2000)));
   CHECK(groups.consumer().items() == 2000);
+}
+
+TEST_CASE("otelcol.processor.groupbyattrs makes fewer copies under a small memory limit") {
+  TestProcessor groups(otelcol_processor_groupbyattrs, R"(keys = ["u"])");
+  const auto send = [&](size_t resource_bytes) {
+    return send_encoded(groups.harness(), otlp::Signal::traces,
+                        items_of_large_resource(otlp::Signal::traces, resource_bytes, 2000));
+  };
+  otlp::RequestBudget::set_memory_limit(128 << 20);
+  const auto large = send(40'000);
+  const auto usual = send(2000);
+  otlp::RequestBudget::set_memory_limit(0);
+  CHECK(usual);
+  REQUIRE(!large);
+  CHECK(large.error().is_too_large());
 }
 
 }  // namespace otelcol

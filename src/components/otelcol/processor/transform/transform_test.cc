@@ -104,7 +104,7 @@ TEST_CASE("otelcol.processor.transform names the working memory if that is what 
                                  items_of_large_resource(otlp::Signal::logs, 150'000, 2000));
   REQUIRE(!sent);
   CHECK(sent.error().message().ends_with("the work on it takes more than 262 MiB of memory"));
-  CHECK(otlp::RequestBudget::is_refusal(sent.error()));
+  CHECK(sent.error().is_too_large());
 }
 
 TEST_CASE("a processor refuses a request of countless empty items before it decodes them") {

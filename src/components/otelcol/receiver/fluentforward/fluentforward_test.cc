@@ -80,7 +80,7 @@ TEST_CASE("a long tag isn't repeated for any number of records") {
   for (int i = 0; i < 0xffff; ++i) event += "\x92\x01\x80";
   const auto read = read_event(event);
   REQUIRE_FALSE(read);
-  CHECK(otlp::RequestBudget::is_refusal(read.error()));
+  CHECK(read.error().is_too_large());
 }
 
 TEST_CASE("the end of a value is found wherever its bytes are cut") {

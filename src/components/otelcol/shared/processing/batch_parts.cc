@@ -1,11 +1,8 @@
 #include "components/otelcol/shared/processing/batch_parts.h"
 
 #include <array>
-#include <charconv>
 
 #include <fmt/format.h>
-
-#include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol {
 namespace {
@@ -17,12 +14,9 @@ constexpr int further_halvings_max = 16;
 constexpr size_t part_numbers_max = 32 << 10;
 
 // Only the edge in front of the component that refuses may halve. Behind an earlier one, other
-// components may have taken the whole. The number of refused items follows this mark.
-constexpr std::string_view decided_mark = "; items that were not passed on: ";
-
+// components may have taken the whole.
 bool is_too_large(const Result<>& taken) {
-  return !taken && otlp::RequestBudget::is_refusal(taken.error()) &&
-         !taken.error().message().contains(decided_mark);
+  return !taken && taken.error().is_too_large() && !taken.error().refused_items();
 }
 
 struct Halving {
@@ -47,7 +41,7 @@ Result<> receive_halves(Receiver<otlp::Batch>& next, const otlp::Batch& batch, s
         (number < halved_parts_max || halving.further_left-- > 0)) {
       taken = receive_halves(next, with(batch.delivery), number, halving);
     } else if (!taken) {
-      halving.refused_items += refused_items_of(taken.error().message()).value_or(half.items);
+      halving.refused_items += taken.error().refused_items().value_or(half.items);
     }
     if (!taken && taken.error().kind() != ErrorKind::invalid) return taken;
     if (!taken) both = std::move(taken);
@@ -82,19 +76,13 @@ Result<> halve_if_too_large(Result<> taken, Receiver<otlp::Batch>& next, const o
   Halving halving{.refused_items = may_halve ? 0 : batch.items};
   if (may_halve) taken = receive_halves(next, batch, 1, halving);
   if (taken || taken.error().kind() != ErrorKind::invalid) return taken;
+  // The number of a half gives way to that of the whole.
+  constexpr std::string_view before_number = "; items that were not passed on: ";
   const std::string_view why = taken.error().message();
-  return fail(fmt::format("{}{}{}", why.substr(0, why.find(decided_mark)), decided_mark,
-                          halving.refused_items),
-              ErrorKind::invalid);
-}
-
-std::optional<size_t> refused_items_of(std::string_view message) {
-  const size_t mark = message.rfind(decided_mark);
-  if (mark == std::string_view::npos) return std::nullopt;
-  message.remove_prefix(mark + decided_mark.size());
-  size_t items = 0;
-  std::from_chars(message.data(), message.data() + message.size(), items);
-  return items > 0 ? std::optional(items) : std::nullopt;
+  std::string message = fmt::format("{}{}{}", why.substr(0, why.find(before_number)), before_number,
+                                    halving.refused_items);
+  return std::unexpected(
+      std::move(taken).error().with_refused_items(halving.refused_items, std::move(message)));
 }
 
 }  // namespace alloy::otelcol

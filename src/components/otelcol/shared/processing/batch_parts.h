@@ -4,8 +4,6 @@
 #pragma once
 
 #include <functional>
-#include <optional>
-#include <string_view>
 
 #include "signals/otlp/batch.h"
 #include "signals/receiver.h"
@@ -22,9 +20,8 @@ Result<> pass_part(const DeliveryPointer& whole, PartName name,
                    const std::function<Result<>(DeliveryPointer)>& send);
 
 // Offers a batch again in halves if `next` has found it too large; otherwise returns `taken`. A
-// client can send less instead, but a queue, a file or a scrape can't.
+// client can send less instead, but a queue, a file or a scrape can't. The error tells how many
+// items were left out.
 Result<> halve_if_too_large(Result<> taken, Receiver<otlp::Batch>& next, const otlp::Batch& batch);
-// Returns how many items were left out, if the message is that of an error of this function.
-std::optional<size_t> refused_items_of(std::string_view message);
 
 }  // namespace alloy::otelcol

@@ -49,7 +49,7 @@ Result<> EditedBatch::visit(ottl::Level level, const ottl::Telemetry::Visit& vis
   // in the scratch memory, so it may take more than the result.
   constexpr size_t growth_max = 4 * otlp::RequestBudget::growth_max;
   const size_t scratch_max =
-      2 * otlp::RequestBudget::bytes_base + growth_max * batch_.encoded.size();
+      2 * otlp::RequestBudget::memory_base() + growth_max * batch_.encoded.size();
   const auto within_budget = [&](ottl::Context& item) -> Result<ottl::Verdict> {
     if (item.scratch.bytes() > scratch_max) budget_.add_bytes(item.scratch.bytes());
     if (budget_.is_exceeded()) TRY(budget_.check());
@@ -60,10 +60,11 @@ Result<> EditedBatch::visit(ottl::Level level, const ottl::Telemetry::Visit& vis
   const auto visited = under_ceiling(bytes_max, [&] {
     return telemetry_.visit(level, context, std::cref(within_budget), hollow, used);
   });
-  // RequestBudget::is_refusal() knows the beginning of this message.
   constexpr auto why = "the request is too large to process: the work on it takes more than ";
-  if (!visited || scratch().bytes() > scratch_max)
-    return fail(why + std::to_string(scratch_max >> 20) + " MiB of memory", ErrorKind::invalid);
+  if (!visited || scratch().bytes() > scratch_max) {
+    return std::unexpected(
+        Error::too_large(why + std::to_string(scratch_max >> 20) + " MiB of memory"));
+  }
   TRY(budget_.check());
   if (!*visited) return data_error(batch_, visited->error().message());
   return {};

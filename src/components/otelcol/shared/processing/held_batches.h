@@ -34,11 +34,7 @@ class HeldBatches {
                      {{"err", passed.error()}, {"items", each.batch.items}});
         continue;
       }
-      Refusal refusal;
-      refusal.message = passed.error().message();
-      refusal.is_permanent = passed.error().kind() == ErrorKind::invalid;
-      if (refusal.is_permanent) refusal.code = StatusCode::invalid_argument;
-      each.batch.delivery->fail(std::move(refusal));
+      each.batch.delivery->fail(Refusal::of(passed.error()));
     }
     held_.clear();
   }

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/shared/processing/flow_signal.h"
-#include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol {
 namespace {
@@ -79,10 +78,10 @@ void ItemCounts::add_duration(otlp::Signal signal, std::chrono::steady_clock::du
 
 std::unexpected<Error> count_rejection(MetricRegistry& metrics, otlp::Signal signal, size_t items,
                                        Error error) {
-  const char* reason = otlp::RequestBudget::is_refusal(error) ? "too_large"
-                       : error.kind() == ErrorKind::full      ? "full"
-                       : error.kind() == ErrorKind::stopped   ? "stopped"
-                                                              : "not_processable";
+  const char* reason = error.is_too_large()                 ? "too_large"
+                       : error.kind() == ErrorKind::full    ? "full"
+                       : error.kind() == ErrorKind::stopped ? "stopped"
+                                                            : "not_processable";
   metrics
       .counter("otelcol_processor_rejected_items_total",
                "Items that the component did not take. Their sender was told.",

@@ -5,8 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/processing/batch_parts.h"
-
 namespace alloy::otelcol {
 namespace {
 
@@ -21,8 +19,8 @@ class OutputSender final : public RequestSender {
     auto refusal = co_await deliver(next_, request.as_stored_batch(), std::move(stop), request.kept,
                                     std::move(request.taken), request.admit);
     if (!refusal || !refusal->is_permanent || request.left_out == nullptr) co_return refusal;
-    const size_t refused = refused_items_of(refusal->message).value_or(request.items);
-    if (refused >= request.items) co_return refusal;
+    const size_t refused = refusal->refused_items;
+    if (refused == 0 || refused >= request.items) co_return refusal;
     // The other items have arrived in halves of the batch, so they don't count as lost.
     request.left_out->add(refused, std::move(refusal->message));
     request.left_out->has_refused_parts = request.left_out->has_taken_parts = true;
