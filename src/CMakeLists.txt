@@ -1,4 +1,4 @@
-# The layers, lowest first. A layer links only what stands above it here; tests/tidy_test.cc holds
+# The layers, lowest first. A layer links only what stands above it here; tests/tidy/tidy_test.cc holds
 # the same rule for includes.
 alloy_layer(base JOINED FOLDERS base DEPS ${XXHASH_LIBRARY} ${CMAKE_DL_LIBS})
 alloy_layer(text JOINED FOLDERS text DEPS alloy_base PkgConfig::yaml-0.1 PkgConfig::re2 simdjson::simdjson OpenSSL::Crypto)

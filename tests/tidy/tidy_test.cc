@@ -2,7 +2,6 @@
 // may include which, how large a file, a function and a line may grow, what a component folder has.
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <map>
 #include <set>
 #include <string>
@@ -12,6 +11,9 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "project_text.h"
+
+namespace tidy {
 namespace {
 
 namespace fs = std::filesystem;
@@ -59,64 +61,11 @@ const std::vector<std::pair<std::string_view, std::set<std::string>>> wrapped = 
     {"simdjson", {"base", "text", "net", "values", "ottl", "wire", "convert", "components", "app"}},
 };
 
-// Recorded output of the original stays as it is, so the rules don't apply to it.
-constexpr std::string_view recordings = "/tests/conformance/cases/";
-
 struct Include {
   std::string path;
   bool quoted = false;
   size_t line = 0;
 };
-
-struct File {
-  std::string path;  // From the top of the project, with forward slashes.
-  std::vector<std::string> lines;
-};
-
-std::vector<std::string> split(std::string_view text) {
-  std::vector<std::string> lines;
-  while (!text.empty()) {
-    const size_t end = text.find('\n');
-    lines.emplace_back(text.substr(0, end));
-    text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
-  }
-  return lines;
-}
-
-// Reads every text file below the project's own folders; build folders are none of them.
-std::vector<File> load_project() {
-  const fs::path top = ALLOY_SOURCE_DIR;
-  const std::set<std::string> text = {".cc",    ".h",    ".cmake", ".txt",     ".md", ".py",
-                                      ".alloy", ".json", ".yml",   ".service", ".in", ".ts",
-                                      ".tsx",   ".mjs",  ".css",   ".html",    ""};
-  std::vector<File> files;
-  const auto add = [&](const fs::path& path) {
-    if (!fs::is_regular_file(path) || !text.contains(path.extension().string())) return;
-    if (path.filename() == ".git")
-      return;  // In a worktree, a file that says where git's folder is.
-    std::ifstream in(path, std::ios::binary);
-    const std::string content{std::istreambuf_iterator<char>(in), {}};
-    files.push_back({fs::relative(path, top).generic_string(), split(content)});
-  };
-  for (const auto& entry : fs::directory_iterator(top)) add(entry.path());
-  for (const char* folder : {"web", "editors/vscode"}) {
-    for (const auto& entry : fs::directory_iterator(top / folder)) add(entry.path());
-  }
-  for (const char* folder : {".ci", "bench", "cmake", "docs", "examples", "packaging", "scripts",
-                             "src", "tests", "web/src"}) {
-    if (!fs::exists(top / folder)) continue;
-    for (const auto& entry : fs::recursive_directory_iterator(top / folder)) {
-      if (!entry.path().generic_string().contains(recordings)) add(entry.path());
-    }
-  }
-  std::ranges::sort(files, {}, &File::path);
-  return files;
-}
-
-const std::vector<File>& project() {
-  static const std::vector<File> files = load_project();
-  return files;
-}
 
 bool is_code(std::string_view path) { return path.ends_with(".cc") || path.ends_with(".h"); }
 bool is_test(std::string_view path) { return path.ends_with("_test.cc"); }
@@ -160,51 +109,6 @@ std::string layer_fault(const File& file, std::string_view path) {
   return {};
 }
 
-// Replaces comments, strings and characters by blanks, so that only braces of code are left.
-class Blanker {
- public:
-  std::string operator()(const File& file) {
-    for (const auto& line : file.lines) {
-      text_ += line;
-      text_ += '\n';
-    }
-    while (at_ < text_.size()) step();
-    return std::move(text_);
-  }
-
- private:
-  void step() {
-    const std::string_view rest = std::string_view(text_).substr(at_);
-    if (rest.starts_with("//")) return blank(text_.find('\n', at_));
-    if (rest.starts_with("/*")) return blank(text_.find("*/", at_ + 2) + 2);
-    if (rest.starts_with("R\"")) {
-      const size_t open = text_.find('(', at_);
-      const std::string close = ")" + text_.substr(at_ + 2, open - at_ - 2) + "\"";
-      return blank(text_.find(close, open) + close.size());
-    }
-    if (rest[0] == '"') return blank_quoted('"');
-    const bool is_digit_separator =
-        at_ > 0 && std::isalnum(static_cast<unsigned char>(text_[at_ - 1]));
-    if (rest[0] == '\'' && !is_digit_separator) return blank_quoted('\'');
-    ++at_;
-  }
-  void blank_quoted(char quote) {
-    size_t end = at_ + 1;
-    while (end < text_.size() && text_[end] != quote) end += text_[end] == '\\' ? 2 : 1;
-    blank(end + 1);
-    text_[at_ - 1] = '0';  // Still an expression.
-  }
-  void blank(size_t end) {
-    end = std::min(end, text_.size());
-    for (; at_ < end; ++at_) {
-      if (text_[at_] != '\n') text_[at_] = ' ';
-    }
-  }
-
-  std::string text_;
-  size_t at_ = 0;
-};
-
 // Tells whether the text before an opening brace is the head of a function, lambda or test.
 bool opens_function(std::string head) {
   while (!head.empty() && std::isspace(static_cast<unsigned char>(head.back()))) head.pop_back();
@@ -226,7 +130,7 @@ bool opens_function(std::string head) {
 // Calls `report(first line, lines)` for each function of a file.
 template <typename Report>
 void each_function(const File& file, Report report) {
-  const std::string code = Blanker()(file);
+  const std::string code = code_of(file);
   struct Block {
     size_t line;
     bool function;
@@ -253,6 +157,26 @@ void each_function(const File& file, Report report) {
 size_t columns(std::string_view line) {
   return static_cast<size_t>(std::ranges::count_if(
       line, [](char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; }));
+}
+
+// Returns the names of the mutexes that the code declares, but uses in no annotation.
+std::vector<std::string> idle_mutexes(std::string_view code) {
+  // Finds the last name of each piece that follows `opening`, up to the character `closing`.
+  const auto names_after = [&](std::initializer_list<std::string_view> openings, char closing) {
+    std::set<std::string> names;
+    for (const std::string_view opening : openings) {
+      for (size_t at = code.find(opening); at != code.npos; at = code.find(opening, at + 1)) {
+        const std::string_view piece = code.substr(at, code.find(closing, at) - at);
+        names.emplace(piece.substr(piece.find_last_of(" (.>*") + 1));
+      }
+    }
+    return names;
+  };
+  std::vector<std::string> idle;
+  std::ranges::set_difference(names_after({" Mutex ", " SharedMutex "}, ';'),
+                              names_after({"GUARDED_BY(", "REQUIRES(", "REQUIRES_SHARED("}, ')'),
+                              std::back_inserter(idle));
+  return idle;
 }
 
 TEST_CASE("includes point down the list of layers, and a family knows no other family") {
@@ -393,11 +317,55 @@ TEST_CASE("code has none of the names that gave way to plain ones") {
   for (const auto& file : project()) {
     if (!is_code(file.path)) continue;
     // With blanks between all identifiers, an entry in blanks matches only a whole one.
-    std::string code = Blanker()(file);
+    std::string code = code_of(file);
     std::ranges::replace_if(
         code, [](unsigned char c) { return c != '_' && !std::isalnum(c); }, ' ');
     for (const auto& [old, plain] : retired) {
       if (code.contains(old)) FAIL_CHECK(fmt::format("{}: {}: write {}", file.path, old, plain));
+    }
+  }
+}
+
+TEST_CASE("every lock is one that the compiler checks") {
+  for (const auto& file : project()) {
+    if (!is_code(file.path) || !file.path.starts_with("src/") || file.path == "src/base/mutex.h")
+      continue;
+    const std::string code = code_of(file);
+    for (const char* unchecked :
+         {"std::mutex", "std::shared_mutex", "std::recursive_", "std::timed_mutex",
+          "std::shared_timed_mutex", "std::lock_guard", "std::unique_lock", "std::scoped_lock",
+          "std::shared_lock", "std::condition_variable", "no_thread_safety_analysis"}) {
+      if (code.contains(unchecked))
+        FAIL_CHECK(fmt::format("{}: {}: use base/mutex.h", file.path, unchecked));
+    }
+    if (is_test(file.path)) continue;
+    for (const std::string& name : idle_mutexes(code))
+      FAIL_CHECK(fmt::format("{}: nothing is GUARDED_BY({})", file.path, name));
+  }
+}
+
+TEST_CASE("a mutex is idle unless an annotation names it") {
+  using Names = std::vector<std::string>;
+  CHECK(idle_mutexes(" Mutex a_; int n_ GUARDED_BY(a_); SerialMutex c_;") == Names{});
+  CHECK(idle_mutexes(" SharedMutex in_; void f() REQUIRES_SHARED(door_.in_);") == Names{});
+  CHECK(idle_mutexes(" Mutex a_; mutable Mutex ba_; int n_ GUARDED_BY(ba_);") == Names{"a_"});
+  CHECK(idle_mutexes(" SharedMutex a_; void f() EXCLUDES(a_);") == Names{"a_"});
+}
+
+TEST_CASE("code doesn't decide by the words of an error") {
+  // The first two search the words of a foreign server. In the others, the error is rebuilt from
+  // its text on the way, so a kind would be lost.
+  const std::vector<std::string_view> allowed = {"/explain_plan.cc", "/api/informer.cc",
+                                                 "/signaltometrics.cc", "/system_error.cc"};
+  for (const auto& file : project()) {
+    if (!is_code(file.path) || !file.path.starts_with("src/") || is_test(file.path)) continue;
+    if (file.path.contains("/testing/")) continue;
+    if (std::ranges::any_of(allowed, [&](auto end) { return file.path.ends_with(end); })) continue;
+    for (size_t i = 0; i < file.lines.size(); ++i) {
+      for (const std::string search : {"contains(", "starts_with(", "ends_with(", "find("}) {
+        if (file.lines[i].contains("message()." + search))
+          FAIL_CHECK(fmt::format("{}:{}: give the error a kind", file.path, i + 1));
+      }
     }
   }
 }
@@ -498,3 +466,4 @@ TEST_CASE("what is left to do names its issue") {
 }
 
 }  // namespace
+}  // namespace tidy
