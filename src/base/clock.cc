@@ -58,7 +58,7 @@ SteadyTime ManualClock::steady() const {
   return SteadyTime(state_->elapsed);
 }
 
-// Takes a sleeper off the list also when its coroutine ends with the executor, asleep.
+// Removes a sleeper from the list, also if its coroutine is destroyed with the executor mid-sleep.
 struct ManualClock::State::Entry {
   std::shared_ptr<State> state;
   std::shared_ptr<Sleeper> sleeper;

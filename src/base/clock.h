@@ -1,4 +1,4 @@
-// Time as a parameter, so that tests and simulations can turn the clock themselves.
+// Clocks are passed as parameters, so that tests and simulations can advance time themselves.
 #pragma once
 
 #include <chrono>

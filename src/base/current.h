@@ -1,4 +1,4 @@
-// Settings that are replaced while others use them.
+// Holds settings that can be replaced while other threads use them.
 #pragma once
 
 #include <memory>
@@ -8,11 +8,11 @@
 
 namespace alloy {
 
-// From any thread.
+// This class is thread-safe.
 template <class T>
 class Current {
  public:
-  // Returns the value that was set last, or null. A later set() leaves it to those who hold it.
+  // Returns the latest value, or null. The returned value stays valid after a later set().
   std::shared_ptr<const T> get() const {
     const MutexLock lock(mutex_);
     return value_;

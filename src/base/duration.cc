@@ -8,7 +8,7 @@
 namespace alloy {
 namespace {
 
-// The unit's length in nanoseconds and its spelling's length in bytes; 0 length: no such unit.
+// A unit's length in nanoseconds (0 if it is unknown) and the length of its name in bytes.
 struct Unit {
   uint64_t nanoseconds = 0;
   size_t bytes = 0;

@@ -20,7 +20,7 @@ enum class ErrorKind : unsigned char {
   full,       // A limit is reached: disk, queue, size.
 };
 
-// A sentence for its reader, that gains context on its way up: "opening x: permission denied".
+// An error message to which each caller can add context: "opening x: permission denied".
 //
 // Errors are rare, but thousands of places handle them. So these functions are not inlined, and
 // tell the compiler to keep the code around their calls small and out of the way.
@@ -33,7 +33,7 @@ class [[nodiscard]] Error {
   [[gnu::cold]] Error& operator=(Error&& other) noexcept;
   [[gnu::cold]] ~Error();
 
-  // For the current errno: "<what>: no such file or directory"; ENOENT not_found, ENOSPC full.
+  // Describes errno: "<what>: no such file or directory". ENOENT is not_found, and ENOSPC is full.
   static Error from_errno(std::string_view what);
 
   // Makes an `invalid` error for a batch whose items may be taken if fewer come at a time.
@@ -42,18 +42,18 @@ class [[nodiscard]] Error {
   const std::string& message() const { return message_; }
   ErrorKind kind() const { return kind_; }
   bool is_too_large() const { return is_too_large_; }
-  // Returns how many items of a batch are lost, once that is decided. The others were taken.
+  // Returns how many items of a batch are lost, if that is decided. The other items were accepted.
   std::optional<size_t> refused_items() const;
 
-  // The same error with "<context>: " in front.
+  // Returns the same error with "<context>: " in front of its message.
   Error with_context(std::string_view context) &&;
-  // Returns the same error with that number, and with a message that states it.
+  // Returns the same error with the number of refused items and a message that states the number.
   Error with_refused_items(size_t items, std::string message) &&;
   // Adds the refusal of another receiver of the same batch, on a line of its own.
   void join(const Error& other);
 
  private:
-  // Longer messages quote input from outside, and a message may be logged every second.
+  // Messages are cut to this size, because they may quote input and be logged every second.
   static constexpr size_t message_bytes_max = 64 << 10;
   static constexpr uint32_t undecided = UINT32_MAX;
 
@@ -68,10 +68,10 @@ using Result = std::expected<T, Error>;
 
 // Shorthand for a failing return: return fail("...");
 [[gnu::cold]] std::unexpected<Error> fail(std::string message, ErrorKind kind = ErrorKind::failed);
-// Saves the caller the code that makes a string.
+// This overload keeps the code that constructs a std::string out of each call site.
 [[gnu::cold]] std::unexpected<Error> fail(const char* message, ErrorKind kind = ErrorKind::failed);
 
-// Reports a broken invariant of our own with its place, and aborts. Never for input.
+// Reports a broken internal invariant with its file and line, and aborts. Don't use it for input.
 [[noreturn]] void assertion_failed(const char* expression, const char* file, int line);
 
 }  // namespace alloy
@@ -98,7 +98,7 @@ using Result = std::expected<T, Error>;
 // TRY(auto x, f()); declares x from the value of f(), or returns its error from this function.
 // TRY(f()); does so for a Result without a value.
 #define TRY(...) ALLOY_TRY_SELECT(__VA_ARGS__, ALLOY_TRY_2, ALLOY_TRY_1, )(__VA_ARGS__)
-// The same inside a coroutine.
+// CO_TRY is TRY for use inside a coroutine.
 #define CO_TRY(...) ALLOY_TRY_SELECT(__VA_ARGS__, ALLOY_CO_TRY_2, ALLOY_CO_TRY_1, )(__VA_ARGS__)
 
 #define ASSERT(expression) \

@@ -20,16 +20,16 @@ namespace asio = boost::asio;
 
 namespace {
 
-// A call may hold its thread for ever: a network file system without its server does that. When all
-// threads have been held for so long, there is one more, up to a limit.
+// A call may block its thread for ever, for example on a network file system without its server.
+// When all threads have been blocked for this long, another thread is added, up to a limit.
 constexpr std::chrono::seconds timeout{1};
 constexpr size_t blocking_threads_max = 64;
 constexpr std::chrono::seconds end_timeout{10};
-// Work waits at most for an interval while there is a spare thread. It doubles as long as the looks
-// find nothing, because they are most of what an idle program does.
+// Spare threads poll for work at an interval between these limits. The interval doubles while they
+// find nothing, because polling is most of what an idle program does.
 constexpr std::chrono::milliseconds look_interval_min{20};
 constexpr std::chrono::milliseconds look_interval_max{160};
-// A spare thread helps for this long, and goes on if it had work for a part of that.
+// A spare thread runs work for this long, and continues if it was busy for a quarter of the time.
 constexpr std::chrono::milliseconds help_time{25};
 constexpr auto help_worth_it = help_time / 4;
 
@@ -38,7 +38,7 @@ class Pool {
  public:
   // For each event, Asio wakes a second thread, which waits for the next event while the first one
   // works. That costs more than most events do. So all threads but the first can be spares, which
-  // stay away from Asio as long as one thread gets along.
+  // stay away from Asio as long as one thread keeps up.
   enum class Threads : unsigned char { all_work, with_spares };
 
   Pool(unsigned size, Threads kind, const char* name)
@@ -77,8 +77,8 @@ class Pool {
     look_now_.notify_all();
   }
 
-  // Once its threads have nothing left to do. False: some of them are held for longer than that,
-  // and go on without us.
+  // Joins the threads once they have no work left. Returns false if some are still busy after
+  // `time_max`; the threads are then detached.
   bool join(std::chrono::seconds time_max) {
     work_.reset();
     MutexLock lock(mutex_);
@@ -92,19 +92,19 @@ class Pool {
   }
 
  private:
-  // The spare threads take turns, so that one of them looks for waiting work per interval. False:
-  // the pool has stopped.
+  // The spare threads take turns, so that one of them polls for waiting work per interval. Returns
+  // false if the pool has stopped.
   bool wait_for_next_look() {
     const SerialLock turn(turn_mutex_);
     const MutexLock lock(mutex_);
-    // Waking for no reason only means an earlier look.
+    // A spurious wakeup only causes an earlier poll.
     if (!io_.stopped())
       look_now_.wait_until(mutex_, std::chrono::steady_clock::now() + look_interval_);
     look_interval_ = std::min(2 * look_interval_, look_interval_max);
     return !io_.stopped();
   }
 
-  // Where one has found work, there may be some for another.
+  // Wakes another spare thread, because there may be more work than this thread can do.
   void call_next_spare() {
     const MutexLock lock(mutex_);
     look_interval_ = look_interval_min;
@@ -118,7 +118,7 @@ class Pool {
       before = cpu_time_of_thread();
       io_.run_for(help_time);
     } while (cpu_time_of_thread() - before >= help_worth_it);
-    // Asio wakes nobody for what a handler defers, as it expects this thread to go on.
+    // Asio wakes no thread for deferred handlers, as it expects this thread to run them.
     asio::post(io_, [] {});
   }
 
@@ -128,7 +128,7 @@ class Pool {
   const Threads kind_;
   const char* const name_;
   std::vector<std::thread> threads_;
-  SerialMutex turn_mutex_;  // Whoever has it is the next to look.
+  SerialMutex turn_mutex_;  // The thread that holds this mutex is the next to poll for work.
   Mutex mutex_;
   ConditionVariable look_now_;
   std::chrono::milliseconds look_interval_ GUARDED_BY(mutex_) = look_interval_min;
@@ -151,7 +151,7 @@ struct Executor::State {
     if (threads == 1) note_single_thread(pool.io());
   }
 
-  // Threads that could not be had before are tried again, those of both pools.
+  // Tries again to start the threads of both pools that could not be started before.
   void start_missing() REQUIRES(mutex) {
     if (const auto started = blocking.start(); started) (void)pool.start();
   }
@@ -161,13 +161,13 @@ struct Executor::State {
   Pool pool;
   Pool blocking;
   bool is_watched GUARDED_BY(mutex) = false;
-  bool was_used GUARDED_BY(mutex) = false;  // Since it was looked at last.
-  // A call that does nothing: as long as it waits, all threads are held.
+  bool was_used GUARDED_BY(mutex) = false;  // The blocking pool was used since the last check.
+  // The probe is an empty call. While it waits in the queue, all blocking threads are busy.
   bool is_probe_waiting GUARDED_BY(mutex) = false;
   asio::steady_timer timer GUARDED_BY(mutex);
 };
 
-// Looks now and then whether the threads for blocking calls come back, as long as there are calls.
+// Checks periodically, while the blocking pool is in use, whether all of its threads are stuck.
 void Executor::State::watch() {
   is_watched = true;
   timer.expires_after(timeout);
@@ -194,7 +194,7 @@ Result<std::unique_ptr<Executor>> Executor::create(unsigned threads, unsigned bl
   std::unique_ptr<Executor> executor;
   try {
     executor.reset(new Executor(std::make_unique<State>(threads, blocking_threads)));
-  } catch (const std::system_error& error) {  // No descriptor is left to wait with.
+  } catch (const std::system_error& error) {  // Asio could not get a file descriptor.
     return fail(error.what());
   }
   const Result<> started = executor->state_->pool.start();

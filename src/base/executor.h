@@ -19,7 +19,7 @@ class Executor {
   // more are added when all of them are busy for a second.
   static Result<std::unique_ptr<Executor>> create(unsigned threads = 0,
                                                   unsigned blocking_threads = 4);
-  // The same for tests, where there always is one.
+  // This constructor is for tests. It aborts where create() would return an error.
   explicit Executor(unsigned threads = 0, unsigned blocking_threads = 4);
   // Stops at once and joins the threads; running tasks are abandoned, and so are blocking calls
   // that take longer than some seconds.
@@ -28,10 +28,10 @@ class Executor {
   Executor& operator=(const Executor&) = delete;
 
   AnyExecutor any() const;
-  // An executor on which nothing runs side by side.
+  // Returns a new strand, which never runs two handlers concurrently.
   AnyExecutor strand() const;
-  // The pool for calls that block (files of unknown speed, name lookups, git). The usual one as
-  // long as the system has no thread for that.
+  // The pool for calls that block (files of unknown speed, name lookups, git). Returns the main
+  // pool while no thread can be started for the blocking pool.
   AnyExecutor blocking();
 
   // Runs a task on the pool and waits for it from outside (main, tests).
@@ -43,12 +43,12 @@ class Executor {
   std::unique_ptr<State> state_;
 };
 
-// Runs `call` on `blocking` and comes back to the caller's strand. Whatever it refers to has to
-// live until then.
+// Runs `call` on `blocking` and resumes on the caller's strand. Everything that `call` refers to
+// must live until then.
 Task<> run_elsewhere(AnyExecutor blocking, std::function<void()> call);
 
 // Runs `call` on `blocking` and gives its result back on the caller's strand. The call is destroyed
-// over there, too: that may close files.
+// on `blocking` too, because its destructor may close files.
 template <class F, class T = std::invoke_result_t<F>>
 Task<T> run_blocking(AnyExecutor blocking, F call) {
   if constexpr (std::is_void_v<T>) {
@@ -74,12 +74,12 @@ template <class F, class T = std::invoke_result_t<F>>
 Task<T> run_on_own_thread(F call) {
   Event done;
   std::optional<T> result;
-  auto thread = start_thread([&] {  // Joined before what it refers to goes.
+  auto thread = start_thread([&] {  // It is joined before `done` and `result` are destroyed.
     result.emplace(call());
     done.notify();
   });
   if (!thread) co_return std::unexpected(std::move(thread).error());
-  // Also if the program ends while it waits here.
+  // The thread is also joined if the program ends while this coroutine is suspended.
   const auto join = [](std::thread* each) { each->join(); };
   const std::unique_ptr<std::thread, decltype(join)> joined(&*thread, join);
   co_await done.wait({});

@@ -32,7 +32,7 @@ TEST_CASE("without a single thread there is a reason and no executor") {
 TEST_CASE("spare threads come one after the other while the others are held") {
   constexpr unsigned threads = 5;
   Executor executor(threads);
-  // After these pauses they still help, are about to leave, and have left.
+  // After these pauses, the spare threads are still working, about to stop, and stopped.
   for (const Duration pause : {0ms, 25ms, 100ms}) {
     std::this_thread::sleep_for(pause);
     const auto all_there = std::make_shared<std::latch>(threads + 1);
@@ -55,7 +55,7 @@ TEST_CASE("what a spare thread defers with its last handler is done by another")
   boost::asio::post(executor.any(), [&] { has_begun.wait(); });
   boost::asio::post(executor.any(), [&] {
     has_begun.count_down();
-    std::this_thread::sleep_for(100ms);  // Its time to help is over, and the first one rests.
+    std::this_thread::sleep_for(100ms);  // The spare's help time ends; the first thread is idle.
     boost::asio::defer(executor.any(), [&] { deferred.set_value(); });
   });
   CHECK(deferred.get_future().wait_for(1min) == std::future_status::ready);

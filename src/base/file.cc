@@ -31,7 +31,7 @@ class Descriptor {
   int descriptor_;
 };
 
-// Reads what is pending and passes the names on; false when the watch is over.
+// Passes the file names of pending events to `on_change`. Returns false if the watch has ended.
 bool read_events(int descriptor, const std::function<void(std::string_view)>& on_change) {
   alignas(inotify_event) char buffer[4096];
   while (true) {
@@ -87,7 +87,7 @@ Task<Result<>> watch_directory(std::string directory,
   using Stream = asio::posix::stream_descriptor;
   const auto strand = co_await asio::this_coro::executor;
   const auto stream = std::make_shared<Stream>(strand, descriptor.release());
-  // Cancelled on the strand: a wait that began before this runs has to end, none begins later.
+  // Cancelling runs on the strand, so it ends a wait in progress, and no wait begins after it.
   std::stop_callback on_stop(stop, [stream, strand] {
     asio::post(strand, [stream] {
       boost::system::error_code ignored;

@@ -14,8 +14,8 @@ namespace alloy {
 // Files that are configuration, credentials or the like are never this large.
 inline constexpr size_t file_bytes_max = size_t{256} << 20;
 
-// The whole content; larger files are refused. Blocks: elsewhere than in main and tests call it
-// with run_blocking(). Errors: "open x: no such file or directory" (not_found) and the like.
+// Returns the whole content, or refuses a file above `bytes_max`. It blocks, so use run_blocking()
+// except in main and tests. Errors read like "open x: no such file or directory" (not_found).
 Result<std::string> read_file(const std::string& path, size_t bytes_max = file_bytes_max);
 
 // Calls `on_change` with the name of each entry of a directory that is created, changed, renamed or

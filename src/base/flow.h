@@ -13,10 +13,10 @@ struct FlowMeaning {
     none,  // The metric doesn't count data.
     in,
     out,
-    waiting,   // In a queue, right now.
-    lost,      // Dropped although it was needed.
-    left_out,  // Dropped because the configuration says so.
-    refused,   // Not taken; the sender was told and still has it.
+    waiting,   // The data is in a queue right now.
+    lost,      // The data was dropped although it was needed.
+    left_out,  // The data was dropped because the configuration says so.
+    refused,   // The data was rejected; the sender was told and still has it.
     // Rules count all that they examine and what they keep. The difference was left out.
     examined,
     kept,

@@ -55,13 +55,13 @@ class LogSink {
   // `write` gets whole lines with their newline; the default writes to standard error.
   explicit LogSink(Write write = {}, Clock& clock = real_clock());
 
-  // Applies level and format; the first call also lets the kept records out.
+  // Sets level and format. The first call also writes the records that were buffered until then.
   void configure(LogLevel level, LogFormat format);
-  // Drops the kept records: the configuration could not be read.
+  // Drops the buffered records, for the case that the configuration could not be read.
   void discard_pending();
   // Sets the components that also receive the lines (`logging { write_to }`).
   void set_listeners(std::vector<Listener> listeners);
-  // One more that gets the lines, as long as what is returned lives.
+  // Adds a listener, which gets the lines for as long as the returned handle lives.
   [[nodiscard]] std::shared_ptr<void> add_listener(Listener listener);
 
   bool is_enabled(LogLevel level) const;
@@ -90,11 +90,11 @@ class LogSink {
 // A handle with context that every record carries; cheap to copy.
 class Logger {
  public:
-  // Discards everything: for tests.
+  // A default logger discards all records, which is useful in tests.
   Logger() = default;
   explicit Logger(std::shared_ptr<LogSink> sink) : sink_(std::move(sink)) {}
 
-  // The same sink, with these pairs after the present context.
+  // Returns a logger for the same sink, with these pairs appended to the context.
   Logger with(std::initializer_list<std::pair<std::string, std::string>> context) const;
 
   bool is_enabled(LogLevel level) const { return sink_ && sink_->is_enabled(level); }

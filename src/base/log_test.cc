@@ -65,7 +65,7 @@ TEST_CASE("what somebody can cause without end is not written without end") {
   repeat(100'000);
   CHECK(log.out.ends_with("the rest of it is left out\" component_id=a.b\n"));
   CHECK(lines() == 2);
-  // Others are not concerned, and it is forgiven after a minute.
+  // Other messages are not limited, and the limit ends after a minute.
   log.logger.warn("something else");
   Logger(log.sink).warn("refused");
   for (int i = 0; i < 2000; ++i) log.logger.info("received log entry");

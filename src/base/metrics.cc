@@ -127,7 +127,7 @@ std::vector<std::string> ExpositionSink::take() {
   return all;
 }
 
-// A metric of a registry. There are ten and more for each component: they share what they can.
+// One series of a registry. Each component has ten or more, so they share their descriptions.
 struct MetricRegistry::Series {
   Series(std::shared_ptr<const Description> d, MetricLabels l)
       : description(std::move(d)),
@@ -147,7 +147,7 @@ struct MetricRegistry::Series {
   }
 
   std::shared_ptr<const Description> description;
-  std::unique_ptr<const MetricLabels> labels;  // Null: none.
+  std::unique_ptr<const MetricLabels> labels;  // It is null if the series has no labels.
 };
 
 template <class Instrument>
@@ -191,7 +191,7 @@ Instrument& MetricRegistry::find_or_add(std::string_view name, std::string_view 
   MutexLock lock(mutex_);
   auto at = find(name, labels);
   if (at == series_.end() || !(*at)->is(name, labels)) {
-    // A neighbour of the same family has its description.
+    // An adjacent series of the same family already has the description to share.
     std::shared_ptr<const Description> description;
     if (at != series_.end() && (*at)->description->name == name)
       description = (*at)->description;

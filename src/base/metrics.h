@@ -50,10 +50,10 @@ class Histogram {
 
  private:
   friend class MetricRegistry;
-  using Counts = std::atomic<uint64_t>[];  // One a bound, and one above all of them.
+  using Counts = std::atomic<uint64_t>[];  // There is one count per bound, and one for +Inf.
   const std::atomic<uint64_t>* counts() const { return counts_.load(std::memory_order_acquire); }
 
-  std::shared_ptr<const std::vector<double>> bounds_;  // One for all that have the same.
+  std::shared_ptr<const std::vector<double>> bounds_;  // Histograms with equal bounds share them.
   // Null until the first observation: most components of a large configuration rarely see one.
   std::atomic<std::atomic<uint64_t>*> counts_ = nullptr;
   std::atomic<double> sum_ = 0;
@@ -82,7 +82,7 @@ struct MetricFamily {
 // Families by name: what several registries add to one /metrics.
 using MetricFamilies = std::map<std::string, MetricFamily, std::less<>>;
 
-// One number on its way out, as views that are valid during the call.
+// One sample that is passed to a sink. Its views are only valid during the call.
 struct MetricView {
   std::string_view name;  // The name of the family.
   std::string_view help;
@@ -95,16 +95,16 @@ struct MetricView {
   FlowMeaning flow = {};
 };
 
-// Takes the numbers of one /metrics, in any order of families.
+// Receives the samples of one /metrics response. Families may come in any order.
 class MetricSink {
  public:
   virtual ~MetricSink() = default;
   virtual void add(const MetricView& metric) = 0;
-  // All of them, with `constant` besides their own labels.
+  // Adds all samples of the families, with the `constant` labels in addition to their own.
   void add(const MetricFamilies& families, std::span<const MetricLabel> constant = {});
 };
 
-// Keeps them as they are.
+// Collects the samples into MetricFamilies.
 class MetricFamiliesSink final : public MetricSink {
  public:
   explicit MetricFamiliesSink(MetricFamilies& families) : families_(families) {}
@@ -115,12 +115,12 @@ class MetricFamiliesSink final : public MetricSink {
   MetricFamilies& families_;
 };
 
-// Writes them at once, so that a large program's exposition is never more than its text in memory.
+// Formats each sample at once, so that a large exposition takes no more memory than its text.
 class ExpositionSink final : public MetricSink {
  public:
   using MetricSink::add;
   void add(const MetricView& metric) override;
-  // The text in pieces, in order. Nothing is left.
+  // Returns the text as ordered pieces and empties the sink.
   std::vector<std::string> take();
 
  private:
@@ -151,14 +151,14 @@ class MetricRegistry {
   // A value that is computed when it is read. `read` must be fast and thread-safe.
   void function(std::string_view name, std::string_view help, MetricType type,
                 std::function<double()> read, MetricLabels labels = {});
-  // The same for metrics that count data (base/flow.h).
+  // These overloads register metrics that count data for the flow counters (base/flow.h).
   Counter& counter(std::string_view name, std::string_view help, FlowMeaning flow,
                    MetricLabels labels = {});
   Gauge& gauge(std::string_view name, std::string_view help, FlowMeaning flow,
                MetricLabels labels = {});
   void function(std::string_view name, std::string_view help, MetricType type, FlowMeaning flow,
                 std::function<double()> read, MetricLabels labels = {});
-  // Anything else: `collect` adds whole families; the constant labels are added to its samples.
+  // Registers a callback that adds whole families. The constant labels are added to its samples.
   void collector(std::function<void(MetricFamilies&)> collect);
   // Forgets the series of this name with these labels. Its references become invalid.
   void remove(std::string_view name, const MetricLabels& labels);

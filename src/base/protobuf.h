@@ -64,7 +64,7 @@ class ProtobufReader {
     return static_cast<int64_t>(value >> 1) ^ -static_cast<int64_t>(value & 1);
   }
 
-  // For what stands without a tag: packed values and lengths.
+  // The following functions read data that has no tag: packed values and lengths.
   bool at_end() const { return is_broken_ || at_ == end_; }
   uint64_t varint() {
     // Nearly all tags and most lengths take one byte.
@@ -76,7 +76,7 @@ class ProtobufReader {
   uint64_t fixed(size_t size) {
     const std::string_view text = take(size);
     uint64_t value = 0;
-    // Little-endian, as our processors are. A broken message has no text, not even an address.
+    // The wire format is little-endian, like our processors. A broken message gives a null pointer.
     if (text.size() == size) std::memcpy(&value, text.data(), size);
     return value;
   }
@@ -112,15 +112,15 @@ class ProtobufReader {
   bool is_broken_ = false;
 };
 
-// For paths where each byte counts. Zero values are written too; leaving them out is the caller's
-// choice.
+// The following functions are for hot paths. They also write zero values; leaving those out is the
+// caller's choice.
 namespace protobuf {
 
 inline size_t varint_size(uint64_t value) {
   return (static_cast<size_t>(std::bit_width(value | 1)) + 6) / 7;
 }
 
-// Returns the place behind it; writes at most ten bytes.
+// Writes a varint of at most ten bytes, and returns the position after it.
 inline char* write_varint(char* out, uint64_t value) {
   while (value >= 0x80) {
     *out++ = static_cast<char>(value | 0x80);
@@ -178,7 +178,7 @@ inline void append_bytes_field(std::string& out, uint32_t field, std::string_vie
 
 }  // namespace protobuf
 
-// For messages that are written by hand here and there: clear rather than fast.
+// A simple writer for messages outside of hot paths, where clarity matters more than speed.
 class ProtobufWriter {
  public:
   void number(uint32_t field, uint64_t value) {
@@ -198,7 +198,7 @@ class ProtobufWriter {
     for (uint64_t value : values) protobuf::append_varint(list.out_, value);
     message(field, list);
   }
-  // Writes the message behind its size, as in a stream.
+  // Writes the message with a length prefix, as in a stream.
   void delimited(const ProtobufWriter& message) {
     protobuf::append_varint(out_, message.out_.size());
     out_ += message.out_;

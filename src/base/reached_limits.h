@@ -19,7 +19,7 @@ class ReachedLimits {
 
   explicit ReachedLimits(Logger logger) : logger_(std::move(logger)) {}
 
-  // The result gets all notes as long as it lives, or until the next call.
+  // The returned object receives all note() calls until it is destroyed or watch() is called again.
   static std::shared_ptr<const ReachedLimits> watch(Logger logger);
   static void note(Kind kind, std::string_view warning, std::initializer_list<LogField> fields);
 

@@ -11,7 +11,7 @@ namespace alloy {
 // In rising order: a feature may be used when its level is at least what the user asks for.
 enum class Stability : unsigned char { experimental, public_preview, generally_available };
 
-// As the command line and the diagnostics spell it.
+// Returns the level's name as the command line and the diagnostics spell it.
 std::string_view name_of(Stability stability);
 
 // Reads "experimental", "public-preview" or "generally-available".

@@ -7,7 +7,7 @@ namespace asio = boost::asio;
 
 namespace {
 
-// Asio lets a context have services. This one does nothing but be there.
+// This Asio service does nothing. Its presence marks a context that has a single thread.
 class SingleThread final : public asio::execution_context::service {
  public:
   using key_type = SingleThread;  // Asio finds it by its type.
@@ -21,7 +21,7 @@ class SingleThread final : public asio::execution_context::service {
 }  // namespace
 
 bool has_single_thread(const AnyExecutor& executor) {
-  // Not for a strand, whose context would answer for all of its threads.
+  // Only a plain io_context executor is checked; the answer for a strand is always false.
   const auto* plain = executor.target<asio::io_context::executor_type>();
   return plain != nullptr && asio::has_service<SingleThread>(plain->context());
 }

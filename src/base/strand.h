@@ -1,4 +1,4 @@
-// Strands: executors on which nothing runs side by side.
+// Makes strands, which are executors that never run two handlers concurrently.
 #pragma once
 
 #include "base/task.h"
@@ -11,7 +11,7 @@ AnyExecutor strand_on(const AnyExecutor& executor);
 
 // Tells whether everything on `executor` runs on a single thread.
 bool has_single_thread(const AnyExecutor& executor);
-// To be called before anything runs there.
+// Marks a context as having a single thread. Call it before anything runs on the context.
 void note_single_thread(boost::asio::execution_context& context);
 
 }  // namespace alloy

@@ -31,7 +31,7 @@ using Timer = asio::steady_timer;
 
 // Ends a wait early from any thread. The timer is only touched on its own strand, and its expiry
 // moves into the past, so that a wait which begins after this ends at once too. If the strand is
-// free, this happens during the call: only who waited runs elsewhere.
+// free, the timer expires during the call, and only the waiter resumes later.
 void expire(const std::shared_ptr<Timer>& timer) {
   asio::dispatch(timer->get_executor(), [timer] { timer->expires_at(Timer::time_point::min()); });
 }
@@ -112,8 +112,8 @@ void TaskGroup::spawn(Task<> task) {
   ++state_->running;
   const AnyExecutor where =
       state_->strands == Strands::shared ? state_->executor : strand_on(state_->executor);
-  // The task doesn't begin at once, because the caller may hold locks. A caller in the pool runs it
-  // itself when it is done: another thread would have to be woken, only to wait for these locks.
+  // The task doesn't begin at once, because the caller may hold locks. A calling pool thread runs
+  // the task afterwards: another thread would have to be woken, only to wait for these locks.
   asio::defer(where, [where, task = std::move(task), state = state_]() mutable {
     asio::co_spawn(where, std::move(task), [state](const std::exception_ptr& thrown) {
       ASSERT(thrown == nullptr);

@@ -65,7 +65,7 @@ class TaskGroup {
   TaskGroup(const TaskGroup&) = delete;
   TaskGroup& operator=(const TaskGroup&) = delete;
 
-  // From any thread; returns before the task begins, so that it may be called under a lock. A task
+  // Any thread may call this, also under a lock, because it returns before the task begins. A task
   // must not throw.
   void spawn(Task<> task);
   // The number of tasks that have not returned yet.
@@ -78,7 +78,7 @@ class TaskGroup {
   std::shared_ptr<State> state_;
 };
 
-// Counts what is in progress inside a thing that wants to close: enter() fails once closing began.
+// Counts the operations in progress so that an object can close. enter() fails once closing began.
 class Gate {
  public:
   // Holds the gate open while it lives.
@@ -96,9 +96,9 @@ class Gate {
     Gate* gate_ = nullptr;
   };
 
-  // An empty Pass when the gate is closed or closing. From any thread.
+  // Returns an empty Pass if the gate is closed or closing. Any thread may call it.
   Pass enter();
-  // Refuses newcomers, then waits until everybody has left.
+  // Makes further enter() calls fail, then waits until all passes are destroyed.
   Task<> close();
 
  private:

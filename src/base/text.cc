@@ -98,7 +98,7 @@ std::string quote(std::string_view text) {
 
 namespace {
 
-// The first bytes, without half a character at their end.
+// Returns at most `bytes_max` leading bytes, without cutting a UTF-8 character in two.
 std::string_view beginning(std::string_view text, size_t bytes_max) {
   if (text.size() <= bytes_max) return text;
   size_t end = bytes_max;
@@ -195,7 +195,7 @@ std::string_view trim(std::string_view text, std::string_view blanks) {
 
 std::vector<std::string_view> split(std::string_view text, char separator) {
   std::vector<std::string_view> parts;
-  // A text of nothing but separators takes 16 times its size, and growing would triple that.
+  // The views can take 16 times the size of the text, and growing the vector would triple that.
   parts.reserve(static_cast<size_t>(std::ranges::count(text, separator)) + 1);
   size_t at = 0;
   for (size_t next; (next = text.find(separator, at)) != std::string_view::npos; at = next + 1)

@@ -12,11 +12,11 @@ namespace alloy {
 void append_quoted(std::string& out, std::string_view text);
 std::string quote(std::string_view text);
 
-// For messages that name what came from outside, which may be of any length: the text itself, or
-// its beginning and how long it was, "abc... (3000 bytes)".
+// abridged() shortens external input for messages. It returns a short text unchanged, and otherwise
+// its beginning and its length: "abc... (3000 bytes)".
 inline constexpr size_t abridged_bytes_max = 500;
 std::string abridged(std::string_view text, size_t bytes_max = abridged_bytes_max);
-// The same with the beginning in quotes.
+// Works like abridged(), but puts the kept text in quotes.
 std::string quote_abridged(std::string_view text);
 
 // Appends `text` as a JSON string with its quotes; invalid UTF-8 becomes U+FFFD.

@@ -31,7 +31,7 @@ struct LendingFixture {
   std::vector<std::unique_ptr<OpenBatch>> batches;
   int done = 0;
 
-  // False: the log doesn't want it.
+  // Lends a new batch with this text to the log. Returns false if the log declines.
   bool lend(std::string_view text) {
     const size_t number = batches.size() + 1;
     OpenBatch& batch = *batches.emplace_back(std::make_unique<OpenBatch>(
@@ -131,7 +131,7 @@ TEST_CASE("lent records are written when somebody asks for it, and before anothe
 TEST_CASE("batches that the log has borrowed come before those that were still open") {
   LendingFixture f;
   f.log->add_reader("r");
-  // It was begun first, and isn't full yet.
+  // This batch was begun first, and isn't full yet.
   OpenBatch open({.path = "q/" + OpenBatch::file_name(0), .files = &f.files});
   open.bytes()[0] = 'c';
   open.set_number(0);

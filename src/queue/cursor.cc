@@ -34,7 +34,7 @@ std::optional<Slot> read_slot(File& file, size_t index) {
   return slot;
 }
 
-// After the slots: the key's length, its checksum, the key.
+// This header follows the slots in the file, and is followed by the key itself.
 struct KeyHeader {
   uint64_t bytes = 0;
   uint64_t checksum = 0;

@@ -37,7 +37,7 @@ std::vector<RecordRange> load_finished(FileSystem& files, const std::string& pat
 
 class CursorFile {
  public:
-  // The result of load(). Without a cursor the file is damaged; without a key it is useless.
+  // The result of load(). A missing `cursor` means that both slots of the file are damaged.
   struct Loaded {
     std::string key;
     std::optional<Cursor> cursor;

@@ -12,7 +12,7 @@ namespace {
 
 constexpr int record_count = 60;
 constexpr uint64_t items_each = 10;
-constexpr size_t page = 256;  // In a small log.
+constexpr size_t page = 256;  // The page size is scaled down for this small log.
 
 std::string payload_of(int i) { return fmt::format("record {:03}", i); }
 
@@ -53,7 +53,7 @@ struct Fixture {
   }
 };
 
-// All that is left, in order; fails the test when it does not end.
+// Reads all remaining records in order, and fails the test if reading does not end.
 std::vector<std::string> read_all(Log& log) {
   const auto reader = log.reader("a");
   std::vector<std::string> payloads;

@@ -160,7 +160,7 @@ class RealFileSystem final : public FileSystem {
 
   Result<> sync_folder(const std::string& folder) override {
     TRY(sync_one_folder(folder));
-    // The folders above may be new as well. Those that we may not read aren't ours.
+    // The parent folders may be new as well. Errors are ignored: we didn't create unreadable ones.
     for (auto above = std::filesystem::path(folder).parent_path(); above.has_relative_path();
          above = above.parent_path()) {
       (void)sync_one_folder(above.string());

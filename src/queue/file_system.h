@@ -13,7 +13,7 @@
 
 namespace alloy::queue {
 
-// Memory that is the contents of a file: what is stored in it survives the death of the process.
+// A memory-mapped file. Data that is stored in it survives a crash of the process.
 class Mapping {
  public:
   virtual ~Mapping() = default;
@@ -23,7 +23,7 @@ class Mapping {
 class File {
  public:
   virtual ~File() = default;
-  // Writes all parts one after another from `offset`, or fails; then any prefix may be there.
+  // Writes all parts one after another from `offset`. After a failure, any prefix may be written.
   virtual Result<> write_at(uint64_t offset, std::span<const std::string_view> parts) = 0;
   // Reads up to `out.size()` bytes; fewer only at the end of the file.
   virtual Result<size_t> read_at(uint64_t offset, std::span<char> out) = 0;
@@ -52,8 +52,7 @@ class FileSystem {
   virtual Result<> remove(const std::string& path) = 0;
   // Renames a file within its folder; an existing file with the new name is replaced.
   virtual Result<> rename(const std::string& from, const std::string& to) = 0;
-  // Gives a file that doesn't change any more a second name. It is copied if the disk can't do
-  // that.
+  // Hard-links a file that no longer changes, or copies it if the file system can't link.
   virtual Result<> link(const std::string& from, const std::string& to) = 0;
   // Returns when the names in the folder, and its own path, survive a loss of power.
   virtual Result<> sync_folder(const std::string& folder) = 0;

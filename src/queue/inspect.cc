@@ -45,8 +45,8 @@ Result<> visit_waiting(FileSystem& files, const std::string& folder,
       TRY(const auto record, find_record(*segment, offset, size));
       if (!record) break;
       offset = record->end();
-      // A file that is used again may still end with records of its earlier life. A record without
-      // a payload had been finished when it was written.
+      // A reused file may still end with records of its previous segment. A record without a
+      // payload was already finished when it was written.
       const RecordHeader& header = record->header;
       if (header.sequence >= std::max(first_waiting, *first_in_file) && header.payload_bytes > 0)
         TRY(take(*segment, *record));

@@ -18,10 +18,10 @@
 namespace alloy::queue {
 namespace {
 
-// Numbers are committed one by one, eight to a record. Lives in memory shared with the child.
+// The child commits numbers one by one, eight per record, and reports in this shared memory.
 struct Progress {
-  std::atomic<uint64_t> committed = 0;     // All numbers below are.
-  std::atomic<uint64_t> acknowledged = 0;  // All numbers below are.
+  std::atomic<uint64_t> committed = 0;     // All numbers below this are committed.
+  std::atomic<uint64_t> acknowledged = 0;  // All numbers below this are acknowledged.
   std::atomic<uint64_t> borrowed = 0;      // The number of records that the log has borrowed.
 };
 
@@ -49,7 +49,7 @@ class Batches {
     const std::string payload(current_->bytes().data(), current_->committed());
     current_->seal(log_, payload, current_->info());
   }
-  // Lets the log read it from its file. False: the log didn't want to.
+  // Lends the current batch to the log. Returns false if the log declines.
   bool hand_over() {
     OpenBatch& full = *current_;
     const std::string_view payload(full.bytes().data(), full.committed());
@@ -124,7 +124,7 @@ enum class Way : unsigned char { sealed, borrowed };
         batches.seal();
       }
     }
-    // Borrowed records need a reader that keeps up, mostly.
+    // The log only borrows records while the reader keeps up, so that mode reads more often.
     if (random() % (way == Way::borrowed ? 7 : 16) != 0) continue;
     const auto record = reader->next();
     if (!record || !*record) continue;

@@ -77,7 +77,7 @@ void Log::notify_readers() const {
   for (const auto& [key, reader] : readers_) reader->appended->notify();
 }
 
-// Adds a record without data, so that readers count it as damaged.
+// Skips a sequence number, so that readers find a hole and count its items as damaged.
 void Log::lose(const Counts& counts) {
   if (counts == Counts{}) return;
   const MutexLock lock(mutex_);
@@ -142,7 +142,7 @@ void Log::keep_in_memory(const RecordHeader& header, std::span<const std::string
   }
 }
 
-// True when nothing waits in memory (any more).
+// Writes the records in memory to disk. Returns true if none is left.
 bool Log::flush_memory() {
   while (!memory_.empty()) {
     Record& record = memory_.front().record;
@@ -196,7 +196,7 @@ void Log::keep(uint64_t sequence, std::unique_ptr<RecordOwner> kept) {
   kept->done();
 }
 
-// The first record that is not in this segment.
+// Returns the position of the first record after this segment.
 Log::Boundary Log::boundary_behind_segment(size_t index) const {
   if (index + 1 < segments_.size()) {
     return {segments_[index + 1].first_sequence, segments_[index + 1].counted_before};
@@ -270,7 +270,7 @@ void Log::store_cursor(ReaderState& reader) {
       TRY(reader.file->store(cursor));
     }
     if (!is_synced_) return {};
-    // Behind an old cursor, records that were never written or are removed would look lost.
+    // With a stale cursor on disk, unwritten or removed records would look lost after a restart.
     TRY(reader.file->sync());
     return is_new ? options_.files->sync_folder(options_.folder) : Result<>();
   };
@@ -288,7 +288,7 @@ std::shared_ptr<Log::ReaderState> Log::find_or_add(const std::string& key,
   just_written_.reset();
   auto state = std::make_shared<ReaderState>();
   state->key = key;
-  // Whose cursor was lost: rather twice than never.
+  // A reader whose cursor was lost starts at the oldest record: duplicates are better than loss.
   const bool is_lost = lost_cursors_.erase(CursorFile::file_name(key)) > 0 || has_no_cursors_;
   state->progress = Progress(is_lost ? oldest() : Cursor{next_sequence_, counted_});
   if (const auto model = readers_.find(like); model != readers_.end() && !is_lost) {
@@ -421,7 +421,7 @@ ReaderStats Log::reader_stats(const std::string& key) const {
 
 Result<> Log::destroy(FileSystem& files, const std::string& folder) {
   TRY(const auto names, files.list(folder));
-  // The log of an earlier release has the folders of newer logs in its own.
+  // Only queue files are removed: the folder of an old release's log may contain newer logs.
   for (const std::string& name : names)
     if (is_queue_file_name(name)) TRY(files.remove(folder + "/" + name));
   (void)files.remove(folder);

@@ -30,15 +30,15 @@ namespace alloy::queue {
 
 struct LogLimits {
   uint64_t segment_bytes = 16ull << 20;
-  uint64_t memory_bytes_max = 16ull << 20;  // While the disk refuses to take more.
+  uint64_t memory_bytes_max = 16ull << 20;  // The limit for records that the disk refuses.
 };
 
 // The reasons why a record never reached a reader.
 enum class DropReason : unsigned char {
-  full,     // They made room for newer ones.
-  expired,  // They were older than the user allows.
-  damaged,  // Their bytes on disk could not be read.
-  disk,     // The disk refused them, and the memory for that time was full too.
+  full,     // The records were dropped to make room for newer ones.
+  expired,  // The records were older than the user allows.
+  damaged,  // The records could not be read from disk.
+  disk,     // The disk refused the records, and the memory buffer was full too.
 };
 inline constexpr size_t drop_reasons = 4;
 std::string_view name_of(DropReason reason);
@@ -54,9 +54,9 @@ struct LogStats {
   uint64_t bytes = 0;
   uint64_t bytes_in_memory = 0;
   uint64_t segments = 0;
-  uint64_t first_segment = 0;  // Numbers of segments, by their first record.
+  uint64_t first_segment = 0;  // A segment's number is the sequence of its first record.
   uint64_t current_segment = 0;
-  uint64_t records_appended = 0;  // Since it was opened, as the following.
+  uint64_t records_appended = 0;  // This and the following fields count since the log was opened.
   uint64_t bytes_appended = 0;
   uint64_t write_failures = 0;
   uint64_t segments_removed = 0;
@@ -72,8 +72,8 @@ inline constexpr std::string_view end_file_name = "log.end";
 class RecordOwner {
  public:
   virtual ~RecordOwner() = default;
-  // The record is on disk, or no reader needs it any more, or it was dropped and counted. Called
-  // from whoever uses the log at that time, so it only lets go.
+  // The log calls this when the record is on disk, no longer needed, or dropped and counted. It
+  // runs on any thread that uses the log, so it should only release resources.
   virtual void done() = 0;
 };
 
@@ -91,35 +91,34 @@ class Log : public std::enable_shared_from_this<Log> {
     Logger logger;
   };
 
-  // Creates the folder or takes up what lies in it. Fails when the folder cannot be used at all;
-  // damage inside is survived.
+  // Creates the folder or recovers the log in it. Fails if the folder cannot be used at all, but
+  // not because of damaged files.
   static Result<std::shared_ptr<Log>> open(Options options);
 
-  // The same, but if the folder can't be used, records wait in memory as they do on a full disk.
+  // Works like open(), but if the folder can't be used, records wait in memory as on a full disk.
   static std::shared_ptr<Log> open_anyway(Options options);
-  // Fails while that is so.
+  // Returns an error while the log's folder can't be used.
   Result<> check_folder() const;
-  // From now on, a record only counts as written when it survives a loss of power, or no longer.
+  // Sets whether each record is synced to disk before it counts as written.
   void set_synced(bool is_synced);
   bool is_synced() const { return is_synced_; }
 
   // Returns when the unfinished records survive a loss of power.
   Result<> sync();
 
-  // Takes a record; from any thread. `announced` gets its sequence before the first byte is
-  // written: who keeps that in a file can tell after a crash whether the record got in.
+  // Appends a record; any thread may call it. `announced` gets the sequence number before the first
+  // byte is written, so a caller that keeps it in a file can check for the record after a crash.
   uint64_t append(const RecordInfo& info, std::string_view payload,
                   std::atomic<uint64_t>* announced = nullptr) {
     return append(info, std::span(&payload, 1), announced);
   }
-  // The same for a payload in several parts, which are stored behind one another.
+  // Appends a record whose payload is the concatenation of several parts.
   uint64_t append(const RecordInfo& info, std::span<const std::string_view> parts,
                   std::atomic<uint64_t>* announced = nullptr);
 
-  // Takes a record whose payload stays where it is, safe from the end of the process, until `kept`
-  // is done. It is only written if the reader doesn't finish it soon. False, and nothing has
-  // happened, to `kept` neither: the record has to be appended, because there are several readers,
-  // or a slow one.
+  // Adds a record without copying its payload, which the caller keeps crash-safe until `kept` is
+  // done. It is only written if the reader doesn't finish it soon. With several readers or a slow
+  // one, it returns false and leaves `kept` untouched, and the caller must use append().
   bool lend(const RecordInfo& info, std::string_view payload, std::atomic<uint64_t>& announced,
             std::unique_ptr<RecordOwner>& kept);
   // Takes a record whose payload ends with `record.shared`, which readers get without a copy. As a
@@ -127,33 +126,33 @@ class Log : public std::enable_shared_from_this<Log> {
   // and `kept` is done then, or as soon as all readers have finished it. `announced` may be null.
   uint64_t share(Record record, std::atomic<uint64_t>* announced,
                  std::unique_ptr<RecordOwner> kept);
-  // Tells whether that is worth it: the readers have got all written records, and fewer than this
-  // many shared ones are unfinished.
+  // Tells whether share() pays off: the readers have got all written records, and fewer than
+  // `records_max` shared records are unfinished.
   bool can_share(size_t records_max) const;
   // Writes all records that were borrowed or shared.
   void write_borrowed();
 
-  // Counts, for every reader, what was meant for the log and is lost.
+  // Counts items that were lost before they reached the log as dropped for every reader.
   void lose(const Counts& counts);
 
   // Tells whether the record survives the process, or every reader has finished it.
   bool has(uint64_t sequence) const;
   // Tells whether every reader has finished the record, or lost it.
   bool is_finished(uint64_t sequence) const;
-  // Keeps this for as long as the log has the record only in memory.
+  // Holds `kept` for as long as the log has the record only in memory.
   void keep(uint64_t sequence, std::unique_ptr<RecordOwner> kept);
 
-  // The reader of this name, at its cursor; a new one starts at the end. One handle at a time: an
-  // older one must no longer be used. `appended` is notified of each new record.
+  // Returns the reader of this name at its cursor; a new reader starts at the end. Older handles of
+  // the reader must no longer be used. `appended` is notified of each new record.
   std::shared_ptr<Reader> reader(const std::string& key, std::shared_ptr<Event> appended = nullptr);
-  // Only sees to it that there is a reader of this name. A new one starts where the reader `like`
-  // is, if there is one.
+  // Creates the reader if it doesn't exist. It starts at the position of the reader `like`, if
+  // there is one.
   void add_reader(const std::string& key, const std::string& like = {});
   bool has_reader(const std::string& key) const;
   std::vector<std::string> reader_keys() const;
-  // The cursor goes over to another name (which must be free).
+  // Moves a reader's cursor to another name, which must be unused.
   void rename_reader(const std::string& from, const std::string& to);
-  // Forgets a reader, so that it holds nothing back any more.
+  // Removes a reader, so that it no longer keeps segments from being deleted.
   void remove_reader(const std::string& key);
 
   // Makes a log in another folder that has what this reader hasn't finished. The two logs share
@@ -163,14 +162,14 @@ class Log : public std::enable_shared_from_this<Log> {
   // Returns the readers that haven't finished the oldest segment.
   std::vector<std::string> readers_of_oldest_segment() const;
   void drop_oldest_segment();
-  // A record that waits keeps all later segments, also if their records are finished. This frees
-  // the payloads of those in one segment. Returns false if no segment is worth it.
+  // An unfinished record keeps all later segments on disk. This frees the payloads of the finished
+  // records in one segment. Returns false if no segment is worth compacting.
   bool compact_segment();
   // Lets a reader pass over the segments whose records are all older than this time.
   void expire(const std::string& key, WallTime before);
 
   const LogLimits& limits() const { return options_.limits; }
-  // Housekeeping for now and then: brings what waits in memory to the disk.
+  // Call this periodically. It writes the records that wait in memory to the disk.
   void tidy();
 
   // The sequence that the next record gets.
@@ -194,10 +193,10 @@ class Log : public std::enable_shared_from_this<Log> {
     uint64_t first_sequence = 0;
     uint64_t end_sequence = 0;  // The sequence number after the last record.
     int64_t created_at = 0;
-    int64_t appended_at = 0;  // The last time.
+    int64_t appended_at = 0;  // The time of the last append, in Unix milliseconds.
     Counts counted_before = {};
     uint64_t bytes = 0;
-    bool follows_disk_hole = false;  // The disk refused what came before, in this life.
+    bool follows_disk_hole = false;  // This process lost the preceding records to disk errors.
     bool is_reusable = false;        // No other log has this file.
     // Once it is compacted, this says where the unfinished records have moved.
     std::shared_ptr<const RecordOffsets> moved = nullptr;
@@ -213,13 +212,13 @@ class Log : public std::enable_shared_from_this<Log> {
     std::string key;
     Progress progress;
     std::unique_ptr<CursorFile> file;
-    std::optional<Cursor> stored;  // What the file says.
+    std::optional<Cursor> stored;  // The cursor that is stored in the file.
     bool removed = false;          // Set by remove_reader(); a handle may still exist.
     std::array<Counts, drop_reasons> dropped = {};
     std::shared_ptr<Event> appended;
   };
   using Boundary = Cursor;
-  // Stands before a lock. When that is given up, it calls done() for what the log has let go of.
+  // Declare this before the lock. After the unlock, it calls done() on the released record owners.
   class Releaser {
    public:
     explicit Releaser(Log& log) : log_(log) {}
@@ -263,7 +262,7 @@ class Log : public std::enable_shared_from_this<Log> {
   void use_folder_if_new() REQUIRES(mutex_);
   Result<> sync_files() REQUIRES(mutex_);
 
-  // Tells whether somebody else has deleted the file of this segment. Nothing more may be written
+  // Tells whether another process has deleted the file of this segment. Nothing more may be written
   // to it then.
   bool has_lost(uint64_t first_sequence);
   Boundary boundary_behind_segment(size_t index) const REQUIRES(mutex_);
@@ -301,29 +300,31 @@ class Log : public std::enable_shared_from_this<Log> {
   // The last segment, while records are appended to it.
   std::unique_ptr<File> current_ GUARDED_BY(mutex_);
   std::deque<UnwrittenRecord> memory_ GUARDED_BY(mutex_);
-  uint64_t memory_bytes_ GUARDED_BY(mutex_) = 0;  // Without borrowed and shared ones.
-  size_t shared_records_ GUARDED_BY(mutex_) = 0;  // Those in memory that aren't finished.
+  uint64_t memory_bytes_ GUARDED_BY(mutex_) = 0;  // It excludes borrowed and shared records.
+  // The number of unfinished shared records in memory.
+  size_t shared_records_ GUARDED_BY(mutex_) = 0;
   // A shared record that the only reader gets next.
   std::optional<Record> just_written_ GUARDED_BY(mutex_);
   std::vector<std::unique_ptr<RecordOwner>> released_ GUARDED_BY(mutex_);
   std::optional<Error> folder_problem_ GUARDED_BY(mutex_);
-  uint64_t synced_end_ GUARDED_BY(mutex_) = 0;  // See sync().
+  uint64_t synced_end_ GUARDED_BY(mutex_) = 0;  // sync() has synced the records before this.
   uint64_t bytes_ GUARDED_BY(mutex_) = 0;
   uint64_t next_sequence_ GUARDED_BY(mutex_) = 1;
-  uint64_t first_own_sequence_ GUARDED_BY(mutex_) = 1;  // Earlier ones are of an earlier process.
+  // Records with lower sequence numbers were appended by an earlier process.
+  uint64_t first_own_sequence_ GUARDED_BY(mutex_) = 1;
   Counts counted_ GUARDED_BY(mutex_) = {};
-  // Says where the log ends, so that an end that is missing shows. Null: the disk refuses it.
+  // This file stores the log's end, so that lost records are noticed. It is null if writing fails.
   std::unique_ptr<CursorFile> end_file_ GUARDED_BY(mutex_);
-  // The sequence behind what memory had to give up.
+  // The sequence number after the last record that was dropped because the memory buffer was full.
   uint64_t disk_hole_end_ GUARDED_BY(mutex_) = 0;
   std::map<std::string, std::shared_ptr<ReaderState>> readers_ GUARDED_BY(mutex_);
   bool has_spare_ GUARDED_BY(mutex_) = false;  // A file that a later segment may use again.
-  // The names of files that said nothing any more.
+  // The names of the cursor files that could not be read.
   std::set<std::string> lost_cursors_ GUARDED_BY(mutex_);
   // There are segments, but the files of all cursors are gone.
   bool has_no_cursors_ GUARDED_BY(mutex_) = false;
   LogStats stats_ GUARDED_BY(mutex_);
-  bool failing_ GUARDED_BY(mutex_) = false;  // The last write failed; said once.
+  bool failing_ GUARDED_BY(mutex_) = false;  // The last write failed, which is logged only once.
 };
 
 }  // namespace alloy::queue

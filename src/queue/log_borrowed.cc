@@ -13,7 +13,7 @@
 namespace alloy::queue {
 namespace {
 
-// Beyond this the reader doesn't keep up.
+// With this many borrowed records, the reader counts as slow and new records are written.
 constexpr size_t borrowed_records_max = 4;
 // The headers of finished records stay in memory while an earlier record is unfinished.
 constexpr size_t unwritten_records_max = 256;
@@ -84,7 +84,7 @@ void Log::write_borrowed() {
   store_end();
 }
 
-// The memory goes first: its source may look whether it can use it again when it is told.
+// The memory is released before done(), in which its source may check whether it can reuse it.
 void Log::release(UnwrittenRecord& unwritten) {
   if (std::exchange(unwritten.record.memory, nullptr)) --shared_records_;
   if (unwritten.kept.empty()) return;
@@ -93,8 +93,8 @@ void Log::release(UnwrittenRecord& unwritten) {
   has_released_ = true;
 }
 
-// The source of a record doesn't wait for earlier ones. Its header stays, because the records in
-// memory have no holes, and may be written without a payload.
+// Releases a finished record without waiting for earlier ones. Its header stays, because the
+// records in memory have no holes, and may be written without a payload.
 void Log::release_if_finished(uint64_t sequence) {
   if (sequence < written_end() || !is_finished_locked(sequence)) return;
   UnwrittenRecord& unwritten = memory_[sequence - written_end()];

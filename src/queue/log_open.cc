@@ -1,4 +1,4 @@
-// Opening a log: takes up what an earlier life, a crash or a failing disk left in the folder.
+// Opens a log and recovers what an earlier process, a crash or a failing disk left in the folder.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -21,7 +21,7 @@ std::shared_ptr<Log> Log::open_anyway(Options options) {
   std::shared_ptr<Log> log(new Log(std::move(options)));
   const MutexLock lock(log->mutex_);
   log->folder_problem_ = std::move(opened).error();
-  log->failing_ = true;  // The owner reports it.
+  log->failing_ = true;  // The log's owner reports the error, so the log doesn't.
   return log;
 }
 
@@ -31,7 +31,7 @@ Result<> Log::check_folder() const {
   return {};
 }
 
-// Files that turn up have their own sequence numbers, so they have to wait for the next start.
+// The folder is only used if it is empty: existing files have conflicting sequence numbers.
 void Log::use_folder_if_new() {
   if (!folder_problem_ || !options_.files->create_folder(options_.folder)) return;
   const auto names = options_.files->list(options_.folder);
@@ -40,7 +40,7 @@ void Log::use_folder_if_new() {
 
 Result<> Log::recover() {
   const MutexLock lock(mutex_);
-  // Its numbers may be higher than those to come, if other files have been lost.
+  // An old spare file is deleted: if other files were lost, its records could pass for new ones.
   has_spare_ = true;
   remove_spare();
   TRY(const auto names, options_.files->list(options_.folder));
@@ -69,8 +69,8 @@ void Log::align_cursors() {
   };
   if (readers_.empty()) return;
   const auto sequence_of = [](const auto& each) { return each.second->progress.cursor().sequence; };
-  // What only some readers have finished comes back from its open batch, with new numbers. Without
-  // the file that says where the log ends, it may as well be lost, and the others have to count it.
+  // Records that only some readers finished come back from their open batch with new numbers.
+  // Without the end file they may be lost instead, and the other readers have to count them.
   raise_end_to((end_file_ ? std::ranges::min_element(readers_, {}, sequence_of)
                           : std::ranges::max_element(readers_, {}, sequence_of))
                    ->second->progress.cursor());
@@ -115,12 +115,12 @@ void Log::recover_segment(const std::string& name, uint64_t named_sequence) {
     options_.logger.error("cannot read a queue segment",
                           {{"file", path}, {"err", summary.error()}});
     ++stats_.damages;
-    next_sequence_ = std::max(next_sequence_, named_sequence + 1);  // Its name stays taken.
+    next_sequence_ = std::max(next_sequence_, named_sequence + 1);  // Don't reuse its file name.
     return;
   }
   if (!summary->header) ++stats_.damages;
   if (!summary->last) {
-    // Nothing in it can be delivered; the hole is counted by who comes to it.
+    // The segment has no readable record. The reader that reaches the hole counts the loss.
     (void)options_.files->remove(path);
     next_sequence_ = std::max(next_sequence_, named_sequence);
     return;
@@ -136,7 +136,7 @@ void Log::recover_segment(const std::string& name, uint64_t named_sequence) {
   const RecordHeader& last = summary->last->header;
   segment.end_sequence = last.sequence + 1;
   segment.appended_at = last.appended_at;
-  // Beyond its name too, whatever lies in it: no two segments may share a file.
+  // The next sequence must also exceed the file's name, so that no two segments share a file.
   next_sequence_ = std::max({next_sequence_, named_sequence + 1, segment.end_sequence});
   counted_ = last.counted_after();
   bytes_ += segment.bytes;
@@ -162,7 +162,7 @@ void Log::recover_cursor(const std::string& name) {
     state->progress = Progress(*loaded->cursor);
     state->stored = loaded->cursor;
   } else {
-    // Rather twice than never: from the oldest record there is.
+    // The reader restarts at the oldest record, because duplicates are better than loss.
     options_.logger.error("a queue cursor is damaged; sending everything again", {{"file", path}});
     ++stats_.damages;
     state->progress = Progress(oldest());

@@ -1,4 +1,4 @@
-// The segments of a log: when one begins, how records get into it, and when its file goes.
+// Starts, writes, compacts and removes the segment files of a log.
 #include <algorithm>
 #include <utility>
 
@@ -9,10 +9,10 @@ namespace alloy::queue {
 namespace {
 
 // A segment that every reader has passed is replaced early, so that in normal operation most data
-// never reaches the platter.
+// never reaches the physical disk.
 constexpr uint64_t passed_segment_bytes = 4 << 20;
-// The file of a passed segment serves the next one, if it isn't much larger than usual: its pages
-// are in memory and its blocks on the disk already, and both cost more than copying the data.
+// The file of a finished segment is reused for the next one, unless it is unusually large.
+// Allocating new pages and disk blocks costs more than copying the data.
 constexpr uint64_t spare_file_bytes_max = 2 * passed_segment_bytes;
 constexpr std::string_view spare_file_name = "spare";
 
@@ -21,11 +21,11 @@ constexpr std::string_view spare_file_name = "spare";
 Result<> Log::write_record(const RecordHeader& header, std::span<const std::string_view> parts) {
   if (folder_problem_) return std::unexpected(*folder_problem_);
   const uint64_t size = record_header_bytes + header.payload_bytes;
-  // Readers that keep up pass small segments soon.
+  // A log with a single segment keeps it small, so that readers that keep up finish it soon.
   const uint64_t full_bytes = segments_.size() > 1
                                   ? options_.limits.segment_bytes
                                   : std::min(options_.limits.segment_bytes, passed_segment_bytes);
-  // A hole (what memory had to give up) must be at the front of a segment: readers find it there.
+  // A gap in the sequence numbers must start a new segment, because readers look for gaps there.
   if (current_ &&
       (segments_.back().bytes >= full_bytes || segments_.back().end_sequence != header.sequence)) {
     stop_segment();
@@ -61,7 +61,7 @@ void Log::set_synced(bool is_synced) {
   if (const auto synced = sync_files(); !synced) note_write_failure(synced.error());
 }
 
-// The disk may take long, and is waited for without the lock.
+// Syncing may take long, so it happens without the lock.
 Result<> Log::sync() {
   write_borrowed();
   MutexLock lock(mutex_);
@@ -122,13 +122,13 @@ Result<std::unique_ptr<File>> Log::create_segment_file(const std::string& path,
                                                        std::span<const std::string_view> header) {
   auto opened = options_.files->open(path, OpenMode::create);
   if (!opened && opened.error().kind() == ErrorKind::not_found) {
-    // Somebody has removed the folder.
+    // The folder was removed while the log was open.
     TRY(options_.files->create_folder(options_.folder));
     opened = options_.files->open(path, OpenMode::create);
   }
   TRY(auto file, std::move(opened));
-  // Not without need: what was truncated ext4 writes to the disk as soon as it is closed, which
-  // most segments never have to see.
+  // Truncate only if necessary: ext4 flushes a truncated file when it is closed, whereas most
+  // segments never need to reach the disk.
   Result<> written;
   if (const auto size = file->size(); !size || *size > 0) written = file->truncate(0);
   if (written) written = file->write_at(0, header);
@@ -139,8 +139,8 @@ Result<std::unique_ptr<File>> Log::create_segment_file(const std::string& path,
   return file;
 }
 
-// What the file still has of its earlier segment follows the new records. Its sequence numbers are
-// lower than the new segment's name, so nobody takes it for one of them.
+// Old records of the reused file remain after the new ones. Their sequence numbers are lower than
+// the new segment's name, so readers ignore them.
 Result<std::unique_ptr<File>> Log::open_spare_as(const std::string& path,
                                                  std::span<const std::string_view> header) {
   if (!has_spare_) return fail("there is no spare file");
@@ -174,7 +174,7 @@ void Log::remove_spare() {
   }
 }
 
-// A segment that never got a record gives its name free again.
+// Closes the current segment, and deletes it if it has no record, so that its name can be reused.
 void Log::stop_segment() {
   current_.reset();
   if (segments_.empty() || segments_.back().bytes > segment_header_bytes) return;
@@ -255,8 +255,8 @@ bool Log::compact_segment() {
   return false;
 }
 
-// The sizes of records are only on disk. Those that wait may be much smaller than the others, so a
-// few finished ones are enough for the first time.
+// Record sizes are only known on disk. Unfinished records may be much smaller than finished ones,
+// so the first compaction needs only a sixteenth of the records to be finished.
 bool Log::is_worth_compacting(const Segment& segment) const {
   if (segment.bytes < options_.limits.segment_bytes / 16 || readers_.empty() ||
       !lost_cursors_.empty())

@@ -9,7 +9,7 @@
 namespace alloy::queue {
 namespace {
 
-// A log in files of memory, that can die and be opened again.
+// A log on in-memory files that can be reopened, as after a crash.
 struct LogFixture {
   MemoryFileSystem files;
   ManualClock clock;
@@ -89,7 +89,7 @@ TEST_CASE("what was not acknowledged is delivered again after a restart, the res
     const auto record = reader->next();
     if (i != 7) reader->acknowledge((**record).header.sequence);
   }
-  CHECK(reader->stats().records_pending == 31);  // The acknowledged ones wait no longer.
+  CHECK(reader->stats().records_pending == 31);  // Acknowledged records aren't pending.
   f.open();
   reader = f.log->reader("a");
   CHECK(read(*reader) == "record 7");
@@ -133,7 +133,7 @@ TEST_CASE("the oldest records are dropped on demand, counted for who had not rea
     items += 10;
     f.append("0123456789");
     read_all(*fast);
-    if (i == 0) REQUIRE(slow->next());  // A record that is out is dropped too.
+    if (i == 0) REQUIRE(slow->next());  // A handed-out record is dropped too.
     if (f.log->stats().bytes > 5000) f.log->drop_oldest_segment();
   }
   CHECK(f.log->readers_of_oldest_segment() == std::vector<std::string>{"slow"});
@@ -281,7 +281,7 @@ TEST_CASE("a segment's damaged payloads cost only themselves, and a file without
     f.open();
     const auto reader = f.log->reader("a");
     CHECK(read_all(*reader, false).size() == whole);
-    // Were an empty file still listed, its removal would take the new records along.
+    // If an empty segment were still listed, removing it would delete the new records too.
     for (int i = 0; i < 3; ++i) {
       f.append("new");
       CHECK(read_all(*reader) == std::vector<std::string>{"new"});

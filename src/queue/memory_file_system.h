@@ -21,9 +21,9 @@ class MemoryFileSystem final : public FileSystem {
   using Content = std::shared_ptr<std::string>;
 
   std::map<std::string, Content> contents;
-  uint64_t bytes_max = UINT64_MAX;  // Writing beyond stores what fits and fails as ENOSPC does.
+  uint64_t bytes_max = UINT64_MAX;  // A write beyond this stores what fits and fails like ENOSPC.
   bool fail_reads = false;
-  bool fail_writes = false;  // Without storing anything.
+  bool fail_writes = false;  // Makes writes fail without storing anything.
   bool fail_opens = false;   // Makes creating files fail.
   bool fail_truncates = false;
 
@@ -96,7 +96,7 @@ class MemoryFileSystem final : public FileSystem {
     const MutexLock lock(*mutex_);
     return used_locked();
   }
-  // The same files as a machine would have them that died at this moment.
+  // Returns a copy of the files, as they would be if the process died at this moment.
   MemoryFileSystem snapshot() const {
     const MutexLock lock(*mutex_);
     MemoryFileSystem copy;
@@ -105,8 +105,8 @@ class MemoryFileSystem final : public FileSystem {
     }
     return copy;
   }
-  // What the disk has after a loss of power: of the contents, only what was synced.
-  enum class Names : unsigned char { synced, present };  // A disk may write these by itself.
+  // Selects the file names that survive a loss of power. Of the contents, only synced bytes do.
+  enum class Names : unsigned char { synced, present };  // A disk may keep unsynced names.
   MemoryFileSystem after_power_loss(Names names = Names::synced) const {
     const MutexLock lock(*mutex_);
     MemoryFileSystem copy;

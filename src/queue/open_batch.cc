@@ -29,7 +29,7 @@ class PlainMemory final : public Mapping {
   size_t size_;
 };
 
-// The file of a batch that only the log's memory has otherwise.
+// Keeps a batch's file while the log has the record only in memory, and deletes it afterwards.
 class KeptFile final : public RecordOwner {
  public:
   KeptFile(FileSystem& files, std::string path) : files_(files), path_(std::move(path)) {}
@@ -49,7 +49,8 @@ Counts plausible_counts(const OpenBatch& batch) {
 
 }  // namespace
 
-// Two descriptions; the lowest bit of the state says which counts, the others how many bytes do.
+// The lowest bit of `state` selects the valid one of `infos`; the other bits are the committed
+// size.
 struct OpenBatch::Header {
   uint64_t magic;
   std::atomic<uint64_t> announced;
@@ -112,7 +113,7 @@ void OpenBatch::reopen() {
 }
 
 void OpenBatch::start() {
-  // It is said once, not each time that the disk refuses again.
+  // The error is logged once, not each time that the disk refuses again.
   const bool is_news = durable_ || !mapping_;
   Result<> mapped = {};
   if (!file_) {
@@ -181,7 +182,7 @@ bool OpenBatch::lend(Log& log, std::string_view payload, const RecordInfo& info,
 }
 
 bool OpenBatch::set_aside(Log& log, uint64_t sequence) {
-  // An earlier process may have set aside one with this sequence, too.
+  // The name includes the time, because an earlier process may have used the same sequence number.
   const auto now = std::chrono::system_clock::now().time_since_epoch() / 1ns;
   std::string path = fmt::format("{}/{}{:016x}-{:x}{}", log.folder(), kept_prefix, sequence,
                                  static_cast<uint64_t>(now), suffix);
@@ -198,7 +199,7 @@ bool OpenBatch::set_aside(Log& log, uint64_t sequence) {
 }
 
 void OpenBatch::clear(size_t capacity) {
-  // Somebody may have deleted the file. Data that is written to it would be lost with the process.
+  // The file may have been deleted. Data that is written to it would be lost with the process.
   const bool is_lost = durable_ && options_.files->is_missing(options_.path);
   if (is_lost) file_.reset();
   if (is_lost || !durable_ || capacity > bytes().size() || bytes().size() != options_.capacity) {
@@ -221,8 +222,9 @@ BatchRecovery recover_open_batches(Log& log, FileSystem& files, const Logger& lo
                                    const FinishBatch& finish) {
   BatchRecovery result;
   struct Left {
-    // The oldest is the least. Those that the log knew come first, in its order: the number of one
-    // that still waits must not go to another, or it would seem to be in the log.
+    // Sorts oldest first. Batches with a sequence number come first, in that order: if another
+    // batch were given the number of one that still waits, the waiting one would seem to be in the
+    // log.
     std::tuple<bool, uint64_t, bool, uint64_t, std::string> age;
     std::unique_ptr<OpenBatch> batch;
   };
@@ -231,7 +233,7 @@ BatchRecovery recover_open_batches(Log& log, FileSystem& files, const Logger& lo
     if (!OpenBatch::is_file_name(name)) continue;
     auto batch = std::make_unique<OpenBatch>(
         OpenBatch::Options{.path = log.folder() + "/" + name, .files = &files, .logger = logger});
-    // All are asked before the first is sealed: sealing moves the log's end.
+    // All batches are checked before the first is sealed, because sealing moves the log's end.
     if (batch->committed() > 0 && batch->is_in(log)) batch->clear();
     const bool is_open = !name.starts_with(kept_prefix);
     const uint64_t announced = batch->announced();

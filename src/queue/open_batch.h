@@ -27,8 +27,8 @@ class OpenBatch {
     Logger logger;
   };
 
-  // Takes up the file's batch, or starts an empty one. Never fails: while the disk refuses, the
-  // batch lives in plain memory, and clear() tries again.
+  // Continues the batch in the file, or starts an empty one. It never fails: while the disk
+  // refuses, the batch lives in plain memory, and clear() tries the disk again.
   explicit OpenBatch(Options options);
 
   static std::string file_name(size_t lane);
@@ -43,40 +43,40 @@ class OpenBatch {
   std::span<char> room() { return bytes().subspan(committed_); }
   const RecordInfo& info() const { return info_; }
 
-  // From now on the first `size` bytes and this description count, both or (if the process dies
-  // within) neither.
+  // Commits the first `size` bytes together with `info`. A crash keeps either both or neither.
   void commit(size_t size, const RecordInfo& info);
 
   // If a process leaves several batches, those with lower numbers are older.
   uint64_t number() const;
   void set_number(uint64_t number);
 
-  // The sequence that a log gave the batch, also if it only borrowed it or never got it whole.
-  // 0: none.
+  // Returns the sequence number that a log gave the batch, or 0. The log may have only borrowed the
+  // batch, or not have written it completely.
   uint64_t announced() const;
   // Tells whether the log already contains this batch because the process died between append() and
   // clear().
   bool is_in(const Log& log) const;
-  // Appends `payload`, made of the batch's bytes, and clears; returns the record's sequence. While
-  // the log has it only in memory, the file stays, under another name, for a process that comes
-  // after a death.
+  // Appends `payload`, made of the batch's bytes, clears the batch and returns the record's
+  // sequence. While the log has the record only in memory, the file is kept under another name for
+  // recovery.
   uint64_t seal(Log& log, std::string_view payload, const RecordInfo& info);
   // Lets the log read `payload`, which is made of the batch's bytes, until `kept` is done (see
-  // Log::lend). After that, forget() the batch. False: it has to be sealed.
+  // Log::lend). After that, forget() the batch. If it returns false, call seal() instead.
   bool lend(Log& log, std::string_view payload, const RecordInfo& info,
             std::unique_ptr<RecordOwner>& kept);
-  // Where a log notes the sequence that it gives the batch.
+  // Returns the field in which a log stores the sequence number that it gives the batch.
   std::atomic<uint64_t>& announcement();
   // Returns when the batch, as it is now, survives a loss of power.
   Result<> sync();
-  // Its data no longer counts. Call clear() before it is used again.
+  // Discards the committed data. Call clear() before the batch is used again.
   void forget();
   // Starts an empty batch with at least this capacity.
   void clear(size_t capacity = 0);
 
   // Tells whether committed data survives the process.
   bool is_durable() const { return durable_; }
-  // Makes committed bytes plain: forgets the file's name too. For batches nobody will continue.
+  // Deletes the batch's file, so its data is no longer durable. It is for batches that are given
+  // up.
   void remove();
 
  private:
@@ -97,7 +97,7 @@ class OpenBatch {
   RecordInfo info_;
 };
 
-// Makes a log record of what a left-over batch holds; false: it is not usable. May change the info.
+// Makes a log record of a left-over batch, and may change `info`. Returns false if it is unusable.
 using FinishBatch =
     std::function<bool(std::span<const char> bytes, RecordInfo& info, std::string& payload)>;
 struct BatchRecovery {

@@ -1,4 +1,4 @@
-// The payloads of records: how they are stored, and whose memory they are read into.
+// Tests how the payloads of records are stored, and which buffers they are read into.
 #include <doctest/doctest.h>
 
 #include "queue/memory_file_system.h"

@@ -18,7 +18,7 @@ class Progress {
 
   // The record that the reader gets next.
   const Cursor& next() const { return next_; }
-  // The oldest record that it hasn't finished. This position never goes back.
+  // Returns the oldest record that the reader hasn't finished. This position never goes back.
   const Cursor& cursor() const { return out_.empty() ? next_ : out_.begin()->second.begin; }
   bool is_out(uint64_t sequence) const { return out_.contains(sequence); }
   bool has_finished(uint64_t sequence) const {
@@ -29,17 +29,17 @@ class Progress {
 
   // The reader has got the next record.
   void hand_out(const RecordHeader& header);
-  // Returns false if the record isn't out.
+  // Marks a record as finished. Returns false unless it was handed out and is unfinished.
   bool finish(uint64_t sequence);
   // Passes over the records before this position. Returns the number of those that weren't
   // finished, and of their items.
   Cursor skip_to(const Cursor& position);
-  // The same, and also finishes the records before the position that are out.
+  // Works like skip_to(), and also finishes the handed-out records before the position.
   Cursor drop_before(const Cursor& position);
-  // The records that are out will be handed out again, but not the finished ones between them.
+  // Makes the unfinished records be handed out again, but not the finished ones between them.
   void rewind();
 
-  // The finished records behind next().
+  // Returns the ranges of finished records that come after next().
   std::vector<RecordRange> finished() const { return {finished_.begin(), finished_.end()}; }
   void set_finished(std::span<const RecordRange> finished);
 
@@ -49,7 +49,7 @@ class Progress {
   Cursor next_;
   std::map<uint64_t, RecordRange> out_;  // The key is the sequence number.
   Counts out_counts_ = {};
-  std::deque<RecordRange> finished_;  // In order.
+  std::deque<RecordRange> finished_;  // The ranges are sorted by sequence number.
 };
 
 }  // namespace alloy::queue

@@ -23,7 +23,7 @@ Result<std::optional<Record>> Reader::next() {
     auto record = read_at(*place);
     if (!record) {
       const bool is_missing = record.error().kind() == ErrorKind::not_found;
-      if (is_missing && !log_->has_lost(place->segment)) continue;  // Removed just now.
+      if (is_missing && !log_->has_lost(place->segment)) continue;  // It was just removed.
       if (++failures_ < read_attempts_max) return record;
       log_->options_.logger.error("giving up an unreadable queue segment",
                                   {{"file", place->path}, {"err", record.error()}});
@@ -95,7 +95,7 @@ Result<std::optional<Record>> Reader::again(const RecordHeader& header, uint64_t
   return record;
 }
 
-// It was read before, so it is where it was; one that waited in memory then has come to the disk.
+// Looks for the record in memory, and then on disk, where it may have been written in the meantime.
 Result<std::optional<Record>> Reader::read_again(uint64_t sequence, uint64_t offset) {
   const std::optional<Record> nothing;
   MutexLock lock(log_->mutex_);
@@ -209,7 +209,7 @@ Result<std::optional<Record>> Reader::read_at(const Place& place) {
   return Record{header, *std::move(payload), found->payload_offset - record_header_bytes};
 }
 
-// False when the record was dropped (and counted) meanwhile.
+// Returns false if the record was dropped (and counted) in the meantime.
 bool Reader::hand_out(const RecordHeader& header) {
   const MutexLock lock(log_->mutex_);
   if (state_->progress.next().sequence != header.sequence) return false;
@@ -239,7 +239,7 @@ void Reader::close() {
   const MutexLock lock(log_->mutex_);
   state_->progress.rewind();
   std::vector<RecordRange> finished = state_->progress.finished();
-  // The next process gives other records the numbers of those that are only in memory.
+  // Records that are only in memory are left out, because the next process reuses their numbers.
   const uint64_t end = log_->written_end();
   std::erase_if(finished, [&](const RecordRange& each) { return each.end.sequence > end; });
   if (finished.empty() || state_->removed) return;

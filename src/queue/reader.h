@@ -14,12 +14,12 @@ namespace alloy::queue {
 
 class Reader {
  public:
-  // The next record, or empty at the end of the log. Several may be out unacknowledged. Fails when
-  // the disk does; trying again later may help, and after a few failures the rest of that segment
-  // is given up as damaged. A record without a payload had been finished when it was written.
+  // Returns the next record, or nothing at the end of the log. Several may be unacknowledged at
+  // once. A disk error may be retried; after a few failures the rest of that segment is given up as
+  // damaged. A record without a payload was already finished when it was written.
   Result<std::optional<Record>> next();
 
-  // Takes memory for the payloads of later records: fresh pages cost more than reading into them.
+  // Takes a buffer to reuse for later payloads, because new pages cost more than reading into them.
   void reuse(std::string buffer);
   void release_buffers();
 
@@ -31,7 +31,7 @@ class Reader {
   bool is_removed() const;
   bool is_of_earlier_process(uint64_t sequence) const;
 
-  // This record is done with; the order does not matter. The cursor follows the oldest that is out.
+  // Marks a record as finished, in any order. The cursor moves to the oldest unfinished record.
   void acknowledge(uint64_t sequence);
 
   // Ends the use of this handle. The next one, also that of the next process, gets only the records
@@ -77,15 +77,16 @@ class Reader {
   std::shared_ptr<Log::ReaderState> state_;  // Guarded by the log's mutex.
   std::string key_;
   Mutex spare_mutex_;
-  std::vector<std::string> spare_ GUARDED_BY(spare_mutex_);  // The largest is the last one.
-  // The record that was read again last. Those that have no known position are searched from there.
+  // The buffers are sorted by rising capacity.
+  std::vector<std::string> spare_ GUARDED_BY(spare_mutex_);
+  // The last record that was read again. The search for a record of unknown offset starts there.
   std::pair<uint64_t, uint64_t> last_sequence_and_offset_ GUARDED_BY(log_->mutex_) = {0, 0};
   // The segment that is open, and where in it to go on.
   std::unique_ptr<File> file_;
   uint64_t segment_ = 0;
   uint64_t offset_ = 0;
   int failures_ = 0;
-  bool damaged_ = false;  // Damaged bytes were seen in it.
+  bool damaged_ = false;  // The open segment has damaged bytes.
 };
 
 }  // namespace alloy::queue

@@ -19,20 +19,20 @@ inline constexpr size_t count_kinds = 4;
 struct Counts : std::array<uint64_t, count_kinds> {};
 
 Counts operator+(const Counts& a, const Counts& b);
-// Never below zero.
+// Subtracts each count, stopping at zero.
 Counts operator-(const Counts& a, const Counts& b);
 
 // Information from the owner about a record. It is plain data, because it is also stored in the
 // open batch's file.
 struct RecordInfo {
-  uint32_t kind = 0;  // Up to the owner.
+  uint32_t kind = 0;  // The log's owner defines the meaning.
   // Records of one lane are in order; those of different lanes (of equally many) are independent.
   uint16_t lane = 0;
   uint16_t lanes = 1;
   std::array<uint32_t, count_kinds> counts = {};
-  uint32_t unpacked_bytes = 0;   // Up to the owner; meant for the size before compression.
-  uint32_t format = 0;           // Up to the owner.
-  int64_t time_min = INT64_MAX;  // Oldest and newest item, in the owner's unit.
+  uint32_t unpacked_bytes = 0;   // The owner may store the size before compression here.
+  uint32_t format = 0;           // The log's owner defines the meaning.
+  int64_t time_min = INT64_MAX;  // The times of the oldest and newest item, in the owner's unit.
   int64_t time_max = INT64_MIN;
 
   Counts total() const { return {counts[0], counts[1], counts[2], counts[3]}; }
@@ -51,17 +51,17 @@ struct RecordHeader {
 };
 
 inline constexpr size_t record_header_bytes = 128;
-// A header that claims more is damaged.
+// A header that claims a larger payload counts as damaged.
 inline constexpr uint32_t record_payload_bytes_max = 256u << 20;
 
 std::array<char, record_header_bytes> encode_record_header(const RecordHeader& header);
-// Empty unless the bytes are a whole, undamaged header.
+// Returns nothing unless the bytes begin with a complete, undamaged header.
 std::optional<RecordHeader> decode_record_header(std::string_view bytes);
 // Returns the offset of the next possible header, or npos.
 size_t find_record_magic(std::string_view bytes);
 
 uint64_t checksum(std::string_view bytes);
-// That of the parts behind one another.
+// Returns the checksum of the concatenated parts.
 uint64_t checksum(std::span<const std::string_view> parts);
 
 // The front of a segment file.

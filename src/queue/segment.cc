@@ -32,7 +32,7 @@ Result<uint64_t> find_magic(File& file, uint64_t offset, uint64_t limit) {
     TRY(const size_t size, file.read_at(offset, std::span(buffer).first(wanted)));
     const size_t found = find_record_magic({buffer.data(), size});
     if (found != std::string_view::npos) return offset + found;
-    // A magic may straddle two reads.
+    // The magic bytes may straddle two reads, so the reads overlap.
     constexpr size_t overlap = 3;
     if (size <= overlap || size < wanted) return limit;
     offset += size - overlap;
@@ -41,7 +41,7 @@ Result<uint64_t> find_magic(File& file, uint64_t offset, uint64_t limit) {
   return limit;
 }
 
-// The last record from `offset` to `limit` with an undamaged payload, whatever it costs to find it.
+// Reads all payloads from `offset` to `limit`, and returns the last record with an undamaged one.
 Result<std::optional<FoundRecord>> find_last_whole(File& file, uint64_t offset, uint64_t limit) {
   std::optional<FoundRecord> last;
   while (true) {
@@ -83,7 +83,7 @@ Result<std::optional<std::string>> read_payload(File& file, const FoundRecord& r
                                                 std::string buffer) {
   Result<size_t> read;
   buffer.clear();
-  // GCC 12's library says how much has been allocated instead of how much was asked for.
+  // The size parameter is ignored, because GCC 12's library passes the capacity instead.
   buffer.resize_and_overwrite(record.header.payload_bytes, [&](char* bytes, size_t) {
     read = file.read_at(record.payload_offset, std::span(bytes, record.header.payload_bytes));
     return read.value_or(0);
@@ -105,12 +105,12 @@ Result<SegmentSummary> summarize_segment(File& file, uint64_t first_sequence) {
   if (summary.header && summary.header->first_sequence != first_sequence) summary.header.reset();
   const uint64_t begin = summary.header ? segment_header_bytes : 0;
   uint64_t offset = begin;
-  std::vector<FoundRecord> tail;  // The last few, to find one whose payload is whole.
+  std::vector<FoundRecord> tail;  // The last few records, to find one with an intact payload.
   while (true) {
     TRY(const auto found, find_record(file, offset, summary.end));
     if (!found) break;
     if (found->header.sequence < first_sequence) {
-      // The rest is from an earlier life of the file.
+      // The rest of this reused file belongs to an earlier segment.
       summary.end = offset;
       break;
     }

@@ -10,7 +10,7 @@
 
 namespace alloy::queue {
 
-// "00000000000000a1.segment": named after its first record, so that names sort by age.
+// Returns a name such as "00000000000000a1.segment", so that segment files sort by age.
 std::string segment_file_name(uint64_t first_sequence);
 std::optional<uint64_t> parse_segment_file_name(std::string_view name);
 
@@ -25,7 +25,7 @@ struct FoundRecord {
 // `limit`, or an empty result. Damaged bytes are skipped. Fails only if reading fails.
 Result<std::optional<FoundRecord>> find_record(File& file, uint64_t offset, uint64_t limit);
 
-// Empty when the payload is damaged. `buffer` gives its memory; its content is lost.
+// Returns the payload, or nothing if it is damaged. The memory of `buffer` is reused for it.
 Result<std::optional<std::string>> read_payload(File& file, const FoundRecord& record,
                                                 std::string buffer = {});
 
@@ -33,8 +33,8 @@ Result<std::optional<std::string>> read_payload(File& file, const FoundRecord& r
 struct SegmentSummary {
   std::optional<SegmentHeader> header;
   std::optional<FoundRecord> first;
-  std::optional<FoundRecord> last;  // With an undamaged payload; empty when no record has one.
-  uint64_t end = 0;                 // Where its data ends: a file that is used again may be longer.
+  std::optional<FoundRecord> last;  // The last record with an undamaged payload, if there is one.
+  uint64_t end = 0;  // The offset at which the data ends. A reused file may be longer.
 };
 
 // `first_sequence` is the one in the file's name.

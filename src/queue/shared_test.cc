@@ -63,7 +63,7 @@ TEST_CASE_FIXTURE(SharingFixture,
   fast->acknowledge(1);
   CHECK(released == "");
   open();
-  log->append({.counts = {1}}, "a");  // Its source has it still.
+  log->append({.counts = {1}}, "a");  // The source sends the record again.
   CHECK(read(*log->reader("slow")) == "a");
   CHECK(log->reader_stats("slow").dropped == ReaderStats().dropped);
 }

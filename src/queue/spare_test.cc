@@ -1,5 +1,4 @@
-// Tests that the file of a passed segment serves later ones, and that nobody ever reads what it had
-// before.
+// Tests that the file of a finished segment is reused, and that its old records are never read.
 #include <doctest/doctest.h>
 
 #include "queue/log.h"

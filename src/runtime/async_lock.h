@@ -13,7 +13,7 @@ class AsyncLock {
  public:
   enum class Mode : unsigned char { shared, exclusive };
 
-  // Holds the lock while it lives; may be copied around to hold it for longer.
+  // The lock is held until the last copy of the Hold is destroyed.
   using Hold = std::shared_ptr<void>;
 
   // Waits until it is this caller's turn. The lock must outlive the hold.

@@ -9,15 +9,16 @@
 namespace alloy::runtime {
 
 class ConfigMetrics {
-  MetricRegistry registry_;  // Before the references into it.
+  MetricRegistry registry_;  // It must be declared before the references to its metrics.
 
  public:
   explicit ConfigMetrics(std::string cluster_name);
 
-  // A configuration with this hash was tried; only reading and parsing count as success.
+  // Records a load attempt with this hash. Success may only mean that the text was read and parsed.
   void tried(const std::string& sha256, bool is_success, WallTime now);
   void set_successful(bool is_successful) { successful_.set(is_successful ? 1 : 0); }
-  // A text that was parsed has failed later. Its gauge only exists until the next attempt.
+  // Records that a load failed after parsing. The gauge for this only exists until the next
+  // attempt.
   void note_refusal();
   void collect(MetricSink& out) const { registry_.collect(out); }
 

@@ -10,21 +10,21 @@
 namespace alloy::runtime {
 
 struct ConfigSource {
-  // In the order in which they are merged.
+  // The files are in the order in which they are merged.
   std::vector<syntax::SourcePointer> files;
   // The value of the variable `module_path`: the folder of the files, as the user wrote it.
   std::string module_path;
 
   // The number of bytes in all files.
   size_t size() const;
-  // SHA-256 of all bytes, in hex: what alloy_config_hash shows.
+  // Returns the SHA-256 of all files in hex, as alloy_config_hash shows it.
   std::string sha256() const;
 };
 
 // Returns the value of `module_path` for a configuration that is read from this path.
 std::string module_path_of(const std::string& path);
 
-// A single text under the given name.
+// Makes a configuration from a single text with the given file name.
 ConfigSource config_from_text(std::string name, std::string text, std::string module_path = ".");
 
 // Reads a file (with any extension), or all *.alloy files right in a directory, in path order.

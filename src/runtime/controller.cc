@@ -15,7 +15,7 @@
 namespace alloy::runtime {
 namespace {
 
-// Parses all files; the errors of all of them together.
+// Parses all files, and reports the errors of all of them together.
 syntax::Diagnosed<ModuleContent> parse(const ConfigSource& source) {
   ModuleContent content{.module_path = source.module_path};
   syntax::Diagnostics diagnostics;
@@ -48,7 +48,7 @@ std::unexpected<LoadFailure> failure(LoadFailure::Stage stage, syntax::Diagnosti
                                      .sources = std::move(sources)});
 }
 
-// `stage` applies unless the structure is wrong.
+// Converts a module's failure to one of the load, at `stage` unless the structure is wrong.
 std::unexpected<LoadFailure> failure(ModuleFailure of_module, LoadFailure::Stage stage) {
   auto failed = failure(of_module.is_structure ? LoadFailure::Stage::structure : stage,
                         std::move(of_module.diagnostics), {});
@@ -56,7 +56,7 @@ std::unexpected<LoadFailure> failure(ModuleFailure of_module, LoadFailure::Stage
   return failed;
 }
 
-// What the components of a usual configuration take, per byte of its text.
+// The components of a usual configuration take this much heap per byte of its text.
 constexpr size_t heap_bytes_per_byte = 26;
 
 const std::string no_hash(64, '0');
@@ -90,9 +90,9 @@ struct Controller::State {
   AsyncLock loading;
   LoadOrKeep load_or_keep{environment};
   ConfigMetrics metrics;
-  // It belongs to the configuration in force, and is guarded by `loading`.
+  // These are the lock file entries of the configuration in force. `loading` guards them.
   ModuleLock::Entries locked_modules;
-  // These two are guarded by `loading` too.
+  // `loading` also guards the next two members.
   std::string module_path;
   bool is_last_text_accepted = true;
   StopSource following_stop;
@@ -100,18 +100,18 @@ struct Controller::State {
 
   mutable Mutex mutex;
   std::vector<syntax::SourcePointer> sources GUARDED_BY(mutex);
-  std::string hash GUARDED_BY(mutex);  // Of the sources.
+  std::string hash GUARDED_BY(mutex);  // The SHA-256 of `sources`.
   bool is_started GUARDED_BY(mutex) = false;
   bool is_shut_down GUARDED_BY(mutex) = false;
 };
 
-// Before the first success there is nothing to keep.
+// Tells whether a failed load keeps the running configuration. That needs one successful load.
 bool Controller::State::keeps_former() const {
   MutexLock lock(mutex);
   return environment.options.keeps_on_failure && is_started;
 }
 
-// Grafana Alloy shows the hash of the last attempt, whatever runs.
+// Grafana Alloy shows the hash of the last attempt, even if another configuration is running.
 void Controller::State::note_attempt(const std::string& tried_hash, bool is_success) {
   const bool shows_running = keeps_former();
   const bool has_refused_modules = shows_running && ModuleOffers(root).has_refused();
@@ -178,7 +178,7 @@ Task<> Controller::State::follow_modules() {
   }
 }
 
-// Loads the texts in force once more, and refuses the new contents that this doesn't take.
+// Reloads the texts in force with the new module contents, and refuses those it doesn't accept.
 Task<LoadResult> Controller::State::decide_offers(ConfigSource in_force) {
   const ModuleOffers offers(root);
   LoadOrKeep::Next next{.content = *parse(in_force), .is_text_new = false};
@@ -187,7 +187,7 @@ Task<LoadResult> Controller::State::decide_offers(ConfigSource in_force) {
   co_return loaded;
 }
 
-// Returns whether a content that is refused may pass later.
+// Loads the new contents of imports. Returns whether a refused content may succeed on a retry.
 Task<bool> Controller::State::load_offered_modules() {
   const auto hold = co_await loading.lock(AsyncLock::Mode::exclusive);
   ConfigSource in_force{.module_path = module_path};
@@ -199,7 +199,7 @@ Task<bool> Controller::State::load_offered_modules() {
   LoadResult loaded;
   const ModuleOffers offers(root);
   if (offers.has_new() || offers.has_refused()) loaded = co_await decide_offers(in_force);
-  // If modules have changed together, the good ones mustn't stay refused for the others.
+  // If several modules changed and the load failed, try each alone so that the good ones get in.
   const size_t tried_alone = !loaded && offers.count_new() > 1 ? offers.count_new() : 0;
   for (size_t i = 0; i < tried_alone && !following_stop.stop_requested(); ++i) {
     offers.renew(i);
@@ -240,7 +240,7 @@ Task<LoadResult> Controller::load(ConfigSource source) {
     if (state_->is_shut_down)
       co_return std::unexpected(LoadFailure{.message = "the program is shutting down"});
   }
-  // This takes a third as long as parsing, and another thread can do it meanwhile.
+  // Hashing takes a third as long as parsing, so another thread does it meanwhile.
   const auto hash = std::make_shared<std::string>();
   TaskGroup hashing(state_->environment.options.executor.blocking());
   hashing.spawn(calculate_hash(source, hash));

@@ -1,6 +1,6 @@
 // The owner of everything that a configuration describes: loads it, runs its components and their
-// modules, keeps them up to date, and tells what is going on. The program has one; remote
-// configurations and tests have more.
+// modules, keeps them up to date, and tells what is going on. The program has one controller;
+// remote configurations and tests have their own.
 #pragma once
 
 #include <functional>
@@ -45,7 +45,8 @@ class ModuleLock;
 struct ControllerOptions {
   std::string id;  // "" for the root, "remotecfg" for the remote configuration.
   std::span<const ComponentType* const> components;
-  std::span<const std::string_view> components_left_out = {};  // Of this build, by name.
+  // The names of the components that this build leaves out.
+  std::span<const std::string_view> components_left_out = {};
   Executor& executor;
   Clock& clock = real_clock();
   std::shared_ptr<LogSink> log_sink;  // The `logging` block configures it.
@@ -60,28 +61,30 @@ struct ControllerOptions {
   Duration shutdown_deadline = 10min;
   // Whether a reload in which a component fails is refused (load_or_keep.h).
   bool keeps_on_failure = false;
-  // Imports from the network ask it. If it is null, they don't keep copies on disk either.
+  // Imports from the network check their content against it. If it is null, they keep no disk
+  // copies.
   ModuleLock* module_lock = nullptr;
-  std::string lock_file = {};  // If there is one, each load reads it into `module_lock`.
+  std::string lock_file = {};  // If this path is set, each load reads the file into `module_lock`.
   // Reads the configuration for load_path(). It is called on a thread that may block.
   std::function<Result<ConfigSource>(const std::string& path)> read = read_config;
-  StopToken stop = {};  // Long evaluations fail once it is requested.
+  StopToken stop = {};  // Long evaluations fail once a stop is requested.
 };
 
 // The reason why a load failed.
 struct LoadFailure {
   enum class Stage : unsigned char {
-    reading,     // The files could not be read: nothing has changed.
-    parsing,     // Syntax errors: nothing has changed.
-    structure,   // Unknown names, cycles, duplicates, ...: nothing has changed.
-    evaluation,  // The new configuration is in force (except at the first load, where nothing runs
-                 // after a failure), but some of its components have errors.
-    refused,     // Some components have failed, and the former configuration has been kept.
+    reading,    // The files could not be read: nothing has changed.
+    parsing,    // Syntax errors: nothing has changed.
+    structure,  // Unknown names, cycles, duplicates, ...: nothing has changed.
+    // The new configuration is in force, but some of its components have errors. After a failed
+    // first load, nothing runs.
+    evaluation,
+    refused,  // Some components have failed, and the former configuration has been kept.
   };
   Stage stage = Stage::reading;
   // The reason if reading failed, and otherwise the summary of the diagnostics.
   std::string message;
-  syntax::Diagnostics diagnostics;             // Empty for reading.
+  syntax::Diagnostics diagnostics;             // It is empty if reading failed.
   std::vector<syntax::SourcePointer> sources;  // For rendering the diagnostics.
   bool may_pass = false;                       // Trying again without a change may help.
 };
@@ -99,20 +102,21 @@ class Controller final : public ComponentDirectory {
   // components run.
   Task<LoadResult> load_path(std::string path);
   Task<LoadResult> load(ConfigSource source);
-  // Prepares a reload as if the path had these files, and doesn't commit it. That reads the files
-  // and asks the servers which they name, so they must come from somebody who may change the
+  // Prepares a reload as if the path had these files, without committing it. This reads the files
+  // and contacts the servers that they name, so only pass text from a user who may change the
   // configuration.
   Task<std::expected<ReloadEffects, LoadFailure>> plan(std::vector<syntax::SourcePointer> files,
                                                        StopToken stop);
 
-  // From now on loads fail, those too that wait for their turn: the end must not wait for them.
+  // Makes all later and queued loads fail, so that shutdown doesn't have to wait for them.
   void refuse_loads();
 
   // Stops everything, producers of telemetry first and senders last. Returns when all tasks have
   // ended, or after the deadline in the options. Later loads fail.
   Task<> shutdown();
 
-  // ComponentDirectory, for this controller and all modules below. From any thread.
+  // These thread-safe functions implement ComponentDirectory for the controller and all its
+  // modules.
   Result<std::vector<ComponentInfo>> list_components(std::string_view module_id) const override;
   std::vector<std::string> unhealthy_components() const override;
   std::vector<ComponentInfo> unhealthy_blocks() const override;
@@ -125,9 +129,10 @@ class Controller final : public ComponentDirectory {
   void collect_metrics(MetricSink& out) const;
   // Returns the names that a block of this module could use now; null if there is no such module.
   std::unique_ptr<Scope> scope_of(std::string_view module_id) const;
-  // The texts that are in force.
+  // Returns the source texts of the configuration in force.
   std::vector<syntax::SourcePointer> sources() const;
-  // Returns their SHA-256 as ConfigSource has it; empty if there are none.
+  // Returns ConfigSource::sha256() of the configuration in force, or an empty string if there is
+  // none.
   std::string hash() const;
 
  private:

@@ -24,17 +24,19 @@ using ModuleContents = std::map<std::string, ConfigSource>;  // The key is the i
 struct Environment {
   ControllerOptions options;
   std::unordered_map<std::string_view, const ComponentType*> components;
-  // If this load fails, the program ends before anything has run.
+  // It is set during the first load, whose failure ends the program before anything has run.
   std::atomic<bool> is_first_load_of_program = false;
-  Preparation* preparation = nullptr;  // Only a graph of copies has one (load_or_keep.h).
+  // It is only set in the trial copy of the graph that prepares a reload (load_or_keep.h).
+  Preparation* preparation = nullptr;
   LoadBudget load_budget;
   GuardedPorts guarded_ports;
   const ModuleRoom::Total blocks_in_modules = std::make_shared<std::atomic<size_t>>(0);
-  // Under `keep`, an import offers a new content instead of using it, and notifies this.
+  // With --config.on-failure=keep, an import notifies this event instead of using new content.
   Event module_offered;
-  // While a prepared load is committed, the imports use what their copies have used.
+  // While a prepared load is committed, the imports use the contents that their trial copies used.
   Current<ModuleContents> prepared_modules;
-  Current<PreparedNodes> prepared_nodes;  // These then take the place of running ones.
+  // While a prepared load is committed, these nodes replace the running ones.
+  Current<PreparedNodes> prepared_nodes;
 
   explicit Environment(ControllerOptions o) : options(std::move(o)) {
     for (const ComponentType* type : options.components) components.emplace(type->name, type);

@@ -1,5 +1,5 @@
-// Remembers the guards of each port, because a guard can also go when another component takes the
-// port over, as it does after a change of a label.
+// Remembers the access guards of each port, so that their removal is also noticed when another
+// component takes the port over, as happens when a label changes.
 #pragma once
 
 #include "base/mutex.h"
@@ -7,7 +7,7 @@
 
 namespace alloy::runtime {
 
-// From any thread.
+// This class is thread-safe.
 class GuardedPorts {
  public:
   // Returns a warning for each guard that one of these ports had and now lacks.

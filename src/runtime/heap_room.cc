@@ -9,17 +9,17 @@
 namespace alloy::runtime {
 namespace {
 
-// Larger blocks don't come from the heap.
+// malloc() takes larger blocks from mmap() instead of the heap.
 constexpr size_t block_bytes_max = size_t{30} << 20;
 constexpr size_t blocks_max = 8;
-// This is too large for the gaps between other allocations. Less room than this isn't worth making.
+// The last block is too large for the gaps in the heap. Requests for less than this are ignored.
 constexpr size_t last_block_bytes = size_t{1} << 20;
 
 }  // namespace
 
-// The C library lets the heap of a thread grow by a page at a time, with a system call for each
-// page. What is freed after it was allocated at once stays usable without further calls, as long as
-// a block behind it keeps the heap from shrinking.
+// glibc grows a thread's heap by one page per system call. Large blocks that are allocated and
+// freed at once stay usable without further calls, as long as a block after them keeps the heap
+// from shrinking.
 HeapRoom::HeapRoom(size_t bytes) {
   if (bytes < last_block_bytes) return;
   std::array<void*, blocks_max> blocks = {};

@@ -15,7 +15,7 @@ struct LifecycleHolder {
   }
 };
 
-// Returns an empty text if the value is computed.
+// Returns the literal value of `singleton`: "false" if it is absent, and "" if it is computed.
 std::string_view singleton_literal(syntax::Body body) {
   for (const syntax::Statement* statement : body) {
     if (!is_lifecycle(statement)) continue;

@@ -28,12 +28,12 @@ bool may_be_singleton(syntax::Body body);
 bool is_always_singleton(syntax::Body body);
 // Returns the message for a block that refers to a singleton without being one.
 std::string describe_use_of_singleton(std::string_view id);
-// Returns the statements that are the component's own.
+// Returns the statements of a component's body without its lifecycle block.
 std::vector<const syntax::Statement*> without_lifecycle(syntax::Body body);
-// Takes the body of a component. Without such a block, the defaults apply.
+// Decodes the lifecycle block in a component's body. Without one, the defaults apply.
 Evaluated<Lifecycle> decode_lifecycle(syntax::Body body, const Evaluation& evaluation);
 
-// Describes a body that has nothing but such a block, for checks without evaluation.
+// Returns the schema of a body that has only a lifecycle block, for checks without evaluation.
 const Schema& lifecycle_holder_schema();
 
 }  // namespace alloy::runtime

@@ -29,7 +29,7 @@ std::optional<uint64_t> LoadBudget::resident_bytes_before() const {
 LoadBudget::Change LoadBudget::join_change() {
   const MutexLock lock(mutex_);
   Change change = change_.lock();
-  // Over a longer time, the heap grows for other reasons.
+  // A change ends after this time, because the heap also grows for unrelated reasons.
   constexpr Duration change_time_max = 1min;
   const SteadyTime now = real_clock().steady();
   if (change != nullptr && now - *std::static_pointer_cast<SteadyTime>(change) < change_time_max)
@@ -67,7 +67,7 @@ void LoadBudget::keep(const Share& share) {
   const uint64_t limit = EvaluationLimits().bytes;
   if (!growth_.heap_before || growth_.made_bytes <= limit) return;
   growth_.made_bytes = limit - bytes_between_looks;
-  // Many components keep far less than their values, so only the heap can tell.
+  // The heap is measured because many components keep far less memory than their values took.
   growth_.is_too_large = heap_bytes_in_use() > *growth_.heap_before + limit;
 }
 

@@ -1,6 +1,6 @@
 // The budgets for evaluating blocks. All blocks of a load, also those of its modules, share one
-// limit of memory. Each has some room of its own besides, so that their number alone is no problem.
-// That room shrinks once the blocks together have filled as much of it as the shared limit.
+// limit of memory. Each block also has its own allowance, so that many small blocks are no problem.
+// The allowances shrink once their total use exceeds the shared limit.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@
 
 namespace alloy::runtime {
 
-// From any thread.
+// This class is thread-safe.
 class LoadBudget {
  public:
   void begin_load();
@@ -21,8 +21,8 @@ class LoadBudget {
   // Returns the size that the program had when the present load began, or nothing between loads.
   std::optional<uint64_t> resident_bytes_before() const;
 
-  // Between loads, the evaluations that one change sets off share a limit as long as one of them
-  // holds this. Changes may overlap, so only what the heap grows by counts there.
+  // Between loads, the evaluations that one change triggers share a limit while any of them holds
+  // this handle. Changes may overlap, so only the growth of the heap counts against that limit.
   using Change = std::shared_ptr<void>;
   Change join_change();
 
@@ -33,7 +33,7 @@ class LoadBudget {
   };
   // `input_bytes` is the size of the block's text and of what it gets from outside the language.
   Share share_for_block(uint64_t input_bytes, StopToken stop) const;
-  // Leaves less for further blocks, because this one keeps its values.
+  // Charges a block's memory to the shared limit, because the block keeps its values.
   void keep(const Share& share);
 
  private:
@@ -44,7 +44,7 @@ class LoadBudget {
   };
 
   mutable Mutex mutex_;
-  std::optional<uint64_t> kept_bytes_ GUARDED_BY(mutex_);  // Nothing between loads.
+  std::optional<uint64_t> kept_bytes_ GUARDED_BY(mutex_);  // It is empty between loads.
   uint64_t resident_bytes_before_ GUARDED_BY(mutex_) = 0;
   Growth growth_ GUARDED_BY(mutex_);
   std::weak_ptr<void> change_ GUARDED_BY(mutex_);

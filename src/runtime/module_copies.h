@@ -1,5 +1,5 @@
-// The last good texts of an import.http on disk, for starts without its server. There are two, so
-// that a load which is taken back finds the one before. Everything here blocks.
+// Keeps the last two good texts of an import.http on disk, for starts without its server. A load
+// that is rolled back needs the older one. All functions here block.
 #pragma once
 
 #include <string>

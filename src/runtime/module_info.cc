@@ -25,7 +25,7 @@ bool supports_live_debugging(const Node& node) {
 
 }  // namespace
 
-// The edges that this member's own references make: `forward` from it to the node it uses.
+// Visits each export that the member uses. The flag is true if data flows to the exporting node.
 template <class Visit>
 static void each_data_flow(const Member& member, Visit visit) {
   for (const auto& use : member.binding->uses) {
@@ -35,8 +35,8 @@ static void each_data_flow(const Member& member, Visit visit) {
   }
 }
 
-// For each node the ids of those that data goes to because they ask for it, such as the scrapers of
-// an exporter's targets. Each user is looked at once, however many it uses.
+// Maps each node to the ids of the nodes that pull data from it, such as the scrapers of an
+// exporter's targets. Each user is visited once, however many nodes it uses.
 class Takers {
  public:
   void add(const Node& user, const Member& member) {
@@ -62,7 +62,7 @@ static void describe_edges(const Structure& structure, uint32_t index, const Tak
     if (structure.members[other].node->is_component())
       info.references_to.push_back(structure.members[other].node->id());
   each_data_flow(member, [&](const Node& used, bool forward) {
-    // One for each mention, as an output may take several signals to the same place.
+    // Each mention adds an edge, because an output may send several signals to the same component.
     if (forward) info.data_flow_edges_to.push_back(used.id());
   });
   for (const uint32_t other : structure.graph.dependants(index)) {

@@ -13,7 +13,7 @@ namespace alloy::runtime {
 
 class ModuleMetrics {
   MetricLabels labels_;
-  MetricRegistry registry_;  // Before the references into it.
+  MetricRegistry registry_;  // It must be declared before the references to its metrics.
 
  public:
   explicit ModuleMetrics(std::string_view module_id);

@@ -9,9 +9,10 @@
 namespace alloy::runtime {
 namespace {
 
-// Imports that import each other multiply, and each has a copy of its text and watches its source.
+// Weighs a module in blocks. Nested imports weigh more, because they multiply, and each keeps a
+// copy of its text and watches its source.
 size_t weight_of(const Structure& structure, std::string_view module_id) {
-  // A node has its id, and so have the messages about it.
+  // A long id counts as extra blocks, because the node and its messages have copies of it.
   constexpr size_t id_bytes_per_block = 128;
   size_t blocks = 0;
   for (const Member& member : structure.members)
@@ -26,7 +27,7 @@ size_t weight_of(const Structure& structure, std::string_view module_id) {
 std::optional<ModuleFailure> Module::take_room(const Structure& next) {
   Result<> taken =
       ModuleRoom::check(count_blocks_in_instances(next, ModuleRoom::blocks_per_module));
-  // The outermost module is only as large as its text.
+  // The outermost module isn't counted, because its text already limits its size.
   if (taken && options_.id != environment_.options.id) {
     const bool is_needless = structure() == nullptr && environment_.options.stop.stop_requested();
     taken = is_needless ? fail("the evaluation was stopped")

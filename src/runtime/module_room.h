@@ -1,5 +1,4 @@
-// Limits the size of all modules together. A few declares that use each other make any number of
-// them.
+// Limits the total size of all modules, since a few nested declares can create any number of them.
 #pragma once
 
 #include <atomic>
@@ -13,7 +12,7 @@
 
 namespace alloy::runtime {
 
-// A module has one, and gives its room back when it ends.
+// Each module holds one share of the total, which is released when the module is destroyed.
 class ModuleRoom {
  public:
   using Total = std::shared_ptr<std::atomic<size_t>>;  // All modules of a graph share it.
@@ -23,7 +22,7 @@ class ModuleRoom {
   ModuleRoom(const ModuleRoom&) = delete;
   ModuleRoom& operator=(const ModuleRoom&) = delete;
 
-  // Each block has copies of the module's id.
+  // Sets the module's share. A long module id counts extra, because each block has copies of it.
   Result<> resize(size_t blocks, size_t id_bytes) {
     const size_t wanted = (blocks + blocks_per_module) * (1 + id_bytes / usual_id_bytes);
     if (wanted > taken_) TRY(check(*total_ + (wanted - taken_)));
@@ -35,7 +34,8 @@ class ModuleRoom {
     return fail(fmt::format("the modules have more than {} blocks together", blocks_max));
   }
 
-  static constexpr size_t blocks_per_module = 10;  // An empty module takes about as much memory.
+  // An empty module takes about as much memory as this many blocks.
+  static constexpr size_t blocks_per_module = 10;
 
  private:
   static constexpr size_t usual_id_bytes = 512;

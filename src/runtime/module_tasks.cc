@@ -143,7 +143,8 @@ void Module::node_ended(Node& node, NodeTask& task, const std::exception_ptr& th
     error = exception.what();
   }
   {
-    // This happens at once, so that the node can be started again as soon as its end is visible.
+    // Both updates happen under one lock, so that the node can restart as soon as its end is
+    // visible.
     MutexLock lock(mutex_);
     node.ended(error, environment_.options.clock.wall());
     task.has_ended = true;
@@ -212,7 +213,7 @@ Task<> Module::stop() {
       co_await stop_nodes(present, std::move(all));
     }
   }
-  // Some of them may have been waiting for the lock.
+  // The tasks are joined after the lock is released, because some may be waiting for it.
   co_await tasks_.join();
 }
 

@@ -68,7 +68,7 @@ TEST_CASE("an evaluation long after the load names the same places as the load")
   const std::string error =
       program.load(increment + "test.value \"in\" { value = 1 / 0 * [] }" + rest);
   CHECK(error.starts_with("config.alloy:7:"));
-  // The failed load has left the others as they were, with trees of their own.
+  // The failed load has left the other blocks unchanged, with their own syntax trees.
   REQUIRE(program.load(increment + "test.value \"in\" { value = 20 }" + rest) == "");
   CHECK(exported(program, "test.value.last") == "42");
 }
@@ -239,7 +239,7 @@ TEST_CASE("imported content is used and replaced; a load that would use bad cont
   CHECK(exported(program, "m.inc.a") == "2");
   for (const std::string_view bad : {"declare \"inc\" {", "test.value \"a\" { }"}) {
     CHECK(program.load(config(bad)).contains("namespace: \"m\", componentName: \"inc\""));
-    CHECK(exported(program, "m.inc.a") == "2");  // What ran before runs on.
+    CHECK(exported(program, "m.inc.a") == "2");  // The previous content keeps running.
   }
   CHECK(program.load(config(R"(declare "inc" { argument "v" { }
                                               export "out" { value = argument.v.value + 5 } })")) ==

@@ -12,7 +12,7 @@ namespace alloy::runtime {
 
 struct Failure {
   std::string message;              // One sentence, which the node's health shows.
-  syntax::Diagnostics diagnostics;  // The places; empty: the block as a whole.
+  syntax::Diagnostics diagnostics;  // If it is empty, the failure concerns the whole block.
   bool may_pass = false;            // Tells whether trying again without a change may help.
 
   static Failure whole(std::string message) { return {.message = std::move(message)}; }

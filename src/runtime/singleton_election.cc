@@ -10,7 +10,7 @@
 namespace alloy::runtime {
 namespace {
 
-// A custom component or a foreach may contain anything.
+// A custom component or a foreach always counts, because it may contain a singleton.
 bool may_hold_singleton(const Member& member) {
   return member.node->is_component() &&
          (dynamic_cast<const ComponentNode*>(member.node.get()) == nullptr ||

@@ -19,13 +19,13 @@ class SingletonElection {
   SingletonElection(Cluster* cluster, std::string module_id)
       : cluster_(cluster), module_id_(std::move(module_id)) {}
 
-  // Takes the structure that is evaluated from now on.
+  // Computes the groups of singletons for the structure that is evaluated from now on.
   void find_groups(const Structure& structure);
   SingletonContext context_of(const Structure& structure, uint32_t index);
   // Offers the singleton to the cluster. After the first call for a group, the answer only changes
   // together with a call of `changed`.
   bool is_elected(const Node& node, const SingletonContext& context);
-  // These take back the offer of one component, or of those that the structure no longer has.
+  // These withdraw the candidacy of one singleton, or of all that the structure no longer has.
   void withdraw(const Node& node);
   void withdraw_removed(const Structure& structure);
   bool is_elsewhere(const Node& node);
@@ -46,10 +46,10 @@ class SingletonElection {
   Cluster* const cluster_;
   const std::string module_id_;
   Mutex mutex_;
-  // The key is the index of a member. Those that are on their own are missing.
+  // Maps the index of a member to its group. Members without a group have no entry.
   std::map<uint32_t, std::shared_ptr<const cluster::SingletonGroup>> groups_ GUARDED_BY(mutex_);
   std::vector<bool> followers_ GUARDED_BY(mutex_);  // See SingletonContext.
-  // The key is the id of a singleton. Those of a group share their candidacy.
+  // The key is the id of a singleton. The singletons of a group share one candidacy.
   std::map<std::string, std::shared_ptr<Candidacy>> candidacies_ GUARDED_BY(mutex_);
   Cluster::Subscription subscription_;
 };

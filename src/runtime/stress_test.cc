@@ -17,7 +17,7 @@ constexpr int components_max = 12;
 struct RandomConfig {
   std::string text;
   bool is_valid = true;
-  std::map<std::string, int> expected;  // By id.
+  std::map<std::string, int> expected;  // The key is the component's id.
 };
 
 RandomConfig make_config(std::mt19937& random) {

@@ -1,4 +1,4 @@
-// The block `tracing`: who gets the program's own traces, and which of them.
+// The `tracing` block, which sets how the program's own traces are sampled and who receives them.
 #include "runtime/graph/blocks.h"
 #include "runtime/nodes/config_nodes.h"
 #include "schema/decode.h"

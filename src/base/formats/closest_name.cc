@@ -17,7 +17,7 @@ constexpr size_t name_bytes_max = 100;
 // Counts the insertions, removals, replacements and swaps of neighbours that lead from one text to
 // the other (the optimal string alignment distance). Returns more than `most` if there are more.
 size_t edit_distance(std::string_view from, std::string_view to, size_t most) {
-  // Names of components differ in few places: what they share at both ends costs nothing.
+  // Common prefixes and suffixes don't change the distance, and component names share long ones.
   while (!from.empty() && !to.empty() && from.front() == to.front()) {
     from.remove_prefix(1);
     to.remove_prefix(1);
@@ -42,7 +42,7 @@ size_t edit_distance(std::string_view from, std::string_view to, size_t most) {
         row[j] = std::min(row[j], before_last[j - 2] + 1);
       least = std::min(least, row[j]);
     }
-    // A swap may still lead from the line before, at a cost of one.
+    // The margin of one allows for a swap, which builds on the previous row at a cost of one.
     if (least > most + 1) return least;
   }
   return rows[from.size() % 3][to.size()];
@@ -59,7 +59,7 @@ std::string_view closest_name(std::string_view name, std::span<const std::string
         std::max(name.size(), candidate.size()) - std::min(name.size(), candidate.size());
     if (difference > distance_max || candidate == name) continue;
     const size_t distance = edit_distance(name, candidate, distance_max);
-    // Short names are near to each other without meaning each other.
+    // A very short candidate is close to any short name, so it must not be replaced entirely.
     if (distance > distance_max || distance >= candidate.size()) continue;
     found = candidate;
     if (distance == 1) break;

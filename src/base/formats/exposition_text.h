@@ -18,7 +18,7 @@ enum class NameOf : unsigned char { metric, label };
 // Puts an underscore in place of each character that Prometheus 2 doesn't allow there.
 std::string escape_name(std::string_view name, NameOf what);
 std::string written_name(std::string_view name, NameOf what, OddNames odd_names);
-// Returns the text as it stands between quotes.
+// Returns the text escaped for use between double quotes.
 std::string escaped_value(std::string_view text);
 
 std::string_view type_name(MetricType type);
@@ -26,17 +26,17 @@ std::string_view type_name(MetricType type);
 struct FamilyHead {
   std::string_view name;
   std::optional<std::string_view> help;
-  std::string_view type;  // It is "counter", for example. An empty one isn't known.
+  std::string_view type;  // The type is "counter", for example, or empty if it is unknown.
 };
 // Appends the lines HELP and TYPE.
 void append_head(std::string& out, FamilyHead head, Dialect dialect = Dialect::prometheus,
                  OddNames odd_names = OddNames::kept);
 
-// The following functions take names as they are written.
+// The following functions expect names that are already escaped or quoted.
 
 // Appends `name="value"`.
 void append_label(std::string& out, std::string_view name, std::string_view value);
-// Does the same to a list of labels, with a comma if it has one already.
+// Appends `name="value"` to a list of labels, after a comma unless the list is empty.
 void add_label(std::string& labels, std::string_view name, std::string_view value);
 // Appends the part of a sample's line that comes before its value.
 void append_series(std::string& out, std::string_view name, std::string_view labels);

@@ -14,7 +14,7 @@ constexpr size_t excess = replacement_bytes.size() - 1;
 }  // namespace
 
 MatchableText::MatchableText(std::string_view text) : text_(text), view_(text) {
-  // RE2 tells an empty group from one without part by its data.
+  // An empty match needs a non-null pointer, because null means that a group didn't match.
   if (text.data() == nullptr) view_ = "";
   if (is_utf8(text)) return;
   copy_.reserve(text.size() + text.size() / 8 + 16);

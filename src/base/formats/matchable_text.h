@@ -1,5 +1,5 @@
 // A text as Go's regexp sees it: each byte that belongs to no UTF-8 character counts as one U+FFFD,
-// which ".", "\S" and "[^x]" match. RE2 matches nothing there, so it searches this in its stead.
+// which ".", "\S" and "[^x]" match. RE2 doesn't match such bytes, so it searches a repaired copy.
 #pragma once
 
 #include <string>
@@ -10,12 +10,12 @@ namespace alloy {
 
 class MatchableText {
  public:
-  // The text has to outlive this.
+  // The text must outlive this object.
   explicit MatchableText(std::string_view text);
   MatchableText(const MatchableText&) = delete;
   MatchableText& operator=(const MatchableText&) = delete;
 
-  // Searches go through this, which is valid UTF-8: the text itself if it already is.
+  // Returns the valid UTF-8 to search in, which is the original text if that is valid.
   std::string_view view() const { return view_; }
   // Returns the part of the text that corresponds to a part of view(). It has no data if there is
   // none.

@@ -15,7 +15,7 @@ struct Form {
   uint8_t embedded = 0;
   bool is_signed = false;
 
-  // Tells whether bytes of that size follow.
+  // Tells whether the size counts payload bytes that follow the header.
   bool has_content() const { return type == PackedType::text || type == PackedType::extension; }
 };
 
@@ -171,7 +171,7 @@ MessagePackScanner::State MessagePackScanner::scan(std::string_view buffer) {
     if (form.type == PackedType::array) values_left_ += size;
     if (form.type == PackedType::map) values_left_ += 2 * size;
     if (form.has_content()) position_ += size;
-    if (form.type == PackedType::extension) ++position_;  // Its type.
+    if (form.type == PackedType::extension) ++position_;  // Skips the type byte.
   }
   return position_ <= buffer.size() ? State::complete : State::needs_more;
 }

@@ -12,11 +12,11 @@ enum class PackedType : uint8_t {
   boolean,
   integer,
   real,
-  text,  // Or bytes: writers mix them up.
+  text,  // This includes binary data, because writers mix up the two types.
   array,
   map,
   extension,
-  none,  // Nothing is left, or nothing that is MessagePack.
+  none,  // The input has ended or isn't valid MessagePack.
 };
 
 class MessagePackReader {
@@ -26,8 +26,8 @@ class MessagePackReader {
   // Returns the type of the next value.
   PackedType peek() const;
 
-  // Each for a value of its type; everything is broken after one of another type. Texts take nil
-  // for an empty one, numbers each other.
+  // Each function reads a value of its type; another type marks the reader as broken. text() reads
+  // nil as an empty text, and integers and reals are converted to each other.
   bool boolean();
   int64_t integer();
   double real();
@@ -75,14 +75,14 @@ class MessagePackReader {
   bool is_broken_ = false;
 };
 
-// Finds where a value ends whose bytes come bit by bit, without reading any twice.
+// Finds the end of a value that arrives in pieces, without scanning any byte twice.
 class MessagePackScanner {
  public:
   enum class State : uint8_t { needs_more, complete, malformed };
 
-  // `buffer` is all that has come since the value began.
+  // `buffer` must hold all bytes received since the start of the value.
   State scan(std::string_view buffer);
-  // The bytes of the complete value.
+  // Returns the size of the complete value in bytes.
   size_t size() const { return position_; }
 
  private:

@@ -6,7 +6,7 @@
 
 namespace alloy {
 
-// Rising, with what is no number first. With a plain < those would lead std::sort out of its range.
+// Orders numbers ascending, with NaN first. With a plain <, NaN makes std::sort overrun its range.
 struct RisingNumbers {
   bool operator()(double left, double right) const {
     return left < right || (std::isnan(left) && !std::isnan(right));

@@ -65,7 +65,7 @@ std::string valid_utf8(std::string_view text) {
     text.remove_prefix(ascii_length(text));
     if (text.empty()) break;
     const std::string_view before = text;
-    // In a text, the replacement has three bytes.
+    // A real U+FFFD in the text takes three bytes, whereas an invalid byte takes one.
     if (next_code_point(text) != replacement || before.size() - text.size() != 1) continue;
     valid.append(piece.data(), before.data());
     append_utf8(valid, replacement);

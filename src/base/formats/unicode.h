@@ -10,7 +10,8 @@ namespace alloy {
 bool is_letter(char32_t code_point);
 // A decimal digit of any script (category Nd).
 bool is_digit(char32_t code_point);
-// Letters, marks, numbers, punctuation, symbols and the ASCII space: what quoting leaves as it is.
+// Tells whether quoting keeps the code point: a letter, mark, number, punctuation, symbol or space
+// (U+0020).
 bool is_printable(char32_t code_point);
 
 // The text with U+FFFD for each byte that is not part of valid UTF-8, as Go reads it from JSON.

@@ -26,7 +26,7 @@ void append_authority(std::string& out, std::string_view authority) {
   const bool has_user = separator != std::string_view::npos && separator > 0;
   const size_t colon = authority.substr(0, separator).find(':');
   const size_t begin = colon == std::string_view::npos ? 0 : colon + 1;
-  // The errors of HTTP clients have stars there already.
+  // Error messages of HTTP clients already have "***" in place of the password.
   if (!has_user || authority.substr(begin, separator - begin) == "***") {
     out += authority;
     return;
@@ -64,8 +64,8 @@ void append_query(std::string& out, std::string_view& rest, HiddenParameters hid
   }
 }
 
-// A password that nobody has escaped may have any sign in it, such as the slashes of base64. Then
-// its beginning looks like a port that is no number, or like a host of one word after an "@".
+// An unescaped password may contain any character, such as the slashes of base64. Its beginning
+// then looks like a non-numeric port, or like a host name of one word after an "@".
 size_t end_of_authority(std::string_view text) {
   const size_t end = text.find_first_of("/?#\"'`<> \t\r\n\\");
   const std::string_view authority = text.substr(0, end);

@@ -1,16 +1,16 @@
-// Credentials within URLs within texts that people get to see.
+// Hides the credentials of URLs in texts that are shown to users.
 #pragma once
 
 #include <string>
 
 namespace alloy {
 
-// The text with "xxxxx" for the password of each URL in it, for a user without a password, which
-// mostly is a token, and for parameters whose names speak of credentials:
+// Returns the text with "xxxxx" for the password of each URL in it, for a user without a password,
+// which mostly is a token, and for parameters whose names speak of credentials:
 // "https://ann:xxxxx@host/?tenant=a&api_key=xxxxx".
 std::string hide_url_credentials(std::string text);
 
-// The same, but the values of all parameters are hidden, whatever they are called.
+// Works like hide_url_credentials(), but hides the values of all query parameters.
 std::string hide_url_secrets(std::string text);
 
 }  // namespace alloy

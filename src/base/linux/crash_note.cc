@@ -15,12 +15,12 @@ namespace alloy {
 namespace {
 
 constexpr int tick_signal = SIGVTALRM;
-// These two are CPU time of the thread, so a busy or frozen machine doesn't count.
+// Both durations are CPU time of the thread, so a busy or frozen machine doesn't affect them.
 constexpr Duration tick_interval = 2ms;
 constexpr Duration step_time_max = 10s;
 constexpr size_t signal_stack_bytes = 64 << 10;
 
-// A signal handler may call this.
+// This function is async-signal-safe.
 uint64_t resident_bytes_now() {
   std::array<char, 128> text = {};
   const int file = ::open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
@@ -41,7 +41,7 @@ class WatchedThread {
     event.sigev_notify = SIGEV_THREAD_ID;
     event.sigev_signo = tick_signal;
     event._sigev_un._tid = static_cast<pid_t>(::syscall(SYS_gettid));
-    // The wrappers of these calls need another library with an old glibc.
+    // Raw system calls are used because an old glibc has the timer functions in another library.
     ::syscall(SYS_timer_create, CLOCK_THREAD_CPUTIME_ID, &event, &timer_);
     if (::sigaltstack(nullptr, &former_) != 0 || (former_.ss_flags & SS_DISABLE) == 0) return;
     stack_ = std::make_unique_for_overwrite<char[]>(signal_stack_bytes);
@@ -148,7 +148,7 @@ class CrashNote::Step {
     if (Step* const step = current; step != nullptr && (!is_sent || info->si_pid == ::getpid()))
       step->blame();
     ::sigaction(number, &former_actions[number], nullptr);
-    // A faulty instruction runs again by itself.
+    // A faulting instruction runs again after the handler, so only other signals are raised again.
     if (is_sent || number == SIGTRAP) (void)std::raise(number);
   }
   static void on_tick(int, siginfo_t* info, void*) {
@@ -186,7 +186,7 @@ CrashNote::CrashNote(std::string folder, uint64_t id, uint64_t growth_bytes_max)
   if (struct stat file = {}; ::stat(path_.c_str(), &file) == 0) crashes_ = file.st_size;
 }
 
-// A signal handler may call this.
+// This function is async-signal-safe.
 void CrashNote::store(uint64_t crashes) const {
   if (crashes == 0) return void(::unlink(path_.c_str()));
   ::mkdir(folder_.c_str(), S_IRWXU);
@@ -202,7 +202,7 @@ void CrashNote::clear() const {
 
 void CrashNote::watch(std::move_only_function<void()> work) const {
   if (Step::current != nullptr) return work();
-  // Growth is that of the whole process. Suspects take turns, so none is blamed twice for another.
+  // Memory growth is measured per process, so suspects run one at a time to keep the blame apart.
   static SerialMutex turn;
   SerialLock lock(turn, std::defer_lock);
   if (crashes_ > 0)

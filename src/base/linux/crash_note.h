@@ -19,19 +19,19 @@
 
 namespace alloy {
 
-// From any thread.
+// This class is thread-safe.
 class CrashNote : public std::enable_shared_from_this<CrashNote> {
  public:
-  // Work runs away if the process grows by more than `growth_bytes_max` before it waits again.
+  // Work counts as runaway if the process grows by more than `growth_bytes_max` within one step.
   CrashNote(std::string folder, uint64_t id, uint64_t growth_bytes_max);
 
   // Returns how many earlier processes this work has ended.
   uint64_t crashes() const { return crashes_; }
-  // The work has succeeded, so the earlier crashes had another cause.
+  // Resets the count after the work has succeeded, since the earlier crashes had another cause.
   void clear() const;
 
   void watch(std::move_only_function<void()> work) const;
-  // Returns an executor that watches each step of a coroutine, and so not its waits.
+  // Returns an executor that watches a coroutine while it runs, but not while it is suspended.
   static AnyExecutor watching(const std::shared_ptr<const CrashNote>& note, AnyExecutor strand);
 
  private:
@@ -45,13 +45,13 @@ class CrashNote : public std::enable_shared_from_this<CrashNote> {
   uint64_t crashes_ = 0;
 };
 
-// Belongs to a component that holds data, and works on it later or on another thread. That work
-// counts against all watched work whose data it may meet, for as long as their notes live.
+// A component that holds data and processes it later or on another thread runs that work here. A
+// crash then counts against each CrashNote whose work left data, for as long as the note lives.
 class DeferredWork {
  public:
-  // Says that the work on this thread has left data behind.
+  // Records that the watched work on this thread has left data in the component.
   void note_held();
-  // Suspects take turns, so this has to come before the component's own locks.
+  // Work that has crashed before runs under a global lock, so call this before taking other locks.
   template <class Work>
   void run(Work work) {
     has_notes_ ? watch(std::ref(work)) : work();

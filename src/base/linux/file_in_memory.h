@@ -17,7 +17,7 @@ class FileInMemory {
   FileInMemory(const FileInMemory&) = delete;
   FileInMemory& operator=(const FileInMemory&) = delete;
 
-  // It is valid for as long as this object lives.
+  // The path is valid for as long as this object lives.
   std::string path() const { return "/proc/self/fd/" + std::to_string(descriptor_); }
 
  private:

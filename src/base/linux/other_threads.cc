@@ -32,7 +32,7 @@ std::optional<std::string> sleep_counts() {
 bool wait_until_other_threads_sleep(std::chrono::nanoseconds timeout) {
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   while (true) {
-    // A thread may wake one that was already looked at, so a second look has to find no change.
+    // A thread may wake another that was already checked, so two checks in a row must agree.
     if (const auto counts = sleep_counts(); counts && counts == sleep_counts()) return true;
     if (std::chrono::steady_clock::now() >= deadline) return false;
     std::this_thread::sleep_for(std::chrono::microseconds(200));

@@ -16,7 +16,7 @@ class ProcessWatch {
     if (std::exchange(is_started_, true)) return;
     descriptor_ = static_cast<int>(::syscall(SYS_pidfd_open, process, 0));
   }
-  // Readable once the process has ended; -1 if there is no such process to be seen from here.
+  // The descriptor gets readable when the process ends. It is -1 if the process isn't visible.
   int descriptor() const { return descriptor_; }
 
  private:

@@ -20,7 +20,7 @@ int release_file(dl_phdr_info* file, size_t, void*) {
   const auto page = static_cast<uintptr_t>(::sysconf(_SC_PAGESIZE));
   for (int i = 0; i < file->dlpi_phnum; ++i) {
     const auto& segment = file->dlpi_phdr[i];
-    // Segments that can be written to, also if only by the loader, have contents of their own.
+    // Writable segments may differ from the file, even if only the loader wrote to them.
     if (segment.p_type != PT_LOAD || (segment.p_flags & PF_W) != 0) continue;
     const uintptr_t start = (file->dlpi_addr + segment.p_vaddr) & ~(page - 1);
     const uintptr_t end = file->dlpi_addr + segment.p_vaddr + segment.p_memsz;

@@ -1,4 +1,4 @@
-// The resident part of the program's own code.
+// Reduces the resident memory that the program's own code takes.
 #pragma once
 
 namespace alloy {

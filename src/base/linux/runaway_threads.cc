@@ -23,7 +23,8 @@ int64_t user_ticks_in(std::string_view stat) {
   return ticks;
 }
 
-// A slow disk has another state. Only root can read the call of a process that leaves no core file.
+// Tells whether a thread is blocked writing to a pipe or socket; waiting for a disk is state D.
+// Only root can read the `syscall` file of a process that is not dumpable.
 bool waits_for_reader(const std::filesystem::path& thread, std::string_view status) {
   if (!status.contains("\nState:\tS")) return false;
   const std::string place = read_file(thread / "wchan").value_or("");
@@ -49,7 +50,7 @@ Duration RunawayThreads::longest_run() {
     if (run.waits != now.waits) run = now;
     const Duration computed =
         Duration(1s) * (now.first_tick - run.first_tick) / ::sysconf(_SC_CLK_TCK);
-    // Only a thread that was writing at the last look too has been doing so since.
+    // The time in a write counts from the last check that found the thread not blocked.
     if (!waits_for_reader(thread->path(), status)) run.since = now.since;
     longest = std::max({longest, computed, Duration(now.since - run.since)});
   }

@@ -26,7 +26,7 @@ class RunawayThreads {
   std::map<std::string, Run> runs_;  // The key is the thread's folder in /proc.
 };
 
-// Ends with the code 1. It waits neither for the lock of the log nor for a full standard error.
+// Exits with status 1, without waiting for the log's lock or for a full standard error.
 [[noreturn]] void exit_at_once(std::string_view message);
 
 }  // namespace alloy

@@ -22,7 +22,7 @@ sigset_t handled_signals() {
 Signals::Signals() {
   const sigset_t set = handled_signals();
   ASSERT(::pthread_sigmask(SIG_BLOCK, &set, nullptr) == 0);
-  // A peer that closes its end is an error of write(), not the end of the process.
+  // Writing to a closed connection must make write() fail instead of ending the process.
   ASSERT(std::signal(SIGPIPE, SIG_IGN) != SIG_ERR);
   signals_ = ::signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
   finished_ = ::eventfd(0, EFD_CLOEXEC);
@@ -40,7 +40,7 @@ void Signals::handle_until_finished(const Actions& actions) {
   pollfd sources[] = {{.fd = signals_, .events = POLLIN, .revents = 0},
                       {.fd = finished_, .events = POLLIN, .revents = 0}};
   while (true) {
-    if (::poll(sources, 2, -1) < 0) continue;  // Interrupted.
+    if (::poll(sources, 2, -1) < 0) continue;  // A signal interrupted the call.
     if (sources[1].revents != 0) return;
     signalfd_siginfo info{};
     if (::read(signals_, &info, sizeof info) != sizeof info) continue;
@@ -48,7 +48,7 @@ void Signals::handle_until_finished(const Actions& actions) {
       actions.on_hangup();
       continue;
     }
-    // Threads of the pool keep them blocked: the next one comes to this thread, and kills.
+    // Other threads keep these signals blocked, so the next one arrives here and kills the process.
     sigset_t stopping;
     sigemptyset(&stopping);
     sigaddset(&stopping, SIGINT);

@@ -12,18 +12,18 @@ class Signals {
  public:
   // Blocks SIGHUP, SIGINT and SIGTERM in this thread and those it starts; ignores SIGPIPE.
   Signals();
-  ~Signals();  // Restores what was.
+  ~Signals();  // Unblocks the signals again.
   Signals(const Signals&) = delete;
   Signals& operator=(const Signals&) = delete;
 
   struct Actions {
     std::function<void()> on_hangup;
-    // The first SIGINT or SIGTERM. The next one ends the process at once.
+    // It is called for the first SIGINT or SIGTERM. The second one ends the process at once.
     std::function<void()> on_stop;
   };
   // Passes signals on until finish() is called.
   void handle_until_finished(const Actions& actions);
-  // From any thread.
+  // Makes handle_until_finished() return. Any thread may call it.
   void finish();
 
  private:

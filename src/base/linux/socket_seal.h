@@ -1,4 +1,4 @@
-// Lets a server that ends read what has arrived, and nothing that is sent later.
+// Lets a stopping server read the data that has arrived, while later packets are dropped.
 #pragma once
 
 namespace alloy {
@@ -6,7 +6,7 @@ namespace alloy {
 // Makes the system drop further packets for the socket without acknowledging them. The data and
 // the connections that it has taken can still be had. Returns false if the system refuses.
 bool seal_socket(int socket);
-// A connection needs this before it is closed, so that its peer learns of the end at once.
+// Removes the filter. Call it before closing a connection, so that the peer notices at once.
 void unseal_socket(int socket);
 
 }  // namespace alloy

@@ -11,7 +11,7 @@ class MemoryAllowance {
  public:
   explicit MemoryAllowance(uint64_t bytes_max) : bytes_max_(bytes_max) {}
 
-  // The part of one request. It must be released before the allowance is destroyed.
+  // The bytes that one request holds. They must be released before the allowance is destroyed.
   class Share {
    public:
     Share() = default;
@@ -19,8 +19,8 @@ class MemoryAllowance {
     Share(const Share&) = delete;
     Share& operator=(const Share&) = delete;
 
-    // Makes the share this many bytes of that allowance. Returns false if there aren't so many;
-    // the share is then empty.
+    // Resizes the share to `bytes` of the allowance. Returns false and empties the share if the
+    // allowance has too few bytes left.
     bool resize(MemoryAllowance& allowance, uint64_t bytes) {
       if (allowance_ != &allowance) release();
       allowance_ = &allowance;

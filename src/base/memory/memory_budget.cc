@@ -1,4 +1,4 @@
-// From what is used to how near that is to the limit.
+// Derives the memory level from the measured usage and the limit.
 #include "base/memory/memory_budget.h"
 
 #include <algorithm>

@@ -18,11 +18,11 @@
 
 namespace alloy {
 
-// In rising order.
+// The levels are ordered by rising memory use.
 enum class MemoryLevel : unsigned char {
   plenty,
   tight,  // Caches are given back.
-  high,   // Pushes are refused: their senders keep what they have.
+  high,   // Pushes are refused, so their senders keep the data.
   full,   // Nothing new is scraped, log sources wait.
   over,   // Scrapes that are being read are cancelled.
 };
@@ -30,11 +30,11 @@ std::string_view name_of(MemoryLevel level);
 
 class MemoryBudget {
  public:
-  // `used` tells what the program has in memory; `limit` 0: all is plenty.
+  // `used` returns the program's memory use in bytes. With a `limit` of 0 the level stays `plenty`.
   MemoryBudget(uint64_t limit, Clock& clock, std::function<uint64_t()> used);
 
-  // From any thread; cheap, for it is measured at most every ten milliseconds. A level that was
-  // reached ends only a bit below where it began.
+  // This is thread-safe and cheap, because memory is measured at most every ten milliseconds. A
+  // level has hysteresis: it ends a few percent below the usage at which it begins.
   MemoryLevel level();
   bool is_at_least(MemoryLevel wanted) { return level() >= wanted; }
   uint64_t limit() const { return limit_; }
@@ -42,18 +42,18 @@ class MemoryBudget {
   uint64_t used() const { return used_bytes_.load(std::memory_order_relaxed); }
   // The number of bytes that may still be allocated; practically unlimited if there is no limit.
   uint64_t room();
-  // Promises memory to a request before it is taken, if the room suffices for all promises.
+  // Reserves memory for a request before it allocates. Fails unless all reservations fit.
   bool reserve(uint64_t bytes);
   void release(uint64_t bytes) { reserved_bytes_ -= bytes; }
   // Tells whether reserve() has failed since the last call.
   bool take_shortage() { return has_refused_.exchange(false); }
 
-  // Something that can be given back while memory is tight: called now and then as long as what is
-  // returned lives, from any thread, never two at a time.
+  // Registers a callback that frees memory. It is called repeatedly while memory is tight and the
+  // returned handle lives, from any thread, but never concurrently with another such callback.
   [[nodiscard]] std::shared_ptr<void> on_tight(std::function<void()> give_back);
-  // Calls all of them.
+  // Calls all callbacks that were registered with on_tight().
   void give_back();
-  // Something that looks every few seconds whether it keeps more than it needs, in the same way.
+  // Works like on_tight(), but the callback runs every few seconds to free memory it doesn't need.
   [[nodiscard]] std::shared_ptr<void> on_rest(std::function<void()> tidy);
   void tidy();
 

@@ -19,7 +19,7 @@ void MemoryCeiling::refuse(size_t bytes) {
   constexpr int64_t reporting_bytes = 1 << 20;
   if (std::uncaught_exceptions() > 0) return;
   if (bytes <= small_bytes_max && held_ <= end_ + reserve_bytes) return;
-  // The work may keep its memory, and the code that catches this needs a little too.
+  // The failed work may keep its memory, so leave a little room for the code that catches Reached.
   end_ = std::max(end_, held_ - reserve_bytes + reporting_bytes);
   throw Reached();
 }

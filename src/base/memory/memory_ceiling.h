@@ -17,7 +17,7 @@
 
 namespace alloy {
 
-// It belongs to the thread, so it must not live across a co_await. An inner one can only be lower.
+// A ceiling is thread-local, so it must not live across a co_await. A nested one can only lower it.
 class MemoryCeiling {
  public:
   struct Reached : std::bad_alloc {};
@@ -30,7 +30,7 @@ class MemoryCeiling {
   MemoryCeiling(const MemoryCeiling&) = delete;
   MemoryCeiling& operator=(const MemoryCeiling&) = delete;
 
-  // These three are for the allocator. require() throws Reached.
+  // The allocator calls the next three functions. require() throws Reached above the ceiling.
   static bool is_set() { return end_ != none; }
   static void require(size_t bytes) {
     if (held_ > end_ || bytes > static_cast<uint64_t>(end_ - held_)) refuse(bytes);

@@ -5,7 +5,7 @@
 namespace alloy {
 namespace {
 
-// It does what operator new does in the program.
+// Accounts for an allocation as the program's operator new does.
 void take_under_ceiling(int64_t bytes) {
   MemoryCeiling::require(bytes);
   MemoryCeiling::count(bytes);

@@ -15,7 +15,7 @@
 namespace alloy {
 namespace {
 
-// A group of version 1 without a limit says a number near the largest one.
+// A control group of version 1 without a limit reports a number near the 64-bit maximum.
 constexpr uint64_t unlimited = uint64_t{1} << 60;
 constexpr double group_share_default = 0.9;
 
@@ -33,7 +33,7 @@ std::optional<uint64_t> lower(std::optional<uint64_t> a, std::optional<uint64_t>
   return std::min(*a, *b);
 }
 
-// One file of a group: a number, or "max".
+// Reads a control group's limit file, which contains a number or "max".
 std::optional<uint64_t> limit_in(const std::string& file) {
   const auto value = parse_number(trim(read_or_empty(file)));
   return value && *value < unlimited ? value : std::nullopt;
@@ -66,7 +66,7 @@ std::vector<Mount> cgroup_mounts(const std::string& root) {
   return mounts;
 }
 
-// The process's own group in that hierarchy: "4:memory:/path", "0::/path".
+// Returns the process's control group, from a line such as "4:memory:/path" or "0::/path".
 std::optional<std::string> own_group(const std::string& root, bool is_unified) {
   const std::string text = read_or_empty(root + "/proc/self/cgroup");
   for (const std::string_view line : split(text, '\n')) {
@@ -168,7 +168,7 @@ Result<MemoryLimit> find_memory_limit(const MemoryLimitSources& sources) {
   return MemoryLimit();
 }
 
-// Asked often: the file stays open, and one read gives the present figure.
+// This is called often, so the file stays open and each call needs only one read.
 uint64_t resident_bytes() {
   static const int file = ::open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
   static const auto page = static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));

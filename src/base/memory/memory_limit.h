@@ -13,8 +13,8 @@
 namespace alloy {
 
 struct MemoryLimit {
-  uint64_t bytes = 0;  // 0: none.
-  std::string source;  // "GOMEMLIMIT", "cgroup"; empty: none.
+  uint64_t bytes = 0;  // It is 0 if there is no limit.
+  std::string source;  // It is "GOMEMLIMIT", "cgroup" or "system", or empty without a limit.
 };
 
 // Parses GOMEMLIMIT as Go's runtime does: a number of bytes, optionally followed by B, KiB, MiB,
@@ -24,16 +24,16 @@ Result<uint64_t> parse_memory_limit(std::string_view text);
 // The places to read from; tests use their own.
 struct MemoryLimitSources {
   std::function<std::optional<std::string>(const char* name)> variable;
-  std::string root;  // In front of /proc and /sys.
+  std::string root;  // This prefix is put before the paths /proc and /sys.
 };
 MemoryLimitSources memory_limit_sources();
 
-// GOMEMLIMIT; without it the share of the control group's limit that AUTOMEMLIMIT says (0.9 by
-// default; "off": none), or of all memory with AUTOMEMLIMIT_EXPERIMENT=system where no group has a
-// limit.
+// Returns GOMEMLIMIT if it is set. Otherwise returns the share AUTOMEMLIMIT (0.9 by default, "off"
+// for no limit) of the control group's limit. If no group has a limit, the share is taken of all
+// memory, but only with AUTOMEMLIMIT_EXPERIMENT=system.
 Result<MemoryLimit> find_memory_limit(const MemoryLimitSources& sources);
 
-// The lowest limit of the process's control groups, of version 1 or 2, and of those around them.
+// Returns the lowest limit of the process's control groups (version 1 or 2) and their ancestors.
 std::optional<uint64_t> cgroup_memory_limit(const std::string& root);
 
 // The resident memory of the program (VmRSS).

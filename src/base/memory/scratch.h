@@ -1,5 +1,5 @@
-// Memory for what lives only as long as one batch is worked on: handed out by moving a pointer,
-// given back all at once. Once warm it allocates nothing.
+// A bump allocator for data that lives only while one batch is processed. All memory is freed at
+// once, and later batches reuse it without allocating.
 #pragma once
 
 #include <algorithm>
@@ -33,7 +33,7 @@ class Scratch {
     }
   }
 
-  // The memory that it has taken from the system.
+  // Returns the number of bytes that are allocated from the system.
   size_t bytes() const { return bytes_; }
 
   std::byte* allocate(size_t bytes, size_t alignment = alignof(std::max_align_t)) {
@@ -55,7 +55,7 @@ class Scratch {
     return {copy, text.size()};
   }
 
-  // A copy of the elements that is never destroyed.
+  // Copies the elements into the scratch memory. Their destructors never run.
   template <class T>
   std::span<T> keep(std::span<const T> elements) {
     static_assert(std::is_trivially_destructible_v<T> && std::is_trivially_copyable_v<T>);

@@ -1,4 +1,4 @@
-// One object for all who hold the same value and never change it.
+// Interns immutable values, so that all holders of equal values share one object.
 #pragma once
 
 #include <map>
@@ -31,10 +31,10 @@ class SharedValues {
   size_t size_checked_ GUARDED_BY(mutex_) = 64;
 };
 
-// The object of the program for this value. From any thread.
+// Returns the process-wide shared object that equals this value. It is thread-safe.
 template <class T>
 std::shared_ptr<const T> shared_value(const T& value) {
-  // Never destroyed: those who hold values in static objects may be the last to go.
+  // The table is never destroyed, because static objects that use it may be destroyed later.
   static auto& table = *new SharedValues<T>();
   return table.get(value);
 }

@@ -22,7 +22,7 @@ namespace alloy {
 namespace {
 
 constexpr size_t complaint_bytes_max = 2000;
-// A request to stop interrupts no wait for the pipe, so the wait ends this often to look for one.
+// A stop request doesn't interrupt poll(), so poll() times out this often to check for one.
 constexpr int poll_milliseconds = 200;
 
 // The reading end of a pipe, and what has come through it.
@@ -50,7 +50,7 @@ struct Pipe {
     if (end >= 0) ::close(end);
     end = -1;
   }
-  // Takes what there is; closes itself at the end.
+  // Reads the available bytes, and closes the reading end at end of file or on an error.
   void drain() {
     std::array<char, 4096> buffer{};
     const ssize_t size = ::read(read_end, buffer.data(), buffer.size());
@@ -73,7 +73,7 @@ std::vector<std::string> make_environment(const std::map<std::string, std::strin
   return entries;
 }
 
-// In a group of its own, so that all it starts can be ended.
+// Starts the command in its own process group, so that all of its children can be killed.
 Result<pid_t> start(const Command& command, const Pipe& output, const Pipe& errors) {
   posix_spawn_file_actions_t actions;
   posix_spawnattr_t attributes;
@@ -103,7 +103,7 @@ Result<pid_t> start(const Command& command, const Pipe& output, const Pipe& erro
   return pid;
 }
 
-// Reads until the command has closed both.
+// Reads until the command has closed both its standard output and its standard error.
 Result<> read_all(const Command& command, Pipe& output, Pipe& errors, const StopToken& stop) {
   const SteadyTime deadline = real_clock().steady() + command.timeout;
   while (output.read_end >= 0 || errors.read_end >= 0) {

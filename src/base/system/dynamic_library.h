@@ -13,18 +13,17 @@ class DynamicLibrary {
  public:
   // `file` is a soname, looked for where the dynamic linker looks: "libcurl.so.4".
   explicit DynamicLibrary(const char* file) : file_(file) {}
-  // Once loaded it stays until the process ends.
+  // A loaded library stays loaded until the process ends.
   ~DynamicLibrary() = default;
   DynamicLibrary(const DynamicLibrary&) = delete;
   DynamicLibrary& operator=(const DynamicLibrary&) = delete;
 
-  // Loads it unless it is loaded, and says why that is impossible. A failure isn't remembered: it
-  // may have been a lack of memory or descriptors. It also fails once a function has been found
+  // Loads the library if necessary, or returns why that is impossible. A failure isn't remembered:
+  // it may have been a lack of memory or descriptors. It also fails once a function has been found
   // missing, so ask again after binding. From any thread.
   Result<> load() const;
 
-  // The address of a function. Only once load() has succeeded. It is null if the library is too
-  // old.
+  // Returns a function's address, or null if the library is too old. load() must have succeeded.
   void* symbol(const char* name) const;
   // Turns into the function pointer that it initialises, so that a table of functions names each
   // of them in one line: decltype(&PQclear) clear = file["PQclear"];
@@ -36,7 +35,7 @@ class DynamicLibrary {
     }
   };
   Symbol operator[](const char* name) const { return {symbol(name)}; }
-  // Loads it and calls `bind_all`, which has to do its work only once. Fails if a function is
+  // Loads the library and calls `bind_all`, which needs to bind only once. Fails if a function is
   // missing.
   template <class BindAll>
   Result<> load(BindAll bind_all) const {

@@ -17,7 +17,7 @@ namespace {
 
 constexpr int lost_events = -1;
 
-// Takes what is pending: the ids of the files, or `lost_events`.
+// Reads the pending events and returns their watch descriptors, or `lost_events` on overflow.
 std::set<int> read_events(int descriptor) {
   std::set<int> ids;
   alignas(inotify_event) char buffer[16384];
@@ -54,7 +54,7 @@ Result<FileEvents::Watch> FileEvents::watch(int descriptor, std::function<void()
   constexpr uint32_t events = IN_MODIFY | IN_ATTRIB | IN_MOVE_SELF | IN_DELETE_SELF;
   const std::string path = fmt::format("/proc/self/fd/{}", descriptor);
   const MutexLock lock(mutex_);
-  // The same file gives the same id again.
+  // inotify returns the same id for a file that is already watched.
   const int id = ::inotify_add_watch(descriptor_, path.c_str(), events);
   if (id < 0) return std::unexpected(Error::from_errno("inotify_add_watch"));
   const uint64_t number = next_number_++;
@@ -69,7 +69,7 @@ void FileEvents::unwatch(int id, uint64_t number) {
   std::erase_if(found->second, [&](const Listener& other) { return other.number == number; });
   if (!found->second.empty()) return;
   listeners_.erase(found);
-  ::inotify_rm_watch(descriptor_, id);  // Fails when the file is gone, which is as well.
+  ::inotify_rm_watch(descriptor_, id);  // This fails harmlessly if the file is gone.
 }
 
 void FileEvents::tell(int id) {
@@ -95,7 +95,7 @@ Task<> FileEvents::run(Duration pause, StopToken stop) {
   using Stream = asio::posix::stream_descriptor;
   const auto strand = co_await asio::this_coro::executor;
   const auto stream = std::make_shared<Stream>(strand, descriptor_);
-  // Cancelled on the strand: a wait that began before this runs has to end, none begins later.
+  // Cancelling runs on the strand, so it ends a wait in progress, and no wait begins after it.
   std::stop_callback on_stop(stop, [stream, strand] {
     asio::post(strand, [stream] {
       boost::system::error_code ignored;
@@ -114,7 +114,7 @@ Task<> FileEvents::run(Duration pause, StopToken stop) {
       for (const int id : ids) tell(id);
     co_await sleep_for(pause, stop);
   }
-  stream->release();  // The descriptor stays ours.
+  stream->release();  // The destructor of FileEvents closes the descriptor.
 }
 
 }  // namespace alloy

@@ -14,7 +14,7 @@ namespace alloy {
 
 class FileEvents {
  public:
-  // Watches one file as long as it lives. FileEvents outlives it.
+  // Watches one file until it is destroyed. The FileEvents object must outlive it.
   class Watch {
    public:
     Watch(Watch&& other) noexcept
@@ -31,7 +31,7 @@ class FileEvents {
     uint64_t number_;
   };
 
-  // Error: the system's limit of such objects is reached.
+  // Fails if the system's limit of inotify instances is reached.
   static Result<std::unique_ptr<FileEvents>> create();
   ~FileEvents();
   FileEvents(const FileEvents&) = delete;

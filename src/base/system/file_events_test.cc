@@ -31,7 +31,7 @@ struct TestFiles {
   std::vector<int> opened;
 };
 
-// Runs until the condition holds (or half a minute has passed).
+// Runs until the condition holds, for at most 100 seconds.
 void run_until(FileEvents& events, const std::function<bool()>& condition) {
   Executor executor;
   TaskGroup tasks(executor.any());
@@ -74,7 +74,7 @@ TEST_CASE("when events got lost, every watch is told") {
   const auto first = events->watch(noisy[0], [] {});
   const auto second = events->watch(noisy[1], [] {});
   const auto third = events->watch(quiet, [&] { ++changes; });
-  // Equal events in a row are one.
+  // inotify merges equal consecutive events, so the writes alternate between two files.
   for (size_t i = 0; i <= events_max; ++i) REQUIRE(::write(noisy[i % 2], "x", 1) == 1);
   CHECK(::write(quiet, "x", 1) == 1);
   run_until(*events, [&] { return changes > 0; });

@@ -11,7 +11,7 @@ namespace alloy {
 // the name is taken, also by a link.
 Result<> make_self_named_file(const std::string& path);
 
-// Tells whether this is such a file, and belongs to root or to the user of this process.
+// Tells whether make_self_named_file() made the file, as root or as the user of this process.
 bool is_self_named_file_of_owner(const std::string& path);
 
 }  // namespace alloy

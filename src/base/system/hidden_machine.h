@@ -5,8 +5,8 @@
 
 namespace alloy {
 
-// A validate() that would look at files or variables asks this first, and then assumes that all is
-// well. It must not live across a co_await.
+// A validate() that would read files or environment variables checks is_hidden() first, and skips
+// the check if it is true. The object must not live across a co_await.
 class HiddenMachine {
  public:
   explicit HiddenMachine(bool is_hidden) : was_hidden_(std::exchange(is_hidden_, is_hidden)) {}

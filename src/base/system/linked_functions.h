@@ -1,4 +1,4 @@
-// The functions that the portable program has in it, and other builds load from shared libraries.
+// Lists the functions that the portable build links statically and other builds load dynamically.
 #pragma once
 
 namespace alloy {

@@ -12,7 +12,7 @@ inline std::error_code why_not_writable(const std::filesystem::path& path) {
   return {::access(path.c_str(), W_OK) == 0 ? 0 : errno, std::generic_category()};
 }
 
-// The folders above it may be missing too.
+// Returns why the folder could not be created. Its parent folders may be missing too.
 inline std::error_code why_no_folder(std::filesystem::path folder) {
   std::error_code error;
   if (std::filesystem::is_directory(folder, error)) return {};
@@ -22,7 +22,7 @@ inline std::error_code why_no_folder(std::filesystem::path folder) {
   return why_not_writable(folder / ".");
 }
 
-// Its folder must exist.
+// Returns why the file could not be written. Its folder must exist.
 inline std::error_code why_no_file(const std::filesystem::path& file) {
   std::error_code error;
   if (std::filesystem::is_directory(file, error))

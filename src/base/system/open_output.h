@@ -1,5 +1,5 @@
-// Opens a path that a user has named for output. It may be a named pipe, for whose reader a plain
-// open() would wait, and with it the load and the stop.
+// Opens a path that a user has named for output. The path may be a named pipe, where a plain open()
+// would wait for a reader and so block loading and shutdown.
 #pragma once
 
 #include <cerrno>
@@ -8,7 +8,7 @@
 
 namespace alloy {
 
-// These return the descriptor, or -1 with errno. That is ENXIO for a pipe that has no reader.
+// Both functions return the descriptor, or -1 with errno, which is ENXIO for a pipe without reader.
 inline int open_output(const std::string& path, int flags, mode_t permissions) {
   const int all = O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | flags;
   const int file = ::open(path.c_str(), all | O_NONBLOCK, permissions);

@@ -65,7 +65,7 @@ Result<> replace_private_file(const std::string& path, std::string_view content)
   const std::string next = path + ".new";
   auto written = write_file(next, content);
   if (!written && written.error().kind() == ErrorKind::not_found) {
-    // Somebody has removed the folder while the program runs.
+    // The folder was removed while the program was running.
     TRY(make_private_folder(std::filesystem::path(path).parent_path()));
     written = write_file(next, content);
   }

@@ -12,7 +12,7 @@ namespace alloy {
 // Makes what is missing of a path of folders. Those that exist stay as they are. Blocks.
 Result<> make_missing_folders(const std::string& path);
 
-// The same, and closes a folder that exists to other users, unless it belongs to one of them.
+// Also creates missing folders, and removes other users' access to the folder if we own it.
 Result<> make_private_folder(const std::string& path);
 
 // Replaces the content of a file in one step: a crash leaves the old one or the new one. Blocks.

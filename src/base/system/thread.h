@@ -1,4 +1,4 @@
-// Starts a thread. The system may have none left, which is an error that passes and not the end of
+// Starts a thread. If the system has no thread left, it returns a temporary error instead of ending
 // the program.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Helper of tests: as long as it lives, no thread can be started.
+// A test helper that makes starting a thread fail for as long as the object lives.
 #pragma once
 
 #include <pthread.h>
@@ -13,7 +13,7 @@ class ThreadShortage {
     ASSERT(pthread_getattr_default_np(&usual_) == 0);
     pthread_attr_t huge;
     ASSERT(pthread_attr_init(&huge) == 0);
-    // More than there are addresses.
+    // This stack size exceeds the address space.
     ASSERT(pthread_attr_setstacksize(&huge, size_t{1} << 50) == 0);
     ASSERT(pthread_setattr_default_np(&huge) == 0);
     pthread_attr_destroy(&huge);

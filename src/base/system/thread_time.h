@@ -1,4 +1,4 @@
-// Measures work by a clock that stands still while the thread waits.
+// Measures the CPU time of the calling thread, which excludes the time that it waits.
 #pragma once
 
 #include <ctime>

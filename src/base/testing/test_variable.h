@@ -1,4 +1,4 @@
-// For tests: a variable of the environment that is set as long as this lives.
+// A test helper that sets an environment variable for as long as the object lives.
 #pragma once
 
 #include <cstdlib>

@@ -8,7 +8,7 @@
 namespace alloy {
 
 bool wait_until(const std::function<bool()>& condition) {
-  // Only a test that fails waits so long, however busy the machine is.
+  // The timeout is so long that only a failing test reaches it, however busy the machine is.
   const SteadyTime deadline = real_clock().steady() + 100s;
   while (!condition()) {
     if (real_clock().steady() > deadline) return false;

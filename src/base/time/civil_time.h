@@ -10,7 +10,7 @@ namespace alloy {
 inline constexpr std::array<std::string_view, 12> month_names = {
     "January", "February", "March",     "April",   "May",      "June",
     "July",    "August",   "September", "October", "November", "December"};
-// Their places are the numbers that weekday_of() returns.
+// The indexes are the numbers that weekday_of() returns.
 inline constexpr std::array<std::string_view, 7> weekday_names = {
     "Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"};
 
@@ -54,7 +54,7 @@ constexpr CivilDate civil_from_days(int64_t days) {
           .day = static_cast<int>(day_of_year - (153 * month_from_march + 2) / 5 + 1)};
 }
 
-// 0 is Sunday.
+// Returns the weekday of a day since 1970-01-01, where 0 is Sunday.
 constexpr int weekday_of(int64_t days) { return static_cast<int>(((days % 7) + 11) % 7); }
 
 constexpr int64_t floor_divide(int64_t value, int64_t by) {

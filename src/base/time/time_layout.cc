@@ -16,7 +16,7 @@ struct Spelling {
   Element element;
 };
 
-// Longer spellings come before their own beginnings.
+// A spelling must come before any shorter spelling that is its prefix.
 constexpr Spelling spellings[] = {
     {"January", Element::long_month},
     {"Jan", Element::month},
@@ -61,13 +61,13 @@ bool is_digit(std::string_view text, size_t place) {
 }
 
 struct Found {
-  size_t skip = 0;  // Bytes of text that come before the element after all.
+  size_t skip = 0;  // The number of literal bytes that precede the element.
   size_t size = 0;
   Element element = Element::none;
   uint8_t digits = 0;
 };
 
-// ".000" or ",999" where no further digit follows.
+// Recognises a fraction such as ".000" or ",999" that no further digit follows.
 Found fraction_at(std::string_view text) {
   if ((text.front() != '.' && text.front() != ',') || text.size() < 2) return {};
   const char digit = text[1];
@@ -80,7 +80,7 @@ Found fraction_at(std::string_view text) {
           .digits = static_cast<uint8_t>(end - 1)};
 }
 
-// The element that begins here, if one does.
+// Returns the layout element at the start of the text, if there is one.
 Found element_at(std::string_view text) {
   for (const auto& [spelling, element] : spellings) {
     if (!text.starts_with(spelling)) continue;
@@ -171,7 +171,7 @@ std::string TimeLayout::format(const ZonedTime& time) const {
 
 namespace {
 
-// A time taken apart.
+// The calendar and clock fields of a local time.
 struct Moment {
   CivilDate date;
   int second_of_day;

@@ -1,4 +1,4 @@
-// Times in the layouts of Go: an example, "Mon Jan 2 15:04:05 MST 2006", says how others look.
+// Formats and parses times with Go's layouts, which spell out "Mon Jan 2 15:04:05 MST 2006".
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@ namespace alloy {
 
 // A point in time and the zone in which it is to be shown.
 struct ZonedTime {
-  int64_t seconds = 0;  // Unix
+  int64_t seconds = 0;  // Seconds since the Unix epoch.
   int32_t nanoseconds = 0;
   TimeZonePointer zone = TimeZone::utc();
 };
@@ -27,7 +27,7 @@ struct ParsedTime {
   Zone zone = Zone::unsaid;
   int32_t offset = 0;
   std::string_view zone_name;
-  int64_t year = 0;  // In the zone of the text.
+  int64_t year = 0;  // The year is that of the text's own time zone.
 
   int64_t unix_nanoseconds() const {
     return static_cast<int64_t>(static_cast<uint64_t>(seconds) * 1'000'000'000U +
@@ -40,9 +40,10 @@ struct ParsedTime {
 struct TimeTextError {
   std::string_view text_rest;
   std::string_view layout_part;
-  std::string_view problem;  // ": day out of range"; empty: the parts don't agree.
+  // It reads like ": day out of range", or is empty for a plain mismatch.
+  std::string_view problem;
 
-  // parsing time "x" as "2006": cannot parse "x" as "2006"
+  // Returns a message such as: parsing time "x" as "2006": cannot parse "x" as "2006"
   std::string message(std::string_view layout, std::string_view text) const;
 };
 
@@ -51,7 +52,7 @@ class TimeLayout {
   explicit TimeLayout(std::string_view layout);
 
   const std::string& text() const { return text_; }
-  // Times without zone are of `zone`; abbreviations are looked up in `known`.
+  // A time without a zone is taken to be in `zone`. Zone abbreviations are looked up in `known`.
   std::expected<ParsedTime, TimeTextError> parse(std::string_view text, const TimeZone& zone,
                                                  const TimeZone& known) const;
   // Reads a time like Go's time.Parse; without a zone it is UTC.
@@ -100,10 +101,10 @@ class TimeLayout {
 
  private:
   struct Part {
-    uint32_t prefix_start, prefix_size;  // In the text: what comes before the element.
+    uint32_t prefix_start, prefix_size;  // They locate the literal text before the element.
     uint32_t element_size;
     Element element;
-    uint8_t digits;  // Fractions.
+    uint8_t digits;  // The number of digits, if the element is a fraction.
   };
   struct Fields;
 

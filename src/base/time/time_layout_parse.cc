@@ -21,7 +21,7 @@ bool is_layout_digit(std::string_view text, size_t place) {
 
 char lower_letter(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c; }
 
-// The place of the name at the front, of which `size` letters count; -1: none.
+// Consumes a leading name (its first three letters if `is_short`) and returns its index, or -1.
 template <size_t count>
 int take_name(const std::array<std::string_view, count>& names, bool is_short,
               std::string_view& text) {
@@ -36,7 +36,7 @@ int take_name(const std::array<std::string_view, count>& names, bool is_short,
   return -1;
 }
 
-// One or two digits; -1: there are none, or not two where both are needed.
+// Consumes a number of one or two digits. Returns -1 if there are too few digits.
 int take_number(std::string_view& text, bool needs_two) {
   if (!is_layout_digit(text, 0)) return -1;
   int value = text[0] - '0';
@@ -60,7 +60,7 @@ int digits_of(std::string_view text, size_t count) {
   return value;
 }
 
-// The digits after a separator as nanoseconds; those after the ninth don't count. -1: no digits.
+// Converts the first nine digits after the separator to nanoseconds. Returns -1 if malformed.
 int32_t fraction_of(std::string_view text) {
   if (text.empty() || (text[0] != '.' && text[0] != ',')) return -1;
   int32_t value = 0;
@@ -125,7 +125,7 @@ struct TimeLayout::Fields {
   bool is_pm = false;
   bool is_am = false;
   bool is_utc = false;
-  int32_t offset = -1;  // -1: not said.
+  int32_t offset = -1;  // It is -1 if the text has no offset.
   std::string_view zone_name;
 };
 
@@ -233,7 +233,7 @@ std::string_view TimeLayout::parse_clock(const Part& part, Element next, std::st
       text.remove_prefix(size);
       return fine;
     }
-    default: {  // fraction_nines: may be missing.
+    default: {  // The element is fraction_nines, which the text may omit.
       if (text.size() < 2 || (text[0] != '.' && text[0] != ',') || !is_layout_digit(text, 1))
         return fine;
       size_t end = 2;
@@ -291,7 +291,7 @@ std::string_view TimeLayout::parse_zone(const Part& part, std::string_view& text
   return fine;
 }
 
-// The strict form, which nearly every text has, at once.
+// This is the fast path for strict RFC 3339, which nearly every text uses.
 bool TimeLayout::parse_rfc3339(std::string_view text, ParsedTime& time) {
   if (text.size() < 20 || text[4] != '-' || text[7] != '-' || text[10] != 'T' || text[13] != ':' ||
       text[16] != ':') {
@@ -359,7 +359,7 @@ std::string_view TimeLayout::complete(Fields& fields) {
   return fine;
 }
 
-// The point in time, once all fields are known to be right.
+// Computes the point in time from fields that are already validated.
 ParsedTime TimeLayout::moment_of(const Fields& fields, const TimeZone& zone,
                                  const TimeZone& known) {
   ParsedTime time{.nanoseconds = fields.nanoseconds, .year = fields.year};

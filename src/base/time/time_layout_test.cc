@@ -59,7 +59,7 @@ TEST_CASE("what is no such time is refused with the place") {
 TEST_CASE("a time without a zone is of the zone that is given, with its summer time") {
   CHECK(parsed("2006-01-02 15:04", "2024-07-01 12:00", "Europe/Berlin") == 1719828000000000000);
   CHECK(parsed("2006-01-02 15:04", "2024-01-01 12:00", "Europe/Berlin") == 1704106800000000000);
-  // Beyond the table of changes, by its rule.
+  // This date is beyond the zone's table of changes, so the zone's rule applies.
   CHECK(parsed("2006-01-02 15:04", "2061-07-01 12:00", "Europe/Berlin") == 2887437600000000000);
   CHECK(parsed("2006-01-02 15:04 MST", "2024-07-01 12:00 EDT", "America/New_York") ==
         1719849600000000000);

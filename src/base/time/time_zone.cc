@@ -22,7 +22,7 @@ int64_t big_endian(std::string_view bytes) {
   return static_cast<int64_t>(value);
 }
 
-// Takes the next bytes off; fewer, if there aren't enough.
+// Consumes and returns the next `count` bytes, or fewer at the end of the text.
 std::string_view take(std::string_view& text, size_t count) {
   const std::string_view part = text.substr(0, count);
   text.remove_prefix(part.size());
@@ -93,7 +93,7 @@ bool parse_abbreviation(std::string_view& text, std::string& into) {
 
 Result<TimeZonePointer> load_file(std::string_view name) {
   const auto unknown = [&] { return fail("unknown time zone " + std::string(name)); };
-  // Nothing outside the database.
+  // The name must not lead to a file outside the time zone database.
   if (name.contains("..") || name.starts_with('/') || name.contains('\\')) return unknown();
   const char* own = std::getenv("ZONEINFO");
   std::vector<std::string> paths;
@@ -171,7 +171,7 @@ Result<TimeZonePointer> TimeZone::parse(std::string name, std::string_view data)
   char version = 0;
   if (!read_header(data, counts, version)) return malformed();
   size_t time_size = 4;
-  if (version >= '2') {  // The same once more, with times of 64 bits.
+  if (version >= '2') {  // From version 2 on, the data is repeated with 64-bit times.
     if (data.size() < counts.bytes(4)) return malformed();
     data.remove_prefix(counts.bytes(4));
     if (!read_header(data, counts, version)) return malformed();
@@ -247,7 +247,7 @@ bool TimeZone::parse_yearly(std::string_view& text, YearlyChange& into) {
 }
 
 int64_t TimeZone::seconds_into_year(const YearlyChange& change, int64_t year, int32_t offset) {
-  int64_t day = change.day;  // From the first of January, which is 0.
+  int64_t day = change.day;  // Days count from January 1, which is day 0.
   if (change.form == 'J') {
     day -= is_leap_year(year) && change.day >= 60 ? 0 : 1;
   } else if (change.form == 'M') {
@@ -264,7 +264,7 @@ TimeZone::Period TimeZone::by_rule(int64_t unix_seconds, int64_t last_change) co
     return {standard_.abbreviation, standard_.offset, last_change, INT64_MAX};
   }
   const int64_t year = civil_from_days(floor_divide(unix_seconds, seconds_of_day)).year;
-  // The change before the time, and the one after it, are among those of three years.
+  // The clock changes before and after the time lie in the previous, current or next year.
   Period period{standard_.abbreviation, standard_.offset, last_change, INT64_MAX};
   int64_t latest = INT64_MIN;
   for (int64_t y = year - 1; y <= year + 1; ++y) {

@@ -25,14 +25,14 @@ class TimeZone {
     int64_t end = INT64_MAX;
   };
 
-  // "" and "UTC" are UTC, "Local" is the machine's; otherwise a name such as "Europe/Berlin".
-  // Otherwise: "unknown time zone <name>". What has been loaded stays.
+  // Loads and caches a zone such as "Europe/Berlin". "" and "UTC" mean UTC, and "Local" means the
+  // machine's zone. Unknown names fail with "unknown time zone <name>".
   static Result<TimeZonePointer> load(std::string_view name);
   static const TimeZonePointer& utc();
   static const TimeZonePointer& local();
-  // One offset all the year round.
+  // Returns a zone that has the same offset all year.
   static TimeZonePointer fixed(std::string name, int32_t offset);
-  // A file of the database as text.
+  // Parses the content of a TZif file.
   static Result<TimeZonePointer> parse(std::string name, std::string_view data);
 
   const std::string& name() const { return name_; }
@@ -53,7 +53,8 @@ class TimeZone {
     int64_t at = 0;
     uint8_t kind = 0;
   };
-  // The day of a year on which the rule of the end of a file changes the clocks.
+  // The day and time at which the POSIX rule at the end of a TZif file changes the clocks each
+  // year.
   struct YearlyChange {
     char form = 'M';  // 'M': month, week, weekday; 'J': 1-365 without leap day; 'D': 0-365.
     int month = 0;

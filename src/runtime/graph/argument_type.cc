@@ -34,7 +34,7 @@ Converted<Value> accept_plain(const Value& value) {
   return std::unexpected(ValueError::wrong_type(value, wanted));
 }
 
-// The content of a file is a capsule, also if it is no secret.
+// The content of a file is a capsule even if it is not secret, so capsules are converted too.
 Converted<Value> accept_string(const Value& value) {
   if (value.is_null() || value.is_number()) return should_be("string", value);
   auto text = to_text(value);
@@ -136,7 +136,7 @@ Evaluated<Value> ArgumentType::accept(const syntax::Expression& written, const V
   if (accepted) return *std::move(accepted);
   syntax::Diagnostic error =
       locate(written, value, accepted.error(), quoting(evaluation)).diagnostic();
-  // A null has no place of its own.
+  // A null value has no source position, so the error points at the whole expression.
   if (!error.range.start.valid()) {
     error = {.range = {std::string(evaluation.file), written.start, written.end},
              .message = "null " + accepted.error().predicate()};

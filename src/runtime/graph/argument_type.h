@@ -20,7 +20,7 @@ class ArgumentType {
   void allow_null() { allows_null_ = true; }
   // Returns the value as the module gets it: a text becomes a secret where the type says so.
   Converted<Value> accept(const Value& value) const;
-  // The same, with the place of an error in the caller's attribute.
+  // Works like accept(value), but locates an error in the caller's attribute.
   Evaluated<Value> accept(const syntax::Expression& written, const Value& value,
                           const Evaluation& evaluation) const;
   // Masks the strings in messages if the argument holds secrets.

@@ -1,6 +1,6 @@
-// A block of the configuration at rest. Its tree takes several times the room of its text, and is
-// only needed while it is evaluated: it is that of the load as long as somebody holds it, and
-// parsed again afterwards.
+// Refers to a block of the configuration by its text, since its syntax tree takes several times the
+// memory and is only needed for evaluation. The load's tree is used while it is still alive;
+// afterwards the text is parsed again.
 #pragma once
 
 #include <memory>
@@ -13,7 +13,7 @@ namespace alloy::runtime {
 
 class BlockText {
  public:
-  // No block: defaults apply.
+  // An empty BlockText stands for a missing block, whose defaults apply.
   BlockText() = default;
   // The statement is a block, or the attribute of a local value.
   BlockText(const syntax::Statement& block, const syntax::FilePointer& file)
@@ -27,9 +27,9 @@ class BlockText {
     const syntax::BlockStatement* block = nullptr;
     const syntax::AttributeStatement* attribute = nullptr;
   };
-  // All null if there is no block.
+  // Returns the block's syntax tree. All members are null if there is no block.
   Tree tree() const;
-  // A tree of its own, which keeps no other alive.
+  // Parses the block again, so that the result doesn't keep the whole file's tree alive.
   Tree own_tree() const;
   std::string_view text() const;
   // Returns the position of the block, or an unknown range.

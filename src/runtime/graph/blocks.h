@@ -28,17 +28,17 @@ syntax::Diagnostic stray_attribute_error(const syntax::AttributeStatement& attri
 
 // Returns the expression of an attribute, or null.
 const syntax::Expression* find_attribute(syntax::Body body, std::string_view name);
-// The same if the expression is a literal of this kind.
+// Returns the expression of an attribute if it is a literal of this kind, or null.
 const syntax::LiteralExpression* literal_of(const syntax::BlockStatement& block,
                                             std::string_view name, syntax::TokenKind kind);
 
 // Each attribute of a block with this name is a node of its own, unless a declare or import has
 // taken the name.
 inline constexpr std::string_view locals_name = "locals";
-// Returns what is wrong with the form of such a block.
+// Returns the errors in the form of a `locals` block: a label or nested blocks.
 syntax::Diagnostics check_locals_block(const syntax::BlockStatement& block, std::string_view file);
 
-// Returns "cycle: a -> b -> a" for these ids, with few of them if they are many.
+// Returns "cycle: a -> b -> a" for these ids, shortened if the cycle is long.
 std::string describe_way_round(std::span<const std::string_view> ids);
 
 // Returns the schema of a config block without the template of foreach, or null for other names.
@@ -56,7 +56,8 @@ const Schema& import_git_schema();
 
 // These settings decide which components may be used.
 struct ComponentGate {
-  std::span<const std::string_view> left_out;  // Names of those that this build does not have.
+  // The names of the components that this build leaves out.
+  std::span<const std::string_view> left_out;
   Stability stability_min = Stability::generally_available;
   bool community_enabled = false;
 };

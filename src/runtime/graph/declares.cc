@@ -5,7 +5,7 @@ namespace alloy::runtime {
 bool DeclareScope::add_declare(const syntax::BlockStatement& block,
                                const syntax::FilePointer& file) {
   if (declares_.contains(block.label)) return false;
-  // Its users may come much later, when the rest of the file is of no use to anybody.
+  // The block gets its own tree, so that it doesn't keep the tree of the whole file alive.
   declares_.emplace(block.label, BlockText(block, file).own_tree());
   return true;
 }

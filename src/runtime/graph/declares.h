@@ -16,7 +16,7 @@ namespace alloy::runtime {
 class DeclareScope;
 using DeclareScopePointer = std::shared_ptr<const DeclareScope>;
 
-// The reason for an evaluation: a load that somebody waits for, or a change while the configuration
+// The reason for an evaluation: a load that a caller waits for, or a change while the configuration
 // runs.
 enum class Occasion : unsigned char { load, change };
 
@@ -33,7 +33,7 @@ class ImportSlot {
     content_ = std::move(content);
     is_outdated_ = false;
   }
-  // There is newer content, which is no module.
+  // Records that the import has newer content, which is not a valid module.
   void set_outdated() {
     MutexLock lock(mutex_);
     is_outdated_ = true;
@@ -45,7 +45,7 @@ class ImportSlot {
   bool is_outdated_ GUARDED_BY(mutex_) = false;
 };
 
-// A `declare` block and where it can look for others.
+// A `declare` block, with the scope in which it finds other declares.
 struct Template {
   const syntax::BlockStatement* block = nullptr;
   syntax::FilePointer file;
@@ -60,7 +60,7 @@ class DeclareScope : public std::enable_shared_from_this<DeclareScope> {
         module_path_(std::move(module_path)),
         variables_(std::move(variables)) {}
 
-  // False if there is one of that name.
+  // Returns false if the scope already has a declare with this label.
   bool add_declare(const syntax::BlockStatement& block, const syntax::FilePointer& file);
   void add_import(std::string label, std::shared_ptr<ImportSlot> slot);
 
@@ -87,7 +87,7 @@ class DeclareScope : public std::enable_shared_from_this<DeclareScope> {
   std::map<std::string, std::shared_ptr<ImportSlot>, std::less<>> imports_;
 };
 
-// "m" and "greet" of "m.greet"; "" and "greet" of "greet".
+// Splits "m.greet" into "m" and "greet", and "greet" into "" and "greet".
 std::pair<std::string_view, std::string_view> split_namespace(std::string_view component_name);
 
 }  // namespace alloy::runtime

@@ -11,14 +11,14 @@ namespace {
 
 // Deeper instances are counted when their module is loaded.
 constexpr size_t levels_max = 64;
-// Sums of this can't overflow.
+// Counts are capped at this value, so that their sums can't overflow.
 constexpr size_t count_max = size_t{1} << 31;
 
 class InstanceCounter {
  public:
   explicit InstanceCounter(size_t blocks_per_module) : blocks_per_module_(blocks_per_module) {}
 
-  // `module` has the block, and may be null. `scope` has the declares outside of its text.
+  // `module` contains the block, and may be null. `scope` has the declares outside of the module.
   size_t count_instance(const syntax::BlockStatement& block, const Model* module,
                         const DeclareScope& scope, size_t level) {
     if (block.name.contains('.') || std::ranges::any_of(block.body, is_lifecycle)) return 0;

@@ -1,4 +1,4 @@
-// Counts from the text what the custom components of a module will take, before any is made.
+// Estimates from the text how many blocks a module's custom components have, before making any.
 #pragma once
 
 #include <cstddef>

@@ -43,7 +43,7 @@ enum class BlockKind : unsigned char {
   import,
   component,  // It is built in, or has an unknown name.
   custom,     // It uses a declare or an import.
-  locals,     // Its attributes follow it as blocks of the next kind.
+  locals,     // The block's attributes follow it in the model as blocks of the kind `local`.
   local,
   service,
 };
@@ -60,33 +60,34 @@ struct ModelBlock {
   std::string id;
   const syntax::BlockStatement* statement = nullptr;
   syntax::FilePointer file;
-  size_t place = 0;  // It counts the blocks before this one in the module's text.
+  size_t place = 0;  // The number of blocks before this one in the module's text.
   const syntax::AttributeStatement* local = nullptr;
-  // These are its arguments, without the blocks of its module and without `lifecycle`.
+  // `body` has the block's arguments, without the blocks of its module and without `lifecycle`.
   std::vector<const syntax::Statement*> body = {};
   std::vector<const syntax::Statement*> lifecycle = {};
-  std::shared_ptr<Model> module = nullptr;  // A declare has one, and a foreach with a template.
-  const ModelBlock* repeats = nullptr;      // This earlier block has the same id.
+  // It is set for a declare, and for a foreach with a template.
+  std::shared_ptr<Model> module = nullptr;
+  const ModelBlock* repeats = nullptr;  // An earlier block with the same id, or null.
 
   // Tells whether Grafana Alloy's messages call it a config block.
   bool is_config() const { return kind > BlockKind::declare && kind <= BlockKind::import; }
   const syntax::Statement& text() const;
   std::vector<Reference> references() const;
-  // Returns null unless it is one of these components.
+  // Returns the block's component type if it is among `types`, or null.
   const ComponentType* type_among(std::span<const ComponentType* const> types) const;
   // Returns the label of a declare or an import, the variable of a foreach, or an empty text.
   std::string defined_name() const;
-  // Returns the expression of the module's text if the block itself contains that, or null.
+  // Returns the `content` expression of an import.string block, or null.
   const syntax::Expression* imported_text() const;
 };
 
 // Describes a block whose id is taken. `first` is null if the program itself has that id.
 syntax::Diagnostic repetition_error(const ModelBlock& block, const ModelBlock* first);
 
-// One module. Its blocks point at each other, so it stays where it is made.
+// The model of one module. Its blocks point at each other, so it must not be moved or copied.
 struct Model {
   enum class Kind : unsigned char { root, declare, foreach };
-  // These names are defined outside of the text. Either function may be null.
+  // Tells which names are defined outside of the text. Either function may be null.
   struct Context {
     std::function<bool(std::string_view name)> is_service;
     std::function<bool(std::string_view first_name)> is_custom;
@@ -97,9 +98,9 @@ struct Model {
   struct Found {
     const Model* module = nullptr;
     const ModelBlock* block = nullptr;
-    size_t names = 0;  // So many names of a reference are the block's id.
+    size_t names = 0;  // The number of leading names of the reference that form the block's id.
   };
-  // Looks here and, from within a template, in the modules around it.
+  // Finds the block that a reference names. A foreach template also sees the modules around it.
   std::optional<Found> find(const Reference& reference) const;
   // Finds the declare or the import that defines a component with this name.
   std::optional<Found> definition_of(std::string_view name) const;
@@ -112,7 +113,8 @@ struct Model {
   std::vector<ModelBlock> blocks;
   std::vector<SourcedStatement> stray_attributes;
   std::unordered_map<std::string_view, const ModelBlock*> by_id;
-  std::map<std::string_view, const ModelBlock*> declares;  // The key is the label, as below.
+  // The key of both maps is the block's label.
+  std::map<std::string_view, const ModelBlock*> declares;
   std::map<std::string_view, const ModelBlock*> imports;
 };
 

@@ -62,7 +62,7 @@ struct Structure {
   ModuleContent content;
   std::vector<StructureWarning> warnings;
 
-  // The member that is this very node; null if it is no longer one.
+  // Returns the index of the member with this very node, or null if the node is no longer a member.
   const uint32_t* find(const Node& node) const {
     const auto found = by_id.find(node.id());
     if (found == by_id.end() || members[found->second].node.get() != &node) return nullptr;
@@ -79,7 +79,7 @@ class NodeFactory {
       : environment_(environment), module_id_(std::move(module_id)), owner_(std::move(owner)) {}
 
   Environment& environment() const { return environment_; }
-  // The same node as before if `previous` has one of this kind and id, else a new one.
+  // Each function reuses the node of the same kind and id from `previous`, or makes a new one.
   NodePointer component(const Structure* previous, const ComponentType& type,
                         const std::string& label) const;
   NodePointer custom_component(const Structure* previous, const std::string& name,
@@ -102,7 +102,7 @@ class NodeFactory {
   std::weak_ptr<NodeOwner> owner_;
 };
 
-// Builds and checks; nothing but the result is touched.
+// Builds and checks the structure of a module, without changing the running one.
 std::expected<StructurePointer, syntax::Diagnostics> build_structure(const NodeFactory& factory,
                                                                      ModuleKind kind,
                                                                      const Structure* previous,

@@ -69,7 +69,7 @@ void StructureBuilder::warn(std::string_view message, StructureWarning::Fields f
   warnings_.push_back({message, std::move(fields)});
 }
 
-// Returns false if the module isn't made of blocks that may be there.
+// Returns false if the module has a stray attribute or a block that its kind doesn't allow.
 bool StructureBuilder::read_model() {
   const auto is_service = [&](std::string_view name) {
     return std::ranges::count(options().configured_services, name, &ConfiguredService::block_name) +
@@ -148,7 +148,7 @@ void StructureBuilder::add_declares() {
       error(block, "'declare' is not a valid label for a declare block");
       continue;
     }
-    // The first of several wins in an import: its author is not the one who reads this.
+    // In an import the first duplicate wins with a warning, since the user may not be its author.
     if (kind_ == ModuleKind::imported && block.repeats != nullptr) {
       warn("declare block redefined", {{"name", label}});
       continue;
@@ -347,7 +347,7 @@ bool StructureBuilder::connect_arguments(uint32_t from) {
   return true;
 }
 
-// Inside `try`, or in a branch that isn't taken, nothing else would tell of it.
+// Without this warning, a wrong name in `try` or in a branch that isn't taken would go unnoticed.
 void StructureBuilder::warn_of_unknown_name(const Reference& reference) {
   warn("there is no such export or function", {{"name", reference.to_string()}});
 }

@@ -36,7 +36,7 @@ class StructureBuilder {
   void add_config_block(const Block& block);
   void check_arguments();
   void add_component(const Block& block);
-  // False, with a diagnostic, if there is a block of that id already.
+  // Returns false and adds a diagnostic if a block with the same id already exists.
   bool is_new(const Block& block);
   void add(NodePointer node, const Block* block);
 
@@ -65,7 +65,7 @@ class StructureBuilder {
   std::shared_ptr<DeclareScope> declares_;
   std::vector<Draft> drafts_;
   std::unordered_map<std::string_view, uint32_t> by_id_;
-  // The numbers of names that ids consist of, which saves most lookups. The last bit is for more.
+  // Bit n is set if an id has n names, which saves most lookups. The last bit is for longer ids.
   std::bitset<64> id_sizes_;
   std::map<std::string_view, uint32_t> declare_nodes_;  // The key is the label.
   std::map<std::string_view, uint32_t> import_nodes_;   // The key is the label.

@@ -12,7 +12,7 @@
 namespace alloy::runtime {
 namespace {
 
-// A text member of an encoded struct.
+// Returns a string or secret member of an encoded struct as text, or "" if there is none.
 std::string text_of(const Value& object, std::string_view name) {
   const Value* member = object.is_object() ? object.as_object()->find(name) : nullptr;
   if (member == nullptr) return "";
@@ -84,7 +84,7 @@ class ComponentImport final : public ImportSource, private ComponentHost {
 
   Environment& environment_;
   const ComponentType& type_;
-  ModuleLock* const lock_;  // Null: there are no copies either.
+  ModuleLock* const lock_;  // If it is null, no copies are kept on disk either.
   const std::string folder_;
   AnyExecutor strand_;
   Event changed_;
@@ -97,12 +97,13 @@ class ComponentImport final : public ImportSource, private ComponentHost {
   bool was_unhealthy_ GUARDED_BY(mutex_) = false;
 
   MetricRegistry metrics_;
-  std::unique_ptr<Component> component_;  // Set once, before `applied`. Last: goes first.
+  // It is set once, before `applied`, and declared last so that it is destroyed first.
+  std::unique_ptr<Component> component_;
 };
 
 std::expected<ModuleRequestPointer, Failure> ComponentImport::decode_request(
     const BlockContext& context) const {
-  // An import may poll more often than an answer may take: the component's own check is not made.
+  // The component's validation is skipped, because an import may poll more often than its timeout.
   Schema schema = *type_.arguments;
   schema.validate = nullptr;
   auto decoded = decode(schema, context.block->body, context.evaluation());
@@ -158,7 +159,7 @@ Task<std::expected<ConfigSource, Failure>> ComponentImport::evaluate(BlockContex
   co_return *std::move(copy);
 }
 
-// Has the component ask for the module. The caller holds `applying_`.
+// Applies the arguments to the component, which fetches the module. The caller holds `applying_`.
 Task<Result<>> ComponentImport::apply(ModuleRequestPointer request) {
   const Progress before = progress();
   if (before.wanted == before.applied && is_same(before.applied, request)) co_return Result<>();
@@ -255,7 +256,7 @@ void ComponentImport::set_exports(std::shared_ptr<const void> exports) {
 void ComponentImport::set_health(HealthState state, std::string message) {
   MutexLock lock(mutex_);
   const bool is_unhealthy = state == HealthState::unhealthy;
-  // A recovery is worth a look even if there is nothing new.
+  // A recovery wakes run() even if the content hasn't changed.
   if (!is_unhealthy && !std::exchange(was_unhealthy_, false)) return;
   was_unhealthy_ = is_unhealthy;
   trouble_ = is_unhealthy ? std::move(message) : std::string();

@@ -28,7 +28,7 @@ struct Progress {
   void hear() { heard_at_ns = now_ns(); }
 };
 
-// The address without the credentials that may stand in it.
+// Returns the repository's URL without any credentials in it.
 std::string without_login(const std::string& repository) {
   const size_t scheme = repository.find("://");
   if (scheme == std::string::npos) return repository;
@@ -69,7 +69,7 @@ int on_message(const char*, int, void* payload) {
   return 0;
 }
 
-// Asked again when what it gave was refused.
+// libgit2 calls this for credentials, and calls it again if the remote refused them.
 int on_credential(git_credential** out, const char*, const char* user_in_url, unsigned allowed,
                   void* payload) {
   auto& context = *static_cast<FetchContext*>(payload);
@@ -93,7 +93,7 @@ int on_credential(git_credential** out, const char*, const char* user_in_url, un
   return git.credential_ssh_key_new(out, user, nullptr, wanted.ssh_key_file.c_str(), passphrase);
 }
 
-// Opens the repository of exactly this folder, whatever lies around it.
+// Opens the repository in exactly this folder, without searching its parent folders.
 Result<GitRepositoryPointer> open(const GitLibrary& git, const std::string& folder) {
   git_repository* repository = nullptr;
   const int code =
@@ -139,7 +139,7 @@ Result<> fetch(const GitLibrary& git, git_repository* repository, const GitRevis
   options.callbacks.transfer_progress = on_progress;
   options.callbacks.sideband_progress = on_message;
   options.callbacks.payload = &context;
-  options.proxy_opts.type = GIT_PROXY_AUTO;  // As the environment says.
+  options.proxy_opts.type = GIT_PROXY_AUTO;  // The environment chooses the proxy.
   // After a redirect to another host, that host would get the credentials, because libgit2 asks for
   // them without naming the host. Redirects within the host are followed all the same.
   const bool has_credentials =
@@ -147,7 +147,8 @@ Result<> fetch(const GitLibrary& git, git_repository* repository, const GitRevis
   if (has_credentials) options.follow_redirects = GIT_REMOTE_REDIRECT_NONE;
   options.prune = GIT_FETCH_PRUNE;
   options.update_fetchhead = 0;
-  options.download_tags = GIT_REMOTE_DOWNLOAD_TAGS_NONE;  // The second reference says which.
+  // The second refspec below fetches the tags.
+  options.download_tags = GIT_REMOTE_DOWNLOAD_TAGS_NONE;
   std::string branches = "+refs/heads/*:refs/remotes/origin/*";
   std::string tags = "+refs/tags/*:refs/tags/*";
   std::array<char*, 2> references = {branches.data(), tags.data()};
@@ -170,7 +171,7 @@ Result<GitObjectPointer> find_commit(const GitLibrary& git, git_repository* repo
     git_object* found = nullptr;
     if (const int code = git.revparse_single(&found, repository, (kind + revision).c_str());
         code < 0) {
-      // The revision may be there, but not what it stands for.
+      // The reference may exist while its object is missing, which means a damaged clone.
       auto failure = git_failure(git, code);
       if (is_damage(failure.error())) return failure;
       continue;
@@ -181,7 +182,7 @@ Result<GitObjectPointer> find_commit(const GitLibrary& git, git_repository* repo
     if (git.object_peel(&commit, object.get(), GIT_OBJECT_COMMIT) < 0) continue;
     return GitObjectPointer(commit);
   }
-  // A commit that has no reference may be missing for the same reason as the last one.
+  // A commit may be missing because the clone is damaged. Resolving HEAD checks for that.
   git_object* last = nullptr;
   if (const int code = git.revparse_single(&last, repository, "HEAD"); code < 0) {
     auto failure = git_failure(git, code);
@@ -256,7 +257,7 @@ Result<> update_submodules(const GitLibrary& git, git_repository* repository,
   return result;
 }
 
-// Contains the address that the clone was last fetched from.
+// Returns the path of the file that stores the URL from which the clone was last fetched.
 std::string origin_file(const std::string& folder) { return folder + "/.git/alloy-origin"; }
 
 Result<GitClone::Update> update_repository(const GitLibrary& git, git_repository* repository,
@@ -270,7 +271,7 @@ Result<GitClone::Update> update_repository(const GitLibrary& git, git_repository
     if (!last_origin || *last_origin != origin)
       (void)replace_private_file(origin_file(folder), origin);
   } else if (last_origin && *last_origin != origin) {
-    // A branch of another repository is no substitute, whatever its name.
+    // The existing clone came from another repository, so its branches can't be used instead.
     return std::unexpected(Error(fetched.error()).with_context("fetching " + shown(origin)));
   }
   progress.budget = {};
@@ -286,7 +287,7 @@ Result<GitClone::Update> update_repository(const GitLibrary& git, git_repository
   return update;
 }
 
-// Where a clone is while another one takes its place.
+// Returns the folder to which a clone is moved while a new clone replaces it.
 std::string former_folder(const std::string& folder) { return folder + ".old"; }
 
 // Makes a clone beside the folder, which it replaces once it is complete.
@@ -298,12 +299,12 @@ Result<GitClone::Update> make_anew(const GitLibrary& git, const std::string& fol
     TRY(const GitRepositoryPointer repository, create(git, aside));
     update = update_repository(git, repository.get(), aside, wanted, progress);
   }
-  // A clone that lacks a submodule is no better than one that may have it.
+  // A new clone that lacks a submodule must not replace an existing clone, which may have it.
   if (update && !update->fetched && open(git, folder))
     update = std::unexpected(update->fetched.error());
   std::error_code failed;
   if (update) {
-    // At each moment there is a whole clone, in case the machine fails.
+    // The old clone is renamed, not removed, so that a whole clone exists if the machine fails.
     const std::string former = former_folder(folder);
     fs::remove_all(former, failed);
     if (!failed && fs::exists(folder)) fs::rename(folder, former, failed);
@@ -322,8 +323,8 @@ bool is_damaged(const Result<GitClone::Update>& update) {
   return !update->fetched && is_damage(update->fetched.error());
 }
 
-// All that blocks. A clone that a power failure has damaged is made anew, but not given up before
-// there is another one: the remote may be out of reach.
+// Does the blocking part of an update. A clone that a power failure has damaged is cloned again,
+// but kept until the new clone is complete, because the remote may be unreachable.
 Result<GitClone::Update> update_folder(const std::string& folder, const GitRevision& wanted,
                                        Progress& progress) {
   TRY(const GitLibrary* git, git_library());
@@ -359,7 +360,7 @@ Task<Result<GitClone::Update>> GitClone::update(GitRevision wanted, StopToken st
     std::string folder;
     Progress progress;
     Event done;
-    std::optional<Result<Update>> result;  // Written before `done`.
+    std::optional<Result<Update>> result;  // It is written before `done` is notified.
   };
   const auto call = std::make_shared<Call>();
   call->wanted = std::move(wanted);

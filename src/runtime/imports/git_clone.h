@@ -26,9 +26,9 @@ struct GitRevision {
   bool operator==(const GitRevision&) const = default;
 };
 
-// A remote that says nothing for this long is given up.
+// An update fails if the remote is silent for this long.
 inline constexpr Duration git_silence_max = std::chrono::seconds(30);
-// A remote that sends more than this at a time is refused.
+// An update fails if the remote sends more than this in one fetch.
 inline constexpr uint64_t git_received_bytes_max = uint64_t{1} << 30;
 
 class GitClone {
@@ -40,7 +40,7 @@ class GitClone {
   const std::string& folder() const { return folder_; }
 
   struct Update {
-    std::string commit;  // The id of what is checked out now.
+    std::string commit;  // The id of the commit that is checked out now.
     // The error if the server could not be reached but a clone of the repository already existed.
     Result<> fetched;
   };

@@ -43,7 +43,7 @@ struct Remote {
     commit("one");
   }
   ~Remote() {
-    // A thread that was given up may be clearing away what is in it, too.
+    // Errors are ignored, because an abandoned thread may be deleting files here too.
     std::error_code ignored;
     fs::remove_all(folder, ignored);
   }
@@ -262,7 +262,7 @@ TEST_CASE("a silent remote is given up") {
   REQUIRE_FALSE(*result);
   CHECK(result->error().message() == url + " has not answered for 200ms");
   CHECK(result->error().kind() == ErrorKind::timeout);
-  // Its thread is still there, with the folder.
+  // The abandoned thread still uses the folder, so further updates are refused.
   CHECK_FALSE(remote.update("main"));
   close(listener);
 }

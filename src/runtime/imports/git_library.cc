@@ -18,27 +18,27 @@ Result<> trust_system_ca_certificates(const DynamicLibrary& library) {
   TRY(library.load([&] { set_option = library["git_libgit2_opts"]; }));
   TRY(const auto file, FileInMemory::create(net::system_ca_certificates()));
   const char* const no_folder = nullptr;
-  // If it can't read them, it goes on verifying with its own, and repositories without TLS work.
+  // Errors are ignored: libgit2 then keeps its own certificates, and URLs without TLS still work.
   set_option(GIT_OPT_SET_SSL_CERT_LOCATIONS, file->path().c_str(), no_folder);
   return {};
 }
 
 Result<GitLibrary> load() {
-  // Unlike libcurl's, the interface changes with the minor version.
+  // The soname includes the minor version, because libgit2's interface changes with it.
   static DynamicLibrary library("libgit2.so." LIBGIT2_SOVERSION);
   TRY(library.load());
   const GitLibrary git{&library};
-  TRY(library.load());            // It may be too old.
-  std::signal(SIGPIPE, SIG_IGN);  // A remote that closes while we write is an error, no more.
+  TRY(library.load());            // This fails if a function was missing.
+  std::signal(SIGPIPE, SIG_IGN);  // A remote that closes during a write must not kill the process.
   if (const int code = git.libgit2_init(); code < 0) return git_failure(git, code);
   TRY(trust_system_ca_certificates(library));
   return git;
 }
 
-// Tells whether a repository itself is the reason: its files are incomplete.
+// Tells whether a libgit2 error means that the local repository has incomplete files.
 bool is_damage(int area, int code) {
   switch (area) {
-    case GIT_ERROR_ODB:  // What a reference or a tree stands for has to be there.
+    case GIT_ERROR_ODB:  // An object that a reference or a tree names must exist.
       return code == GIT_ERROR || code == GIT_ENOTFOUND;
     case GIT_ERROR_REFERENCE:
     case GIT_ERROR_INDEX:

@@ -4,7 +4,7 @@
 #include <git2.h>
 #include <git2/sys/repository.h>
 #include <memory>
-// Version 1.8 has moved git_error_set_str() there.
+// libgit2 1.8 declares git_error_set_str() in this header.
 #if __has_include(<git2/sys/errors.h>)
 #include <git2/sys/errors.h>
 #endif
@@ -57,11 +57,11 @@ struct GitLibrary {
 #undef ALLOY_GIT_FUNCTION
 };
 
-// Loads and initialises libgit2, once for the process; why if that can't be done.
+// Loads and initialises libgit2 once per process, or returns why that is impossible.
 Result<const GitLibrary*> git_library();
 
-// The library's own words for what a call that returned `code` (< 0) has run into.
-// The error has the kind `invalid` if the library could not read what is in a repository.
+// Returns libgit2's message for a call that returned `code` (< 0). The error has the kind `invalid`
+// if the library could not read what is in a repository.
 std::unexpected<Error> git_failure(const GitLibrary& git, int code);
 inline bool is_damage(const Error& error) { return error.kind() == ErrorKind::invalid; }
 

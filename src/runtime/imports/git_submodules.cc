@@ -12,7 +12,7 @@ namespace {
 
 using SubmodulesByName = std::map<std::string, GitSubmodule, std::less<>>;
 
-// "submodule.<name>.path" and "submodule.<name>.url"; the name may have dots.
+// Collects the keys "submodule.<name>.path" and "submodule.<name>.url". The name may have dots.
 int note_setting(const git_config_entry* entry, void* payload) {
   auto& all = *static_cast<SubmodulesByName*>(payload);
   std::string_view name = entry->name;
@@ -28,7 +28,7 @@ int note_setting(const git_config_entry* entry, void* payload) {
   return 0;
 }
 
-// The commit that a tree has at this path; empty if there is anything else.
+// Returns the id of the submodule commit at this path of the tree, or "" if there is none.
 std::string commit_at(const GitLibrary& git, git_object* tree, const std::string& path) {
   git_tree_entry* entry = nullptr;
   if (git.tree_entry_bypath(&entry, reinterpret_cast<git_tree*>(tree), path.c_str()) < 0) return {};
@@ -103,7 +103,7 @@ std::string git_server_of(const std::string& repository) {
   const bool has_scheme = scheme != std::string::npos;
   const size_t begin = has_scheme ? scheme + 3 : 0;
   const size_t end = repository.find_first_of(has_scheme ? "/" : "/:", begin);
-  // "host:path", as ssh has it; a folder has a slash first, or no colon.
+  // Without a scheme, "host:path" means ssh. A local folder has no colon before its first slash.
   if (!has_scheme && (end == std::string::npos || repository[end] != ':')) return {};
   if (repository.starts_with("file://")) return {};
   std::string server = repository.substr(begin, end - begin);

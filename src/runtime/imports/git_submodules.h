@@ -9,7 +9,7 @@
 namespace alloy::runtime {
 
 struct GitSubmodule {
-  std::string path;    // Below the folder of the outer one.
+  std::string path;    // The path is relative to the outer repository's folder.
   std::string url;     // The complete URL, even if the commit contains a relative one.
   std::string commit;  // The commit that belongs in the folder.
 };
@@ -22,7 +22,7 @@ Result<std::vector<GitSubmodule>> find_submodules(const GitLibrary& git, git_obj
 // Returns the paths and addresses as the file has them, without commits.
 Result<std::vector<GitSubmodule>> read_gitmodules(const GitLibrary& git, const std::string& file);
 
-// "../other.git" as seen from "https://host/group/one.git"; other addresses stay.
+// Resolves a URL such as "../other.git" against the repository's URL. Absolute URLs are unchanged.
 std::string resolve_submodule_url(const std::string& repository, const std::string& url);
 
 // The scheme, host and port of an address, as `git clone` takes it; empty for a folder.

@@ -105,7 +105,7 @@ Result<ConfigSource> read_inside(const std::string& folder, const std::string& p
   TRY(check_inside(folder, whole));
   std::error_code failed;
   if (fs::is_directory(whole, failed)) {
-    // Links and equal files cost the repository nothing, so all files share the limit of one.
+    // A repository can repeat a large file for free, so all files together share one size limit.
     uintmax_t bytes = 0;
     for (const auto& entry : fs::directory_iterator(whole, failed)) {
       if (entry.path().extension() != ".alloy") continue;
@@ -155,7 +155,8 @@ class GitSource final : public ImportSource {
       if (wake == Wake::stopped) break;
       if (wake == Wake::notified) continue;
       auto content = co_await pull(arguments, stop);
-      // Arguments that came in the meantime have brought their own content.
+      // If the arguments changed during the pull, their evaluation has already fetched newer
+      // content.
       if (stop.stop_requested() || is_changed()) continue;
       if (content)
         co_await on_content(*std::move(content));
@@ -167,7 +168,8 @@ class GitSource final : public ImportSource {
   bool is_remote() const override { return true; }
 
  private:
-  // The newest content that can be had; what is wrong with the remote is noted if there is a clone.
+  // Returns the newest available content. If the fetch fails but a clone exists, the error is
+  // stored in `trouble_` and the clone is used.
   Task<Result<ConfigSource>> pull(GitImport arguments, StopToken stop) {
     const auto hold = co_await pulling_.lock(AsyncLock::Mode::exclusive);
     ModuleLock* const module_lock = environment_.options.module_lock;

@@ -86,10 +86,10 @@ Task<Outcome> ImportNode::evaluate(BlockContext context) {
   const ConfigSource used = content_to_use(*content, occasion);
   if (environment_.preparation != nullptr) environment_.preparation->modules[module_id_] = used;
   co_await take(used, occasion);
-  // This ends an offer that has been accepted, and makes one of what the load has left out.
+  // This clears an offer that was accepted, or offers newer content that the load didn't use.
   (void)waits_for_reload(*content);
   if (occasion == Occasion::load) withhold_if_bad();
-  // Its users would only say that they miss their declaration.
+  // The import itself fails, since its users would only report a missing declaration.
   if (has_lost_good_content()) co_return failed(health_.get().message);
   is_evaluated_ = true;
   co_return Outcome();
@@ -112,7 +112,7 @@ Task<> ImportNode::take(ConfigSource content, Occasion occasion) {
     logger_.warn("failed to keep a copy of the imported content", {{"err", kept.error()}});
 }
 
-// Bad content fails neither the load nor the import: users of what is missing do.
+// Bad content fails neither the load nor the import, only the blocks that use a missing declare.
 Task<> ImportNode::apply(ConfigSource content, Occasion occasion) {
   const auto hold = co_await loading_.lock(AsyncLock::Mode::exclusive);
   const bool is_load_needed = occasion == Occasion::load && has_nested_news();
@@ -128,7 +128,7 @@ Task<> ImportNode::apply(ConfigSource content, Occasion occasion) {
   }
   if (is_known) {
     health_.report(HealthState::healthy, "content updated", now());
-    co_return offer();  // Whoever imports this may have waited for it.
+    co_return offer();  // An outer import may have been waiting for this one.
   }
   if (const auto loaded = co_await load(std::move(content), occasion); !loaded) {
     const Rejection& why = loaded.error();
@@ -137,7 +137,7 @@ Task<> ImportNode::apply(ConfigSource content, Occasion occasion) {
     else
       logger_.error(why.log_message, {{"file", why.file}, {"err", why.reason}});
     health_.report(HealthState::unhealthy, why.health_message, now());
-    // A nested import that failed is only tried again by a module that runs.
+    // The module is started anyway, because only a running module retries a failed nested import.
     if (nested_failed_) co_await start_imported();
     co_return;
   }
@@ -203,8 +203,8 @@ Task<std::expected<void, ImportNode::Rejection>> ImportNode::load(ConfigSource c
                 .reason = std::move(reason)});
 }
 
-// A configuration that could not start like this is not to be answered with "reloaded": its users
-// fail in a load. What changes later still gets what was good before.
+// Hides the previous content from a load if the new one is bad, so that a configuration that
+// couldn't start doesn't reload successfully. Evaluations outside of loads still see it.
 void ImportNode::withhold_if_bad() {
   MutexLock lock(mutex_);
   if (!is_good_ && !nested_failed_) slot_->set_outdated();
@@ -216,7 +216,7 @@ bool ImportNode::is_whole() const {
   return is_good_ && !source_failed_;
 }
 
-// An import inside of this one has new content, or has content after all.
+// Is called when a nested import has new content, or has recovered from a failure.
 void ImportNode::nested_changed() {
   std::shared_ptr<Module> imported;
   {

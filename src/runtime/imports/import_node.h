@@ -36,7 +36,7 @@ class ImportNode final : public Node {
   void ended(std::string_view error, WallTime now) override { health_.ended(error, now); }
   std::shared_ptr<ImportSlot> import_slot() const override { return slot_; }
 
-  // Returns the module with the nested imports; it is null before the first load.
+  // Returns the module that holds the nested imports, or null before the first load.
   std::shared_ptr<Module> imported() const;
 
   struct Offer {
@@ -48,10 +48,10 @@ class ImportNode final : public Node {
   void refuse_offer(const ConfigSource& content, std::string_view reason);
   void renew_offer();
 
-  // The reason why a content isn't used, in the words of the log and of the health.
+  // The reason why imported content isn't used, worded for the log and for the health.
   struct Rejection {
     std::string_view log_message;
-    std::string file;  // Empty: no particular one.
+    std::string file;  // It is empty if no particular file is at fault.
     std::string health_message;
     std::string reason;
   };
@@ -80,19 +80,19 @@ class ImportNode final : public Node {
   Logger logger_;
   std::shared_ptr<ImportSlot> slot_ = std::make_shared<ImportSlot>();
 
-  std::atomic<bool> is_evaluated_ = false;  // Successfully, at least once.
+  std::atomic<bool> is_evaluated_ = false;  // An evaluation has succeeded at least once.
   std::atomic<bool> nested_failed_ = false;
   AsyncLock loading_;  // Evaluations and changes of the content load one after another.
   mutable Mutex mutex_;
   bool is_running_ GUARDED_BY(mutex_) = false;
   std::string module_path_ GUARDED_BY(mutex_);
-  // Only an import from a server has these. A reload that is prepared needn't ask it again.
+  // Only a remote import stores its arguments. A prepared reload with equal ones needn't fetch.
   std::optional<Value> arguments_ GUARDED_BY(mutex_);
   std::optional<ConfigSource> good_content_ GUARDED_BY(mutex_);
   std::optional<Offer> offer_ GUARDED_BY(mutex_);
-  std::string seen_ GUARDED_BY(mutex_);            // The last content, good or bad,
-  bool is_good_ GUARDED_BY(mutex_) = false;        // and which of them.
-  bool source_failed_ GUARDED_BY(mutex_) = false;  // There may be newer content that can't be got.
+  std::string seen_ GUARDED_BY(mutex_);      // The fingerprint of the last content, valid or not.
+  bool is_good_ GUARDED_BY(mutex_) = false;  // The last content was a valid module.
+  bool source_failed_ GUARDED_BY(mutex_) = false;  // The source failed, so newer content may exist.
   // Holds the nested imports; null before the first load.
   std::shared_ptr<Module> imported_ GUARDED_BY(mutex_);
 };

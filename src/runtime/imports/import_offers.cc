@@ -7,7 +7,7 @@
 namespace alloy::runtime {
 namespace {
 
-// The names don't count, since a copy has its clone in another folder.
+// File names aren't compared, since the trial copy of an import has its clone in another folder.
 bool has_same_texts(const ConfigSource& left, const ConfigSource& right) {
   return std::ranges::equal(left.files, right.files,
                             [](const auto& a, const auto& b) { return a->text == b->text; });
@@ -45,7 +45,7 @@ ConfigSource ImportNode::content_to_use(const ConfigSource& newest, Occasion occ
   return {.files = found->second.files, .module_path = newest.module_path};
 }
 
-// Tells whether this is a copy whose content is no module, while the running import has one.
+// Tells whether this is a trial copy with invalid content, while the running import's is valid.
 bool ImportNode::has_lost_good_content() const {
   const Preparation* const preparation = environment_.preparation;
   const auto* const running =
@@ -68,7 +68,7 @@ bool ImportNode::has_nested_news() const {
          });
 }
 
-// Offers the content unless it may be used at once.
+// Returns true if the content must wait for a reload, and then offers it to the controller.
 bool ImportNode::waits_for_reload(const ConfigSource& content) {
   if (!environment_.options.keeps_on_failure) return false;
   MutexLock lock(mutex_);

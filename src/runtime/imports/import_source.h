@@ -22,19 +22,20 @@ class ImportSource {
   // Calls `on_content` whenever there is new content, and `on_error` when it can't be got.
   virtual Task<> run(std::function<Task<>(ConfigSource)> on_content,
                      std::function<void(const Error&)> on_error, StopToken stop) = 0;
-  // Called with content that has turned out to be a good module, for starts without its source.
+  // Stores content that proved to be a valid module, so that a later start works without the
+  // source.
   virtual Task<Result<>> keep_copy(ConfigSource) { co_return Result<>(); }
   virtual bool has_task() const { return true; }
   // Tells whether the content comes from a server.
   virtual bool is_remote() const { return false; }
 };
 
-// For "import.file" and the like; null if there is no such kind. `id` says which import it is, in
-// which modules: "a.x/import.git.m".
+// Makes the source for a block name such as "import.file", or returns null for an unknown name.
+// `id` is the import's global id: "a.x/import.git.m".
 std::unique_ptr<ImportSource> make_import_source(std::string_view name, const std::string& id,
                                                  Environment& environment);
 
-// import.git "m" { repository = ..., path = ... } (import_git.cc)
+// Makes the source of an import.git block. It is defined in import_git.cc.
 std::unique_ptr<ImportSource> make_git_import(const std::string& id, Environment& environment);
 
 // Decodes the arguments of an import.

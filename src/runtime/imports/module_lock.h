@@ -14,7 +14,7 @@ namespace alloy::runtime {
 // Says where a module comes from. It holds no credentials.
 struct ModuleOrigin {
   std::string url;
-  std::string revision = {};  // Only for Git, like the path.
+  std::string revision = {};  // `revision` and `path` are only set for Git.
   std::string path = {};
 
   auto operator<=>(const ModuleOrigin&) const = default;
@@ -28,8 +28,8 @@ struct LockedModule {
   bool operator==(const LockedModule&) const = default;
 };
 
-// All imports of a controller share it, however deep they are nested. It allows any content until
-// it is told otherwise. From any thread.
+// All imports of a controller share one ModuleLock, however deeply they are nested. It allows any
+// content until enforce() is called. It is thread-safe.
 class ModuleLock {
  public:
   using Entries = std::map<ModuleOrigin, LockedModule>;
@@ -40,7 +40,8 @@ class ModuleLock {
   void record();
   Entries entries() const;
 
-  // Returns what the module must be, or nothing if it may be anything. Fails if it isn't allowed.
+  // Returns the module's locked hash and commit, or nothing if any content is allowed. Fails if the
+  // module isn't in the lock file.
   Result<std::optional<LockedModule>> find(const ModuleOrigin& origin) const;
   // Fails if the content isn't allowed.
   Result<> admit(const ModuleOrigin& origin, const ConfigSource& content, std::string commit = "");
@@ -54,7 +55,7 @@ class ModuleLock {
   std::string path_ GUARDED_BY(mutex_);
 };
 
-// The file is written in the configuration language. Reading blocks.
+// Reads a lock file, which is written in the configuration language. The call blocks.
 Result<ModuleLock::Entries> read_lock_file(const std::string& path);
 std::string lock_file_text(const ModuleLock::Entries& entries);
 

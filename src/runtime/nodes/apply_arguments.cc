@@ -23,7 +23,7 @@ struct Application {
   std::optional<Event> ended;  // It is only made for a component that waits.
 };
 
-// Asking the system for each of many small components would slow a load down.
+// The value is cached for 2 ms, because a system call per component would slow a load down.
 uint64_t recent_resident_bytes() {
   thread_local SteadyTime stale_at;
   thread_local uint64_t bytes = 0;
@@ -51,7 +51,7 @@ Task<> apply_into(Component* component, std::shared_ptr<const void> arguments,
 uint64_t component_ceiling_bytes(const Environment& environment) {
   const uint64_t now = recent_resident_bytes();
   uint64_t end = 2 * now + update_bytes_base;
-  // Between loads, discoveries may bring any number of targets.
+  // The total limit only applies during a load: between loads, discovery may bring many targets.
   if (const auto before = environment.load_budget.resident_bytes_before()) {
     static const uint64_t limit =
         find_memory_limit(memory_limit_sources()).value_or(MemoryLimit()).bytes;

@@ -12,8 +12,8 @@ struct Environment;
 uint64_t component_ceiling_bytes(const Environment& environment);
 Error component_ceiling_error();
 
-// Lets no exception of the component or of a library below it out. The ceiling ends when the
-// component first waits, so it doesn't hold for reading stored data on another thread.
+// Applies the arguments and turns exceptions into errors. The memory ceiling ends when the
+// component first suspends, so it doesn't cover reading stored data on another thread.
 Task<Result<>> apply_arguments(Component* component, std::shared_ptr<const void> arguments,
                                uint64_t ceiling_bytes);
 

@@ -29,7 +29,7 @@ bool only_reads_text(const ComponentType& type) {
          type.exports->fields.front().type->kind == MemberKind::optional_secret;
 }
 
-// Labels metrics while they are collected: registries don't keep what the node knows.
+// Adds the component's labels during collection, so that its registry needn't store them.
 class LabellingSink final : public MetricSink {
  public:
   LabellingSink(MetricSink& out, MetricLabels labels) : out_(out), labels_(std::move(labels)) {}
@@ -99,7 +99,7 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
 void ComponentNode::warn_of_removed_guards(const void* before, const void* after) {
   auto warnings = environment_.guarded_ports.take_over(guards_by_port(*type_.arguments, after));
   if (environment_.is_first_load_of_program) return;
-  // A component that stays may share its port's number with one on another address.
+  // An updated component is compared with itself: another address may use the same port number.
   if (before != nullptr) {
     const auto own = find_removed_guards(*type_.arguments, before, after);
     warnings = {own.begin(), own.end()};
@@ -107,7 +107,7 @@ void ComponentNode::warn_of_removed_guards(const void* before, const void* after
   for (const std::string& warning : warnings) make_logger().warn(warning);
 }
 
-// Makes the node stand for the running one. Returns that one's arguments, or null.
+// Takes over the running node's instance and exports. Returns that node's arguments, or null.
 ComponentNode::Arguments ComponentNode::borrow_from_running() {
   const auto* const running =
       environment_.preparation->find_running<ComponentNode>(join_path(module_id_, id()));
@@ -130,7 +130,7 @@ Task<Result<>> ComponentNode::prepare_reader(Arguments arguments) {
                                                       module_id_, std::weak_ptr<NodeOwner>());
   CO_TRY(co_await boost::asio::co_spawn(
       reader->strand_, reader->build_instance(std::move(arguments)), boost::asio::use_awaitable));
-  // Without a text, it mustn't replace a component that goes on exporting its former one.
+  // A reader that got no text mustn't replace a component that still exports its former text.
   if (reader->health_state() == HealthState::unhealthy && instance() != nullptr)
     co_return Result<>();
   reader->owes_warnings_ = true;
@@ -158,11 +158,12 @@ Task<Outcome> ComponentNode::prepare(Arguments arguments, Arguments running_argu
       preparation.committing != nullptr && only_reads_text(type_) && !is_singleton_;
   if (accepted)
     accepted = co_await (is_reader ? prepare_reader(arguments) : build_instance(arguments));
-  // A copy stops if trying would use up credentials. Users of a new one then wait, and aren't
-  // tried.
+  // A trial copy reports `stopped` if starting would use up credentials. That is no failure; the
+  // users of a new component then wait and aren't tried.
   if (!accepted && accepted.error().kind() == ErrorKind::stopped) accepted = {};
   if (Result<> met = preparation.review_copy(global_id); accepted) accepted = std::move(met);
-  // Users of a receiver needn't be copied too, since an update doesn't replace it.
+  // An update keeps a component's receiver, so the running exports stay and its users aren't
+  // copied.
   if (running_exports && takes_telemetry(type_)) set_exports(std::move(running_exports));
   co_return outcome_of(running_arguments ? "updating" : "building", accepted);
 }
@@ -184,7 +185,7 @@ Task<Result<>> ComponentNode::apply_to(Instance* instance, Arguments arguments) 
   auto applying =
       apply_arguments(component, std::move(arguments), component_ceiling_bytes(environment_));
   if (!is_running_) return applying;
-  // A running component may be in the middle of something on its strand.
+  // A running component is updated on its own strand, where its other work runs.
   return boost::asio::co_spawn(strand_, std::move(applying), boost::asio::use_awaitable);
 }
 
@@ -198,7 +199,7 @@ Task<Result<>> ComponentNode::build_instance(Arguments arguments) {
     instance_.swap(instance);
     arguments_ = std::move(arguments);
   }
-  // Others may be waiting, even if it hasn't exported anything yet.
+  // Dependent nodes may be waiting for this component, even if it hasn't exported anything yet.
   if (type_.exports != nullptr) notify_changed();
   co_return Result<>();
 }
@@ -224,13 +225,13 @@ Task<Outcome> ComponentNode::update(std::shared_ptr<Instance> instance, Argument
   co_return Outcome();
 }
 
-// Nothing runs after a first load that fails, so empty exports can open no guard there. The others
-// are then evaluated with them and report their own errors, as in Grafana Alloy.
+// Nothing runs after a failed first load, so empty exports can't disable an access guard. Other
+// blocks are then evaluated with them and report their own errors, as in Grafana Alloy.
 bool ComponentNode::lacks_export(std::string_view) const {
   return instance() == nullptr && !environment_.is_first_load_of_program;
 }
 
-// A component whose guard is empty runs, but refuses everybody.
+// A component with an empty access guard runs but refuses all clients, so it counts as unhealthy.
 void ComponentNode::evaluated(const Outcome& outcome, WallTime now) {
   Arguments arguments;
   {
@@ -283,7 +284,7 @@ void ComponentNode::started(WallTime now) {
   health_.started(now);
 }
 
-// No coroutine of its own: what has been built stays as long as the node.
+// This needn't be a coroutine that holds the instance, because the node keeps the instance alive.
 Task<> ComponentNode::run(StopToken stop) {
   const auto built = instance();
   ASSERT(built != nullptr);
@@ -297,7 +298,7 @@ void ComponentNode::ended(std::string_view error, WallTime now) {
 
 void ComponentNode::discard(WallTime now) {
   {
-    // These end outside of the lock, because a component may report while it ends.
+    // These are destroyed outside of the lock, because a component's destructor may report health.
     std::shared_ptr<Instance> instance;
     Arguments arguments;
     std::shared_ptr<const void> exports;
@@ -309,7 +310,7 @@ void ComponentNode::discard(WallTime now) {
     exports_value.swap(exports_value_);
     update_failed_ = false;
   }
-  // The failure of its evaluation says why it was closed.
+  // A component that was closed after a failed update keeps that failure as its health.
   is_half_moved_.exchange(false) ? health_.started(now) : health_.switched_off(now);
 }
 

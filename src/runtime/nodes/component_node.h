@@ -20,12 +20,12 @@ class ComponentNode final : public Node, private SingletonHost {
   ~ComponentNode() override;
 
   const ComponentType& type() const { return type_; }
-  // Nothing before it has been built.
+  // Returns the arguments and exports, or nothing before the component has been built.
   std::optional<ComponentValues> values() const;
-  // Builds a component with the present arguments among the copies, and destroys it.
+  // Builds a trial copy of the component with its current arguments in `copies`, and destroys it.
   Task<> build_copy(Environment* copies) const;
-  // Tells whether it has to be closed and built anew: its next port is taken, and the former one
-  // must not serve with the key, the labels or the outputs that were meant for that.
+  // Tells whether the component must be closed and rebuilt after a failed update: its old port must
+  // not keep serving with the key, labels or outputs that were meant for the new port.
   bool is_half_moved() const { return is_half_moved_; }
 
   Task<Outcome> evaluate(BlockContext context) override;
@@ -90,7 +90,7 @@ class ComponentNode final : public Node, private SingletonHost {
 
   mutable Mutex mutex_;
   std::shared_ptr<Instance> instance_ GUARDED_BY(mutex_);
-  Arguments arguments_ GUARDED_BY(mutex_);  // The last ones that were applied.
+  Arguments arguments_ GUARDED_BY(mutex_);  // The arguments that were applied last.
   std::shared_ptr<const std::vector<uint64_t>> followed_ GUARDED_BY(mutex_);
   bool update_failed_ GUARDED_BY(mutex_) = false;
   std::shared_ptr<const void> exports_ GUARDED_BY(mutex_);

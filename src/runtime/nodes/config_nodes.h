@@ -12,7 +12,7 @@
 
 namespace alloy::runtime {
 
-// logging { level = "info"  format = "logfmt" }
+// The node of the `logging` block, which sets the level, format and receivers of the own log.
 class LoggingNode final : public PassiveNode {
  public:
   LoggingNode(Environment& environment, std::weak_ptr<NodeOwner> owner)
@@ -24,11 +24,11 @@ class LoggingNode final : public PassiveNode {
 
  private:
   std::shared_ptr<LogSink> sink_;
-  OwnLogs* own_logs_;  // Null where the program runs without.
+  OwnLogs* own_logs_;  // It is null if the program has no such service.
   const bool is_copy_;
 };
 
-// tracing { sampling_fraction = 0.1  write_to = [...] }
+// The node of the `tracing` block, which sets the sampling and receivers of the own traces.
 class TracingNode final : public PassiveNode {
  public:
   TracingNode(Environment& environment, std::weak_ptr<NodeOwner> owner)
@@ -38,7 +38,7 @@ class TracingNode final : public PassiveNode {
   Task<> close() override;
 
  private:
-  Tracer* tracer_;  // Null where the program runs without.
+  Tracer* tracer_;  // It is null if the program has no tracer.
 };
 
 // The block of a service, such as http.
@@ -55,7 +55,7 @@ class ServiceNode final : public Node {
   Task<Outcome> evaluate(BlockContext context) override;
   // Does nothing if the service has these arguments.
   Task<Outcome> configure(std::shared_ptr<const void> arguments);
-  // Null unless the last ones were applied.
+  // Returns the arguments in force, or null if the last attempt to apply them failed.
   std::shared_ptr<const void> arguments() const;
 
  private:

@@ -109,7 +109,7 @@ Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::Blo
     next.emplace(name, module);
     const auto variables = std::make_shared<ModuleVariables>(context.scope);
     variables->set(arguments->var, item);
-    // An item that hides the module's arguments was not left out by anybody.
+    // A variable named `argument` hides the module's arguments, so their empty choices don't apply.
     if (arguments->var == "argument") variables->set(std::string(empty_choices_name), Value());
     auto loaded = co_await module->load({.statements = statements_of(block->body, context.file),
                                          .outer_declares = context.declares,

@@ -23,7 +23,7 @@ class ForeachNode final : public Node {
 
   Task<Outcome> evaluate(BlockContext context) override;
   bool is_component() const override { return true; }
-  // It can be named, but exports nothing.
+  // Expressions can refer to a foreach block, but it exports nothing.
   bool is_visible() const override { return true; }
   std::optional<Value> value() const override { return Value::object(Object::sorted({})); }
   bool is_started() const override { return true; }

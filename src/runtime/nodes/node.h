@@ -36,18 +36,21 @@ class NodeOwner {
   virtual void node_changed(Node& node) = 0;
 };
 
-// What a block hands down to the singletons inside it.
+// The singleton settings that a block passes down to the blocks inside it.
 struct SingletonContext {
-  bool is_inside = false;  // It is a singleton, or inside one.
-  // The components that they must run together with (cluster/singletons.h), or null.
+  bool is_inside = false;  // The block is a singleton, or is inside one.
+  // The components that the singletons must run together with (cluster/singletons.h), or null.
   std::shared_ptr<const std::vector<uint64_t>> group = nullptr;
-  bool is_follower = false;  // It runs on all nodes, but gets data only from that group.
+  // The block runs on all cluster nodes, but only gets data from `group`.
+  bool is_follower = false;
 };
 
 // The context of an evaluation.
 struct BlockContext {
-  const syntax::BlockStatement* block;  // Null: the configuration has none, defaults apply.
-  const syntax::AttributeStatement* attribute = nullptr;  // A local value has this instead.
+  // It is null if the configuration has no such block, and defaults apply.
+  const syntax::BlockStatement* block;
+  // A local value has this instead of `block`.
+  const syntax::AttributeStatement* attribute = nullptr;
   syntax::FilePointer file;
   std::shared_ptr<const SearchableScope> scope;
   DeclareScopePointer declares;
@@ -64,7 +67,7 @@ struct NodeTask {
   StopSource stop;
   // Set when the node reports its end, so that it can start again. Guarded by the module's mutex.
   bool has_ended = false;
-  std::atomic<bool> is_done = false;  // And there are no other references to it.
+  std::atomic<bool> is_done = false;  // The task has ended and released its references to the node.
   Event done;
 };
 
@@ -72,20 +75,21 @@ struct NodeTask {
 struct NodeSchedule {
   uint64_t changed_at = 0;    // When value() last changed, in the module's own time.
   uint64_t evaluated_at = 0;  // When the last evaluation began.
-  SteadyTime requested_at{};  // When a change of a dependency last asked for one.
-  bool is_busy = false;       // An evaluation outside of a load is under way,
-  bool is_pending = false;    // and another one is needed after it.
-  Duration retry_delay{};     // Until a failed evaluation that may pass is tried again.
+  SteadyTime requested_at{};  // When a changed dependency last requested an evaluation.
+  bool is_busy = false;       // An evaluation outside of a load is under way.
+  bool is_pending = false;    // Another evaluation is needed after the current one.
+  Duration retry_delay{};     // The delay before a temporarily failed evaluation is retried.
   bool is_retrying = false;
-  bool is_waiting = false;           // Its last evaluation needed an export that is lacking.
-  bool is_retried_at_start = false;  // It failed like that before the module ran.
-  std::shared_ptr<NodeTask> task;    // Null: not started.
+  bool is_waiting = false;  // Its last evaluation needed an export that is lacking.
+  // An evaluation failed temporarily before the module ran, so it is retried at the start.
+  bool is_retried_at_start = false;
+  std::shared_ptr<NodeTask> task;  // It is null if the node isn't started.
 };
 
 // Says why the last evaluation of a node has failed.
 struct NodeFailure {
   Health health;
-  // A node that only waits has the message of the first one that failed, if any has.
+  // The root cause. A node that waits for a failed node has the message of the first failure.
   std::string cause;
 };
 
@@ -100,84 +104,85 @@ class Node : public std::enable_shared_from_this<Node> {
   Node& operator=(const Node&) = delete;
 
   Kind kind() const { return kind_; }
-  // "prometheus.scrape"
+  // Returns the block's name, such as "prometheus.scrape".
   std::string_view name() const { return std::string_view(id_).substr(0, name_size_); }
-  // "a"; may be empty.
+  // Returns the block's label, which may be empty.
   std::string_view label() const {
     return std::string_view(id_).substr(std::min(name_size_ + 1, id_.size()));
   }
   const std::string& id() const { return id_; }  // "prometheus.scrape.a"
-  // The names of the id, by which expressions find it.
+  // Returns the id split at its dots, which is how expressions refer to the node.
   std::vector<std::string_view> path() const;
 
-  // A node that was made without a module gets it before it runs.
+  // Sets the owner of a node that was made without a module. Call it before the node runs.
   void join(std::weak_ptr<NodeOwner> owner) {
     if (owner_.expired()) owner_ = std::move(owner);
   }
-  // Brings the node up to date with its block. Never side by side with itself.
+  // Brings the node up to date with its block. It is never called concurrently for one node.
   virtual Task<Outcome> evaluate(BlockContext context) = 0;
   // Returns the value for expressions. If there is none, not even the name exists. Thread-safe.
   virtual std::optional<Value> value() const { return std::nullopt; }
-  // Tells whether an export (empty: any) has never been had because the node has failed. It is not
-  // the same as an empty one, so nothing is evaluated with it. Thread-safe.
+  // Tells whether an export (any, if the name is empty) was never set because the node has failed.
+  // Unlike an empty export, it keeps dependent blocks from being evaluated. Thread-safe.
   virtual bool lacks_export(std::string_view) const { return false; }
 
-  // A node that has failed in the middle of a swap still has its former meaning. So nothing is
+  // A node that failed in the middle of a swap still has its old configuration, so nothing is
   // evaluated with its exports until it has succeeded. Thread-safe.
   bool is_left_behind() const { return is_left_behind_; }
   void set_left_behind(bool is_left_behind) {
     if (is_left_behind_.exchange(is_left_behind) && !is_left_behind) notify_changed();
   }
 
-  // Tells whether expressions can refer to it.
+  // Tells whether expressions can refer to the node.
   virtual bool is_visible() const { return false; }
-  // Tells whether the API lists it.
+  // Tells whether the API lists the node as a component.
   virtual bool is_component() const { return false; }
-  // Tells whether it is started and stopped, and counted by
+  // Tells whether the node is started and stopped, and counted by
   // alloy_component_controller_running_components.
   virtual bool is_started() const { return false; }
-  // Tells whether it only represents its dependencies, so that their changes are its own.
+  // Tells whether the node only stands for its dependencies, so that their changes count as its
+  // own.
   virtual bool is_transparent() const { return false; }
 
-  // Tells whether it can be started: evaluating it has succeeded at least once.
+  // Tells whether the node can be started, because an evaluation has succeeded at least once.
   virtual bool is_ready() const { return true; }
   // Works until asked to stop. Only called if is_started(), after the first load has succeeded.
   virtual Task<> run(StopToken stop);
   // Tells whether run() has anything to do.
   virtual bool has_task() const { return false; }
-  // Ends what evaluations have left behind; called after run() has ended if it began.
+  // Releases what evaluations have created. If run() was started, this is called after its end.
   virtual Task<> close();
-  // Tells whether its lifecycle block says that it mustn't run. Thread-safe.
+  // Tells whether the node's lifecycle block says that it mustn't run. Thread-safe.
   bool is_switched_off() const { return is_switched_off_; }
   void toggle_switch() {
     is_switched_off_ = !is_switched_off_;
     notify_changed();
   }
-  // Forgets what evaluations have built, because it is switched off and has been closed.
+  // Drops what evaluations have built, after the node was switched off and closed.
   virtual void discard(WallTime) {}
   // Returns the strand on which run() is started.
   virtual AnyExecutor strand() const = 0;
 
-  // The worst of what is known. From any thread, as everything below.
+  // Returns the node's worst known health. This and the following functions are thread-safe.
   virtual Health health() const;
   virtual std::vector<Health> health_history() const { return {}; }
   virtual HealthState health_state() const { return health().state; }
   virtual bool has_only_outage() const { return false; }
   virtual void evaluated(const Outcome&, WallTime) {}
   virtual void started(WallTime) {}
-  // `error` is empty if it ended on its own accord or was asked to.
+  // Records the end of run(). The error text is empty if run() returned normally.
   virtual void ended(std::string_view, WallTime) {}
-  // `written` are the statements of its block.
+  // Adds the node's details for the API. The body holds the statements of its block.
   virtual void describe(ComponentInfo&, syntax::Body) const {}
   virtual void collect_metrics(MetricSink&) const {}
   // Returns the slot for the content of an import; null for all other nodes.
   virtual std::shared_ptr<ImportSlot> import_slot() const { return nullptr; }
-  // The modules it contains.
+  // Returns the modules that the node contains.
   virtual std::vector<std::shared_ptr<Module>> modules() const { return {}; }
 
   NodeSchedule schedule;
   Current<NodeFailure> failure;  // It is null after a success.
-  // Its last successful evaluation referred to these, so it may still send to them.
+  // The nodes that the last successful evaluation referred to. This node may still send to them.
   Current<std::vector<std::weak_ptr<const Node>>> used_nodes;
 
  protected:
@@ -188,7 +193,7 @@ class Node : public std::enable_shared_from_this<Node> {
   const Kind kind_;
   std::atomic<bool> is_switched_off_ = false;
   std::atomic<bool> is_left_behind_ = false;
-  const std::string id_;  // There may be tens of thousands: its parts are not kept besides.
+  const std::string id_;  // Name and label are views of the id, to save memory with many nodes.
   const size_t name_size_;
   std::weak_ptr<NodeOwner> owner_;
 };

@@ -44,7 +44,7 @@ void NodeHealth::ended(std::string_view error, WallTime now) {
     report.error = std::make_unique<const std::string>(error);
   }
   MutexLock lock(mutex_);
-  // A component that gives up says why just before.
+  // A component that gives up reports itself unhealthy just before, and that gives the reason.
   if (error.empty() && reported_ != nullptr && reported_->state == HealthState::unhealthy) {
     report.words = words_.ended_with_error;
     report.error = std::make_unique<const std::string>(reported_->message);

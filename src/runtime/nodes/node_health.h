@@ -13,7 +13,7 @@
 
 namespace alloy::runtime {
 
-// The words of a kind of node.
+// The health messages of one kind of node.
 struct HealthWords {
   std::string_view created;
   std::string_view evaluated;
@@ -42,7 +42,7 @@ inline constexpr HealthWords import_words = {
 
 inline constexpr std::string_view switched_off_words = "switched off by its lifecycle block";
 
-// From any thread.
+// This class is thread-safe.
 class NodeHealth {
  public:
   NodeHealth(const HealthWords& words, WallTime now);
@@ -50,7 +50,7 @@ class NodeHealth {
   void evaluated(const Outcome& outcome, WallTime now);
   void started(WallTime now);
   void ended(std::string_view error, WallTime now);
-  // The next evaluation ends this state.
+  // Marks the node as switched off until its next evaluation.
   void switched_off(WallTime now);
   // Stores the health that the node reports.
   void report(HealthState state, std::string message, WallTime now);
@@ -60,18 +60,18 @@ class NodeHealth {
   void forget_report();
 
   Health get() const;
-  // The state alone, which costs next to nothing.
+  // Returns only the state, which is much cheaper than get().
   HealthState state() const;
   // Tells whether nothing but an outage is wrong with the node.
   bool has_only_outage() const;
-  // Its last changes since it was first in trouble, oldest first.
+  // Returns the latest changes of health since the node's first problem, oldest first.
   std::vector<Health> history() const;
 
  private:
   Health worst() const REQUIRES(mutex_);
   void remember(WallTime now) REQUIRES(mutex_);
 
-  // A state with its words, most of which are the same everywhere.
+  // A health state with its message. The message is a shared constant, to save memory.
   struct Report {
     HealthState state = HealthState::unknown;
     WallTime updated{};
@@ -86,8 +86,8 @@ class NodeHealth {
   Report run_ GUARDED_BY(mutex_);
   Report evaluation_ GUARDED_BY(mutex_);
   std::unique_ptr<const Health> reported_ GUARDED_BY(mutex_);
-  bool is_outage_ GUARDED_BY(mutex_) = false;  // Is about reported_.
-  // Most components never need one.
+  bool is_outage_ GUARDED_BY(mutex_) = false;  // `reported_` describes an outage.
+  // The history is allocated on demand, because most components never need one.
   std::unique_ptr<std::vector<Health>> history_ GUARDED_BY(mutex_);
 };
 

@@ -26,7 +26,7 @@ bool is_unusable(const Node& node, std::string_view export_name) {
   return node.is_switched_off() || node.is_left_behind() || node.lacks_export(export_name);
 }
 
-// The object that leads to `value` by the names of `path`, merged into `object`.
+// Returns a copy of `object` with `value` inserted at the nested key `path`.
 Value insert(const Value& object, Path path, Value value) {
   if (path.empty()) return value;
   std::vector<Object::Member> members;
@@ -83,7 +83,7 @@ Scope::Found NodeScope::resolve(Path path) const {
   } else if (path.front() == locals_name && outer_ != nullptr && outer_->knows(path)) {
     // The local values of a template don't hide those around it that have other names.
   } else if (Value value = siblings(path.front()); !value.is_null()) {
-    // A component's namespace hides what else has its name, such as functions.
+    // A component's namespace hides anything else of that name, such as functions.
     return {std::move(value), 1};
   }
   if (outer_ == nullptr) return {};

@@ -33,7 +33,7 @@ class ModuleVariables final : public SearchableScope {
 
 // The meaning of a node's block in one configuration: its text and the nodes that it refers to.
 struct Binding {
-  // A use of an export: what data flow edges are made from.
+  // A use of a node's export. The edges of the data flow graph are derived from these uses.
   struct Use {
     const Node* node;
     std::string_view field;  // "receiver" in prometheus.remote_write.a.receiver; may be empty.
@@ -41,7 +41,7 @@ struct Binding {
   };
 
   BlockText text;
-  std::vector<NodePointer> references;  // Each node once, by id.
+  std::vector<NodePointer> references;  // Each node appears once, sorted by id.
   std::vector<Use> uses;
 };
 
@@ -62,7 +62,7 @@ class NodeScope final : public SearchableScope {
     const Node* node = nullptr;
     size_t size = 0;  // The number of names in the path that belong to the node.
   };
-  // The node that the path begins with; of several, the one with the longest id.
+  // Finds the node whose id begins the path. If several match, the longest id wins.
   Match find(Path path) const;
   Value siblings(std::string_view first) const;
   Found lacking(Path path) const;

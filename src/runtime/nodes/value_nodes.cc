@@ -28,7 +28,7 @@ struct ArgumentBlock {
     return {};
   }
 
-  // The type must be valid.
+  // Checks and converts a value for the argument. `type` must already be validated.
   Converted<Value> accept(const Value& value) const {
     ArgumentType wanted = *ArgumentType::parse(type);
     if (is_optional) wanted.allow_null();
@@ -78,7 +78,7 @@ std::optional<Value> ArgumentNode::value() const {
   return value_;
 }
 
-// After a failure it has no value, so that its users keep their arguments and show the reason.
+// After a failure the node has no value, so its users keep their arguments and show the reason.
 Task<Outcome> LocalNode::evaluate(BlockContext context) {
   auto value = alloy::evaluate(*context.attribute->value, context.evaluation());
   {
@@ -94,7 +94,7 @@ Task<Outcome> LocalNode::evaluate(BlockContext context) {
   co_return Outcome();
 }
 
-// Users are only told now, because the reason has to be there when they are evaluated.
+// Users are notified of a failure only now, because its reason must be stored before they run.
 void LocalNode::evaluated(const Outcome& outcome, WallTime) {
   if (!outcome) notify_changed();
 }

@@ -1,5 +1,5 @@
-// The nodes through which a module is given values and gives them: argument and export blocks; its
-// local values; and declare blocks, which only stand for the imports and declares they use.
+// The nodes of argument and export blocks, which pass values into and out of a module, of local
+// values, and of declare blocks, which only stand for the imports and declares they use.
 #pragma once
 
 #include <optional>
@@ -23,7 +23,7 @@ class PassiveNode : public Node {
   Executor& executor_;
 };
 
-// argument "name" { optional = true  default = 1 }: argument.name.value to expressions.
+// The node of an `argument` block. Expressions read it as argument.NAME.value.
 class ArgumentNode final : public PassiveNode {
  public:
   using PassiveNode::PassiveNode;
@@ -36,7 +36,7 @@ class ArgumentNode final : public PassiveNode {
   std::optional<Value> value_ GUARDED_BY(mutex_);
 };
 
-// export "name" { value = ... }
+// The node of an `export` block, which passes a value out of its module.
 class ExportNode final : public PassiveNode {
  public:
   using PassiveNode::PassiveNode;
@@ -48,7 +48,7 @@ class ExportNode final : public PassiveNode {
   std::optional<Value> value_ GUARDED_BY(mutex_);
 };
 
-// One attribute of a locals block: locals.name to expressions.
+// The node of one attribute of a `locals` block. Expressions read it as locals.NAME.
 class LocalNode final : public PassiveNode {
  public:
   using PassiveNode::PassiveNode;

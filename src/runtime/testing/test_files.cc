@@ -6,7 +6,7 @@
 
 namespace alloy::runtime {
 
-// Looks at the tokens alone, so that a test file is one also while it has errors.
+// Only the tokens are examined, so that a test file with syntax errors is still recognised.
 bool is_test_file(const syntax::Source& source) {
   using enum syntax::TokenKind;
   if (!source.text.contains("test")) return false;
@@ -17,7 +17,7 @@ bool is_test_file(const syntax::Source& source) {
   syntax::Token last;
   size_t depth = 0;
   bool is_in_test = false;
-  bool begins_statement = false;  // The last token does.
+  bool begins_statement = false;  // The last token began a statement.
   for (scanner.next(token); token.kind != end_of_file; scanner.next(token)) {
     if (token.kind == comment) continue;
     if (token.kind == left_curly) ++depth;

@@ -1,4 +1,4 @@
-// Files of tests (`alloy test`) lie beside the configurations that they are about.
+// Recognises the test files of `alloy test`, which lie beside the configurations they test.
 #pragma once
 
 #include "syntax/source.h"

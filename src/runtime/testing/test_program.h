@@ -97,7 +97,7 @@ inline constexpr ComponentType experimental_type = {.name = "test.experimental",
                                                     .arguments = &schema_of<ValueArguments>,
                                                     .exports = &schema_of<ValueExports>,
                                                     .create = create<ValueComponent>};
-// It exports nothing, so a load treats it as one that passes telemetry on.
+// This component exports nothing, so a load treats it as one that passes telemetry on.
 class SinkComponent final : public ComponentWith<ValueArguments> {
  public:
   using ComponentWith::ComponentWith;
@@ -115,7 +115,7 @@ inline constexpr ComponentType sink_type = {.name = "test.sink",
 inline constexpr const ComponentType* types[] = {&experimental_type, &sink_type, &value_type};
 inline constexpr std::string_view types_left_out[] = {"test.left_out"};
 
-// A program around a controller.
+// A test fixture that owns a controller, with an executor and a manual clock.
 class Program {
  public:
   explicit Program(Stability stability = Stability::generally_available, unsigned threads = 2,
@@ -137,7 +137,7 @@ class Program {
   }
   ~Program() { shutdown(); }
 
-  // "" if all is well, else all diagnostics.
+  // Loads the text. Returns "" on success, and otherwise all diagnostics.
   std::string load(std::string text) {
     LoadResult result;
     executor_.run(load_into(this, std::move(text), &result));

@@ -1,5 +1,5 @@
-// Charges the mistakes that a check has found. Each use of a declaration can repeat all its names,
-// so they may be far larger than the text.
+// Charges the memory of diagnostics to the evaluation budget. Each use of a declaration can repeat
+// all its names, so the diagnostics may be far larger than the text.
 #pragma once
 
 #include "syntax/diagnostics.h"
@@ -12,9 +12,9 @@ class DiagnosticsBudget {
   DiagnosticsBudget(const syntax::Diagnostics& found, EvaluationBudget& budget)
       : found_(found), budget_(budget) {}
 
-  // Counts those that are new. Returns false if the check has to end.
+  // Charges the diagnostics added since the last call. Returns false if the check has to end.
   bool has_room() {
-    // Callers filter, sort and render the list.
+    // Callers copy the list to filter, sort and render it.
     constexpr uint64_t copies = 4;
     for (; counted_ < found_.size(); ++counted_) {
       const syntax::Diagnostic& each = found_[counted_];

@@ -32,7 +32,7 @@ namespace {
 using syntax::BlockStatement;
 using syntax::Diagnostics;
 
-// The trees of all files, or what can't be read as a configuration.
+// Returns the syntax trees of all files, or the errors that keep them from being a configuration.
 std::expected<std::vector<syntax::FilePointer>, Diagnostics> parse(const ConfigSource& source,
                                                                    const ValidateOptions& options,
                                                                    EvaluationBudget& budget) {
@@ -40,7 +40,7 @@ std::expected<std::vector<syntax::FilePointer>, Diagnostics> parse(const ConfigS
   Diagnostics found;
   for (const syntax::SourcePointer& text : source.files) {
     if (options.check_test_file != nullptr && is_test_file(*text)) {
-      // A test file can read the environment.
+      // A test file can read the environment, so it is skipped when the machine must stay hidden.
       if (!options.hides_machine) found.merge(options.check_test_file(text, budget));
       continue;
     }
@@ -59,14 +59,14 @@ std::expected<std::vector<syntax::FilePointer>, Diagnostics> parse(const ConfigS
   return files;
 }
 
-// Comparisons of unknown names with all others in one check: enough for some hundred in an ordinary
-// configuration, and for the first few in a large one.
+// Limits the name comparisons for "did you mean" hints in one check. It suffices for some hundred
+// unknown names in an ordinary configuration, and for the first few in a large one.
 constexpr size_t comparisons_max = 200'000;
 constexpr uint64_t steps_per_block = 20;
 // The number of members that a message about a cycle lists.
 constexpr size_t members_shown = 10;
 
-// The reference with the id of a component that there is in place of the one there isn't.
+// Returns a "did you mean" hint that replaces the unknown id in a reference with the closest one.
 std::string did_you_mean_node(const Model& module, const std::string& reference,
                               size_t& comparisons) {
   if (comparisons >= comparisons_max) return "";
@@ -76,7 +76,7 @@ std::string did_you_mean_node(const Model& module, const std::string& reference,
     for (const ModelBlock& node : m->blocks)
       if (node.kind != BlockKind::locals) ids.push_back(node.id);
   }
-  // The reference goes on behind the id: try as many of its names as make an id.
+  // The reference continues after the id, so each of its prefixes is tried, the longest first.
   for (size_t end = reference.size(); end != std::string::npos && end > 0;
        end = reference.rfind('.', end - 1)) {
     comparisons += ids.size();
@@ -211,7 +211,7 @@ void Validator::check_schema(const Schema& schema, const ModelBlock& node, synta
   found_.merge(check_block(schema, block, node.file->name()));
 }
 
-// Only a value that refers to nothing is known here.
+// Checks an argument's type, which is only possible here if its expression has no references.
 void Validator::check_argument(const CustomArgument& argument, const syntax::Expression& given,
                                const ModelBlock& node) {
   check_expression(member_type<Value>, given, node.file->name(), found_);

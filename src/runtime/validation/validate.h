@@ -4,7 +4,7 @@
 // of a wrong type, references that lead nowhere, cycles, and what the program's flags do not allow.
 // Modules from elsewhere are not fetched; of them only the name is known.
 //
-// This is as much as the real program looks at. Strictly, it also evaluates what is known before
+// Grafana Alloy checks no more than that. With --strict, it also evaluates what is known before
 // anything runs, and warns of exports that nothing uses (see validate_strict.h).
 #pragma once
 
@@ -21,7 +21,7 @@
 
 namespace alloy::runtime {
 
-// A service of the program, and what its block takes (null: it has none).
+// A service of the program and the schema of its block, which is null if it can't be configured.
 struct ServiceBlock {
   std::string_view name;
   const Schema* arguments = nullptr;
@@ -36,23 +36,22 @@ struct ValidateOptions {
   bool is_strict = false;
   // Includes the warnings of find_warnings(), which fail no validation unless the user wants it.
   bool finds_notes = true;
-  // Finds what is wrong with a file of tests (see test_files.h). Null: such a file is judged as a
-  // configuration, which it isn't.
+  // Checks a test file (see test_files.h). If it is null, test files are checked as configurations.
   syntax::Diagnostics (*check_test_file)(const syntax::SourcePointer& source,
                                          EvaluationBudget& budget) = nullptr;
   // The text comes from a client, so no message may tell anything about this machine.
   bool hides_machine = false;
 };
 
-// The limits for a check that somebody waits for: in the pages, or in an editor.
+// The limits for an interactive check, in the web pages or in an editor.
 inline constexpr EvaluationLimits check_limits = {.steps = 5'000'000, .bytes = 64 << 20};
 inline constexpr Duration check_time_max = std::chrono::seconds(10);
 
-// Everything that is wrong; nothing if the configuration is fine. The budget is raised for the size
-// of the text. If it is spent, the check ends with an error that says so.
+// Returns all problems of the configuration. The budget is raised for the size of the text. If it
+// is spent, the check ends with an error that says so.
 syntax::Diagnostics validate(const ConfigSource& source, const ValidateOptions& options,
                              EvaluationBudget& budget);
-// The same for a command, with a budget for several evaluations of all that a load allows.
+// This overload is for commands. Its budget allows several times the work of a load.
 syntax::Diagnostics validate(const ConfigSource& source, const ValidateOptions& options);
 
 // Gives the errors of a failed load the notes that strict validation has for their lines.

@@ -1,5 +1,5 @@
 // `alloy validate --portable`: finds what works here and what Grafana Alloy would refuse, so that
-// users can keep their way back.
+// users can still switch back.
 #pragma once
 
 #include <span>

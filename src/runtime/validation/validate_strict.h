@@ -1,4 +1,4 @@
-// The part of `validate --strict` that the real program has nothing like.
+// The part of `validate --strict` that has no counterpart in Grafana Alloy.
 //
 // Errors: expressions of the standard library alone that fail, whatever a struct refuses by itself,
 // texts that don't parse (regular expressions, selectors, templates), exports and standard
@@ -14,10 +14,10 @@
 
 namespace alloy::runtime {
 
-// These names stand for a value somewhere: arguments, and the items of a foreach.
+// The names of variables that exist somewhere in the text: arguments, and the items of a foreach.
 using VariableNames = std::set<std::string, std::less<>>;
 
-// Adds to `found`, which holds what was found without being strict.
+// Adds the strict findings to `found`, which holds those of the ordinary validation.
 void validate_strictly(const Model& root, const ValidateOptions& options,
                        const VariableNames& variables, EvaluationBudget& budget,
                        syntax::Diagnostics& found);
