@@ -1,5 +1,5 @@
-// Empties what a component remembers of its input. That must not depend on further input: while
-// memory is short, none is let in.
+// Clears a component's caches when memory is short. This can't wait for further input, because
+// input is refused while memory is short.
 #pragma once
 
 #include <functional>

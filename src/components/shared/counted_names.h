@@ -9,14 +9,14 @@
 
 namespace alloy {
 
-// From any thread.
+// The methods may be called from any thread.
 template <class Name>
 class CountedNames {
  public:
   explicit CountedNames(Name others, size_t names_max = 1000)
       : others_(std::move(others)), names_max_(names_max) {}
 
-  // Returns the name to use in metrics. It is always the same for a name.
+  // Returns the label value for a name. The same name always gets the same value.
   Name of(Name name) {
     const MutexLock lock(mutex_);
     if (known_.contains(name)) return name;

@@ -12,7 +12,7 @@
 namespace alloy {
 namespace {
 
-// The newest version that we know, and the one to begin with where the engine names none.
+// The newest supported API version, and the version to use if the engine reports none.
 constexpr std::string_view version_max = "1.51";
 constexpr std::string_view version_oldest = "1.24";
 
@@ -55,7 +55,7 @@ Result<DockerEngine> DockerEngine::create(const std::string& host, net::HttpClie
   if (separator == std::string::npos || separator + 3 == host.size())
     return fail(fmt::format("unable to parse docker host `{}`", host), ErrorKind::invalid);
   TRY(const net::Url url, net::parse_url(host));
-  options.checks_tls_at_once = false;  // The engine's certificates may come later.
+  options.checks_tls_at_once = false;  // The certificate files may be created later.
   std::string base = host;
   if (url.scheme == "unix") {
     options.unix_socket = url.path;

@@ -1,4 +1,4 @@
-// Asking a Docker engine, through a socket of the machine or HTTP.
+// A client for the API of a Docker engine, over a Unix socket or TCP.
 #pragma once
 
 #include <memory>
@@ -18,7 +18,7 @@ class DockerEngine {
   static Result<DockerEngine> create(const std::string& host, const HttpClientArguments& arguments,
                                      Duration timeout, std::string user_agent,
                                      const AnyExecutor& executor);
-  // The same for callers with other arguments. `tcp_scheme` is what tcp:// stands for.
+  // Creates a client from HTTP options. `tcp_scheme` ("http" or "https") replaces the scheme tcp.
   static Result<DockerEngine> create(const std::string& host, net::HttpClientOptions options,
                                      std::string_view tcp_scheme, Duration timeout,
                                      const AnyExecutor& executor);
@@ -26,7 +26,8 @@ class DockerEngine {
   // Returns the API's response for a path such as "/containers/json?all=true". Errors come from the
   // engine, with not_found for unknown objects. Use it on one strand.
   Task<Result<JsonDocument>> get(std::string path, StopToken stop);
-  // The whole URL of such a path, for requests of other kinds with client(). From the same strand.
+  // Returns the full URL of an API path, for other requests with client(). Call it on the same
+  // strand as get().
   Task<Result<std::string>> url_of(std::string path, StopToken stop);
   const std::shared_ptr<net::HttpClient>& client() const { return client_; }
 
@@ -39,14 +40,14 @@ class DockerEngine {
         client_(std::move(client)) {}
   Task<Result<>> agree_on_version(StopToken stop);
 
-  std::string host_;  // As it was given.
+  std::string host_;  // The host as it was configured.
   std::string url_;
   Duration timeout_;
   std::shared_ptr<net::HttpClient> client_;
-  std::optional<std::string> version_;  // "1.44", once the engine has been asked.
+  std::optional<std::string> version_;  // The negotiated API version, such as "1.44".
 };
 
-// Its words about a request that it refused.
+// Converts an error response of the Docker engine to an Error.
 Error docker_engine_error(int status, std::string_view status_line, std::string_view body);
 
 }  // namespace alloy

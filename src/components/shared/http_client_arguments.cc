@@ -42,7 +42,7 @@ constexpr std::array<std::string_view, 18> reserved_headers = {
     "x-amz-security-token",
     "x-amz-content-sha256"};
 
-// "Content-Type" for "content-type": how Go spells header names.
+// Capitalises a header name as Go does: "content-type" becomes "Content-Type".
 std::string canonical_name(std::string name) {
   bool at_start = true;
   for (char& c : name) {
@@ -181,7 +181,7 @@ Result<> HttpClientArguments::validate() {
                                .credentials = std::exchange(bearer_token, {}),
                                .credentials_file = std::exchange(bearer_token_file, {})};
   }
-  if (tls && *tls == TlsClientArguments()) tls.reset();  // As if there were no such block.
+  if (tls && *tls == TlsClientArguments()) tls.reset();  // An empty block is treated as absent.
   TRY(check_headers(http_headers));
   return proxy.validate();
 }

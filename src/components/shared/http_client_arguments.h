@@ -1,6 +1,5 @@
-// The arguments with which components say how their HTTP client behaves: credentials, TLS, proxies,
-// redirects, headers. To be inlined into a component's arguments or into one of its blocks, whose
-// validate() then calls this one's.
+// The arguments of a component's HTTP client: credentials, TLS, proxies, redirects and headers.
+// Inline them into a component's arguments or block, whose validate() must call theirs.
 #pragma once
 
 #include <array>
@@ -32,8 +31,8 @@ std::string enum_error(TlsVersion, std::string_view text);
 
 namespace alloy {
 
-// net::TlsVersion as clients spell it: Grafana Alloy refuses others with another text than it does
-// for servers.
+// This duplicates net::TlsVersion, because Grafana Alloy reports an invalid version with different
+// messages for clients and servers.
 enum class TlsClientVersion : unsigned char { unspecified, tls10, tls11, tls12, tls13 };
 constexpr auto enum_names(TlsClientVersion) {
   using enum TlsClientVersion;
@@ -124,7 +123,7 @@ struct AuthorizationArguments {
         optional<&T::credentials>("credentials", "The credentials."),
         optional<&T::credentials_file>("credentials_file", "Path of a file with the credentials."));
   }
-  Result<> validate();  // Fills in the type.
+  Result<> validate();  // Also sets an empty type to "Bearer".
   bool operator==(const AuthorizationArguments&) const = default;
 };
 
@@ -183,9 +182,9 @@ struct HttpClientArguments {
   }
   // Turns a bearer token into an authorization block, as the API then shows it.
   Result<> validate();
-  // In place of validate(), for components of which Grafana Alloy never checks these settings: of
-  // several ways to authenticate the one that its client would use stays. Returns what validate()
-  // complains about, which is worth a warning.
+  // Replaces validate() in components for which Grafana Alloy doesn't check these settings. Of
+  // several authentication methods, it keeps the one that Grafana Alloy would use. Returns the
+  // error of validate(), which callers should log as a warning.
   Result<> settle();
   bool operator==(const HttpClientArguments&) const = default;
 

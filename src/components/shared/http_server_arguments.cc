@@ -43,7 +43,7 @@ Result<net::TlsServerOptions> tls_options(const HttpServerTlsArguments& a) {
                             .client_ca_file = a.client_ca_file.value_or("")};
   TRY(tls.client_auth,
       find_in(client_auth_types, a.client_auth_type.value_or("NoClientCert"), "client_auth_type"));
-  // Without authorities, those of the system would let in whoever has a public certificate.
+  // With empty client CAs, the system's CAs would admit any client with a public certificate.
   if ((a.client_ca || a.client_ca_file) && tls.client_ca_pem.empty() && tls.client_ca_file.empty())
     tls.client_auth = net::ClientAuth::refuse_all;
   TRY(tls.min_version, find_in(tls_versions, a.min_version, "TLS version"));

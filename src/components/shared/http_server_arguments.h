@@ -1,5 +1,5 @@
-// The arguments with which components say how the HTTP server of their own listens. To be inlined
-// into the arguments of a component that receives.
+// The arguments of a component's own HTTP server. Receiving components inline them into their
+// arguments.
 #pragma once
 
 #include <cstdint>
@@ -49,7 +49,7 @@ struct HttpServerTlsArguments {
   bool operator==(const HttpServerTlsArguments&) const = default;
 };
 
-// Optionals are what the API shows even if they are not given: show_defaults() fills them in.
+// show_defaults() fills in the optional fields, because the API shows them even if they are unset.
 struct Http2ServerArguments {
   static constexpr uint32_t streams_default = 100;
   static constexpr uint32_t table_size_default = 4096;
@@ -199,7 +199,7 @@ struct HttpServerArguments {
   // Sets the defaults that Grafana Alloy shows even if they aren't given. For fill_in() of
   // components.
   void show_defaults();
-  // For net::HttpServer::create(). Fails for what can't be honoured.
+  // Returns the options for net::HttpServer::create(). Fails for an invalid port or TLS setting.
   Result<net::HttpServerOptions> options() const;
 };
 

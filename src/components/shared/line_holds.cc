@@ -9,25 +9,26 @@ namespace alloy {
 namespace {
 
 struct LineHold {
-  // These lie in the offered text. They are empty once the offer has ended.
+  // The held ranges of the offered text. The list is empty once the offer has ended.
   std::vector<std::string_view> stretches;
-  // It is the batch's delivery at first, and those of the stretches afterwards.
+  // The deliveries that wait for this hold: the batch's during the offer, then one per held range.
   std::vector<DeliveryPointer> waiting;
-  bool is_shared = false;  // Other receivers have got the lines too.
+  bool is_shared = false;  // True if other receivers got the same lines.
 };
 
 struct OfferedLines {
   std::shared_ptr<const std::atomic<SourceState>> state;
-  Mutex mutex;  // It also guards the stretches of the holds.
+  Mutex mutex;  // The mutex also guards the `stretches` of the holds.
   std::string_view text GUARDED_BY(mutex);
   const FilePlace* place GUARDED_BY(mutex) = nullptr;
   std::vector<std::weak_ptr<Delivery>> holds GUARDED_BY(mutex);
 };
 
-// As the deleter of a delivery, it travels with every pointer to it.
+// This is the deleter of a delivery's shared_ptr, so every copy of the pointer can reach it.
 struct LinesAttachment {
   std::shared_ptr<OfferedLines> lines;
-  LineHold* hold = nullptr;  // The delivery's callback owns it. It is null for the batch itself.
+  // The delivery's callback owns the hold. It is null for the batch's own delivery.
+  LineHold* hold = nullptr;
   void operator()(Delivery* delivery) const { delete delivery; }
 };
 
@@ -117,7 +118,7 @@ void detach_held_lines(const DeliveryPointer& batch,
   std::vector<std::weak_ptr<Delivery>> holds;
   {
     const MutexLock lock(lines.mutex);
-    lines.text = {};  // No other thread gets to the stretches from now on.
+    lines.text = {};  // With the text cleared, no other thread can access the held ranges.
     lines.place = nullptr;
     holds.swap(lines.holds);
   }

@@ -1,8 +1,8 @@
-// Lets a stage wait with single lines of a file's batch. If it kept the batch's delivery instead, a
-// kill would repeat every line that has gone on since.
+// Lets a stage hold back single lines of a file's batch. If it held the delivery of the whole
+// batch, every line forwarded since then would be repeated after a kill.
 //
 // The file's reader attaches the text of the batch to its delivery. A line is found in that text by
-// its address, so components in between need to know nothing of this.
+// its address, so the components in between need no support for this.
 #pragma once
 
 #include <atomic>
@@ -19,20 +19,21 @@ namespace alloy {
 enum class SourceState : unsigned char {
   unknown,
   open,
-  held_back,  // It has more lines, but its receivers are full.
-  // It has stopped, and its next run reads again what hasn't been delivered:
-  paused,         // Its file may still get more lines.
-  paused_behind,  // Its file has more lines already.
+  held_back,  // The source has more lines, but its receivers are full.
+  // A paused source has stopped, and its next run rereads the undelivered lines.
+  paused,         // The file may still get more lines.
+  paused_behind,  // The file already has unread lines.
   ended,
 };
 
 // Says where a batch lies in its file, for receivers that need to know what came before it.
 struct FilePlace {
-  std::weak_ptr<const void> file;  // It stays the same under any name, and expires after the file.
+  // Identifies the file across renames, and expires once the file is gone.
+  std::weak_ptr<const void> file;
   int64_t begin = 0;
   int64_t end = 0;
-  // Shows the lines from an offset up to `begin`, until `visit` returns false. Returns `begin`, or
-  // the offset to go on from if it has taken long. Blocks.
+  // read_earlier() visits the lines from the offset `from` up to `begin`, until `visit` returns
+  // false. It blocks, and returns `begin`, or the offset to resume from if it has taken long.
   using Visit = std::function<bool(std::string_view line)>;
   std::function<int64_t(int64_t from, const Visit& visit)> read_earlier;
 };
@@ -49,13 +50,15 @@ const FilePlace* place_of(const DeliveryPointer& batch);
 void detach_held_lines(const DeliveryPointer& batch,
                        const std::function<DeliveryPointer(std::string_view lines)>& begin);
 
-// Says what a line was made of. The caller of a stage owns both.
+// Describes where a line came from. The caller of a stage owns the data of both members.
 struct LineOrigin {
-  std::string_view line = {};                   // This is the text that came in the batch.
-  std::span<const DeliveryPointer> parts = {};  // A line that was held back has these instead.
+  std::string_view line = {};  // The line's original text within the batch.
+  // A line that was held back has these holds instead.
+  std::span<const DeliveryPointer> parts = {};
 };
 
-// Adds to `holds` what has to wait for the line: the line alone if possible, or else its batch.
+// Adds a hold for the line to `holds`. It covers only the line if possible, or else its whole
+// batch.
 void hold_line(const DeliveryPointer& batch, LineOrigin origin,
                std::vector<DeliveryPointer>& holds);
 // Moves the holds to `released`, except those that `batch` covers.
@@ -67,9 +70,9 @@ SourceState source_state(const DeliveryPointer& hold);
 inline bool has_stopped(SourceState state) { return state >= SourceState::paused; }
 
 enum class TextEnd : unsigned char { missing, unknown };
-// Fails the holds of a text that may go on, if the next run will then read exactly their lines
-// again. Returns whether it has. There may be no next run, so a text that may be complete is only
-// left if later lines are left too.
+// Fails the holds of a possibly incomplete text if the next run will reread exactly their lines,
+// and returns whether it did. As there may be no next run, a text that may be complete is only left
+// if later lines are left too.
 bool leave_to_next_run(std::span<const DeliveryPointer> holds, TextEnd end);
 
 }  // namespace alloy

@@ -1,6 +1,6 @@
-// Holds the parts of lines, or the lines of blocks, until they are complete. Everything that joins
-// lines uses it, so that none of them can hold text, or the files that it came from, without a
-// limit in bytes and in time.
+// Buffers the parts of lines, or the lines of blocks, until they are complete. All code that joins
+// lines uses it, so that the buffered text and the holds on its files are limited in bytes and
+// time.
 #pragma once
 
 #include <algorithm>
@@ -18,15 +18,15 @@
 
 namespace alloy {
 
-// These apply unless the configuration asks for longer lines.
+// These size limits for joined lines apply unless the configuration allows longer lines.
 inline constexpr size_t joined_bytes_max = size_t{4} << 20;
 inline constexpr size_t all_joined_bytes_max = size_t{32} << 20;
 // While memory is short, longer lines are passed on in pieces.
 inline constexpr size_t joined_bytes_short = size_t{64} << 10;
 
-// Tells whether the open lines of one joiner take too much together. Passing them on needs their
-// size twice more, so they get only a share of the memory limit. A shortage is felt by all joiners
-// of the process, which then give most of their shares back.
+// Tells whether the incomplete lines of one joiner use too much memory. They get only a share of
+// the memory limit, because forwarding them needs twice their size again. While memory is short,
+// every joiner of the process is limited to a quarter of its share.
 inline bool holds_too_much(size_t bytes, size_t line_bytes_max, MemoryBudget* memory) {
   const bool has_limit = memory != nullptr && memory->limit() > 0;
   const size_t share = std::min(all_joined_bytes_max, has_limit ? memory->limit() / 8 : SIZE_MAX);
@@ -35,12 +35,13 @@ inline bool holds_too_much(size_t bytes, size_t line_bytes_max, MemoryBudget* me
 }
 
 struct JoinLimits {
-  Duration quiet_max;  // It counts from the last part,
-  Duration age_max;    // and this one from the first.
+  Duration quiet_max;  // The maximum wait after the last part of a line.
+  Duration age_max;    // The maximum wait after the first part of a line.
   size_t bytes_max = joined_bytes_max;
-  // A stream's head outlives its text until the stream is quiet.
+  // If true, an emptied group keeps its head until the stream has been quiet for `quiet_max`.
   bool keeps_heads = false;
-  // A group is known to lack its end, so it outlasts a stop or a reload if it can.
+  // If true, lines have end marks. An open group is then known to be incomplete, and is preserved
+  // across a stop or reload if possible.
   bool has_marked_ends = false;
 };
 
@@ -50,8 +51,8 @@ struct JoinedText {
   std::vector<DeliveryPointer> deliveries;
 };
 
-// `Key` identifies a stream, and `Head` is whatever its line has besides the text. It is not safe
-// for several threads.
+// `Key` identifies a stream, and `Head` holds a line's data besides its text. The class isn't
+// thread-safe.
 template <class Key, class Head>
 class LineJoiner {
  public:
@@ -91,11 +92,12 @@ class LineJoiner {
 
   struct Part {
     std::string_view text;
-    std::string_view separator = {};  // It stands before the text, unless that is the first.
+    std::string_view separator = {};  // It precedes the text, except in the first part.
     DeliveryPointer delivery = nullptr;
     LineOrigin origin = {};
   };
-  // Returns false if the group is full now. The caller then has to take it.
+  // Appends a part to the group. Returns false if the group is now full; the caller must then
+  // take() it.
   [[nodiscard]] bool append(Group& group, const Part& part, SteadyTime now) {
     auto& [text, deliveries] = group.joined_;
     const size_t before = text.size();
@@ -116,7 +118,7 @@ class LineJoiner {
            holds_too_much(bytes_ - group.head_bytes_, limits_.bytes_max, memory_);
   }
 
-  // Empties the group. Its head stays.
+  // Returns the group's text and empties the group, but keeps its head.
   JoinedText take(Group& group) {
     bytes_ -= group.bytes();
     group.parts_ = 0;
@@ -127,7 +129,7 @@ class LineJoiner {
     if (const auto entry = groups_.extract(key)) bytes_ -= entry.mapped().head_bytes_;
   }
 
-  // Goes on with the open lines of the joiner that this new one replaces.
+  // Takes over the incomplete lines of the joiner that this one replaces, if lines have end marks.
   void take_over(LineJoiner& former) {
     if (!limits_.has_marked_ends) return;
     groups_.swap(former.groups_);
@@ -136,8 +138,9 @@ class LineJoiner {
   }
 
   bool is_due(const Group& group, SteadyTime now) const { return due_at(group) <= now; }
-  // Calls `release(group)`, which has to take it, for each group that is due or whose source has
-  // stopped. The rest of a line may be among delayed lines, so then only the former counts.
+  // flush() calls `release(group)`, which must take() the group, for each group that is due or
+  // whose source has stopped. With `has_delayed_lines`, only due groups are released, because the
+  // rest of a line may be among the delayed lines.
   struct Flush {
     SteadyTime now;
     bool has_delayed_lines = false;
@@ -171,7 +174,7 @@ class LineJoiner {
   }
   SteadyTime due_at(const Group& group) const {
     if (is_full(group)) return group.grown_at_;
-    // The rest is probably in the file already.
+    // A source under backpressure gets more time, as the rest of the line is probably in its file.
     constexpr Duration held_back_max = std::chrono::minutes(5);
     if (source_of(group) == SourceState::held_back)
       return group.begun_at_ + std::max(limits_.age_max, held_back_max);

@@ -18,22 +18,22 @@
 namespace alloy {
 
 // `Server` has address() and run(stop), like net::HttpServer, and listens until it is destroyed or
-// has been asked to stop. `Arguments` can be compared and have an `endpoint`: the address to listen
-// on. On the component's strand.
+// stopped. `Arguments` must be comparable and have the listen address in `endpoint`. Use the
+// listener on the component's strand.
 template <class Server, class Arguments>
 class Listener {
  public:
   using Strands = TaskGroup::Strands;
   // Binds a server.
   using Make = std::function<Result<std::unique_ptr<Server>>(const Arguments&)>;
-  // Gives new arguments to the present server, which so keeps its connections. Returns false if
-  // they need a new server.
+  // Applies new arguments to the running server, which keeps its connections. Returns false if they
+  // need a new server.
   using Adapt = std::function<bool(Server&, const Arguments&)>;
 
   explicit Listener(AnyExecutor executor, Strands strands = Strands::one_each)
       : executor_(std::move(executor)), strands_(strands) {}
 
-  // Listens as the arguments say; without any, no more.
+  // Listens with the given arguments, or stops listening if there are none.
   Task<Result<>> update(std::optional<Arguments> arguments, Make make, Adapt adapt = nullptr) {
     if (arguments == arguments_ && (current_ != nullptr || !arguments)) co_return Result<>();
     forget_ended();
@@ -51,7 +51,7 @@ class Listener {
       net::KeptPorts kept;
       co_await kept.keep_closed_by(take_over(*arguments, make, &made));
       if (!made) {
-        // Another program has the new address.
+        // Another program uses the new address, so the old server is restored.
         if (auto former = make(*arguments_)) open(*std::move(former));
       }
     }
@@ -61,7 +61,7 @@ class Listener {
     arguments_ = std::move(arguments);
     co_return Result<>();
   }
-  // Serves, this server and those of later updates.
+  // Starts serving. Servers that later updates create start immediately.
   void start() {
     is_started_ = true;
     if (current_) serve();
@@ -88,7 +88,8 @@ class Listener {
     TaskGroup tasks;
   };
 
-  // "localhost:80" and "0.0.0.0:80" exclude each other.
+  // Tells whether binding failed because the current server has the port. Only ports are compared,
+  // since "localhost:80" and "0.0.0.0:80" conflict.
   bool is_in_the_way(const Arguments& arguments, const Error& error) const {
     const auto port_of = [](std::string_view endpoint) {
       return endpoint.substr(endpoint.rfind(':') + 1);
@@ -107,9 +108,9 @@ class Listener {
       *made = make(arguments);
       if (*made || is_free || !net::is_address_in_use(made->error())) co_return;
       is_free = retired_.empty();
-      // The test below would take the kept socket, and close it.
+      // On the same address, the probe below would take the kept socket and close it.
       if (arguments.endpoint == arguments_->endpoint) continue;
-      // If the old address can be had again, it isn't the old server that has the new one.
+      // If the old address can be bound again, the old server isn't what blocks the new address.
       const auto former = make(*arguments_);
       is_free = is_free || former || !net::is_address_in_use(former.error());
     }
@@ -134,7 +135,8 @@ class Listener {
   const Strands strands_;
   std::optional<Arguments> arguments_;
   std::unique_ptr<Running> current_;
-  std::vector<std::unique_ptr<Running>> retired_;  // May still be answering.
+  // Stopped servers that may still be answering requests.
+  std::vector<std::unique_ptr<Running>> retired_;
   bool is_started_ = false;
 };
 

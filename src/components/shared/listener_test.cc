@@ -19,7 +19,7 @@ struct Place {
   bool operator==(const Place&) const = default;
 };
 
-// A server whose answer is its endpoint. At /slow, it answers when it is told to.
+// A server that answers with its endpoint. Requests for /slow wait for `may_answer`.
 struct Fixture {
   Executor executor{2};
   Listener<net::HttpServer, Place> listener{executor.any()};
@@ -82,7 +82,7 @@ TEST_CASE_FIXTURE(Fixture, "a server moves to another address with the port of t
   executor.run(Wait::run(&is_asked));
   const auto moved = move_to("localhost:" + port);
   REQUIRE_MESSAGE(moved, moved.error().message());
-  // The old one hasn't finished yet.
+  // The new server answers while the old one is still busy.
   CHECK(ask() == "localhost:" + port);
   may_answer.notify();
   executor.run(asking.join());

@@ -1,4 +1,4 @@
-// Lets a component tell a cluster that shares by load what its targets cost.
+// Lets a component report the cost of its targets to a cluster that balances by load.
 #pragma once
 
 #include <span>
@@ -8,8 +8,8 @@
 
 namespace alloy {
 
-// Has the cluster call `measure` for as long as the result lives, if the component shares its
-// targets or is a singleton. What every node does alike isn't measured.
+// Registers `measure` with the cluster while the result lives. It is only called if the component
+// is clustered or a singleton, because other work is the same on every node.
 [[nodiscard]] inline Cluster::Subscription measure_load(const Options& component,
                                                         const std::atomic<bool>& is_clustered,
                                                         ClusterLoad::Measure measure) {

@@ -10,16 +10,17 @@
 
 namespace alloy {
 
-// Readable after the server has gone: the last one's figures are then zero.
+// The metrics may be read after the server is gone. The connection gauges are then zero.
 struct OwnHttpServer::Metrics {
-  // The requests of one method to one path. Their series begin with the first answer, and are kept
-  // here because looking them up takes longer than counting.
+  // The series for one method and route. They are created with the first response, and cached here
+  // because looking them up is slower than counting.
   struct Route {
     MetricLabels labels;
     std::atomic<Gauge*> in_flight = nullptr;
     std::atomic<Histogram*> request_bytes = nullptr;
     std::atomic<Histogram*> response_bytes = nullptr;
-    std::map<int, Histogram*> durations;  // By status. Guarded by the mutex.
+    // The key is the HTTP status. The map is guarded by `mutex`.
+    std::map<int, Histogram*> durations;
   };
 
   Metrics(MetricRegistry& registry, std::string name_prefix)
@@ -30,8 +31,8 @@ struct OwnHttpServer::Metrics {
   Mutex mutex;
   const net::HttpServer* server GUARDED_BY(mutex) = nullptr;
   unsigned connections_max GUARDED_BY(mutex) = 0;
-  std::vector<std::string> paths GUARDED_BY(mutex);  // They are set before the server begins.
-  // By method and place in `paths`.
+  std::vector<std::string> paths GUARDED_BY(mutex);  // The paths are set before the server starts.
+  // The key is the method and the index in `paths`.
   std::map<std::pair<std::string_view, size_t>, Route> routes GUARDED_BY(mutex);
 
   void set(const net::HttpServer* now, unsigned limit) {
@@ -41,13 +42,13 @@ struct OwnHttpServer::Metrics {
   }
   void observe(const net::RequestRecord& record);
 
-  // Answers with the handler and notes how large request and answer are, and how many requests of
-  // a route are being answered.
+  // Calls the handler, and records the sizes of request and response and the number of requests in
+  // flight.
   static Task<net::ServerResponse> measure(std::shared_ptr<Metrics> self,
                                            std::shared_ptr<const net::Handler> handler,
                                            net::ServerRequest request);
-  // The mutex isn't held while a series is looked up: the registry has its own, also while it calls
-  // functions that need this one.
+  // These must not hold `mutex` while they look up a series, because the registry holds its own
+  // lock while it calls gauge functions that take `mutex`.
   void begin_series(Route& route);
   Histogram& duration_of(Route& route, int status);
   Route& find_route(std::string_view method, std::string_view path);
@@ -107,7 +108,7 @@ class CountingReader final : public net::BodyReader {
   std::shared_ptr<std::atomic<uint64_t>> count_;
 };
 
-// 4, 16, 64, ... 1 GiB.
+// Returns the bucket bounds for message sizes: powers of 4 from 4 bytes to 1 GiB.
 const std::vector<double>& size_buckets() {
   static const std::vector<double> buckets = [] {
     std::vector<double> bounds = {4};
@@ -117,7 +118,7 @@ const std::vector<double>& size_buckets() {
   return buckets;
 }
 
-// In seconds.
+// Returns the bucket bounds for request durations, in seconds.
 std::vector<double> duration_buckets() {
   std::vector<double> buckets = default_buckets();
   buckets.insert(buckets.end(), {25, 50, 100});

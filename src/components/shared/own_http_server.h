@@ -1,5 +1,5 @@
-// The HTTP server of a component that receives: listens as its arguments say, moves when they
-// change, and tells how busy it is. Its requests pass through an incoming::Admission.
+// The HTTP server of a receiving component. It listens as configured, rebinds when the arguments
+// change, and exports request metrics. Its requests pass through an incoming::Admission.
 #pragma once
 
 #include <memory>
@@ -15,30 +15,30 @@
 
 namespace alloy {
 
-// Call it on the component's strand. A caller of start() must await stop() at the end.
+// Use the server on the component's strand. A caller of start() must await stop() at the end.
 class OwnHttpServer {
  public:
-  // `prefix` is that of its metrics: "prometheus_receive_http" for ..._tcp_connections and so on.
+  // `prefix` begins the names of the server's metrics, such as "prometheus_receive_http".
   OwnHttpServer(const Options& options, std::string prefix)
       : OwnHttpServer(options, std::move(prefix), options.executor) {}
-  // The same on other threads than the usual ones.
+  // Creates a server that runs on `executor` instead of the component's executor.
   OwnHttpServer(const Options& options, std::string prefix, Executor& executor);
   ~OwnHttpServer();
   OwnHttpServer(const OwnHttpServer&) = delete;
   OwnHttpServer& operator=(const OwnHttpServer&) = delete;
 
-  // Sets the paths, each of which is a route in the metrics. All others are `notfound` there, so
-  // that clients can't create series.
+  // Sets the paths that appear as routes in the metrics. All other paths share the route `other`,
+  // so that clients can't create series.
   void set_routes(std::vector<std::string> paths);
 
-  // Listens from now on as the arguments say; nothing happens if they are the present ones. The
-  // first handler stays: it is to look up its settings itself.
+  // Listens with new arguments. If they are unchanged, the server keeps its previous handler, so a
+  // handler must look up its current settings itself.
   Task<Result<>> update(HttpServerArguments arguments, net::Handler handler);
-  // Serves, this server and those of later updates.
+  // Starts serving. Servers that later updates create start immediately.
   void start();
   Task<> stop();
 
-  // "127.0.0.1:41234"; empty before the first update.
+  // Returns the bound address, such as "127.0.0.1:41234". It is empty before the first update.
   std::string address() const { return listener_.address(); }
 
  private:

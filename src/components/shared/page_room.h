@@ -1,5 +1,5 @@
-// Limits the series that senders make a component show on its page of metrics. A histogram repeats
-// its labels on each line, so a series is charged for all its lines before it is made.
+// Limits the size of the series that senders can add to a component's metrics page. A histogram
+// repeats its labels on each line, so a series is charged for all its lines before it is created.
 #pragma once
 
 #include <algorithm>
@@ -11,7 +11,7 @@
 
 namespace alloy {
 
-// It is not safe for several threads.
+// This class isn't thread-safe.
 class PageRoom {
  public:
   static constexpr size_t all_series_bytes_max = size_t{256} << 20;

@@ -51,7 +51,7 @@ void append_scalar(std::string& out, std::string_view text) {
                            return static_cast<unsigned char>(c) < 0x20 || c == 0x7f;
                          });
   if (!is_simple) {
-    // The escapes that JSON has, YAML has too.
+    // A JSON string is also a valid YAML string.
     append_json_string(out, text);
     return;
   }
@@ -116,7 +116,7 @@ Result<std::unique_ptr<PositionsFile>> PositionsFile::open(std::string path,
   if (text) {
     auto parsed = parse_positions(*text);
     if (!parsed) {
-      // The file stays for a repair, but it mustn't end every start.
+      // The damaged file is renamed, so that it can be repaired but doesn't make every start fail.
       const bool is_moved = std::rename(path.c_str(), (path + ".damaged").c_str()) == 0;
       return fail(
           fmt::format("invalid yaml positions file [{}]: {}{}", path, parsed.error().message(),
@@ -154,7 +154,7 @@ Result<std::unique_ptr<PositionsFile>> PositionsFile::open(std::string path,
     file->is_changed_ = true;
     lock.unlock();
     TRY(file->save());
-    // The time says which files the positions belong to.
+    // The modification time is kept, because it tells which log files the positions belong to.
     const auto written = std::filesystem::last_write_time(legacy, ignored);
     if (!ignored) std::filesystem::last_write_time(path, written, ignored);
   }
@@ -208,7 +208,7 @@ Result<> PositionsFile::save(const std::function<void(uint64_t)>& announce) {
   std::string text;
   {
     const MutexLock lock(mutex_);
-    // A file that somebody has removed is written again.
+    // If the file was deleted, it is written again even without changes.
     const bool is_gone = text_hash_ != 0 && ::access(path_.c_str(), F_OK) != 0 && errno == ENOENT;
     if (!is_changed_ && !is_gone) return {};
     is_changed_ = false;

@@ -24,8 +24,8 @@ class StoredData;
 namespace alloy {
 
 struct PositionKey {
-  std::string path;    // Or a name of something else with a cursor: "cursor-x".
-  std::string labels;  // {a="b", c="d"}, as LabelSet::describe() spells them.
+  std::string path;    // The path of a file, or the name of another source, such as "cursor-x".
+  std::string labels;  // The labels in the format of LabelSet::describe(): {a="b", c="d"}.
 
   friend auto operator<=>(const PositionKey&, const PositionKey&) = default;
 };
@@ -45,8 +45,8 @@ class PositionsFile {
   // synced before each save: a position must never be more durable than the lines that it covers.
   static Result<std::unique_ptr<PositionsFile>> open(std::string path,
                                                      outgoing::StoredData* stored);
-  // The same, but takes a file of the older format over first, if this one has nothing yet. One
-  // that can't be understood is left out; one that can't be read is an error. Blocks.
+  // Opens the file, and imports the `legacy` file if the new one is missing or empty. A legacy file
+  // that can't be parsed is ignored, but one that can't be read is an error. The call blocks.
   static Result<std::unique_ptr<PositionsFile>> open(std::string path, outgoing::StoredData* stored,
                                                      const std::string& legacy);
 

@@ -12,7 +12,7 @@ namespace {
 struct Unit {
   std::string_view name;
   std::chrono::milliseconds length;
-  bool only_alone;  // Years and weeks are written only where they say everything.
+  bool only_alone;  // True for years and weeks, which are only written if no remainder is left.
 };
 
 constexpr Unit units[] = {

@@ -9,7 +9,7 @@
 
 namespace alloy {
 
-// Whole numbers with the units y, w, d, h, m, s, ms in this order; "0" needs no unit.
+// Parses whole numbers with the units y, w, d, h, m, s and ms, in this order. "0" needs no unit.
 Result<Duration> parse_prometheus_duration(std::string_view text);
 std::string format_prometheus_duration(Duration duration);
 

@@ -11,7 +11,7 @@ constexpr size_t slots_min = 16;
 
 }  // namespace
 
-// The slot of a key, or the free one where it would go.
+// Returns the slot of a key, or the free slot where it belongs.
 size_t KeySet::find(uint64_t key) const {
   size_t at = key & (slots_.size() - 1);
   while (slots_[at] != 0 && slots_[at] != key) at = (at + 1) & (slots_.size() - 1);
@@ -43,7 +43,8 @@ bool KeySet::contains(uint64_t key) const {
 
 namespace {
 
-// `take` says whether a key is ours, and may note more about it.
+// Splits the targets into ours and others. `take` tells whether this node owns a key, and may
+// record more about it.
 template <class Take>
 void divide(const TargetList& targets, ShareOfTargets& share, Take take) {
   KeySet seen;

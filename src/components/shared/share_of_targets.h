@@ -11,12 +11,12 @@
 
 namespace alloy {
 
-// A set of keys, which are hashes already: a table of them and nothing else.
+// A compact hash set for keys that are already hashes.
 class KeySet {
  public:
   // Reserves memory for this many elements.
   void reserve(size_t count);
-  // False: it was there.
+  // Returns false if the key was already in the set.
   bool insert(uint64_t key);
   bool contains(uint64_t key) const;
   size_t size() const { return size_ + has_zero_; }
@@ -24,13 +24,14 @@ class KeySet {
  private:
   size_t find(uint64_t key) const;
 
-  std::vector<uint64_t> slots_;  // A power of two of them; zero: free.
+  std::vector<uint64_t> slots_;  // The size is a power of two, and zero marks a free slot.
   size_t size_ = 0;
   bool has_zero_ = false;
 };
 
 struct ShareOfTargets {
-  // The indexes in the list. If several targets have the same key, this is the first one.
+  // The indices of this node's targets. Of several targets with the same key, only the first
+  // counts.
   std::vector<uint32_t> own;
   std::vector<ClusterTerm> terms;  // The term of each target, if requested.
   KeySet others;                   // The keys that other nodes own, or no node yet.
@@ -41,7 +42,7 @@ ShareOfTargets share_of_targets(const TargetList& targets, const ClusterView& vi
 // Returns the targets that belong to this node now or soon, with their terms, for work at
 // intervals. A component that respects the terms leaves no gaps and does nothing twice.
 ShareOfTargets share_of_targets_with_terms(const TargetList& targets, const ClusterView& view);
-// The targets at these places of the list.
+// Returns the targets at the given indices.
 TargetList targets_at(const TargetList& targets, std::span<const uint32_t> places);
 
 }  // namespace alloy

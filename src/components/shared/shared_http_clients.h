@@ -1,5 +1,5 @@
-// HTTP clients for many components that say the same about them: thousands of prometheus.scrape
-// with the default options need a few clients, not one each. A service; the program has one.
+// A process-wide service that shares HTTP clients between components with equal options, so that
+// thousands of prometheus.scrape components need only a few clients.
 #pragma once
 
 #include <functional>
@@ -14,10 +14,10 @@
 
 namespace alloy {
 
-// From any thread.
+// This class is thread-safe.
 class SharedHttpClients {
  public:
-  // Equal options share at most `each` clients, in turn: the work of one client is on one strand.
+  // Equal options share up to `each` clients in rotation, because one client works on one strand.
   explicit SharedHttpClients(size_t each) : each_(each) {}
 
   // Returns a client for these arguments, which lives as long as it is in use; `make` creates a new

@@ -7,7 +7,7 @@
 
 namespace alloy {
 
-// The same URL without its password; other texts stay as they are.
+// Returns the URL with its password redacted. Other texts are returned unchanged.
 inline std::string shown_url(const std::string& text) {
   const auto url = net::parse_url(text);
   return url && url->password ? url->redacted() : text;

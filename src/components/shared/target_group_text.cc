@@ -13,7 +13,7 @@
 namespace alloy::discovery {
 namespace {
 
-// One group, still as text.
+// The addresses and labels of one group, before they are converted to targets.
 struct GroupText {
   std::vector<std::string> targets;
   std::map<std::string, std::string> labels;
@@ -41,7 +41,7 @@ TargetGroup build(const GroupText& text, GroupOrigin origin, size_t index, Targe
   return group;
 }
 
-// Builds each group as soon as it is read, so that only one is there as text at a time.
+// Builds each group as soon as it is parsed, so that only one GroupText is in memory at a time.
 class GroupsBuilder {
  public:
   GroupsBuilder(GroupOrigin origin, size_t text_bytes) : origin_(origin), budget_(text_bytes) {}

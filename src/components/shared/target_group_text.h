@@ -1,5 +1,5 @@
-// Lists of target groups as text, which files and HTTP servers give:
-//   [{"targets": ["a:1", "b:2"], "labels": {"team": "x"}}]
+// Parses lists of target groups from files and HTTP servers:
+// [{"targets": ["a:1", "b:2"], "labels": {"team": "x"}}]
 #pragma once
 
 #include <string>
@@ -18,9 +18,9 @@ struct GroupOrigin {
   std::string_view value;
 };
 
-// Refuses what is not exactly of this form.
+// Parses target groups in JSON. Unknown fields and wrong types are errors.
 Result<std::vector<TargetGroup>> read_json_groups(std::string_view text, GroupOrigin origin);
-// The same in YAML, where scalars of any type are text.
+// Parses target groups in YAML, where scalars of any type are read as text.
 Result<std::vector<TargetGroup>> read_yaml_groups(const std::string& text, GroupOrigin origin);
 
 }  // namespace alloy::discovery

@@ -19,9 +19,9 @@ struct TargetGroup {
 
 class TargetGroups {
  public:
-  // Replaces groups by source; one without targets goes. Whether anything changed.
+  // Replaces groups by source and removes those without targets. Returns whether anything changed.
   bool update(std::vector<TargetGroup> groups);
-  // The same, and what isn't among them goes too.
+  // Like update(), but also removes the groups that aren't in `groups`.
   bool replace(std::vector<TargetGroup> groups);
   // The targets of all groups, ordered by source.
   std::vector<Target> list() const;
@@ -42,14 +42,14 @@ class TargetBuilder {
   void put_copy(std::string_view name, std::string_view value) {
     labels_.put(labels_.keep(name), labels_.keep(value));
   }
-  // prefix + the name with what no label name may contain replaced by "_".
+  // Adds a label whose name is `prefix` plus `name`, with invalid characters replaced by "_".
   void put_sanitized(std::string_view prefix, std::string_view name, std::string_view value);
-  // The tags joined, with separators at both ends; nothing without tags.
+  // Adds a label with the result of join_tags(), unless there are no tags.
   void put_tags(std::string_view name, std::span<const std::string_view> tags,
                 std::string_view separator);
   std::string_view keep(std::string_view text) { return labels_.keep(text); }
-  // Targets repeat the labels of their object. Once the long ones of this builder take too much,
-  // further long ones are empty.
+  // Builds the target. Since targets repeat their object's labels, the total size of large targets
+  // is limited per builder. Beyond that limit, large targets are returned empty.
   Target build();
   std::span<const Label> labels() const { return labels_.labels(); }
 
@@ -58,14 +58,14 @@ class TargetBuilder {
   size_t long_targets_bytes_ = 0;
 };
 
-// "a.b/c" is "a_b_c".
+// Replaces characters that are invalid in label names: "a.b/c" becomes "a_b_c".
 std::string sanitize_label_name(std::string_view name);
 
-// ",a,b," for tags a and b: the separator also at both ends, so that expressions can match a whole
-// tag; nothing but the separators without any.
+// Joins tags with the separator also at both ends (",a,b,"), so that regular expressions can match
+// a whole tag. Without tags, the result is two separators.
 std::string join_tags(std::span<const std::string_view> tags, std::string_view separator);
 
-// "host:port", with brackets around an IPv6 address.
+// Returns "host:port", with brackets around an IPv6 address.
 std::string join_host_port(std::string_view host, std::string_view port);
 std::string join_host_port(std::string_view host, int64_t port);
 

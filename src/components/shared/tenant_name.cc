@@ -16,7 +16,7 @@ bool is_valid_tenant(std::string_view name) {
 }
 
 bool is_tenant_sendable(std::string_view name) {
-  // Far below what servers take as a head.
+  // This limit is far below the header size that servers accept.
   constexpr size_t bytes_max = 1024;
   return name.size() <= bytes_max && std::ranges::none_of(name, [](char c) {
            return (static_cast<unsigned char>(c) < ' ' && c != '\t') || c == 127;

@@ -1,4 +1,4 @@
-// The names of tenants, as they stand in the header X-Scope-OrgID of Loki, Mimir and their kin.
+// Checks tenant names for the header X-Scope-OrgID of Loki, Mimir and similar servers.
 #pragma once
 
 #include <string>
@@ -14,8 +14,8 @@ bool is_valid_tenant(std::string_view name);
 // is_valid_tenant(), so they decide themselves.
 bool is_tenant_sendable(std::string_view name);
 
-// The tenant that the header of a push names; empty unless it is exactly one, and valid. The header
-// may name several, as "a|b", each with what a server keeps besides, as in "a:x".
+// Returns the tenant in the header of a push, or an empty name unless there is exactly one valid
+// tenant. The header may list several ("a|b"), each with metadata after a colon ("a:x").
 std::string_view tenant_of_push(std::string_view header);
 
 }  // namespace alloy

@@ -1,4 +1,4 @@
-// What `validate --strict` asks of a time layout in the style of Go.
+// Checks a time layout in Go's style for `validate --strict`.
 #pragma once
 
 #include <optional>
@@ -11,13 +11,13 @@
 
 namespace alloy {
 
-// Returns why no time can be read with this layout, if that is so.
+// Returns the reason why the layout can't parse times, or nothing if it is usable.
 inline std::optional<std::string> find_layout_error(const TimeLayout& layout) {
   const auto explained = [](const std::string& error) {
     return error + "; a layout shows how the time 2006-01-02T15:04:05Z07:00 is written";
   };
   constexpr int64_t sample = 1'637'693'259;  // 2021-11-23T18:47:39Z
-  // A sample date, taken for a layout, runs numbers together that can't be told apart again.
+  // A layout must parse its own output. This fails if an arbitrary date was written as the layout.
   for (const int64_t seconds : {sample, int64_t{1'614'906'487}}) {
     const std::string text = layout.format({.seconds = seconds});
     if (text == layout.text()) return explained("the layout has no part of a time");

@@ -1,4 +1,4 @@
-// A URL as a member of arguments: read once, when the configuration is.
+// A URL in a component's arguments, which is validated when the configuration is loaded.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 namespace alloy {
 
 struct UrlArgument {
-  std::string text;  // As given.
+  std::string text;  // The URL as it was configured.
 
   bool empty() const { return text.empty(); }
   bool operator==(const UrlArgument&) const = default;
@@ -18,13 +18,14 @@ struct UrlArgument {
 template <>
 struct MemberTraits<UrlArgument> {
   static constexpr std::string_view name = "string";
-  static constexpr bool is_comparable = false;  // The API shows a URL that is the default, too.
-  // Errors: `parse "x": …` as in net/url.h.
+  // The API shows a URL even if it equals the default.
+  static constexpr bool is_comparable = false;
+  // Fails with the errors of net/url.h, such as `parse "x": …`.
   static Result<UrlArgument> parse(std::string_view text) {
     TRY(net::parse_url(text));
     return UrlArgument{std::string(text)};
   }
-  // Escaped as it goes on the wire, with the password hidden.
+  // Returns the escaped URL with its password redacted.
   static std::string format(const UrlArgument& value) {
     const auto url = net::parse_url(value.text);
     return url ? url->redacted() : value.text;

@@ -1,5 +1,5 @@
-// YAML texts that exporters take as their configuration: read strictly into structs, with the
-// errors, each with its line, that the real program's library tells.
+// Reads the YAML configuration of exporters strictly into structs. Errors have line numbers and
+// match those of Grafana Alloy's YAML library.
 //
 //   YamlErrors errors;
 //   YamlMapping fields(node, "config.plain", errors);
@@ -25,7 +25,7 @@ namespace alloy {
 class YamlErrors {
  public:
   void add(size_t line, std::string_view message);
-  // An error that says everything itself; the first counts more than all others.
+  // Records a self-contained error. The first such error is reported instead of all others.
   void refuse(std::string message);
   Result<> result() const;
   // Notes something that is accepted, but probably not what its writer meant.
@@ -38,7 +38,8 @@ class YamlErrors {
   std::optional<std::string> refused_;
 };
 
-// Each of these reports what it can't read and leaves `out` as it is; null means nothing said.
+// These functions report invalid values in `errors`. A null or invalid value leaves `out`
+// unchanged.
 void read_yaml(const YamlNode& node, YamlErrors& errors, std::string& out);
 void read_yaml(const YamlNode& node, YamlErrors& errors, bool& out);
 void read_yaml(const YamlNode& node, YamlErrors& errors, int64_t& out);
@@ -75,7 +76,7 @@ class YamlMapping {
 
   // The value of a field, or null.
   const YamlNode* find(std::string_view key);
-  // Returns whether it existed.
+  // Reads a field into `out`, and returns whether the field exists.
   template <class T>
   bool read(std::string_view key, T& out) {
     const YamlNode* node = find(key);

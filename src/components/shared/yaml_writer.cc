@@ -12,7 +12,7 @@ namespace {
 bool is_plain(const std::string& text) {
   constexpr std::string_view indicators = "-?:,[]{}#&*!|>'\"%@`";
   if (text.empty() || text.front() == ' ' || text.back() == ' ') return false;
-  // "-x", "?x" and ":x" are plain, and so is "- x" not.
+  // "-x", "?x" and ":x" need no quotes, but "- x" does.
   const bool begins_plain =
       !indicators.contains(text.front()) ||
       (std::string_view("-?:").contains(text.front()) && text.size() > 1 && text[1] != ' ');
@@ -33,8 +33,8 @@ bool is_old_boolean(std::string_view text) {
   return std::ranges::find(words, text) != std::end(words);
 }
 
-// On the line of its name or dash. Empty lists and mappings stand there too, and so do lists of
-// lists: JSON is YAML.
+// Formats a value for the line of its key or dash. Values other than strings, including empty
+// collections and nested lists, are written as JSON, which is valid YAML.
 std::string on_one_line(const Value& value) {
   if (value.is_string()) return yaml_scalar(value.as_string());
   return stdlib::encode_json(value).value_or("null");
@@ -84,7 +84,8 @@ std::string yaml_scalar(const std::string& text) {
 }
 
 void YamlWriter::text(std::string_view name, const std::string& value) {
-  // Texts of several lines stand as they are, unless the blanks at an end would get lost.
+  // A multi-line text is written as a literal block, unless that would lose whitespace at its
+  // edges.
   const bool is_block = value.contains('\n') && value.front() != ' ' && value.front() != '\n' &&
                         !value.contains(" \n") && !value.ends_with("\n\n") && is_utf8(value) &&
                         std::ranges::all_of(value, [](char c) {

@@ -16,13 +16,13 @@
 
 namespace alloy {
 
-// A text as a value: quoted where YAML would take it for something else.
+// Formats a string as a YAML scalar, with quotes if YAML would read it as something else.
 std::string yaml_scalar(const std::string& text);
 
-// An object as a document, a member a line. Values that YAML knows only: no functions, capsules.
+// Formats an object as a YAML document. It must not contain functions or capsules.
 std::string to_yaml(const Object& object);
 
-// Writes members, one a line.
+// Writes YAML with one member per line.
 class YamlWriter {
  public:
   explicit YamlWriter(std::string& out) : out_(out) {}

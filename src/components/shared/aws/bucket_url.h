@@ -7,11 +7,11 @@
 namespace alloy::aws {
 
 enum class BucketStyle : unsigned char {
-  host_name,  // In the host's name where that works, as AWS wants it.
+  host_name,  // The bucket is in the host name if possible, as AWS prefers.
   path,
 };
 
-// `service` is the URL of the store. Without a slash at the end.
+// Returns the bucket's URL without a trailing slash. `service` is the URL of the store.
 std::string bucket_url(std::string service, std::string_view bucket, BucketStyle style);
 
 }  // namespace alloy::aws

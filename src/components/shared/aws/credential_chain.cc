@@ -10,7 +10,7 @@
 namespace alloy::aws {
 namespace {
 
-// Longer chains of profiles go round in a circle.
+// A longer chain of source profiles is taken to be a cycle.
 constexpr int depth_max = 10;
 
 bool is_complete(const Credentials& credentials) {
@@ -30,7 +30,7 @@ Role role_of(const Profile& profile) {
           .duration_seconds = std::string(entry(profile, "duration_seconds"))};
 }
 
-// The errors that AWS's own client complains about.
+// Rejects the same invalid profiles as AWS's own client.
 Result<> check(const Profile& profile, const std::string& name) {
   constexpr std::string_view sources[] = {"source_profile", "credential_source",
                                           "credential_process", "web_identity_token_file"};
@@ -106,7 +106,7 @@ Task<Result<TimedCredentials>> CredentialChain::from_profile(const Profiles* pro
   const Profile* profile = profiles->find(name);
   if (profile != nullptr) CO_TRY(check(*profile, name));
   CO_TRY(auto found, co_await source_of(profiles, name, depth, stop));
-  // A web identity has been given the role already.
+  // With a web identity, source_of() has already assumed the role.
   const bool has_role = profile != nullptr && !entry(*profile, "role_arn").empty() &&
                         entry(*profile, "web_identity_token_file").empty();
   if (!has_role) co_return found;
@@ -121,7 +121,7 @@ Task<Result<TimedCredentials>> CredentialChain::source_of(const Profiles* profil
   const Profile& profile = known != nullptr ? *known : nothing;
   const Credentials keys = keys_of(profile);
   const std::string source(entry(profile, "source_profile"));
-  // Keys of a profile that another one refers to end the search.
+  // If a source profile has its own keys, its `source_profile` isn't followed.
   const bool is_end = depth > 0 && is_complete(keys);
   if (!source.empty() && source != name && !is_end) {
     if (profiles->find(source) == nullptr || depth > depth_max)

@@ -16,15 +16,15 @@ struct CredentialOptions {
   std::string access_key;
   std::string secret_key;
   std::string profile;
-  std::string role_arn;  // To assume with what has been found.
+  std::string role_arn;  // This role is assumed with the credentials that were found.
   std::string external_id;
   std::string region;
-  bool use_fips_endpoint = false;     // Refers to STS.
+  bool use_fips_endpoint = false;     // Whether to use the FIPS endpoint of STS.
   std::string session_name = {};      // The session name of the role.
-  std::string machine_endpoint = {};  // URL in place of the machine's metadata service.
+  std::string machine_endpoint = {};  // This URL replaces that of the EC2 metadata service.
 };
 
-// All calls on one strand.
+// All methods must be called on the same strand.
 class CredentialChain {
  public:
   CredentialChain(CredentialOptions options, std::shared_ptr<clouds::CloudContext> cloud_context)
@@ -38,8 +38,8 @@ class CredentialChain {
  private:
   Task<Result<TimedCredentials>> find_own(StopToken stop);
   Task<Result<TimedCredentials>> from_profiles(StopToken stop);
-  // Returns the credentials of a profile without assuming its role. `depth` counts the profiles
-  // that refer to each other.
+  // Returns the credentials of a profile, after assuming its role if it has one. `depth` is the
+  // number of `source_profile` references that were followed.
   Task<Result<TimedCredentials>> from_profile(const Profiles* profiles, std::string name, int depth,
                                               StopToken stop);
   Task<Result<TimedCredentials>> source_of(const Profiles* profiles, std::string name, int depth,

@@ -24,7 +24,7 @@ constexpr Duration answer_timeout = 10s;
 std::string sts_url(const Sts& sts) {
   const auto variable = [&](const char* name) { return sts.cloud_context->variable(name); };
   const std::string url = service_url("sts", sts.region, variable);
-  if (!url.starts_with("https://sts.")) return url + "/";  // Another store with the same protocol.
+  if (!url.starts_with("https://sts.")) return url + "/";  // A custom endpoint is used unchanged.
   if (sts.region.empty()) return "https://sts.amazonaws.com/";
   if (sts.use_fips) return fmt::format("https://{}/", fips_host("sts", sts.region));
   return url + "/";
@@ -58,7 +58,7 @@ Result<TimedCredentials> read_sts_answer(const net::Response& response, std::str
                           parse_rfc3339(found["Expiration"].text)};
 }
 
-// Over plain HTTP credentials travel within this machine only, or to AWS's own addresses for it.
+// Plain HTTP is only allowed to loopback addresses and to the credential services of ECS and EKS.
 Result<> check_container_url(const std::string& address) {
   TRY(const net::Url url, net::parse_url(address));
   if (url.scheme == "https") return {};

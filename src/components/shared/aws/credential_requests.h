@@ -13,17 +13,17 @@ namespace alloy::aws {
 
 struct TimedCredentials {
   Credentials credentials;
-  std::optional<WallTime> expires;  // None: never.
+  std::optional<WallTime> expires;  // Empty if the credentials never expire.
 };
 
-// The members of an answer that most of them give: AccessKeyId, SecretAccessKey, Token or
-// SessionToken, Expiration.
+// Parses the JSON members that most credential sources return: AccessKeyId, SecretAccessKey, Token
+// or SessionToken, and Expiration.
 Result<TimedCredentials> read_credentials(std::string_view json);
 
-// Roles are given by STS, the Security Token Service.
+// The settings for requests to STS, the AWS service through which roles are assumed.
 struct Sts {
   std::shared_ptr<clouds::CloudContext> cloud_context;
-  std::string region;  // Empty: the one that answers for the whole world.
+  std::string region;  // If the region is empty, the global endpoint is used.
   bool use_fips = false;
 };
 
@@ -31,7 +31,7 @@ struct Role {
   std::string arn;
   std::string session_name;
   std::string external_id = {};
-  std::string duration_seconds = {};  // Empty: as long as STS finds right.
+  std::string duration_seconds = {};  // If this is empty, STS uses its default duration.
 };
 
 Task<Result<TimedCredentials>> assume_role(Sts sts, Role role, Credentials own, StopToken stop);
@@ -39,12 +39,12 @@ Task<Result<TimedCredentials>> assume_role(Sts sts, Role role, Credentials own, 
 Task<Result<TimedCredentials>> assume_role_with_token(Sts sts, Role role, std::string token_file,
                                                       StopToken stop);
 
-// Returns the URL in the environment of a container, or nothing.
+// Returns the URL of the container's credential service, if the environment names one.
 std::optional<std::string> container_url(const clouds::CloudContext& cloud_context);
 Task<Result<TimedCredentials>> ask_container(std::shared_ptr<clouds::CloudContext> cloud_context,
                                              std::string url, StopToken stop);
 
-// A program that prints credentials.
+// Runs a command line (`credential_process`) and parses the credentials that it prints.
 Task<Result<TimedCredentials>> ask_process(std::shared_ptr<clouds::CloudContext> cloud_context,
                                            std::string line, StopToken stop);
 

@@ -8,7 +8,7 @@
 
 namespace alloy::aws {
 
-// All calls on one strand.
+// All methods must be called on the same strand.
 class CredentialSource {
  public:
   // `internet` determines how STS is reached; by default, through the proxy in the environment.
@@ -20,9 +20,10 @@ class CredentialSource {
   CredentialSource(CredentialOptions options, std::shared_ptr<clouds::CloudContext> cloud_context)
       : clock_(cloud_context->clock()), chain_(std::move(options), std::move(cloud_context)) {}
 
-  // Gets new ones some minutes before the old ones expire, which do until then.
+  // Returns the cached credentials, and renews them some minutes before they expire. If the renewal
+  // fails, the old credentials are returned while they are valid.
   Task<Result<Credentials>> get(StopToken stop);
-  // Forgets what it has, since it was refused.
+  // Discards the cached credentials. Call it when AWS has rejected them.
   void forget() { expires_ = {}; }
   // Returns the machine's metadata at this path.
   Task<Result<std::string>> metadata(std::string path, StopToken stop) {
@@ -35,10 +36,10 @@ class CredentialSource {
   Clock& clock_;
   CredentialChain chain_;
   Credentials current_;
-  WallTime expires_{};  // This time is in the past, which means that there are no credentials.
+  WallTime expires_{};  // A time in the past means that no credentials are cached.
 };
 
-// The region from the environment or the profile's files; empty if neither says. Blocks.
+// Returns the region in the environment or the profile, or an empty string. The call blocks.
 std::string configured_region(const std::string& profile);
 
 }  // namespace alloy::aws

@@ -1,4 +1,4 @@
-// The search for credentials, as a table of environments and of whom they lead to.
+// Tests which AWS credentials are found in which environment.
 #include "components/shared/aws/credentials.h"
 
 #include <doctest/doctest.h>
@@ -30,7 +30,7 @@ constexpr std::string_view json_answer =
 const std::string metadata = "http://169.254.169.254/latest/";
 const std::string role_folder = "meta-data/iam/security-credentials/";
 
-// A machine of AWS's with a role.
+// Simulates an EC2 machine that has a role.
 void add_machine(TestCloudContext& around) {
   around.files["/sys/devices/virtual/dmi/id/sys_vendor"] = "Amazon EC2\n";
   around.answers["PUT " + metadata + "api/token"] = {{.body = "machine-token"}};
@@ -39,7 +39,7 @@ void add_machine(TestCloudContext& around) {
       {.body = fmt::format(json_answer, "of-machine")}};
 }
 
-// Whose credentials are found: the access key, or the error.
+// Returns the access key of the credentials that are found, or the error.
 std::string whose(const std::shared_ptr<TestCloudContext>& around, CredentialOptions options = {}) {
   if (options.region.empty()) options.region = "eu-west-1";
   around->variables.try_emplace("HOME", "/home/me");
@@ -267,7 +267,7 @@ TEST_CASE("a machine that hands out no tokens is asked without one") {
   CHECK(whose(around) == "of-machine");
   CHECK(around->asked[0].timeout == Duration(1s));
   CHECK(around->asked[0].whom == clouds::Whom::machine);
-  // Once is enough to know it.
+  // The token is only requested once.
   CHECK(around->places().size() == 3);
   around->answers["PUT " + metadata + "api/token"] = {{.status = 400}};
   CHECK(whose(around) == "asking the machine for a token: 400");

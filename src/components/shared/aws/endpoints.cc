@@ -14,7 +14,7 @@ struct Partition {
   std::string_view dns_suffix;
 };
 
-// AWS's own clients know the same partitions. All other regions belong to the usual one.
+// Regions that match none of the partitions below use this suffix, as in AWS's own clients.
 constexpr std::string_view usual_suffix = "amazonaws.com";
 constexpr Partition partitions[] = {{"cn-", "amazonaws.com.cn"},    {"us-iso-", "c2s.ic.gov"},
                                     {"us-isob-", "sc2s.sgov.gov"},  {"eu-isoe-", "cloud.adc-e.uk"},
@@ -26,7 +26,7 @@ std::string_view dns_suffix(std::string_view region) {
   return usual_suffix;
 }
 
-// Variables call some services otherwise than their hosts do.
+// Some services have a different name in environment variables than in host names.
 std::string_view name_in_variables(std::string_view service) {
   if (service == "portal.sso") return "sso";
   if (service == "data-servicediscovery") return "servicediscovery";

@@ -8,15 +8,15 @@
 
 namespace alloy::aws {
 
-// "ec2.eu-west-1.amazonaws.com", "ec2.cn-north-1.amazonaws.com.cn"
+// Returns a host name such as "ec2.eu-west-1.amazonaws.com" or "ec2.cn-north-1.amazonaws.com.cn".
 std::string service_host(std::string_view service, std::string_view region);
 
-// The host for those who need certified cryptography (FIPS 140):
-// "sts-fips.us-east-1.amazonaws.com". In GovCloud the usual hosts have it.
+// Returns the service's host with FIPS 140 cryptography, such as
+// "sts-fips.us-east-1.amazonaws.com". In GovCloud, the regular hosts already comply.
 std::string fips_host(std::string_view service, std::string_view region);
 
-// The service's URL, without a slash at its end: what the environment says
-// (AWS_ENDPOINT_URL_EC2, AWS_ENDPOINT_URL), or the one of the region.
+// Returns the service's URL without a trailing slash. Variables such as AWS_ENDPOINT_URL_EC2 and
+// AWS_ENDPOINT_URL override the regional endpoint.
 std::string service_url(std::string_view service, std::string_view region,
                         const Variables& variable);
 

@@ -98,7 +98,7 @@ Task<Result<std::string>> MachineMetadata::get(std::string path, StopToken stop)
     if (answer.is_success()) co_return std::move(answer.body);
     if (answer.status != 401 || attempt > 1)
       co_return fail(fmt::format("asking the machine for {}: {}", path, answer.status_line));
-    // It does want a token, or another one.
+    // After status 401, the request is retried once with a new token.
     goes_without_token_ = false;
     token_expires_ = {};
   }

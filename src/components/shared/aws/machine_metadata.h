@@ -12,10 +12,10 @@ namespace alloy::aws {
 // Otherwise, the service isn't asked.
 bool has_machine_metadata();
 
-// All calls on one strand.
+// All methods must be called on the same strand.
 class MachineMetadata {
  public:
-  // `endpoint` is the URL of a service that stands in for AWS's; empty: as the environment says.
+  // `endpoint` overrides the URL of the metadata service. If it is empty, the environment decides.
   explicit MachineMetadata(std::shared_ptr<clouds::CloudContext> cloud_context,
                            std::string endpoint = {}, clouds::RetryPolicy retry_policy = {})
       : cloud_context_(std::move(cloud_context)),
@@ -36,7 +36,7 @@ class MachineMetadata {
   const clouds::RetryPolicy retry_policy_;
   std::string token_;
   SteadyTime token_expires_{};
-  bool goes_without_token_ = false;  // Requests for a single object are refused.
+  bool goes_without_token_ = false;  // True if no token could be obtained, so that IMDSv1 is used.
 };
 
 }  // namespace alloy::aws

@@ -11,14 +11,14 @@
 namespace alloy::aws {
 namespace {
 
-// A value ends where a comment begins, which takes a blank before it.
+// Removes a trailing comment, which begins with whitespace followed by "#" or ";".
 std::string_view without_comment(std::string_view value) {
   for (const std::string_view mark : {" #", " ;", "\t#", "\t;"})
     value = value.substr(0, value.find(mark));
   return trim(value);
 }
 
-// "[ profile x ]": the words between the brackets with one blank between them.
+// Returns the normalised name of a section: "[ profile  x ]" becomes "profile x".
 std::string section_name(std::string_view line) {
   const std::string_view name = trim(line.substr(1, line.find(']') - 1));
   const size_t blank = name.find_first_of(" \t");
@@ -26,7 +26,7 @@ std::string section_name(std::string_view line) {
   return fmt::format("{} {}", name.substr(0, blank), trim(trim(name.substr(blank)), "\"'"));
 }
 
-// In the order in which they are added: keys of the credentials file win.
+// Returns the paths of both files. The credentials file comes last, so that its keys win.
 std::array<std::pair<Profiles::File, std::string>, 2> paths(const Variables& variable) {
   const auto path = [&](const char* given_by, std::string_view name) {
     const std::string given = variable(given_by);
@@ -53,7 +53,7 @@ std::map<std::string, Profile, std::less<>> parse_profiles(std::string_view text
       section = &sections[section_name(content)];
       continue;
     }
-    // Settings of single services stand below one without a value, further to the right.
+    // Indented lines are nested settings of individual services, which are ignored.
     const bool is_nested = line[0] == ' ' || line[0] == '\t';
     const size_t equals = content.find('=');
     if (section == nullptr || is_nested || equals == std::string_view::npos) continue;

@@ -1,5 +1,4 @@
-// The files in ~/.aws that all programs for AWS share: profiles with keys, or with where to get
-// them.
+// Reads the shared AWS files in ~/.aws, whose profiles contain keys or name a source of keys.
 #pragma once
 
 #include <functional>
@@ -17,22 +16,22 @@ using Profile = std::map<std::string, std::string, std::less<>>;
 
 std::string_view entry(const Profile& profile, std::string_view name);
 
-// The sections of a file, by what stands between the brackets.
+// Parses an INI file and returns its sections by name.
 std::map<std::string, Profile, std::less<>> parse_profiles(std::string_view text);
 
 class Profiles {
  public:
-  // Reads both files. Missing ones are treated as empty.
+  // Reads the config and credentials files. A missing file is treated as empty.
   static Task<Profiles> read(std::shared_ptr<clouds::CloudContext> cloud_context);
-  // The same at once, of this program's own files. Blocks.
+  // Reads the same files as read(), but blocks and uses the real environment of the process.
   static Profiles read_own();
 
-  // Null if no file knows it.
+  // Returns null if neither file has the profile.
   const Profile* find(std::string_view name) const;
-  // A section "sso-session name".
+  // Returns the section "sso-session <name>", or null.
   const Profile* find_session(std::string_view name) const;
-  // Adds the sections of a file: of profiles "x" or "profile x", depending on which file it is.
-  // Sections that are added later win.
+  // add() merges the sections of a file, and later values win. A profile is called "[profile x]" in
+  // the config file and "[x]" in the credentials file.
   enum class File : unsigned char { config, credentials };
   void add(std::string_view text, File file);
 

@@ -16,22 +16,22 @@ struct UnsignedRequest {
   std::string_view url;
   const net::Headers& headers;
   std::string_view body;
-  // The headers that the signature includes. Others may change on the way.
+  // The signature covers these headers. Other headers may change in transit.
   std::span<const std::string_view> covered;
   std::string service;
-  std::string region;  // Empty: the one that is configured, or the machine's.
+  std::string region;  // If this is empty, the configured region or the machine's region is used.
 };
 
-// From any thread.
+// The methods may be called from any thread.
 class RequestSigner {
  public:
-  // The region of `options` may be empty where the machine can be asked for it.
+  // The region in `options` may be empty if the EC2 metadata service can supply it.
   static Result<std::shared_ptr<RequestSigner>> create(CredentialOptions options,
                                                        Executor& executor, Clock& clock);
 
   // Fails while there are no credentials.
   Task<Result<>> check(StopToken stop);
-  // The header fields that prove who the request is from.
+  // Returns the headers that authenticate the request.
   Task<Result<net::Headers>> sign(UnsignedRequest request, StopToken stop);
 
  private:
@@ -51,7 +51,7 @@ class RequestSigner {
   const std::unique_ptr<CredentialSource> credentials_;  // Used on the strand only.
   const AnyExecutor strand_;
   Clock& clock_;
-  std::string region_;  // On the strand.
+  std::string region_;  // The region is only accessed on the strand.
 };
 
 }  // namespace alloy::aws

@@ -105,7 +105,7 @@ Task<Result<std::string>> SignedClient::url(StopToken stop) {
 Task<Result<net::Response>> SignedClient::send(net::Request request, StopToken stop) {
   CO_TRY(const net::Url url, net::parse_url(request.url));
   CO_TRY(const std::string region, co_await this->region(stop));
-  // S3 wants to know the hash of the body.
+  // S3 requires the hash of the body in a header.
   if (options_.service == "s3") {
     request.headers.set("X-Amz-Content-Sha256", sha256_hex(request.body));
   }

@@ -1,4 +1,5 @@
-// Asks a service of AWS: finds out where it is, signs each request, and tries again what may pass.
+// A client for an AWS service. It finds the endpoint, signs each request and retries transient
+// failures.
 #pragma once
 
 #include <memory>
@@ -12,14 +13,15 @@
 
 namespace alloy::aws {
 
-// From any strand.
+// The methods may be called from any strand.
 class SignedClient {
  public:
   struct Options {
-    std::string service;   // As signatures call it: "s3".
-    std::string host;      // The beginning of its host, if that is another.
-    std::string endpoint;  // Its URL, in place of the region's.
-    std::string region;    // Empty: that of the environment, the profile or the machine.
+    std::string service;   // The service's name in signatures, such as "s3".
+    std::string host;      // The prefix of the host name, if it differs from `service`.
+    std::string endpoint;  // This URL overrides the regional endpoint.
+    // If this is empty, the environment, the profile or the machine supplies the region.
+    std::string region;
     CredentialOptions credentials;
     net::HttpClientOptions http = {.proxy = {.from_environment = true}};
     clouds::RetryPolicy retry_policy = {};
@@ -30,7 +32,8 @@ class SignedClient {
   Task<Result<std::string>> region(StopToken stop);
   // Returns the URL of the service without a trailing slash.
   Task<Result<std::string>> url(StopToken stop);
-  // The last answer, whatever its status. All fields of the request are signed.
+  // Sends the request with retries and returns the last response, whatever its status. All headers
+  // are signed.
   Task<Result<net::Response>> send(net::Request request, StopToken stop);
 
  private:
@@ -44,7 +47,8 @@ class SignedClient {
   const AnyExecutor strand_;
   Clock& clock_;
   std::unique_ptr<net::HttpClient> client_;
-  std::unique_ptr<CredentialSource> credentials_;  // On the strand, as the region.
+  // The credentials and the region are only accessed on the strand.
+  std::unique_ptr<CredentialSource> credentials_;
   std::string region_;
 };
 

@@ -16,9 +16,9 @@ namespace {
 
 // A signature is only valid for this time and purpose.
 struct Scope {
-  std::string stamp;  // "20260102T030405Z"
+  std::string stamp;  // The time has the form "20260102T030405Z".
   std::string date;
-  std::string text;  // "20260102/eu-west-1/s3/aws4_request"
+  std::string text;  // The scope has the form "20260102/eu-west-1/s3/aws4_request".
 };
 
 Scope scope_of(const SignableRequest& request, WallTime now) {
@@ -55,7 +55,7 @@ std::string canonical_query(const net::Url& url) {
   return out;
 }
 
-// Names in lower case and in order, values without blanks around them.
+// Returns the headers to sign, sorted by their lower-case names and with trimmed values.
 std::map<std::string, std::string> covered_headers(const SignableRequest& request,
                                                    const net::Headers& added) {
   std::map<std::string, std::string> covered;
@@ -100,7 +100,7 @@ net::Headers sign(const SignableRequest& request, const Credentials& credentials
     header_lines += fmt::format("{}:{}\n", name, value);
     names += (names.empty() ? "" : ";") + name;
   }
-  // The path is escaped once more than on the wire: only S3 is different.
+  // All services but S3 expect the path to be escaped twice in the canonical request.
   const std::string path = request.service == "s3" ? request.url.escaped_path()
                                                    : escape(request.url.escaped_path(), "/");
   const std::string canonical =

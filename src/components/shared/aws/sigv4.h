@@ -1,4 +1,4 @@
-// Signature Version 4 of AWS: which header fields prove who a request is from.
+// Signs requests with AWS Signature Version 4.
 #pragma once
 
 #include <string>
@@ -13,7 +13,7 @@ namespace alloy::aws {
 struct Credentials {
   std::string access_key;
   std::string secret_key;
-  std::string session_token;  // Only for temporary credentials.
+  std::string session_token;  // Only temporary credentials have a token.
 };
 
 // The data to sign. `headers` are signed in addition to Host and the date.
@@ -23,13 +23,13 @@ struct SignableRequest {
   const net::Headers& headers;
   std::string_view body;
   std::string_view region;
-  std::string_view service;  // "ec2", "aps"
+  std::string_view service;  // The service's name, such as "ec2" or "aps".
 };
 
-// Escapes all but what RFC 3986 calls unreserved, and these.
+// Percent-encodes all characters but the unreserved ones of RFC 3986 and those in `also_plain`.
 std::string escape(std::string_view text, std::string_view also_plain = {});
 
-// X-Amz-Date, Authorization and, where the credentials have a token, X-Amz-Security-Token.
+// Returns the headers X-Amz-Date, Authorization and, with a session token, X-Amz-Security-Token.
 net::Headers sign(const SignableRequest& request, const Credentials& credentials, WallTime now);
 
 // Returns the URL with the signature in its query. Anyone who has it can use it until it expires.

@@ -19,7 +19,7 @@ namespace {
 using clouds::CloudContext;
 using clouds::CloudRequest;
 
-// A token with less time left is renewed.
+// A token is renewed when it expires within this time.
 constexpr Duration sign_in_margin = 5min;
 
 constexpr std::string_view refused =
@@ -29,7 +29,7 @@ constexpr std::string_view refused =
 struct Login {
   std::string access_token;
   std::optional<WallTime> expires;
-  // For another token; empty in logins of the older kind.
+  // These fields are needed to renew the token. They are empty in legacy logins.
   std::string refresh_token;
   std::string client_id;
   std::string client_secret;
@@ -53,7 +53,7 @@ std::string url_of(std::string_view service, const SingleSignOn& login,
                      [&](const char* name) { return cloud_context.variable(name); });
 }
 
-// The same text with other values of these members, all of which are texts.
+// Returns the JSON object with the `changed` members replaced. Only string members are kept.
 Result<std::string> with_members(std::string_view json,
                                  const std::map<std::string_view, std::string>& changed) {
   TRY(const auto document, JsonDocument::parse(json));
@@ -66,8 +66,8 @@ Result<std::string> with_members(std::string_view json,
   return out.json();
 }
 
-// Gets another token, and keeps it where all programs look for it: the old one is worth nothing any
-// more.
+// Renews the token and writes it to the shared cache file, because the old token becomes invalid
+// for other programs too.
 Task<Result<std::string>> renew(std::shared_ptr<CloudContext> cloud_context, SingleSignOn sso,
                                 std::string path, std::string text, StopToken stop) {
   CO_TRY(const Login login, read_login(text));
@@ -152,7 +152,7 @@ Task<Result<TimedCredentials>> ask_single_sign_on(std::shared_ptr<CloudContext> 
   const WallTime now = cloud_context->clock().wall();
   if (token.empty() || (kept.expires && *kept.expires < now + sign_in_margin)) {
     auto renewed = co_await renew(cloud_context, login, path, *text, stop);
-    // The old one may still do.
+    // If the renewal fails, the old token is used until it expires.
     const bool is_valid = !token.empty() && kept.expires && *kept.expires > now;
     if (!renewed && !is_valid) co_return std::unexpected(std::move(renewed).error());
     if (renewed) token = *std::move(renewed);

@@ -5,15 +5,15 @@
 
 namespace alloy::aws {
 
-// The settings for it in a profile.
+// The single sign-on settings of a profile.
 struct SingleSignOn {
-  std::string session;  // Its name; empty in profiles of the older kind.
+  std::string session;  // The name of the SSO session. It is empty in legacy profiles.
   std::string start_url;
   std::string region;
   std::string account;
   std::string role;
 
-  // Nothing if the profile says nothing of it. Fails if something is missing.
+  // Returns nothing if the profile has no SSO settings, and fails if they are incomplete.
   static Result<std::optional<SingleSignOn>> of(const Profile& profile, const Profiles& profiles);
 };
 

@@ -50,7 +50,8 @@ Task<Result<OAuth2Token>> ask_azure(Pointer cloud_context, AzurePlace place, Azu
 Task<Result<OAuth2Token>> ask_azure(Pointer cloud_context, AzurePlace place, AzureWorkload login,
                                     StopToken stop) {
   auto token = co_await cloud_context->read(login.token_file);
-  if (!token) co_return fail(token.error().message());  // It is there, and wrong.
+  // The error isn't not_found, so no other credential is tried.
+  if (!token) co_return fail(token.error().message());
   co_return co_await ask_for_token(
       cloud_context,
       ask_authority(place, login.tenant, assertion_form(login.client, std::string(trim(*token)))),

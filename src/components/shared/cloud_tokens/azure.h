@@ -10,19 +10,19 @@
 
 namespace alloy::cloud_tokens {
 
-// The destination and the content of a request.
+// The authority that issues a token and the scope to request.
 struct AzurePlace {
-  std::string authority = "https://login.microsoftonline.com/";  // Ends with a slash.
+  std::string authority = "https://login.microsoftonline.com/";  // The URL ends with a slash.
   std::string scope;
 };
 
-// An application with a secret.
+// The login of an application that has a client secret.
 struct AzureSecret {
   std::string tenant;
   std::string client;
   std::string secret;
 };
-// A workload that another issuer vouches for, by a token in a file: a pod of AKS, say.
+// The login of a workload, such as an AKS pod, that has a file with a token from another issuer.
 struct AzureWorkload {
   std::string tenant;
   std::string client;
@@ -42,21 +42,21 @@ using AzureLogin = std::variant<AzureSecret, AzureWorkload, AzureManagedIdentity
 std::shared_ptr<TokenSource> azure_tokens(std::shared_ptr<CloudContext> cloud_context,
                                           AzurePlace place, AzureLogin login);
 
-// The authority that the environment names, for those who have not chosen a cloud.
+// Returns AZURE_AUTHORITY_HOST or the default authority, for components that choose no cloud.
 std::string azure_authority(const CloudContext& cloud_context);
 
-// Tokens as the environment says, for these scopes.
+// azure_default_tokens() returns a function that gets tokens with Azure's default credentials.
 using GetToken = std::function<Task<Result<OAuth2Token>>(StopToken)>;
 Result<GetToken> azure_default_tokens(const Options& options,
                                       const std::vector<std::string>& scopes);
 
-// The single ways. Where one does not exist here its error is of kind not_found, and the next one
-// is tried.
+// These functions each try one kind of login. An error of kind not_found means that the login is
+// unavailable here, so that the next kind can be tried.
 Task<Result<OAuth2Token>> ask_azure(std::shared_ptr<CloudContext> cloud_context, AzurePlace place,
                                     AzureSecret login, StopToken stop);
 Task<Result<OAuth2Token>> ask_azure(std::shared_ptr<CloudContext> cloud_context, AzurePlace place,
                                     AzureWorkload login, StopToken stop);
-// `is_certain`: or it is first looked whether there is a managed identity at all.
+// With `is_to_be_tried`, a short probe first checks whether the identity service exists.
 enum class Certainty : unsigned char { is_certain, is_to_be_tried };
 Task<Result<OAuth2Token>> ask_azure_identity(std::shared_ptr<CloudContext> cloud_context,
                                              AzurePlace place, AzureManagedIdentity login,

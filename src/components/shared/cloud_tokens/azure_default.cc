@@ -30,7 +30,7 @@ std::string random_id() {
                      random() & 0xfff, random() & 0xfff, random(), random() & 0xffff);
 }
 
-// Says who the client is, signed with the key of its certificate
+// Creates a JWT that identifies the client, signed with the key of its certificate
 // (learn.microsoft.com/entra/identity-platform/certificate-credentials).
 Result<std::string> make_assertion(const net::KeyPair& pair, const std::string& client,
                                    const std::string& audience, bool sends_chain, WallTime now) {
@@ -59,7 +59,8 @@ const AzureDefaultChain::Way AzureDefaultChain::ways[] = {
     {"AzureCLICredential", true, &AzureDefaultChain::ask_command_line},
     {"AzureDeveloperCLICredential", true, &AzureDefaultChain::ask_developer_command_line}};
 
-// AZURE_TOKEN_CREDENTIALS names one of them, "dev" for the tools or "prod" for the others.
+// AZURE_TOKEN_CREDENTIALS selects one credential by name, the command-line tools ("dev"), or all
+// other credentials ("prod").
 bool AzureDefaultChain::is_wanted(const Way& way) const {
   const std::string wanted = cloud_context_->variable("AZURE_TOKEN_CREDENTIALS");
   if (wanted.empty()) return true;
@@ -169,7 +170,7 @@ Task<Result<OAuth2Token>> AzureDefaultChain::run_tool(std::string line, StopToke
       co_await cloud_context_->run({.line = std::move(line), .timeout = tool_timeout}, stop);
   if (!output) co_return not_here(output.error().message());
   CO_TRY(const auto document, JsonDocument::parse(*output));
-  // The two tools spell it differently.
+  // The tools `az` and `azd` use different names for the same JSON members.
   const JsonNode root = document.root();
   const JsonNode text = root["accessToken"] ? root["accessToken"] : root["token"];
   OAuth2Token token{.authorization = "Bearer " + std::string(text.text())};

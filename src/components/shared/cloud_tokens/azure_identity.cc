@@ -40,7 +40,7 @@ CloudRequest ask_with_query(const std::string& address, std::string_view version
           .whom = Whom::machine};
 }
 
-// A virtual machine.
+// Requests a token from the metadata service of an Azure virtual machine.
 Task<Result<OAuth2Token>> ask_machine(Pointer cloud_context, AzurePlace place,
                                       AzureManagedIdentity login, Certainty certainty,
                                       StopToken stop) {
@@ -92,7 +92,7 @@ Task<Result<OAuth2Token>> ask_arc(Pointer cloud_context, AzurePlace place,
   co_return token;
 }
 
-// App Service, Functions and Container Apps.
+// Creates the token request for Azure App Service, Functions and Container Apps.
 CloudRequest ask_app_service(const CloudContext& cloud_context, const AzurePlace& place,
                              const AzureManagedIdentity& login) {
   CloudRequest request = ask_with_query(cloud_context.variable("IDENTITY_ENDPOINT"), "2019-08-01",

@@ -32,7 +32,7 @@ struct AzureCase {
   std::string_view name;
   std::map<std::string, std::string> variables;
   std::string_view expected;
-  std::string_view asked;  // Last.
+  std::string_view asked;  // The URL of the last request.
 };
 
 const std::map<std::string, std::string> app_service = {
@@ -167,7 +167,7 @@ TEST_CASE("what people have logged in with comes last, and stays") {
     return found ? found->authorization : found.error().message();
   };
   CHECK(get() == "Bearer of-person");
-  CHECK(around->asked.size() == 1);  // Whether this is a machine of Azure's.
+  CHECK(around->asked.size() == 1);  // The one request probes for Azure's metadata service.
   CHECK(around->asked[0].timeout == Duration(1s));
   around->advance(2h);
   CHECK(get() == "Bearer of-person");

@@ -38,7 +38,7 @@ CloudRequest ask_as_user(const JsonNode& key) {
                        {"refresh_token", text("refresh_token")}});
 }
 
-// A user of another organisation that Google trusts.
+// Creates the token request for a user of an external identity provider that Google trusts.
 CloudRequest ask_as_external_user(const JsonNode& key) {
   const auto text = [&](std::string_view name) { return std::string(key[name].text()); };
   CloudRequest request =
@@ -49,7 +49,7 @@ CloudRequest ask_as_external_user(const JsonNode& key) {
   return request;
 }
 
-// The machine wants commas between scopes
+// The metadata server expects commas between scopes
 // (cloud.google.com/run/docs/securing/service-identity#access_tokens).
 Task<Result<OAuth2Token>> ask_machine(Pointer cloud_context, std::string scope, StopToken stop) {
   std::ranges::replace(scope, ' ', ',');

@@ -9,12 +9,12 @@
 
 namespace alloy::cloud_tokens {
 
-// With the credentials of a file; empty: those that Google's own clients find (Application Default
-// Credentials), which may be the machine's.
+// Returns a token source for the credentials file. If the path is empty, Application Default
+// Credentials are used, which may be those of the machine.
 std::shared_ptr<TokenSource> google_tokens(std::shared_ptr<CloudContext> cloud_context,
                                            std::string credentials_file, std::string scope);
 
-// The steps of it, for credentials that lead to others.
+// Fetches one token for google_tokens(), without caching it.
 Task<Result<OAuth2Token>> ask_google(std::shared_ptr<CloudContext> cloud_context,
                                      std::string credentials_file, std::string scope,
                                      StopToken stop);
@@ -22,8 +22,8 @@ Task<Result<OAuth2Token>> ask_google(std::shared_ptr<CloudContext> cloud_context
 Task<Result<OAuth2Token>> ask_google_with(std::shared_ptr<CloudContext> cloud_context,
                                           std::string json, std::string scope, StopToken stop);
 
-// The file with the credentials that Google's own clients find; nothing: the machine has to be
-// asked.
+// The file with the Application Default Credentials. If none is found, callers must ask the
+// metadata server.
 struct GoogleCredentials {
   std::string file;
   std::string json;
@@ -31,7 +31,7 @@ struct GoogleCredentials {
 Task<Result<std::optional<GoogleCredentials>>> find_google_credentials(
     std::shared_ptr<CloudContext> cloud_context);
 
-// The projects that those credentials belong to, as far as they say.
+// The projects that the default credentials belong to. Unknown projects are empty.
 struct GoogleProjects {
   std::string project;
   std::string quota_project;  // The project for quotas and billing.
@@ -51,10 +51,10 @@ Result<CloudRequest> ask_as_service_account(const JsonNode& key, std::string_vie
 // Creates a request for the machine's metadata at this path, such as "/project/project-id".
 CloudRequest ask_google_machine(const CloudContext& cloud_context, std::string_view path);
 
-// A token for a service account that the owner of another token may speak for.
+// Describes a request to impersonate a service account, which another token authorises.
 struct Impersonation {
   std::string url;
-  std::string scope;  // Several have blanks between them, as everywhere here.
+  std::string scope;  // Several scopes are separated by spaces.
   std::vector<std::string> delegates = {};
   int64_t lifetime_seconds = 0;  // 0 means one hour.
 };

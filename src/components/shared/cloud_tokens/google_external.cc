@@ -1,6 +1,5 @@
-// Workload identity federation: a token of another issuer, or the proof of an identity of AWS's, is
-// exchanged for one of Google's
-// (cloud.google.com/iam/docs/workload-identity-federation, google.aip.dev/auth/4117).
+// Workload identity federation exchanges another issuer's token, or proof of an AWS identity, for a
+// Google token (cloud.google.com/iam/docs/workload-identity-federation, google.aip.dev/auth/4117).
 #include <algorithm>
 #include <charconv>
 #include <map>
@@ -25,15 +24,15 @@ constexpr std::string_view exchange_grant = "urn:ietf:params:oauth:grant-type:to
 constexpr std::string_view access_token_type = "urn:ietf:params:oauth:token-type:access_token";
 constexpr std::string_view all_scopes = "https://www.googleapis.com/auth/cloud-platform";
 
-// The content of the file.
+// The content of a credentials file of the type external_account.
 struct Account {
   std::string audience;
   std::string subject_token_type;
   std::string impersonation_url;
-  std::string source;  // As JSON.
+  std::string source;  // The member "credential_source" as JSON.
 };
 
-// The token as it comes, or a member of it.
+// Extracts the token, which is the whole text or a JSON member, depending on `format`.
 Result<std::string> pick_token(std::string_view text, const JsonNode& format) {
   const std::string_view type = format["type"].text();
   if (type.empty() || type == "text") return std::string(trim(text));
@@ -103,7 +102,7 @@ Task<Result<AwsIdentity>> find_aws_identity(Pointer cloud_context, std::string s
   co_return found;
 }
 
-// A request to AWS's STS who this is, signed but not asked: Google does that.
+// Signs a GetCallerIdentity request for AWS STS. Google sends it to verify the identity.
 Result<std::string> sign_aws_request(const AwsIdentity& identity, const JsonNode& source,
                                      const std::string& audience, WallTime now) {
   std::string address(source["regional_cred_verification_url"].text());
@@ -160,7 +159,7 @@ Task<Result<std::string>> ask_program(Pointer cloud_context, Account account, St
   const int64_t timeout_ms = program["timeout_millis"].integer();
   const WallTime now = cloud_context->clock().wall();
   if (!output_file.empty()) {
-    // An earlier answer may still do.
+    // The program isn't run if its output file still has a valid token.
     const auto kept = co_await cloud_context->read(output_file);
     if (auto token = kept ? read_program_answer(*kept, now) : Result<std::string>(fail("")))
       co_return token;
@@ -173,7 +172,7 @@ Task<Result<std::string>> ask_program(Pointer cloud_context, Account account, St
                       timeout_ms == 0 ? 30'000 : std::clamp<int64_t>(timeout_ms, 5000, 120'000))};
   if (!output_file.empty())
     command.variables.emplace("GOOGLE_EXTERNAL_ACCOUNT_OUTPUT_FILE", output_file);
-  // ".../serviceAccounts/NAME:generateAccessToken"
+  // The URL ends with "/serviceAccounts/NAME:generateAccessToken".
   const std::string_view url = account.impersonation_url;
   const std::string_view name = url.substr(url.rfind('/') + 1);
   if (name.ends_with(":generateAccessToken"))

@@ -48,7 +48,7 @@ struct GoogleCase {
   std::string_view name;
   std::string credentials;
   std::string_view expected;
-  std::string_view subject = "";  // What another issuer said, when that was exchanged.
+  std::string_view subject = "";  // The other issuer's token, if one is exchanged.
 };
 
 const std::string by_impersonation =

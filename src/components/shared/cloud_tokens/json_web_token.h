@@ -10,12 +10,12 @@ namespace alloy::cloud_tokens {
 
 enum class JwtAlgorithm : unsigned char { rs256, rs384, rs512, ps256 };
 
-// Signed with a key in PEM. The header says which algorithm it is.
+// Signs a JWT with a private key in PEM format. The header must name the same algorithm.
 Result<std::string> sign_jwt(std::string_view header_json, std::string_view claims_json,
                              const std::string& private_key,
                              JwtAlgorithm algorithm = JwtAlgorithm::rs256);
 
-// RFC 4648, section 5, without padding.
+// Encodes bytes as base64url without padding (RFC 4648, section 5).
 std::string encode_base64_url(std::string_view bytes);
 
 }  // namespace alloy::cloud_tokens

@@ -12,7 +12,8 @@ namespace {
 // A token is renewed when it has less time left than this, but not before half of its time is over.
 constexpr Duration renewal_margin = 3min;
 
-// Seconds since 1970, as a number or as a text; 0: it doesn't say.
+// Returns the member "expires_on" (a number or string) in seconds since 1970, or 0 if it is
+// missing.
 int64_t expiry_of(std::string_view json) {
   const auto document = JsonDocument::parse(json);
   if (!document || !document->root().is_object()) return 0;
@@ -30,11 +31,11 @@ Task<Result<OAuth2Token>> TokenSource::get(std::shared_ptr<TokenSource> self, St
     const MutexLock lock(self->mutex_);
     if (now < self->renew_at_) co_return self->token_;
   }
-  // Two at once may both get one: no harm.
+  // Concurrent callers may each fetch a token, which is harmless.
   auto fresh = co_await self->fetch_(std::move(stop));
   const MutexLock lock(self->mutex_);
   if (!fresh) {
-    // The old one does until it expires.
+    // If the renewal fails, the old token is used until it expires.
     const bool has_token = !self->token_.authorization.empty();
     if (has_token && self->clock_.steady() < self->token_.expires) co_return self->token_;
     co_return std::unexpected(std::move(fresh).error());

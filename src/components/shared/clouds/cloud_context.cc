@@ -9,7 +9,7 @@
 namespace alloy::clouds {
 namespace {
 
-// Credentials and what leads to them are small.
+// Responses with credentials or metadata are small, so larger ones are rejected.
 constexpr size_t answer_bytes_max = size_t{4} << 20;
 
 Result<> replace_file(const std::string& path, const std::string& text) {

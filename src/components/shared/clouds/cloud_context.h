@@ -31,13 +31,13 @@ struct CloudRequest {
   Duration timeout = 30s;
 };
 
-// From any thread.
+// The methods may be called from any thread.
 class CloudContext {
  public:
   virtual ~CloudContext() = default;
 
   virtual Clock& clock() = 0;
-  // Empty if it is not set.
+  // Returns an environment variable, or an empty string if it isn't set.
   virtual std::string variable(const std::string& name) const = 0;
   virtual Task<Result<std::string>> read(std::string path) = 0;
   virtual Task<bool> exists(std::string path) = 0;
@@ -46,7 +46,7 @@ class CloudContext {
   virtual Task<Result<std::string>> run(Command command, StopToken stop) = 0;
   virtual Task<Result<net::Response>> ask_once(CloudRequest request, StopToken stop) = 0;
 
-  // Asks again what may pass.
+  // Sends the request and retries it after transient failures.
   Task<Result<net::Response>> ask(CloudRequest request, StopToken stop,
                                   RetryPolicy retry_policy = {});
 };

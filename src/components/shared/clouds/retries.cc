@@ -7,7 +7,7 @@
 namespace alloy::clouds {
 namespace {
 
-// Statuses that say nothing about the request itself.
+// These HTTP statuses indicate transient failures, so the request is retried.
 constexpr int passing_statuses[] = {408, 429, 500, 502, 503, 504};
 
 bool may_pass(const Result<net::Response>& answer) {

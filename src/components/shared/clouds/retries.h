@@ -13,8 +13,8 @@ namespace alloy::clouds {
 struct RetryPolicy {
   int attempts_max = 4;
   Duration pause_min = std::chrono::milliseconds(800);
-  Duration pause_max = std::chrono::minutes(1);  // The limit for our own delays.
-  // The limit for delays that the cloud requests.
+  Duration pause_max = std::chrono::minutes(1);  // The maximum delay of the backoff.
+  // If Retry-After asks for a longer delay than this, the request isn't retried.
   Duration obedience_max = std::chrono::minutes(5);
 };
 

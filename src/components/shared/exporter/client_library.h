@@ -1,4 +1,4 @@
-// What becomes of an exporter whose client library is missing or too old.
+// Reports that the client library of an exporter is missing or too old.
 #pragma once
 
 #include "component/component.h"

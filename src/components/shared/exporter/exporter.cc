@@ -21,7 +21,8 @@ namespace alloy {
 struct ServedExporter {
   Mutex mutex;
   std::shared_ptr<MetricsHandler> source GUARDED_BY(mutex);
-  AnyExecutor strand GUARDED_BY(mutex);  // None: that of the request.
+  // If this is null, the scrape runs on the request's executor.
+  AnyExecutor strand GUARDED_BY(mutex);
 };
 
 namespace {
@@ -37,7 +38,7 @@ SteadyTime deadline_of(const net::ServerRequest& request) {
   return real_clock().steady() + timeout - std::min<Duration>(timeout / 10, 500ms);
 }
 
-// "<program>_build_info"; nothing if the program doesn't say.
+// Returns the metric "<program>_build_info", or nothing if `program` is empty.
 MetricFamilies build_info(const Services& services, std::string_view program) {
   const auto* metrics = services.find<SelfMetrics>();
   if (metrics == nullptr || program.empty()) return {};
@@ -54,7 +55,8 @@ MetricFamilies build_info(const Services& services, std::string_view program) {
   return {{family.name, std::move(family)}};
 }
 
-// The nodes of a cluster divide targets that are the same everywhere.
+// Warns about host-specific exporters in a cluster, because nodes can only divide targets that are
+// identical on all of them.
 void warn_if_clustered(const Options& options) {
   const auto* cluster = options.services.find<Cluster>();
   if (cluster == nullptr) return;
@@ -73,10 +75,10 @@ void warn_if_clustered(const Options& options) {
         "without clustering"}});
 }
 
-// The target that leads to an exporter: in-process, under the names Grafana Alloy gives it.
+// Returns the in-process target of an exporter, with the same labels as in Grafana Alloy.
 Target own_target(const Options& options, const ComponentHttp& http, std::string_view instance) {
-  // "prometheus.exporter.redis" of "prometheus.exporter.redis.cache".
-  // Within a module, that module's id stands in front.
+  // The name is the id without its label: "prometheus.exporter.redis.cache" becomes
+  // "prometheus.exporter.redis". Within a module, both begin with the module's id.
   const std::string id = options.global_id();
   const std::string name = id.substr(0, id.size() - options.label.size() - 1);
   return Target({{"__address__", http.memory_address()},
@@ -122,7 +124,7 @@ Task<net::ServerResponse> MetricsSource::answer(net::ServerRequest request) {
   metrics->add(build_info_);
   auto accepted = accepted_metrics_format(request.headers.get("Accept"), OpenMetrics::not_offered);
   const bool is_protobuf = accepted.format == MetricsFormat::protobuf;
-  // A family is one message, which takes this many copies to make.
+  // A metric family is one protobuf message, and encoding it needs this many copies in memory.
   constexpr size_t message_copies = 7;
   if (is_protobuf) memory->promise(message_copies * metrics->largest_family_bytes());
   if (memory->has_refused()) {

@@ -34,8 +34,8 @@ struct ExporterExports {
 
 // One scrape of an exporter.
 struct Scrape {
-  // The time to stop. It is slightly before the client's timeout, so that the collected metrics
-  // still arrive.
+  // The scrape must stop at this time. It is slightly before the client's timeout, so that the
+  // collected metrics still arrive.
   SteadyTime deadline;
   StopToken stop;     // Stopped when the client no longer waits.
   std::string query;  // The escaped query of the URL.
@@ -53,8 +53,8 @@ class MetricsHandler {
 
 class MetricsSource : public MetricsHandler {
  public:
-  // Adds the metrics of one scrape. An error is for what leaves nothing to show: the scrape fails
-  // with status 500, or 400 if the error is of kind invalid.
+  // Adds the metrics of one scrape. Return an error only if there are no metrics to serve: the
+  // scrape then fails with status 500, or 400 if the error is of kind invalid.
   virtual Task<Result<>> collect(Scrape scrape, Metrics* out) = 0;
 
   Task<net::ServerResponse> answer(net::ServerRequest request) final;
@@ -62,13 +62,13 @@ class MetricsSource : public MetricsHandler {
  private:
   friend class ExporterServer;
 
-  // Set before the first scrape.
+  // ExporterServer sets these members before the first scrape.
   Logger logger_;
   MetricFamilies build_info_;
   MemoryBudget* memory_ = nullptr;
 };
 
-// For those that read files and the like: asked on a thread that may block.
+// A source that blocks, for example to read files. read() runs on a thread for blocking work.
 class BlockingMetricsSource : public MetricsSource {
  public:
   explicit BlockingMetricsSource(AnyExecutor blocking) : blocking_(std::move(blocking)) {}
@@ -84,20 +84,22 @@ class BlockingMetricsSource : public MetricsSource {
 struct Exporter {
   std::string instance;
   std::shared_ptr<MetricsHandler> source;
-  // Whose "<program>_build_info" it shows, by which dashboards find exporters; empty: none.
+  // The prefix of the metric "<program>_build_info", by which dashboards find exporters. If it is
+  // empty, the metric is omitted.
   std::string program = {};
-  bool is_of_host = false;  // Each machine's is another one, so that nodes can't share it.
-  // Where scrapes run, for those that talk to a server: scraping_strand(). None: where the client's
-  // request arrived.
+  // True if the metrics describe this host, so cluster nodes can't share it.
+  bool is_of_host = false;
+  // The strand on which scrapes run. Exporters that query a server use scraping_strand(). If it is
+  // null, scrapes run on the request's executor.
   AnyExecutor strand = {};
-  // Its targets, if they are not just the one that leads to it.
+  // An optional function that derives the exported targets from the exporter's own target.
   std::function<std::vector<Target>(const Target& own)> targets = {};
 };
 
 // Answers the scrapes of a component for as long as it lives.
 class ExporterServer {
  public:
-  // From now on it is this that is served. Fails where the program runs without an HTTP server.
+  // Serves `exporter` in place of the previous one. Fails if the program has no HTTP server.
   Result<TargetList> serve(const Options& options, Exporter exporter);
 
  private:

@@ -5,7 +5,7 @@
 
 namespace alloy {
 
-// `scrapes`: how many have been answered; the one that is being answered is not done yet.
+// `scrapes` is the number of completed scrapes, which excludes the current one.
 inline void add_handler_metrics(uint64_t scrapes, Metrics& out) {
   constexpr std::string_view requests_help = "Total number of scrapes by HTTP status code.";
   for (const std::string_view code : {"500", "503"})

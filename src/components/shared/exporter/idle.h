@@ -1,5 +1,5 @@
-// Keeps a connection from one scrape to the next, where to log in costs as much processor time as
-// all questions together.
+// Keeps a connection from one scrape to the next, because logging in can cost as much processor
+// time as all queries of a scrape.
 #pragma once
 
 #include <memory>
@@ -9,7 +9,8 @@
 
 namespace alloy {
 
-// From any thread. Scrapes that come side by side find none, and the last one's is kept.
+// This class is thread-safe. While one scrape has the connection, take() returns null to others.
+// The connection that is returned last is kept.
 template <class Connection>
 class Idle {
  public:

@@ -46,7 +46,7 @@ MetricKind kind_of(MetricType type) {
   return MetricKind::untyped;
 }
 
-// The labels with one more, for a bucket or a quantile.
+// Returns the labels with `last` appended, which is the label of a bucket or a quantile.
 std::vector<LabelView> with_label(LabelViews labels, LabelView last) {
   std::vector<LabelView> all(labels.begin(), labels.end());
   all.push_back(last);
@@ -238,7 +238,7 @@ void Metrics::begin_family(const Family& family, std::string& out) {
   exposition::append_head(out, head);
   std::ranges::sort(lines, [&](uint32_t a, uint32_t b) {
     const int order = series(lines_[a]).compare(series(lines_[b]));
-    return order < 0 || (order == 0 && a < b);  // The first of equal ones stays.
+    return order < 0 || (order == 0 && a < b);  // Of duplicate series, the first is kept.
   });
   std::string_view last;
   std::erase_if(lines, [&](uint32_t line) {
@@ -263,7 +263,7 @@ std::string Metrics::next_piece(Cut cut) {
                       [&](uint32_t i) { return word(families_[i].name); });
   }
   std::string out;
-  // Names come three times, and a number takes some 20 bytes.
+  // The estimate counts each family's name three times and 20 bytes per value.
   if (!families.empty())
     out.reserve(std::min(piece_bytes, series_.size() + 2 * words_.size() + 20 * lines_.size()));
   while (out.size() < piece_bytes || (cut == Cut::between_families && !lines.empty())) {

@@ -20,7 +20,7 @@ class PageMemory;
 
 enum class MetricKind : uint8_t { counter, gauge, untyped, histogram, summary };
 
-// Borrowed for the length of a call.
+// The name and value of a label. The strings only have to live until the call returns.
 using LabelView = std::pair<std::string_view, std::string_view>;
 using LabelViews = std::span<const LabelView>;
 
@@ -28,10 +28,11 @@ class Metrics {
  public:
   using Pairs = std::initializer_list<LabelView>;
 
-  // Nothing is added once `memory` has refused. Without one, only the limit of any page holds.
+  // No metrics are added after `memory` has refused a reservation. The default constructor only
+  // applies the general size limit of a page.
   explicit Metrics(std::shared_ptr<PageMemory> memory) : memory_(std::move(memory)) {}
   Metrics();
-  // Returns an empty collection that counts for the same page.
+  // Returns an empty collection that shares the memory limit of this one.
   Metrics part() const { return Metrics(memory_); }
 
   void gauge(std::string_view name, std::string_view help, Pairs labels, double value) {
@@ -47,22 +48,22 @@ class Metrics {
            double value) {
     add(kind, name, help, name, labels, value);
   }
-  // A sample whose name has a suffix: of a histogram or a summary.
+  // Adds a sample of a histogram or summary, whose name is the family's name with a suffix.
   void add(MetricKind kind, std::string_view family, std::string_view help, std::string_view sample,
            LabelViews labels, double value);
-  // A gauge or counter that was measured earlier, in milliseconds since the epoch.
+  // Adds a gauge or counter with a timestamp. `time` is in milliseconds since the epoch.
   void add_at(int64_t time, MetricKind kind, std::string_view name, std::string_view help,
               LabelViews labels, double value);
 
   // A whole histogram: how many values are below each bound, the sum of all, and their number.
   struct HistogramValues {
-    std::map<double, uint64_t> buckets;  // Cumulative, without +Inf.
+    std::map<double, uint64_t> buckets;  // The counts are cumulative and exclude the +Inf bucket.
     double sum = 0;
     uint64_t count = 0;
   };
   void histogram(std::string_view name, std::string_view help, LabelViews labels,
                  const HistogramValues& values);
-  // A whole summary, its quantiles by rank.
+  // Adds a whole summary. `quantiles` maps ranks to values.
   void summary(std::string_view name, std::string_view help, LabelViews labels,
                const std::map<double, double>& quantiles, double sum, uint64_t count);
 
@@ -71,25 +72,26 @@ class Metrics {
   void add(const MetricView& metric);
   // Adds metrics that were collected elsewhere, such as on another thread.
   void add(const Metrics& other);
-  // Families that are text already, and none of those above.
+  // Appends metric families in Prometheus' text format. They must differ from all other families.
   void add_text(std::string_view exposition);
 
   // Returns the reasons for omitted metrics; at most a few of them.
   const std::vector<std::string>& conflicts() const { return conflicts_; }
   size_t conflict_count() const { return conflict_count_; }
 
-  // Prometheus text, families in the order of their names. Finds conflicts, too.
+  // Returns the metrics as Prometheus text, sorted by family name, and records duplicate series.
   std::string write();
-  // Writes the same in pieces, and then empty texts. Nothing may be added meanwhile.
+  // next_piece() returns the output of write() in pieces, and an empty string at the end. No
+  // metrics may be added between the calls.
   enum class Cut : uint8_t { anywhere, between_families };
   std::string next_piece(Cut cut);
   size_t largest_family_bytes() const;
 
  private:
-  // The end of a list, and no family.
+  // This index marks the end of a list or a missing family.
   static constexpr uint32_t none = UINT32_MAX;
 
-  // A part of one of the texts below: hundreds of families take a few allocations together.
+  // A range within `words_` or `series_`. Sharing these buffers avoids allocations per family.
   struct Part {
     uint32_t start = 0;
     uint32_t size = 0;
@@ -97,11 +99,11 @@ class Metrics {
   struct Line {
     Part series;  // The name and the labels.
     double value = 0;
-    int64_t time = 0;      // Zero: that of the scrape.
+    int64_t time = 0;      // Zero means that the sample has no timestamp of its own.
     uint32_t next = none;  // The next line of the same family.
   };
   struct Family {
-    size_t hash = 0;  // Of the name.
+    size_t hash = 0;  // The hash of the name.
     Part name;
     Part help;
     uint32_t first_line = none;
@@ -110,9 +112,10 @@ class Metrics {
   };
 
   void conflict(std::string message);
-  // None if the family is known as something else.
+  // Finds or adds a family and returns its index. Returns `none` if the family exists with another
+  // type or help text, or if memory was refused.
   uint32_t family(MetricKind kind, std::string_view name, std::string_view help);
-  // Where in `places_` the family is, or will be.
+  // Returns the family's slot in the hash table `places_`, or the free slot where it belongs.
   size_t place_of(size_t hash, std::string_view name) const;
   Part add_word(std::string_view word);
   void add_line(uint32_t family, Line line);
@@ -125,7 +128,7 @@ class Metrics {
     return std::string_view(series_).substr(line.series.start, line.series.size);
   }
 
-  // Both lists have what is still to be written, with the next one last.
+  // The indices of the families and lines that remain to be written, in reverse order.
   struct Unwritten {
     bool has_begun = false;
     std::vector<uint32_t> families;
@@ -135,12 +138,13 @@ class Metrics {
 
   std::shared_ptr<PageMemory> memory_;
   Unwritten unwritten_;
-  std::string words_;  // Names and help texts.
+  std::string words_;  // This buffer holds the names and help texts of the families.
   std::string series_;
   std::string text_;
   std::vector<Line> lines_;
   std::vector<Family> families_;
-  std::vector<uint32_t> places_;  // A hash table of families, at most half full; none: free.
+  // A hash table of family indices. It is at most half full, and free slots hold `none`.
+  std::vector<uint32_t> places_;
   std::vector<std::string> conflicts_;
   size_t conflict_count_ = 0;
 };

@@ -1,4 +1,4 @@
-// Tells what goes wrong at scrapes when it begins and when it changes, not every time again.
+// Logs a scrape problem as an error when it first occurs or changes, instead of at every scrape.
 #pragma once
 
 #include <map>
@@ -21,7 +21,7 @@ class Problems {
  private:
   const Logger logger_;
   Mutex mutex_;
-  // The key is the subject.
+  // Maps each collector or server to its current error message.
   std::map<std::string, std::string, std::less<>> present_ GUARDED_BY(mutex_);
 };
 

@@ -15,20 +15,21 @@ namespace alloy {
 
 class ScrapeThread {
  public:
-  // `usual` does the work if the system has no more threads.
+  // The executor `usual` is the fallback if no thread can be created.
   explicit ScrapeThread(Executor& usual) : usual_(usual) {}
 
-  // Nothing on it runs side by side. The thread starts with the first call, which may come from any
-  // thread.
+  // Returns an executor that runs one handler at a time. The first call starts the thread. Any
+  // thread may call this.
   AnyExecutor strand();
 
  private:
   Executor& usual_;
   Mutex mutex_;
-  std::unique_ptr<Executor> own_ GUARDED_BY(mutex_);  // Null: not asked for yet.
+  // This is null until the first call of strand().
+  std::unique_ptr<Executor> own_ GUARDED_BY(mutex_);
 };
 
-// The program's own; a strand of `usual` where there is none.
+// Returns the executor of the program's ScrapeThread, or a strand of `usual` if there is none.
 AnyExecutor scraping_strand(const Services& services, Executor& usual);
 
 }  // namespace alloy

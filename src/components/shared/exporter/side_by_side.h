@@ -1,4 +1,4 @@
-// Asks for many things at once, but never for all of a thousand.
+// Runs many tasks concurrently, with a limit on how many are in progress.
 #pragma once
 
 #include <functional>

@@ -19,7 +19,7 @@ class Walker {
     ++at_;
     return true;
   }
-  // The value that begins here, as it stands in the text.
+  // Consumes the next JSON value and returns its raw text.
   std::string_view take_value() {
     skip_blanks();
     const size_t begin = at_;

@@ -1,4 +1,4 @@
-// The messages of Azure's services in event hubs: JSON with "records", each of them a log.
+// Splits messages from Azure Event Hubs, which are JSON objects with an array "records" of logs.
 #pragma once
 
 #include <string>
@@ -9,8 +9,8 @@
 
 namespace alloy::kafka {
 
-// Returns the records as they stand in the message; none if it has no "records". Fails if the
-// message is no JSON object, or "records" no array.
+// Returns the raw text of each record, or none if the message has no "records". Fails if the
+// message isn't a JSON object or "records" isn't an array.
 Result<std::vector<std::string>> split_azure_records(std::string_view message);
 
 }  // namespace alloy::kafka

@@ -24,7 +24,7 @@ int milliseconds_until(SteadyTime deadline) {
   return static_cast<int>(std::clamp<int64_t>(left.count(), 1, 600'000));
 }
 
-// What the library's threads get in callbacks.
+// The state that librdkafka's threads access in callbacks.
 struct Listener {
   std::string server_name;
   Mutex mutex;
@@ -41,8 +41,8 @@ void note_failure(const rd_kafka_t* client, int level, const char*, const char* 
   listener->last_failure = explained(text);
 }
 
-// Called for each certificate of a chain, the broker's own last, with what the library has found
-// wrong with it.
+// librdkafka calls this for each certificate of a chain, ending with the broker's own. `problem` is
+// OpenSSL's verification result.
 int check_certificate(rd_kafka_t*, const char* broker, int32_t, int* problem, int depth,
                       const char* certificate, size_t size, char* message, size_t message_size,
                       void* listener) {
@@ -69,7 +69,7 @@ Result<> accept_name(rd_kafka_conf_t* configuration) {
   return {};
 }
 
-// One client, for one look at the cluster.
+// Reads the state of the cluster once, with a client of its own.
 class Reader {
  public:
   Reader(Owned<rd_kafka_t> client, const ReadOptions& options)
@@ -79,7 +79,7 @@ class Reader {
   Result<> wait_for_broker();
   Result<> read_topics(ClusterState& state);
   Result<> read_settings(ClusterState& state);
-  // `time` is one of the two that stand for the ends of a partition.
+  // `time` is -1 to read the newest offset of each partition, or -2 to read the oldest.
   Result<> read_offsets(int64_t time, int64_t PartitionState::* offset, ClusterState& state);
   Result<> read_groups(ClusterState& state);
   Result<> read_commits(ClusterState& state);
@@ -106,8 +106,8 @@ Result<> Reader::set_token() {
   return {};
 }
 
-// A call of the library can't be interrupted, so this asks a small question again and again. If no
-// broker answers until the deadline, read_topics() says why.
+// librdkafka's calls can't be interrupted, so this repeats a short metadata request. If no broker
+// answers by the deadline, read_topics() reports the reason.
 Result<> Reader::wait_for_broker() {
   constexpr int attempt_milliseconds = 1000;
   while (options_.stop.stop_possible() && real_clock().steady() < options_.deadline) {
@@ -144,7 +144,7 @@ Result<> Reader::read_topics(ClusterState& state) {
     }
   }
   kafka.metadata_destroy(metadata);
-  // The id has come with the topics.
+  // The cluster id was cached by the metadata request, so this call needn't wait.
   if (char* id = kafka.clusterid(client_.get(), 0)) {
     state.id = id;
     kafka.mem_free(client_.get(), id);
@@ -242,7 +242,8 @@ Result<> Reader::read_groups(ClusterState& state) {
     if (!options_.is_wanted_group(info.group)) continue;
     GroupState& group = state.groups[info.group];
     group.members = static_cast<size_t>(info.member_cnt);
-    if (std::string_view(info.protocol_type) != "consumer") continue;  // Such as Kafka Connect.
+    // Groups of other protocols, such as Kafka Connect, have no partition assignments.
+    if (std::string_view(info.protocol_type) != "consumer") continue;
     for (int k = 0; k < info.member_cnt; ++k) {
       const auto& member = info.members[k];
       group.assigned.merge(
@@ -275,7 +276,7 @@ void Reader::take_commits(rd_kafka_event_t* event, ClusterState& state) {
 Result<> Reader::read_commits(ClusterState& state) {
   const Library& kafka = library();
   const Owned<rd_kafka_queue_t> queue(kafka.queue_new(client_.get()), kafka.queue_destroy);
-  // The library takes one group a request; all are on their way at once.
+  // librdkafka accepts only one group per request, so all requests are sent concurrently.
   for (const auto& [name, group] : state.groups) {
     rd_kafka_ListConsumerGroupOffsets_t* request =
         kafka.list_group_offsets_new(name.c_str(), nullptr);
@@ -294,7 +295,7 @@ Result<> Reader::read_commits(ClusterState& state) {
   return result;
 }
 
-// Numbers of the network's order, and texts behind their length.
+// Reads big-endian integers and length-prefixed strings.
 class Bytes {
  public:
   explicit Bytes(std::string_view rest) : rest_(rest) {}
@@ -323,7 +324,7 @@ class Bytes {
 std::set<PartitionKey> read_assignment(std::string_view bytes) {
   std::set<PartitionKey> assigned;
   Bytes reader(bytes);
-  if (!reader.number<int16_t>()) return assigned;  // The version.
+  if (!reader.number<int16_t>()) return assigned;  // Skips the version.
   const int32_t topics = reader.number<int32_t>().value_or(0);
   for (int32_t i = 0; i < topics; ++i) {
     const auto topic = reader.text();
@@ -378,7 +379,7 @@ Result<ClusterState> read_cluster(const ReadOptions& options) {
   TRY(reader.read_offsets(-2, &PartitionState::oldest, state));
   state.settings_read = reader.read_settings(state);
   if (!options.is_wanted_group) return state;
-  // Who may not see all groups still sees the topics.
+  // A user who may not list the consumer groups still gets the topics.
   state.groups_read = reader.read_groups(state);
   if (state.groups_read) state.groups_read = reader.read_commits(state);
   return state;

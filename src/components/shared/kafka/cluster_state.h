@@ -21,9 +21,9 @@ struct Broker {
 
 struct PartitionState {
   int32_t leader = -1;
-  std::vector<int32_t> replicas;  // The preferred one first.
+  std::vector<int32_t> replicas;  // The preferred replica comes first.
   size_t in_sync = 0;
-  int64_t oldest = -1;  // -1: not known.
+  int64_t oldest = -1;  // An offset of -1 is unknown.
   int64_t newest = -1;
 };
 
@@ -32,11 +32,11 @@ using PartitionKey = std::pair<std::string, int32_t>;
 
 struct GroupState {
   size_t members = 0;
-  std::set<PartitionKey> assigned;            // To its members.
+  std::set<PartitionKey> assigned;  // The partitions that are assigned to the group's members.
   std::map<PartitionKey, int64_t> committed;  // Partitions without a committed offset are missing.
 };
 
-// It has the settings about retention and replicas that have a number, by their names.
+// Maps the names of retention and replica settings to their numeric values.
 using NumericSettings = std::map<std::string, int64_t>;
 
 struct ClusterState {
@@ -55,14 +55,15 @@ Result<> check_settings(const Settings& settings);
 
 struct ReadOptions {
   Settings settings;
-  std::string server_name;  // Certificates may be for this instead of the broker's address.
+  std::string server_name;  // Certificates for this name are accepted besides the broker's address.
   SteadyTime deadline;
   std::function<bool(std::string_view)> is_wanted_topic;
-  std::function<bool(std::string_view)> is_wanted_group = {};  // Without it, groups aren't read.
+  // If this is null, groups aren't read.
+  std::function<bool(std::string_view)> is_wanted_group = {};
   bool reads_broker_settings = false;
   bool reads_topic_settings = false;
-  std::string token = {};  // It is for the mechanism OAUTHBEARER.
-  StopToken stop = {};     // It ends the wait for a first broker, but no later question.
+  std::string token = {};  // The token for the SASL mechanism OAUTHBEARER.
+  StopToken stop = {};     // It interrupts the wait for the first broker, but not later requests.
 };
 
 // Succeeds if one of the brokers accepts a connection. Call it before read_cluster(), which would
@@ -70,7 +71,7 @@ struct ReadOptions {
 Task<Result<>> reach_any_broker(std::vector<std::string> addresses, AnyExecutor blocking,
                                 SteadyTime deadline, StopToken stop);
 
-// Blocks: belongs on a thread of its own.
+// This call blocks, so it needs a thread of its own.
 Result<ClusterState> read_cluster(const ReadOptions& options);
 
 // Parses the partitions of a group's member in the encoding of Kafka's consumers.

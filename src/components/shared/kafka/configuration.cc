@@ -7,7 +7,8 @@
 namespace alloy::kafka {
 namespace {
 
-// Versions of the library are 0xMMmmrrxx. Its change log names both faults.
+// These librdkafka versions (0xMMmmrrxx) fixed SCRAM logins and certificate chains in PEM strings,
+// according to its change log.
 constexpr int first_with_right_scram = 0x02060100;
 constexpr int first_with_chains_in_text = 0x02080000;
 
@@ -42,7 +43,7 @@ Result<Configuration> Configuration::create(const Settings& settings) {
   TRY(load_library());
   Configuration made;
   made.configuration_ = {library().conf_new(), library().conf_destroy};
-  // Load balancers forget idle connections without a word, Azure's after four minutes.
+  // Load balancers silently drop idle connections; Azure's does so after four minutes.
   TRY(made.set("socket.keepalive.enable", "true"));
   // An unanswered request ends its connection after this time.
   TRY(made.set("socket.timeout.ms", "30000"));
@@ -72,7 +73,7 @@ Result<rd_kafka_t*> Configuration::make_client(rd_kafka_type_t type) {
   std::array<char, 512> why{};
   rd_kafka_conf_t* const given = configuration_.release();
   if (rd_kafka_t* client = library().make(type, given, why.data(), why.size())) return client;
-  configuration_.reset(given);  // Only a client that exists takes it over.
+  configuration_.reset(given);  // librdkafka only takes ownership on success.
   return fail(why.data(), ErrorKind::invalid);
 }
 

@@ -1,5 +1,5 @@
-// The configuration of one client of librdkafka. It makes up for the library's defaults where they
-// differ from those of Go's clients. Only for what wraps the library.
+// The configuration of one librdkafka client. It overrides the library's defaults where they differ
+// from those of Go's clients. Only wrappers of librdkafka should include this file.
 #pragma once
 
 #include <memory>
@@ -17,9 +17,9 @@ class Configuration {
   // Loads the library. Fails for settings that it refuses.
   static Result<Configuration> create(const Settings& settings);
 
-  // For callbacks and the like.
+  // Returns the raw configuration, for example to register callbacks.
   rd_kafka_conf_t* get() { return configuration_.get(); }
-  // Uses the configuration up. The caller owns the client.
+  // Creates a client, which consumes the configuration. The caller owns the client.
   Result<rd_kafka_t*> make_client(rd_kafka_type_t type);
 
  private:

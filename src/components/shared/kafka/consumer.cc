@@ -91,7 +91,7 @@ class LibraryConsumer final : public Consumer, private MessageDetails {
   rd_kafka_t* client_ = nullptr;
   rd_kafka_queue_t* queue_ = nullptr;
   rd_kafka_event_t* event_ = nullptr;  // Contains the data of the last event that poll() returned.
-  const rd_kafka_message_t* message_ = nullptr;  // The message in it, if it is one.
+  const rd_kafka_message_t* message_ = nullptr;  // The message in `event_`, if it has one.
 };
 
 Result<> LibraryConsumer::start() {

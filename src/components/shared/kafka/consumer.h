@@ -27,10 +27,11 @@ struct Partition {
   friend auto operator<=>(const Partition&, const Partition&) = default;
 };
 using Partitions = std::vector<Partition>;
-// The offset to go on with, of each partition.
+// Maps each partition to the offset of the next message to read.
 using Offsets = std::map<Partition, int64_t>;
 
-// What few need to know of a message, and what takes time to find out. Valid until the next poll().
+// Details of a message that are rarely needed and costly to get. They are valid until the next
+// poll().
 class MessageDetails {
  public:
   virtual ~MessageDetails() = default;
@@ -46,15 +47,15 @@ struct Message {
   int64_t offset = 0;
   std::string_view key;
   std::string_view value;
-  int64_t timestamp_ms = -1;                // -1: none.
-  int32_t broker = -1;                      // The broker that sent it.
-  const MessageDetails* details = nullptr;  // Null: there are none.
+  int64_t timestamp_ms = -1;                // It is -1 if the message has no timestamp.
+  int32_t broker = -1;                      // The id of the broker that sent the message.
+  const MessageDetails* details = nullptr;  // It is null if no details are available.
 };
 // The group has given us partitions: accept() them.
 struct Assigned {
   Partitions partitions;
 };
-// The group takes partitions back: give_back() them, having committed.
+// The group revokes these partitions. Commit their offsets, then call give_back().
 struct Revoked {
   Partitions partitions;
 };
@@ -64,16 +65,16 @@ struct Committed {
 struct TokenWanted {};
 struct Failure {
   std::string message;
-  bool is_lasting = false;  // It won't work as long as nothing changes: no broker, no permission.
+  bool is_lasting = false;  // True if the failure persists, as with no broker or no permission.
 };
 using ConsumerEvent = std::variant<Message, Assigned, Revoked, Committed, TokenWanted, Failure>;
 
 struct ConsumerOptions {
   // Settings for librdkafka: "bootstrap.servers" and so on.
   std::vector<std::pair<std::string, std::string>> settings;
-  bool wants_tokens = false;  // For OAUTHBEARER.
-  // From any thread: that poll() has something, and what the library says of itself (level as in
-  // syslog).
+  bool wants_tokens = false;  // Set this for the SASL mechanism OAUTHBEARER.
+  // Both callbacks may run on any thread. `wake` signals that poll() has an event, and `log`
+  // receives librdkafka's messages with their syslog level.
   std::function<void()> wake;
   std::function<void(int level, std::string_view text)> log;
 };
@@ -81,34 +82,35 @@ struct ConsumerOptions {
 class Consumer {
  public:
   static Result<std::unique_ptr<Consumer>> open(ConsumerOptions options);
-  // Blocks for a while unless close() has come to its end.
+  // The destructor blocks for a while unless close() has completed.
   virtual ~Consumer() = default;
 
   // The next event, if there is one.
   virtual std::optional<ConsumerEvent> poll() = 0;
 
-  // The names of all topics. Blocks.
+  // Returns the names of all topics. The call blocks.
   virtual Result<std::vector<std::string>> topics(std::stop_token stop) = 0;
-  // In place of those before; none: leaves the group.
+  // Replaces the subscribed topics. With an empty list, the consumer leaves the group.
   virtual Result<> subscribe(const std::vector<std::string>& topics) = 0;
 
-  // Returns those for which the group has never committed an offset. Blocks.
+  // Returns the partitions for which the group has never committed an offset. The call blocks.
   virtual Result<Partitions> find_unread(const Partitions& partitions) = 0;
-  // Those in `from_end` begin with the next new message. The others begin at the committed offset,
-  // or with the oldest message.
+  // Accepts assigned partitions. Those in `from_end` begin with the next new message, and the
+  // others at the committed offset or with the oldest message.
   virtual Result<> accept(const Partitions& partitions, const Partitions& from_end) = 0;
   virtual Result<> give_back(const Partitions& partitions) = 0;
   // Stops messages of these partitions. Messages that have arrived but weren't polled arrive again.
   virtual void pause(const Partitions& partitions) = 0;
   virtual void resume(const Partitions& partitions) = 0;
-  // Answered by Committed.
+  // Commits asynchronously. poll() later returns the result as a Committed event.
   virtual void commit(const Offsets& offsets) = 0;
   virtual std::string member_id() const = 0;
 
   virtual Result<> set_token(const std::string& token, int64_t expires_unix_ms) = 0;
   virtual void refuse_token(const std::string& why) = 0;
 
-  // Leaves the group; poll() until is_closed(), which partitions may have to be given back for.
+  // Begins to leave the group. Keep calling poll() and giving back revoked partitions until
+  // is_closed() is true.
   virtual void close() = 0;
   virtual bool is_closed() const = 0;
 };

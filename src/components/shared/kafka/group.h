@@ -18,23 +18,23 @@
 
 namespace alloy::kafka {
 
-// Makes of messages what a component passes on, batch by batch: one grows while the one before is
-// on its way.
+// Converts Kafka messages to batches for a component. One batch is filled while the previous one is
+// delivered.
 class Gatherer {
  public:
   virtual ~Gatherer() = default;
 
-  // The group has given us the partition, or takes it back.
+  // These are called when the group assigns a partition to this consumer or revokes it.
   virtual void begin(const Partition& partition, const std::string& member_id) = 0;
   virtual void end(const Partition& partition) = 0;
   // Returns whether the message was added to the current batch. Otherwise, it was ignored.
   virtual bool add(const Message& message) = 0;
-  // The next owner of the partition reads again what the growing batch has of it.
+  // Removes the partition's messages from the current batch, since its next owner rereads them.
   virtual void forget(const Partition& partition) = 0;
   // Returns the number of items in the current batch.
   virtual size_t items() const = 0;
-  // Passes on the growing batch until it is durable; the next one begins before this first waits.
-  // An error: it was asked to stop.
+  // Delivers the current batch and waits until it is durable. A new batch must begin before the
+  // first suspension. An error means that a stop was requested.
   virtual Task<Result<>> deliver(StopToken stop) = 0;
   // Called when nothing has arrived for a while, so that spare memory can be freed.
   virtual void rest() {}
@@ -43,20 +43,22 @@ class Gatherer {
 using GetToken = std::function<Task<Result<net::OAuth2Token>>(StopToken)>;
 
 struct GroupSettings {
-  ConsumerSettings consumer;                 // The settings for librdkafka.
-  std::vector<std::string> topics;           // Names, and regular expressions that begin with "^".
-  std::vector<std::string> excluded_topics;  // Regular expressions.
+  ConsumerSettings consumer;        // The settings for librdkafka.
+  std::vector<std::string> topics;  // Topic names, or regular expressions that begin with "^".
+  // Topics that match these regular expressions are skipped.
+  std::vector<std::string> excluded_topics;
   std::string group_id;
   // Tells whether partitions without a committed offset begin at their end instead of their start.
   bool skips_history = false;
-  Duration commit_interval = Duration::zero();  // 0: what is durable is committed at once.
-  GetToken get_token;                           // For OAUTHBEARER; may be null.
+  // With zero, offsets are committed as soon as the messages are durable.
+  Duration commit_interval = Duration::zero();
+  GetToken get_token;  // Supplies tokens for OAUTHBEARER. It may be null.
   std::function<std::unique_ptr<Gatherer>()> gather;
-  // Blocks. Tests bring a consumer of their own.
+  // Opens the consumer and may block. Tests replace it to supply a fake consumer.
   std::function<Result<std::shared_ptr<Consumer>>(ConsumerOptions)> open = Consumer::open;
 };
 
-// For a component, on its strand.
+// A component's membership in a consumer group. Use it only on the component's strand.
 class Group {
  public:
   // Reports the health of the component.
@@ -64,7 +66,7 @@ class Group {
   Group(const Options& options, Report report);
   ~Group();
 
-  // Refuses topics that can't be.
+  // Applies new settings. Fails if a topic or topic pattern is invalid.
   Result<> update(GroupSettings settings);
   Task<> run(StopToken stop);
 

@@ -1,4 +1,4 @@
-// librdkafka's functions, loaded when first needed. Only for what wraps it.
+// The functions of librdkafka, which is loaded on first use. Only its wrappers should use them.
 #pragma once
 
 #include <librdkafka/rdkafka.h>
@@ -10,8 +10,8 @@ namespace alloy::kafka {
 struct Library {
   const DynamicLibrary& file;
 
-  // Each is rd_kafka_<name>, but that make is rd_kafka_new, and that those for the offsets of
-  // consumer groups have shorter names.
+  // Each member is the function rd_kafka_<name>, except that `make` is rd_kafka_new and the
+  // functions for consumer group offsets have shorter names.
   decltype(&rd_kafka_assign) assign = file["rd_kafka_assign"];
   decltype(&rd_kafka_commit_queue) commit_queue = file["rd_kafka_commit_queue"];
   decltype(&rd_kafka_committed) committed = file["rd_kafka_committed"];
@@ -138,7 +138,7 @@ struct Library {
 // Loads the library unless it is loaded.
 Result<> load_library();
 
-// The same for everybody. Only once load_library() has succeeded.
+// Returns the process-wide function table. Call it only after load_library() has succeeded.
 const Library& library();
 
 }  // namespace alloy::kafka

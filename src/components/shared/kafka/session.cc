@@ -74,7 +74,7 @@ Task<> Session::follow_topics(StopToken stop) {
         co_await run_blocking(options_.executor.blocking(),
                               [consumer = consumer_, stop] { return consumer->topics(stop); });
     if (stop.stop_requested()) break;
-    // This also shows a broker that keeps its connections but doesn't answer.
+    // Fetching the topics also detects a broker that stays connected but doesn't answer.
     if (topics && std::exchange(lacks_topics_, false)) note_success();
     if (!topics) {
       options_.logger.warn("failed to fetch topics", {{"err", topics.error()}});
@@ -175,7 +175,7 @@ void Session::commit() {
   consumer_->commit(committing_);
 }
 
-// Leaves the group properly, so that the others need not wait until they miss us.
+// Leaves the group explicitly, so that the other members needn't wait for the session timeout.
 Task<> Session::close() {
   consumer_->close();
   const SteadyTime deadline =

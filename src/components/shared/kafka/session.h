@@ -1,4 +1,4 @@
-// A consumer from its opening to its end, with one set of settings.
+// Runs one Kafka consumer with fixed settings, from opening to closing.
 #pragma once
 
 #include <optional>
@@ -14,7 +14,7 @@ class Session {
           std::shared_ptr<const GroupSettings> settings);
   ~Session();
 
-  // Until asked to stop. Fails when it can't even begin.
+  // Consumes messages until a stop is requested. Fails if the consumer can't be opened.
   Task<Result<>> run(StopToken stop);
 
  private:
@@ -53,18 +53,19 @@ class Session {
   const std::unique_ptr<Gatherer> gatherer_;
   const std::shared_ptr<Event> wake_ = std::make_shared<Event>();
   std::shared_ptr<Consumer> consumer_;
-  std::map<Partition, uint64_t> owned_;  // With the assignment it came with.
+  // Maps each owned partition to the number of the assignment that added it.
+  std::map<Partition, uint64_t> owned_;
   uint64_t assignments_ = 0;
   // Describes the current batch.
   std::vector<Reached> reached_;
   size_t bytes_ = 0;
-  Event ready_;      // Something is pending.
-  Event room_;       // Less is pending than before.
-  Event delivered_;  // A batch has gone on.
+  Event ready_;      // It is notified when a batch is ready for delivery.
+  Event room_;       // It is notified when a new, empty batch begins.
+  Event delivered_;  // It is notified when the delivery of a batch ends.
   bool is_delivering_ = false;
   bool is_paused_ = false;
-  bool has_failed_ = false;    // And that was reported.
-  bool lacks_topics_ = false;  // The last request for them has failed.
+  bool has_failed_ = false;    // True if a failure was reported as the component's health.
+  bool lacks_topics_ = false;  // True if the last request for the topics failed.
   bool is_committing_ = false;
   Offsets committable_;
   Offsets committing_;

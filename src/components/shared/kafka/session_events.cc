@@ -9,7 +9,7 @@
 namespace alloy::kafka {
 namespace {
 
-// A rebalance waits this long for the batch under way.
+// A rebalance waits this long for the batch that is being delivered.
 constexpr Duration handover_timeout = 5s;
 constexpr int offset_lookups_max = 10;
 constexpr Duration offset_lookup_pause = 200ms;
@@ -30,8 +30,8 @@ Task<> Session::handle(ConsumerEvent event, StopToken stop) {
   }
 }
 
-// The library's own setting for these partitions would also apply to those whose offset has
-// expired, and skip all that Kafka still has of them.
+// Finds the partitions without a committed offset. librdkafka's auto.offset.reset isn't used for
+// them, because it would also skip the retained messages of partitions whose offset has expired.
 Task<Partitions> Session::find_unread(Partitions partitions, StopToken stop) {
   for (int i = 0; i < offset_lookups_max && !stop.stop_requested(); ++i) {
     auto unread = co_await run_blocking(
@@ -62,14 +62,14 @@ Task<> Session::take_over(Partitions partitions, StopToken stop) {
   report_(HealthState::healthy, "consumer is running");
 }
 
-// The batch under way may still arrive and is then committed. Messages that only wait here are read
-// by the next owner.
+// Gives up revoked partitions. The batch being delivered is committed if it completes in time. The
+// next owner rereads messages that are still waiting here.
 Task<> Session::take_back(Partitions partitions) {
   for (const Partition& partition : partitions) {
     gatherer_->forget(partition);
     std::erase_if(reached_, [&](const Reached& each) { return each.partition == partition; });
   }
-  if (reached_.empty()) bytes_ = 0;  // Nothing will be delivered that makes room.
+  if (reached_.empty()) bytes_ = 0;  // No delivery would reset the count.
   const SteadyTime deadline = real_clock().steady() + handover_timeout;
   while (is_delivering_ && real_clock().steady() < deadline)
     co_await delivered_.wait({}, deadline - real_clock().steady());
@@ -93,7 +93,7 @@ void Session::take(const Committed& committed) {
     return;
   }
   options_.logger.warn("committing offsets failed", {{"err", committed.result.error()}});
-  // Goes with the next batch.
+  // The offsets of the failed commit are retried with the next commit.
   for (const auto& [partition, offset] : std::exchange(committing_, {}))
     if (owned_.contains(partition)) committable_.try_emplace(partition, offset);
 }
@@ -105,7 +105,7 @@ void Session::take(const Failure& failure) {
   report_(HealthState::unhealthy, failure.message);
 }
 
-// After a short outage the group still has us, so that nothing is assigned anew.
+// Restores the health, because no new assignment does so after a short outage.
 void Session::note_success() {
   if (std::exchange(has_failed_, false)) report_(HealthState::healthy, "consumer is running");
 }

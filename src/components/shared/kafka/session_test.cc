@@ -13,7 +13,7 @@ namespace {
 // This message fills a whole batch.
 const std::string full_message(size_t{8} << 20, 'x');
 
-// Records what both sides do, so that the test can wait for it.
+// Records the actions of the consumer and the gatherer, so that the test can wait for them.
 class Deeds {
  public:
   void note(std::string deed) {
@@ -21,7 +21,7 @@ class Deeds {
     deeds_.push_back(std::move(deed));
     changed_.notify_all();
   }
-  // Waits for the next one; empty if there is none.
+  // Waits for the next action and returns it, or an empty string after a timeout.
   std::string next() {
     const MutexLock lock(mutex_);
     const auto deadline = std::chrono::steady_clock::now() + 100s;
@@ -78,7 +78,7 @@ class ScriptedConsumer final : public Consumer {
     return {};
   }
   Result<> give_back(const Partitions&) override {
-    set_paused(false);  // Whoever gets them next begins anew.
+    set_paused(false);  // A new assignment starts unpaused.
     deeds_->note("given back");
     return {};
   }
@@ -109,7 +109,7 @@ class ScriptedConsumer final : public Consumer {
   bool is_paused_ GUARDED_BY(mutex_) = false;
 };
 
-// The first batch is on its way until partitions are taken back.
+// Delays the delivery of the first batch until partitions are revoked.
 class SlowGatherer final : public Gatherer {
  public:
   explicit SlowGatherer(std::shared_ptr<Deeds> deeds) : deeds_(std::move(deeds)) {}
@@ -161,7 +161,8 @@ class RunningGroup {
 
   const std::shared_ptr<Deeds> deeds = std::make_shared<Deeds>();
   const std::shared_ptr<ScriptedConsumer> consumer = std::make_shared<ScriptedConsumer>(deeds);
-  const std::shared_ptr<Deeds> health = std::make_shared<Deeds>();  // What is reported of it.
+  // The health messages that the group reports.
+  const std::shared_ptr<Deeds> health = std::make_shared<Deeds>();
 
  private:
   static Task<> run(RunningGroup* self, StopToken stop) {
@@ -189,7 +190,7 @@ class RunningGroup {
   Group group_{options_, [health = health](HealthState, std::string message) {
                  health->note(std::move(message));
                }};
-  std::jthread running_;  // Last: ends first.
+  std::jthread running_;  // It is declared last, so that the thread ends first.
 };
 
 }  // namespace
@@ -216,8 +217,8 @@ TEST_CASE("a member of a group goes on when all partitions of a full batch were 
 TEST_CASE("a member of a group is healthy again once it reads on after an outage") {
   const RunningGroup group;
   group.consumer->put(Assigned{{{.topic = "t", .number = 0}}});
-  REQUIRE(group.health->next() == "consumer is running");  // It is open,
-  REQUIRE(group.health->next() == "consumer is running");  // and has a partition.
+  REQUIRE(group.health->next() == "consumer is running");  // The consumer has opened.
+  REQUIRE(group.health->next() == "consumer is running");  // It has got a partition.
   group.consumer->put(Failure{.message = "all brokers are down", .is_lasting = true});
   REQUIRE(group.health->next() == "all brokers are down");
   group.consumer->put(Message{.topic = "t", .key = "", .value = "x"});

@@ -17,7 +17,8 @@ void add_unless_empty(const char* name, const std::string& value, Settings& sett
   if (!value.empty()) settings.emplace_back(name, value);
 }
 
-// The library would look only where its OpenSSL was built to look.
+// Passes the CA certificates explicitly, since librdkafka would only search OpenSSL's built-in
+// path.
 Result<> add_ca_certificates(const net::TlsClientOptions& tls, Settings& settings) {
   const bool has_own = !tls.ca_pem.empty() || !tls.ca_file.empty();
   if (has_own && !tls.includes_system_ca_certificates) {
@@ -58,7 +59,7 @@ Result<> add_tls(const net::TlsClientOptions& tls, Settings& settings) {
   return {};
 }
 
-// The library replaces each %{name} in the command, and gives the rest to a shell.
+// Quotes text for the kinit command, in which librdkafka expands %{name} before a shell runs it.
 std::string as_shell_word(std::string_view text) {
   std::string word = "'";
   for (const char c : text) {
@@ -74,7 +75,8 @@ std::string as_shell_word(std::string_view text) {
 }
 
 void add_kerberos(const std::string& user, const Kerberos& kerberos, Settings& settings) {
-  std::string principal = user.empty() ? "kafkaclient" : user;  // The library's default.
+  // "kafkaclient" is librdkafka's default principal.
+  std::string principal = user.empty() ? "kafkaclient" : user;
   if (!user.empty() && !kerberos.realm.empty()) principal += "@" + kerberos.realm;
   settings.emplace_back("sasl.kerberos.principal", principal);
   add_unless_empty("sasl.kerberos.service.name", kerberos.service_name, settings);
@@ -107,9 +109,9 @@ Result<> add_sasl(const Sasl& sasl, Settings& settings) {
 ConsumerSettings common_settings() {
   return {{"enable.auto.commit", "false"},
           {"enable.auto.offset.store", "false"},
-          // A consumer that has fallen behind the retention goes on with what is left.
+          // If a consumer's offset has expired, it continues with the oldest retained message.
           {"auto.offset.reset", "earliest"},
-          // Full receivers are no reason to be thrown out of the group.
+          // Backpressure from receivers must not get the consumer removed from its group.
           {"max.poll.interval.ms", "86400000"},
           // The limit for prefetched data per consumer.
           {"queued.max.messages.kbytes", "16384"},
@@ -123,7 +125,8 @@ Result<ConsumerSettings> make_settings(const std::vector<std::string>& brokers,
   std::string servers;
   for (const std::string& broker : brokers) servers += (servers.empty() ? "" : ",") + broker;
   std::string strategy = assignor.empty() ? "range" : assignor;
-  if (strategy == "sticky") strategy = "cooperative-sticky";  // The only sticky one it knows.
+  // This is the only sticky strategy that librdkafka supports.
+  if (strategy == "sticky") strategy = "cooperative-sticky";
   if (strategy != "range" && strategy != "roundrobin" && strategy != "cooperative-sticky")
     return fail(fmt::format("unrecognized consumer group partition assignor: {}", assignor),
                 ErrorKind::invalid);

@@ -18,12 +18,12 @@ using ConsumerSettings = Settings;
 // Returns the settings that apply to every consumer.
 ConsumerSettings common_settings();
 
-// Brokers, the way partitions are assigned ("range", "roundrobin", "sticky"; empty: range), and
-// the common settings.
+// Returns the common settings plus the brokers and the assignor, which is "range" (the default),
+// "roundrobin" or "sticky".
 Result<ConsumerSettings> make_settings(const std::vector<std::string>& brokers,
                                        const std::string& assignor);
 
-// The credentials are in a keytab.
+// Settings for a Kerberos login with credentials from a keytab file.
 struct Kerberos {
   std::string service_name;
   std::string realm;
@@ -32,17 +32,19 @@ struct Kerberos {
 };
 
 struct Sasl {
-  std::string mechanism;  // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI.
+  // The mechanism is PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI.
+  std::string mechanism;
   std::string user;
   std::string password;
-  std::optional<Kerberos> kerberos;  // For GSSAPI.
+  std::optional<Kerberos> kerberos;  // The mechanism GSSAPI requires these settings.
 };
 
 struct Security {
   std::optional<net::TlsClientOptions> tls;
   std::optional<Sasl> sasl;
 };
-// Fails for what the library can't do. Reads small files immediately.
+// Adds the TLS and SASL settings, and fails for those that librdkafka doesn't support. It blocks
+// briefly to read CA files.
 Result<> add_security(const Security& security, Settings& settings);
 
 }  // namespace alloy::kafka

@@ -53,7 +53,8 @@ Result<std::string> read_text_or_no_data(const std::string& path) {
 }
 
 std::optional<std::string> read_attribute_with_blanks(const std::string& path) {
-  // Drivers may answer EAGAIN for ever, so one read it is; attributes are at most a page.
+  // The file is read only once, because a driver may return EAGAIN forever. A sysfs attribute is at
+  // most one page long.
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (file < 0) return std::nullopt;
   char buffer[4096];
@@ -135,7 +136,7 @@ std::optional<uint64_t> to_hexadecimal(std::string_view text) {
 }
 
 std::optional<double> to_double(std::string_view text) {
-  // Nearly all are whole numbers.
+  // Integers are tried first, because nearly all values are integers.
   if (const auto count = to_count(text); count) return static_cast<double>(*count);
   return parse_double(text);
 }

@@ -33,7 +33,7 @@ std::string unescape_mount_point(std::string_view text) {
 
 Result<std::vector<Mount>> read_mounts(const Paths& paths) {
   auto text = read_file(paths.in_proc("1/mounts"));
-  // Processes of others may be hidden.
+  // Process 1 may be hidden from this user, so our own mounts are the fallback.
   if (!text && text.error().kind() == ErrorKind::not_found) {
     text = read_file(paths.in_proc("mounts"));
   }
@@ -90,7 +90,7 @@ bool UsageReader::is_stuck(const std::string& path) const {
   return stuck_->paths.contains(path);
 }
 
-// Answers one path after the other, until one of them has timed out.
+// Runs on the helper thread and queries the paths in order, until the reader abandons the batch.
 void UsageReader::work(std::shared_ptr<Batch> batch, std::shared_ptr<Stuck> stuck, Ask ask) {
   MutexLock lock(batch->mutex);
   while (batch->done < batch->paths.size()) {
@@ -126,7 +126,7 @@ std::vector<Usage> UsageReader::read(const std::vector<std::string>& paths) {
     batch->usages.resize(batch->paths.size());
     lock.unlock();
     auto helper = start_thread([=, stuck = stuck_, ask = ask_] { work(batch, stuck, ask); });
-    if (!helper) break;  // The rest is not known this time.
+    if (!helper) break;  // Without a thread, the remaining usages stay unknown.
     lock.lock();
     for (size_t seen = 0; seen < batch->paths.size(); seen = batch->done) {
       const auto deadline = std::chrono::steady_clock::now() + timeout_;
@@ -144,7 +144,8 @@ std::vector<Usage> UsageReader::read(const std::vector<std::string>& paths) {
         stuck_->paths.insert(paths[next]);
       }
       lock.unlock();
-      // The kernel may hold it for ever; it touches nothing but what it shares.
+      // The thread may block in the kernel forever. Detaching is safe, as it only uses shared
+      // state.
       helper->detach();
       ++next;
     } else {

@@ -13,7 +13,7 @@ namespace alloy::kernel {
 
 struct Mount {
   std::string device;
-  std::string mount_point;  // As it is seen inside the root.
+  std::string mount_point;  // The path is relative to Paths::root.
   std::string type;
   bool is_read_only = false;
 };
@@ -21,7 +21,7 @@ struct Mount {
 Result<std::vector<Mount>> read_mounts(const Paths& paths);
 
 struct Usage {
-  bool is_known = false;  // Nothing else counts if it isn't.
+  bool is_known = false;  // If this is false, the other fields are meaningless.
   double size_bytes = 0;
   double free_bytes = 0;
   double available_bytes = 0;
@@ -29,15 +29,15 @@ struct Usage {
   double files_free = 0;
 };
 
-// Asks file systems how full they are. One that does not answer in time is stuck: it is not asked
-// again until the first question has come back.
+// Reads the usage of file systems. A file system that times out is marked as stuck, and is skipped
+// until the pending call returns.
 class UsageReader {
  public:
-  // Tests have another way to ask than statfs(2).
+  // Tests replace statfs(2) with a function of this type.
   using Ask = Usage (*)(const std::string& path);
   explicit UsageReader(Duration timeout, Ask ask);
 
-  // One for each path. Takes at most the timeout for each path that is newly stuck.
+  // Returns the usage of each path. Each newly stuck path delays the call by the timeout.
   std::vector<Usage> read(const std::vector<std::string>& paths);
   bool is_stuck(const std::string& path) const;
 

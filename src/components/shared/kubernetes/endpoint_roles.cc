@@ -17,7 +17,7 @@ class SeenPods {
     auto& ports = find_or_add(pod);
     if (port) ports.push_back(*port);
   }
-  // Targets for the ports of these pods that no endpoint is for.
+  // Adds targets for the container ports of these pods that no endpoint covers.
   void add_targets(std::span<const Label> common, std::vector<Target>& targets) const;
 
  private:
@@ -52,7 +52,8 @@ const Pod* target_pod(const std::optional<ObjectReference>& target, Lookup& look
   return lookup.find<Pod>(pod_type, object_key(target->name_space, target->name));
 }
 
-// The labels of the container whose port this is, if there is one; of several the last.
+// put_matching_port() adds the labels of the last container that has the port, if any. This enum
+// selects where its protocol label comes from.
 enum class ProtocolOf : unsigned char { endpoint, container };
 void put_matching_port(TargetBuilder& builder, const Pod& pod, int64_t port,
                        std::string_view endpoint_protocol, ProtocolOf protocol) {
@@ -90,7 +91,7 @@ void put_endpoint(TargetBuilder& builder, const EndpointAddress& address, const 
     builder.put("__meta_kubernetes_endpoint_hostname", address.hostname);
 }
 
-// Everything about an endpoint of a slice that isn't its port.
+// Adds the labels of an EndpointSlice's endpoint, except those of its port.
 void put_slice_endpoint(TargetBuilder& builder, const SliceEndpoint& endpoint) {
   const auto put_text = [&](std::string_view name, const std::optional<std::string>& value) {
     if (value) builder.put(name, *value);

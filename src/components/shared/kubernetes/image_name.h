@@ -6,7 +6,7 @@
 
 namespace alloy::kubernetes {
 
-// "reg/team/img", "1.2.3" and "sha256:..." of "reg/team/img:1.2.3@sha256:...".
+// For "reg/team/img:1.2.3@sha256:...", the parts are "reg/team/img", "1.2.3" and "sha256:...".
 struct ImageName {
   std::string name;
   std::string tag;  // Tag and digest are empty if the name has none.

@@ -9,14 +9,16 @@
 
 namespace alloy::discovery {
 
-// __meta_kubernetes_<role>_label_x, _labelpresent_x, _annotation_x, _annotationpresent_x.
+// Adds the labels __meta_kubernetes_<role>_label_x, _labelpresent_x, _annotation_x and
+// _annotationpresent_x.
 void put_labels_and_annotations(TargetBuilder& builder, const kubernetes::ObjectMeta& meta,
                                 std::string_view role);
-// The same, and __meta_kubernetes_<role>_name. `meta` must outlive the builder's use.
+// Adds __meta_kubernetes_<role>_name and the object's labels and annotations. `meta` must outlive
+// the builder's use.
 void put_object_meta(TargetBuilder& builder, const kubernetes::ObjectMeta& meta,
                      std::string_view role);
 
-// __meta_kubernetes_pod_…, without the namespace.
+// Adds the labels __meta_kubernetes_pod_*. The caller adds the namespace.
 void put_pod(TargetBuilder& builder, const kubernetes::Pod& pod);
 
 // Adds the properties of a container's port: name, image, port, and whether it is an init
@@ -24,7 +26,8 @@ void put_pod(TargetBuilder& builder, const kubernetes::Pod& pod);
 void put_container_port(TargetBuilder& builder, const kubernetes::Container& container,
                         const kubernetes::ContainerPort& port, std::string_view protocol);
 
-// A target a port of each container; of one without ports, one. All have the labels of `common`.
+// Returns one target per container port, and one per container without ports. All targets have the
+// labels in `common`.
 std::vector<Target> pod_targets(const kubernetes::Pod& pod, std::span<const Label> common);
 
 }  // namespace alloy::discovery

@@ -26,7 +26,7 @@ struct MatchExpression {
   bool operator==(const MatchExpression&) const = default;
 };
 
-// A `selector` block. All of it must hold.
+// A `selector` block. An object must meet all of its conditions.
 struct LabelSelectorArguments {
   std::map<std::string, std::string> match_labels;
   std::vector<MatchExpression> match_expressions;
@@ -44,14 +44,14 @@ LabelSelectorArguments read_label_selector(JsonNode node);
 
 class LabelSelector {
  public:
-  // Fits everything.
+  // The default selector matches every object.
   LabelSelector() = default;
-  // Errors: `"X" is not a valid label selector operator`, …
+  // Fails for an unknown operator, or for values that don't fit their operator.
   static Result<LabelSelector> create(const LabelSelectorArguments& arguments);
 
   bool matches(const Texts& labels) const;
   bool fits_everything() const { return requirements_.empty(); }
-  // "a=b,c in (d,e),!f": what `labelSelector` of a query takes.
+  // Returns the selector as the query parameter `labelSelector` expects it: "a=b,c in (d,e),!f".
   std::string text() const;
 
  private:
@@ -59,11 +59,11 @@ class LabelSelector {
   struct Requirement {
     std::string key;
     Operator op;
-    std::vector<std::string> values;  // Sorted.
-    bool is_equality;                 // From match_labels.
+    std::vector<std::string> values;  // The values are sorted.
+    bool is_equality;                 // True if the requirement comes from match_labels.
   };
 
-  std::vector<Requirement> requirements_;  // Sorted by key.
+  std::vector<Requirement> requirements_;  // The requirements are sorted by key.
 };
 
 }  // namespace alloy::kubernetes

@@ -12,7 +12,7 @@
 namespace alloy::kubernetes {
 namespace {
 
-// A holder that stops shortens the Lease to this, in which time its components stop too.
+// On shutdown, the holder shortens the Lease to this duration, in which its components stop too.
 constexpr Duration farewell_duration = 2s;
 
 // The random part tells apart processes on one host, and a process from its predecessor.
@@ -96,7 +96,7 @@ Result<LeaseCandidate::Record> LeaseCandidate::parse_record(std::string_view bod
   return record;
 }
 
-// Returns whether the Lease is ours for the duration.
+// Tries to acquire or renew the Lease for `duration`, and returns whether this process holds it.
 Task<Result<bool>> LeaseCandidate::compete(SettingsPointer settings, Duration duration,
                                            StopToken stop) {
   const auto body =
@@ -108,7 +108,7 @@ Task<Result<bool>> LeaseCandidate::compete(SettingsPointer settings, Duration du
     if (record.version != seen_.version) seen_since_ = clock_.steady();
     seen_ = std::move(record);
   } else {
-    // If somebody has deleted the Lease, its last holder may not know that yet.
+    // The Lease was deleted. Its last holder is remembered, because it may not have noticed yet.
     seen_.version.clear();
   }
   const bool is_taken = !seen_.holder.empty() && seen_.holder != identity_;
@@ -158,14 +158,14 @@ std::string LeaseCandidate::claim_json(const Settings& settings, Duration durati
                      seen_.transitions + (exists && !is_renewal ? 1 : 0));
 }
 
-// No wait may go on past the moment at which the holder has to give up.
+// Shortens `limit` so that no wait outlasts the time at which this process must give up the Lease.
 Duration LeaseCandidate::time_left(Duration limit) const {
   if (!held_until_) return limit;
   return std::min(limit, std::max<Duration>(*held_until_ - clock_.steady(), 1ms));
 }
 
 void LeaseCandidate::set_held(std::optional<SteadyTime> until) {
-  // This process may have been frozen while the answer waited.
+  // The deadline may already have passed if the process was suspended during the request.
   if (until && *until <= clock_.steady()) until.reset();
   if (std::exchange(held_until_, until).has_value() == until.has_value()) return;
   options_.logger.info(until ? "acquired the Lease" : "no longer holds the Lease",

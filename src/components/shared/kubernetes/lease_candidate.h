@@ -14,10 +14,10 @@
 
 namespace alloy::kubernetes {
 
-// It is used on the strand of its component, whose health it sets.
+// A candidate runs on the strand of its component and sets that component's health.
 class LeaseCandidate {
  public:
-  // Roles permit one verb or the other for changing a Lease.
+  // Selects how a Lease is changed, since an RBAC role may permit only one of these verbs.
   enum class Verb : unsigned char { patch, update };
 
   struct Settings {
@@ -30,10 +30,10 @@ class LeaseCandidate {
     Verb verb;
   };
 
-  // `on_change` learns whether this process holds the Lease.
+  // `on_change` is called when this process acquires or loses the Lease.
   LeaseCandidate(const Options& options, std::function<void(bool)> on_change);
 
-  // Begins anew, without the Lease. It must have been called before run().
+  // Applies the settings and starts over without the Lease. Call it at least once before run().
   void configure(Settings settings);
   Task<> run(StopToken stop);
 
@@ -43,7 +43,7 @@ class LeaseCandidate {
   // The Lease as the API server has it.
   struct Record {
     std::string version;   // It is empty if the Lease doesn't exist.
-    std::string metadata;  // As JSON, which an update has to repeat.
+    std::string metadata;  // The metadata as JSON, which an update must send back.
     std::string holder;
     std::string acquire_time;
     int64_t transitions = 0;

@@ -14,14 +14,16 @@ constexpr size_t waiting_bytes_max = size_t{2} << 20;
 // As telemetry, this much JSON stays below the 4 MiB that most gRPC servers accept.
 constexpr size_t batch_bytes_max = size_t{1} << 20;
 
-// Versions are rising numbers, except perhaps in the groups of other servers.
+// Compares resource versions. They are increasing numbers, except perhaps on aggregated API
+// servers.
 bool may_be_newer(std::string_view version, std::string_view than) {
   const auto left = parse_integer(version);
   const auto right = parse_integer(than);
   return left && right ? *left > *right : version != than;
 }
 
-// A position is ahead of a cluster that was replaced, or restored from a backup.
+// Tells whether a saved position is newer than the cluster's version, which happens when the
+// cluster was replaced or restored from a backup.
 bool is_ahead(std::string_view position, std::string_view list_version) {
   return parse_integer(position) && may_be_newer(position, list_version);
 }
@@ -77,7 +79,7 @@ Task<> ObjectFeed::pull(Duration interval, std::string version, StopToken stop) 
   const Listing listing = {.exact_version = std::move(version)};
   SteadyTime next = options_.clock.steady();
   while (co_await list(listing, stop)) {
-    // A list that was late takes the place of those that were due meanwhile.
+    // After a slow list, the intervals that were missed are skipped.
     next += interval * (1 + (options_.clock.steady() - next) / interval);
     if (co_await options_.clock.sleep_until(next, stop) == Wake::stopped) break;
   }
@@ -104,7 +106,8 @@ Task<std::optional<std::string>> ObjectFeed::begin(Beginning beginning, StopToke
   const WallTime began = options_.clock.wall();
   Listing listing = {.kind = ObjectNews::Kind::missed};
   if (!beginning.position.empty()) {
-    // The server would accept a watch from the future, and say nothing until then.
+    // The position is checked first, since the server silently accepts a watch from a future
+    // version.
     const auto now = co_await list(std::nullopt, stop);
     if (!now) co_return std::nullopt;
     if (!is_ahead(beginning.position, *now)) co_return std::move(beginning.position);
@@ -117,13 +120,13 @@ Task<std::optional<std::string>> ObjectFeed::begin(Beginning beginning, StopToke
   } else {
     std::string first_page;
     if (auto now = co_await list_from(&first_page, std::nullopt, stop)) co_return *std::move(now);
-    // What happens until the server answers, or until the role arrives, isn't lost.
+    // The first request failed, so objects that change until a request succeeds are listed too.
     listing.changed_since = began;
   }
   co_return co_await list(std::move(listing), std::move(stop));
 }
 
-// Without a listing, it only asks for the current version.
+// Lists objects with retries. If `listing` is empty, only the current version is fetched.
 Task<std::optional<std::string>> ObjectFeed::list(std::optional<Listing> listing, StopToken stop) {
   Backoff backoff(1s, 30s);
   std::optional<std::string> version;
@@ -169,7 +172,8 @@ Task<Result<std::string>> ObjectFeed::list_from(std::string* next_page,
   }
 }
 
-// Returns when everything that the watch has brought is safe, or when it is asked to stop.
+// Watches from the current position. Returns when the watch has ended and all its changes are
+// delivered, or when a stop is requested.
 Task<> ObjectFeed::follow(StopToken stop) {
   TaskGroup watching(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
   is_watching_ = true;
@@ -189,7 +193,7 @@ Task<> ObjectFeed::watch_position(StopToken stop) {
   has_news_.notify();
 }
 
-// It is called from any thread.
+// Queues changes for delivery. It may be called from any thread.
 void ObjectFeed::add_waiting(ObjectChanges changes) {
   using enum ObjectNews::Kind;
   const MutexLock lock(mutex_);

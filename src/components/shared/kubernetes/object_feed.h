@@ -1,5 +1,5 @@
-// Hands on whole objects of one kind, or each of their changes, at the pace of whoever takes them.
-// It holds one page or a few megabytes of changes, however large the cluster is.
+// Delivers whole Kubernetes objects of one kind, or each of their changes, at the receiver's pace.
+// It buffers one page or a few megabytes of changes, however large the cluster is.
 #pragma once
 
 #include <functional>
@@ -27,11 +27,11 @@ WholeObject decode_whole_object(JsonNode object);
 
 struct ObjectNews {
   enum class Kind : unsigned char {
-    listed,  // It is part of a complete list.
+    listed,  // The object is part of a complete list.
     added,
     modified,
     deleted,
-    missed,  // It was added or modified while nobody watched.
+    missed,  // The object was added or modified while no watch was running.
   };
   Kind kind;
   std::shared_ptr<const WholeObject> object;
@@ -39,14 +39,14 @@ struct ObjectNews {
 
 class ObjectFeed {
  public:
-  // The news are valid until the task ends. It returns false if it was asked to stop before they
-  // were safe.
+  // Receives objects, which stay valid until its task ends. It returns false if a stop was
+  // requested before they were safely delivered.
   using Take = std::function<Task<bool>(std::span<const ObjectNews> news, StopToken stop)>;
 
   struct Options {
     std::shared_ptr<ApiClient> client;
     ApiResource resource;
-    std::string name_space;  // Empty means all.
+    std::string name_space;  // An empty name selects all namespaces.
     Selectors selectors;
     Clock& clock;
     Logger logger;
@@ -56,23 +56,23 @@ class ObjectFeed {
 
   // Where a watch begins. The first member that is set decides; without any, it begins now.
   struct Beginning {
-    std::string position;  // An earlier watch has reported it.
-    std::string version;   // The user has chosen it.
+    std::string position;  // The position that an earlier watch has reported.
+    std::string version;   // A resource version that the user has configured.
     bool lists_all = false;
     std::optional<WallTime> changed_since;
   };
-  // It gets a position once everything before it is safe.
+  // Receives a position once all changes before it are safely delivered.
   using NotePosition = std::function<void(const std::string& position)>;
 
   explicit ObjectFeed(Options options);
 
-  // Both try again after any failure, and run until they are asked to stop. Lists are those of
-  // `version`, unless it is empty.
+  // pull() and watch() retry after any failure and run until a stop is requested. pull() lists the
+  // objects at `version`, unless that is empty.
   Task<> pull(Duration interval, std::string version, StopToken stop);
   Task<> watch(Beginning beginning, NotePosition note_position, StopToken stop);
 
  private:
-  // Which objects a list hands on.
+  // Selects the objects of a list that are delivered.
   struct Listing {
     ObjectNews::Kind kind = ObjectNews::Kind::listed;
     std::string exact_version = {};
@@ -85,7 +85,7 @@ class ObjectFeed {
   // These return the version of the list, or nothing if they were asked to stop.
   Task<std::optional<std::string>> begin(Beginning beginning, StopToken stop);
   Task<std::optional<std::string>> list(std::optional<Listing> listing, StopToken stop);
-  // `next_page` is the server's token for it, and is empty for the first.
+  // `next_page` is the server's continuation token, which is empty for the first page.
   Task<Result<std::string>> list_from(std::string* next_page, std::optional<Listing> listing,
                                       StopToken stop);
 
@@ -98,7 +98,7 @@ class ObjectFeed {
 
   const Options options_;
   const std::string prefix_;
-  const ObjectType type_;  // It refers to the two members above.
+  const ObjectType type_;  // It refers to strings in `options_` and `prefix_`.
   const std::shared_ptr<net::Throttle> throttle_ = std::make_shared<net::Throttle>();
   Informer informer_;
   NotePosition note_position_;

@@ -33,7 +33,7 @@ ChangeCounts ObjectStores::apply(const ObjectType& type, const std::string& name
     } else {
       const bool is_same = type.equal(*known->second, *change.object);
       counts.updated += changes.is_complete && is_same ? 0 : 1;
-      // Heartbeats and the like change nothing that targets show.
+      // Updates such as heartbeats change no field that targets use.
       if (is_same) continue;
       known->second = std::move(change.object);
     }

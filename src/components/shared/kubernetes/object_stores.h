@@ -26,7 +26,8 @@ class ObjectStores {
   ObjectStores(const Role& role, Attachments attachments)
       : role_(role), attachments_(attachments) {}
 
-  // Takes news about objects of a type; a complete list is about one namespace, or all ("").
+  // Applies changes of objects of one type. A complete list covers `name_space`, or all namespaces
+  // if that is empty.
   ChangeCounts apply(const ObjectType& type, const std::string& name_space, ObjectChanges changes);
   // Returns the outdated groups of targets in their new form. Groups of deleted objects are empty.
   // `is_ready` tells for the key of an object whether everything it depends on is known; others
@@ -44,7 +45,7 @@ class ObjectStores {
   const Role& role_;
   Attachments attachments_;
   std::map<const ObjectType*, Store> stores_;
-  std::set<std::string> outdated_;  // Keys of objects of the role's type.
+  std::set<std::string> outdated_;  // The keys of the objects whose targets must be rebuilt.
   // Maps the targets of an object to the objects that they depend on, and vice versa.
   std::unordered_map<std::string, std::set<std::string>> asked_;
   std::unordered_map<std::string, std::set<std::string>> askers_;

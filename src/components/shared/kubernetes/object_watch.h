@@ -20,16 +20,16 @@ using ObjectTable = std::map<std::string, ClusterObjectPointer, std::less<>>;
 
 class ObjectWatch {
  public:
-  // Objects of one kind, in one namespace or (empty) all.
+  // Selects the objects of one kind in one namespace, or in all if the namespace is empty.
   struct Wanted {
     const ObjectType* type;
     std::string name_space;
     Selectors selectors;
-    // Objects that don't fit are left out, also where the server was not asked; null: all are kept.
+    // Objects that this filter rejects are dropped on the client side. If it is null, all are kept.
     std::function<bool(const ClusterObject&)> filter = nullptr;
   };
 
-  // A change of what is known of an object. Before it is added and after it is gone, it is null.
+  // A change of one object. `before` is null for an added object, and `after` for a deleted one.
   struct Change {
     const ObjectType* type;
     ClusterObjectPointer before;
@@ -39,20 +39,20 @@ class ObjectWatch {
   ObjectWatch(std::shared_ptr<ApiClient> client, std::vector<Wanted> wanted, Clock& clock,
               Logger logger, ApiHealth* health = nullptr);
 
-  // Follows the cluster until asked to stop. On a strand; everything below on the same.
+  // Watches the cluster until a stop is requested. Call it and all methods below on one strand.
   Task<> run(StopToken stop);
 
-  // Waits for news and takes them in; false when asked to stop.
+  // Waits for changes and applies them. Returns false if a stop was requested.
   Task<bool> next(StopToken stop, Duration timeout = Duration::max());
-  // What the last call of next() has taken in, in its order.
+  // Returns the changes that the last call of next() applied, in order.
   const std::vector<Change>& changes() const { return changes_; }
-  // Tells whether everything has been listed once. Before that, only a part is known.
+  // Tells whether all kinds have been listed once. Until then, the tables are incomplete.
   bool is_complete() const;
-  // The same for one kind.
+  // Tells whether the objects of this kind have been listed once.
   bool is_listed(const ObjectType& type) const;
   // Tells whether the server has forbidden to list a kind that has never been listed.
   bool is_forbidden() const;
-  // The kinds that have not been listed yet, and why ("pods: forbidden"). For errors.
+  // Describes the kinds that haven't been listed yet, for error messages: "pods: forbidden".
   std::string missing() const;
 
   const ObjectTable& objects(const ObjectType& type) const;
@@ -62,7 +62,7 @@ class ObjectWatch {
     const auto found = table.find(key);
     return found == table.end() ? nullptr : static_cast<const T*>(found->second.get());
   }
-  // The last failure of any kind since the last time; empty: none.
+  // Returns and clears the message of the latest failure. It is empty if there was none.
   std::string take_failure();
 
  private:

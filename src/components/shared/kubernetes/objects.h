@@ -27,13 +27,13 @@ struct ObjectMeta {
   std::string uid;
   Texts labels;
   Texts annotations;
-  std::optional<Owner> controller;  // The owner that manages it.
+  std::optional<Owner> controller;  // The owner that manages this object.
   bool operator==(const ObjectMeta&) const = default;
 
   const std::string* label(std::string_view key) const;
 };
 
-// "namespace/name", or the name of what is in no namespace.
+// Returns "namespace/name", or only the name for an object without a namespace.
 std::string object_key(std::string_view name_space, std::string_view name);
 
 struct ClusterObject {
@@ -51,8 +51,8 @@ struct Namespace final : ClusterObject {
 
 struct Node final : ClusterObject {
   std::string provider_id;
-  Texts addresses;   // Type and address.
-  Texts conditions;  // Type and status.
+  Texts addresses;   // Each pair is an address type and an address.
+  Texts conditions;  // Each pair is a condition type and its status.
   int64_t kubelet_port = 0;
   bool operator==(const Node&) const = default;
 };
@@ -67,7 +67,7 @@ struct ContainerPort {
 struct Container {
   std::string name;
   std::string image;
-  std::string id;  // From its status.
+  std::string id;  // The id comes from the container's status.
   bool is_init = false;
   std::vector<ContainerPort> ports;
   bool operator==(const Container&) const = default;
@@ -77,9 +77,9 @@ struct Pod final : ClusterObject {
   std::string ip;
   std::string host_ip;
   std::string phase;
-  std::string ready;  // "true", "false" or "unknown".
+  std::string ready;  // The value is "true", "false" or "unknown".
   std::string node_name;
-  std::vector<Container> containers;  // The init containers last.
+  std::vector<Container> containers;  // Init containers come last.
   bool operator==(const Pod&) const = default;
 };
 
@@ -95,7 +95,8 @@ struct Service final : ClusterObject {
   std::string cluster_ip;
   std::string external_name;
   std::string load_balancer_ip;
-  std::string primary_family;  // "IPv4" or "IPv6" of a service that has both; otherwise empty.
+  // It is "IPv4" or "IPv6" for a dual-stack service, and otherwise empty.
+  std::string primary_family;
   std::vector<ServicePort> ports;
   bool operator==(const Service&) const = default;
 };
@@ -170,16 +171,16 @@ struct Ingress final : ClusterObject {
 
 // A kind of object: where the API server has it, and how it is read.
 struct ObjectType {
-  std::string_view name;    // As discovery calls its role: "pod".
-  std::string_view prefix;  // "/api/v1"
-  std::string_view plural;  // "pods"
+  std::string_view name;    // The name of the discovery role, such as "pod".
+  std::string_view prefix;  // The API path, such as "/api/v1".
+  std::string_view plural;  // The resource's name in URLs, such as "pods".
   bool is_namespaced;
   ClusterObjectPointer (*decode)(JsonNode node);
   bool (*equal)(const ClusterObject& left, const ClusterObject& right);
-  bool needs_only_metadata = false;  // The server is asked to leave out the rest.
+  bool needs_only_metadata = false;  // If true, only the metadata is requested from the server.
 };
 
-// The type of objects that `decode` reads into a T, which compares with ==.
+// Creates the ObjectType for objects that `decode` parses into a T. T must support ==.
 template <class T, T (*decode)(JsonNode)>
 constexpr ObjectType object_type(std::string_view name, std::string_view prefix,
                                  std::string_view plural, bool is_namespaced = true) {

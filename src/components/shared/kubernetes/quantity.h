@@ -7,7 +7,8 @@
 
 namespace alloy::kubernetes {
 
-// Both forms are rounded away from zero, as Kubernetes does, and end at the limits of their type.
+// Both fields are rounded away from zero, as Kubernetes does, and saturate at the limits of
+// int64_t.
 struct Quantity {
   int64_t whole = 0;
   int64_t thousandths = 0;

@@ -1,6 +1,5 @@
-// Keeps something outside in step with the resources of one kind in a cluster, of those namespaces
-// that are selected: calls its owner whenever something has changed and at intervals, and again
-// after a while where that failed.
+// Keeps an external system in sync with the Kubernetes resources of one kind in the selected
+// namespaces. It calls its owner after each change and at intervals, and retries after failures.
 #pragma once
 
 #include <functional>
@@ -30,13 +29,14 @@ inline Result<> check_sync_interval(Duration interval) {
 class Reconciler {
  public:
   enum class Reason : unsigned char { change, interval };
-  // `cluster` outlives the call. After Reason::interval has failed, the next one is one again.
+  // Performs one synchronisation. `cluster` outlives the call. After a failure, the retry has the
+  // reason `interval`.
   using Step = std::function<Task<Result<>>(const ObjectWatch* cluster, Reason, StopToken)>;
 
-  // Its metrics are `<prefix>_events_total` and the like.
+  // `metrics_prefix` begins the names of the metrics, such as `<prefix>_events_total`.
   Reconciler(const alloy::Options& options, std::string metrics_prefix);
 
-  // On the component's strand. Tells the component's health.
+  // Runs on the component's strand and sets the component's health.
   Task<> run(ReconcilerSettings settings, Step step, StopToken stop);
 
  private:

@@ -25,7 +25,7 @@ const std::string* first_of(const Texts& texts, std::string_view name) {
   return nullptr;
 }
 
-// The address to reach a node by, the kinds in order of preference.
+// Returns the address of a node, trying the address types in order of preference.
 const std::string* node_address(const Node& node) {
   for (const std::string_view kind :
        {"InternalIP", "InternalDNS", "ExternalIP", "ExternalDNS", "LegacyHostIP", "Hostname"})

@@ -1,4 +1,4 @@
-// From Kubernetes objects to targets: one function a role.
+// Converts Kubernetes objects to targets, with one function per discovery role.
 #pragma once
 
 #include <functional>
@@ -26,7 +26,7 @@ class Lookup {
     asked_.insert(name_of(type, key));
     return static_cast<const T*>(find_(type, key));
   }
-  // "pod default/web-0" of each object that was asked for, whether it exists or not.
+  // Returns the names ("pod default/web-0") of all objects that were looked up, even missing ones.
   const std::set<std::string>& asked() const { return asked_; }
   static std::string name_of(const ObjectType& type, const std::string& key) {
     return std::string(type.name) + " " + key;
@@ -49,7 +49,7 @@ using MakeTargets = std::vector<Target> (*)(const ClusterObject& object, Lookup&
 // A role: which objects become targets, and which others are looked at for them.
 struct Role {
   std::string_view name;
-  std::string_view source_prefix;  // "svc/"
+  std::string_view source_prefix;  // The prefix of target groups' sources, such as "svc/".
   const ObjectType* type;
   bool needs_pods_and_services;
   MakeTargets make_targets;
@@ -65,7 +65,8 @@ std::vector<Target> endpoints_targets(const ClusterObject&, Lookup&, const Attac
 std::vector<Target> endpoint_slice_targets(const ClusterObject&, Lookup&, const Attachments&);
 std::vector<Target> ingress_targets(const ClusterObject&, Lookup&, const Attachments&);
 
-// Labels of the node and the namespace, where they are wanted and known.
+// These add the labels of the node or namespace, if `attachments` asks for them and the object is
+// known.
 void attach_node(TargetBuilder& builder, const std::string& node_name, Lookup& lookup,
                  const Attachments& attachments);
 void attach_namespace(TargetBuilder& builder, const std::string& name, Lookup& lookup,

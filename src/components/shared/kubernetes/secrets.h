@@ -1,5 +1,5 @@
-// The secrets and config maps that resources of an operator refer to. Reading a resource asks for
-// them; what is not known yet is asked of the API server, and the resource is read again.
+// Caches the Secrets and ConfigMaps that an operator's resources refer to. Lookups record the
+// missing ones; the caller then fetches them and reads the resource again.
 #pragma once
 
 #include <map>
@@ -16,16 +16,16 @@ class Secrets {
  public:
   explicit Secrets(std::shared_ptr<ApiClient> client) : client_(std::move(client)) {}
 
-  // The value that {name, key} means. Kind not_found: it has yet to be asked for.
+  // Returns the value for a selector {name, key}. The error not_found means that fetch() is needed.
   Result<std::string> secret(const std::string& name_space, JsonNode selector);
-  // {secret: {name, key}} or {configMap: {name, key}}.
+  // Returns the value for a selector {secret: {name, key}} or {configMap: {name, key}}.
   Result<std::string> secret_or_config_map(const std::string& name_space, JsonNode selector);
 
   bool has_missing() const { return !missing_.empty(); }
-  // Asks for what is missing.
+  // Fetches the Secrets and ConfigMaps that lookups have missed.
   static Task<> fetch(Secrets* self, StopToken stop);
-  // Lets everything be asked for again, so that changes are seen. The former values stay in use
-  // when the server can't answer.
+  // Invalidates the cache, so that changes are seen. The old values stay in use if the server
+  // doesn't answer.
   void forget();
   // Whether the server failed to answer since the last forget(), so that asking again soon helps.
   bool has_failed() const { return has_failed_; }
@@ -44,7 +44,7 @@ class Secrets {
 
   const std::shared_ptr<ApiClient> client_;
   std::map<Name, Result<Data>> known_;
-  std::map<Name, Result<Data>> former_;  // Those of before the last forget().
+  std::map<Name, Result<Data>> former_;  // The values from before the last call of forget().
   bool has_failed_ = false;
   std::set<Name> missing_;
 };

@@ -45,7 +45,7 @@ Informer TargetWatch::make_informer(size_t index) {
        .health = options_.health});
 }
 
-// From any thread.
+// This may be called from any thread.
 void TargetWatch::add_news(News news) {
   {
     MutexLock lock(mutex_);
@@ -89,14 +89,15 @@ Task<> TargetWatch::run(StopToken stop) {
     }
     bool has_changed = false;
     for (News& news : all) has_changed |= apply(std::move(news));
-    // Before everything is known, targets would lack labels or pods of nodes not yet seen.
+    // Groups wait until all kinds are listed, since targets would otherwise be missing or lack
+    // labels.
     const bool is_waiting = std::ranges::any_of(followed_, [](const Followed& followed) {
       return !followed.is_known && !followed.is_forbidden;
     });
     if (!has_changed || is_waiting) continue;
     auto groups = stores_.make_groups([this](const std::string& key) { return is_ready(key); });
     const bool is_complete = std::ranges::all_of(followed_, &Followed::is_known);
-    // Where nothing may be listed, nothing is known: not even that there are no targets.
+    // If listing is forbidden, an empty result isn't reported, because targets may exist.
     if (is_complete || !groups.empty()) options_.on_groups(std::move(groups));
   }
   co_await tasks.join();

@@ -1,5 +1,5 @@
-// Follows the objects that one role makes targets of, in some namespaces, with the other objects
-// that these targets' labels are from.
+// Watches the objects that one discovery role turns into targets, and the other objects that supply
+// labels for these targets.
 #pragma once
 
 #include <functional>
@@ -20,34 +20,35 @@ class TargetWatch {
     net::HttpClient& client;
     std::string url;  // The URL of the API server.
     const Role& role;
-    std::vector<std::string> namespaces;  // "": all.
+    std::vector<std::string> namespaces;  // An empty name selects all namespaces.
     Attachments attachments;
-    std::function<Selectors(const ObjectType&)> selectors_of;  // Null: none.
+    // If this is null, no selectors apply.
+    std::function<Selectors(const ObjectType&)> selectors_of;
     Clock& clock;
-    // Called by run(): groups that have changed, and what happened to objects. The groups are
-    // complete unless the server forbids to list something, such as a namespace.
+    // run() calls these with the changed groups and the counts of changed objects. The groups are
+    // complete unless the server forbids a list, for example in one namespace.
     std::function<void(std::vector<TargetGroup>)> on_groups;
     std::function<void(const ObjectType&, const ChangeCounts&)> on_changes;
-    // From any thread.
+    // This callback may run on any thread.
     std::function<void(const ObjectType&, const Error&)> on_failure;
     ApiHealth* health = nullptr;
   };
   explicit TargetWatch(Options options);
 
-  // Until asked to stop. On a strand.
+  // Watches until a stop is requested. It must run on a strand.
   Task<> run(StopToken stop);
 
  private:
-  // One that is followed, in one namespace.
+  // One kind of object that is watched in one namespace.
   struct Followed {
     const ObjectType* type;
     std::string name_space;
-    bool is_known = false;      // Set once it has been listed.
-    bool is_forbidden = false;  // It can't be listed, so the others don't wait for it.
+    bool is_known = false;      // True once the objects have been listed.
+    bool is_forbidden = false;  // True if listing is forbidden; other kinds then don't wait for it.
   };
   struct News {
     size_t followed;
-    std::optional<ObjectChanges> changes;  // None: the server forbids to list them.
+    std::optional<ObjectChanges> changes;  // It is empty if the server forbids listing the objects.
   };
 
   void follow(const ObjectType& type);

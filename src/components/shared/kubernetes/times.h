@@ -8,10 +8,10 @@
 
 namespace alloy::kubernetes {
 
-// RFC 3339 with any fraction; nanoseconds since the epoch. Nullopt: it is no time.
+// Parses an RFC 3339 time into nanoseconds since the epoch. Returns nothing for invalid text.
 std::optional<int64_t> parse_time(std::string_view text);
 
-// In UTC, with whole seconds: what queries take.
+// Formats a time as RFC 3339 in UTC with whole seconds, as API queries expect it.
 std::string format_time_in_seconds(int64_t nanoseconds);
 
 }  // namespace alloy::kubernetes

@@ -11,7 +11,7 @@
 namespace alloy::mssql {
 namespace {
 
-// Each is SQL<Name>.
+// The ODBC functions, which are resolved from the dynamically loaded library.
 struct Library {
   const DynamicLibrary& file;
 
@@ -36,7 +36,7 @@ const DynamicLibrary& library_file() {
   return file;
 }
 
-// Only once library_file() has been loaded.
+// Call this only after library_file() has been loaded.
 const Library& library() {
   static const Library bound{library_file()};
   return bound;
@@ -46,7 +46,7 @@ bool worked(SQLRETURN code) { return code == SQL_SUCCESS || code == SQL_SUCCESS_
 
 SQLCHAR* characters(std::string& text) { return reinterpret_cast<SQLCHAR*>(text.data()); }
 
-// A number where the interface wants a pointer.
+// ODBC takes integer attributes in pointer arguments.
 SQLPOINTER as_pointer(uintptr_t number) { return reinterpret_cast<SQLPOINTER>(number); }
 
 class Handle {
@@ -129,7 +129,7 @@ Result<> OdbcConnection::open(const DataSource& source) {
       connection_.problem().error().message()));
 }
 
-// One value of the present row.
+// Reads one column of the current row.
 Result<sql::Rows::Value> read_value(const Handle& statement, SQLUSMALLINT column) {
   std::string value;
   std::string piece(1024, '\0');
@@ -177,7 +177,7 @@ Result<sql::Rows> OdbcConnection::query(const std::string& text) {
     if (!worked(code)) return statement.problem();
     TRY(columns, read_columns(statement));
     if (!columns.empty()) break;
-    code = odbc.more_results(statement.get());  // SET and the like answer nothing.
+    code = odbc.more_results(statement.get());  // Statements such as SET have no result set.
   }
   std::vector<sql::Rows::Value> values;
   while (!columns.empty()) {

@@ -39,10 +39,10 @@ Result<> read_parameter(std::string_view name, const std::string& value, DataSou
         wanted == "mandatory" || wanted == "required")
       out.encryption = DataSource::Encryption::everything;
   }
-  return {};  // The others tune Go's driver.
+  return {};  // Other parameters only tune Go's driver and are ignored.
 }
 
-// A value in a connection string, where only a "}" in braces means anything.
+// Quotes a value for an ODBC connection string. Within braces, only "}" needs escaping.
 std::string braced(std::string_view text) {
   std::string result = "{";
   for (const char c : text) {
@@ -72,7 +72,7 @@ std::string as_latin1(std::string_view text) {
 
 Result<DataSource> DataSource::parse(std::string_view text) {
   const auto url = net::parse_url(text);
-  if (!url)  // The error would show the password.
+  if (!url)  // The parser's error is dropped, because it would show the password.
     return fail("failed to parse connection_string: it is no URL", ErrorKind::invalid);
   if (url->scheme != "sqlserver")
     return fail("scheme of provided connection_string URL must be sqlserver", ErrorKind::invalid);

@@ -17,7 +17,7 @@ struct DataSource {
   enum class Encryption : uint8_t { login, everything };
 
   std::string host;
-  uint16_t port = 0;  // Zero: that of the named instance.
+  uint16_t port = 0;  // With port 0, the port of the named instance is used.
   std::string server_instance;
   std::string user;
   std::string password;
@@ -25,22 +25,24 @@ struct DataSource {
   std::string application = "alloy";
   Encryption encryption = Encryption::login;
   bool is_read_only = false;
-  bool names_certificate = false;     // `certificate` or the like says how to verify the server.
-  std::optional<bool> trusts_server;  // TrustServerCertificate
-  std::string address;                // "host:1433", as it was written.
+  // True if a parameter such as `certificate` asks for verification.
+  bool names_certificate = false;
+  std::optional<bool> trusts_server;  // The value of the parameter TrustServerCertificate.
+  std::string address;                // The address as it was written, such as "host:1433".
 
   static Result<DataSource> parse(std::string_view text);
 
   // Tells whether Go's driver would verify the server's certificate.
   bool expects_verification() const;
 
-  // For ODBC: "DRIVER=FreeTDS;SERVER=...".
+  // Returns the ODBC connection string: "DRIVER=FreeTDS;SERVER=...".
   std::string connection_string() const;
-  // The driver garbles such a user, password or database.
+  // Tells whether the user, password or database has non-Latin-1 characters, which FreeTDS garbles.
   bool has_login_beyond_latin1() const;
 };
 
-// FreeTDS can only be told in its own configuration to verify certificates.
+// Warns if the connection string expects certificate verification, which only freetds.conf can
+// enable.
 void warn_if_unverified(const DataSource& source, const Logger& logger);
 
 }  // namespace alloy::mssql

@@ -18,9 +18,9 @@ namespace {
 
 using enum MetricKind;
 
-constexpr double picoseconds = 1e12;  // In a second.
+constexpr double picoseconds = 1e12;  // The number of picoseconds per second.
 
-// "Waiting for table flush" as a label: waiting_for_table_flush.
+// Converts a thread state to a label value: "Waiting for table flush" to waiting_for_table_flush.
 std::string state_name(std::string_view text) {
   std::string result;
   for (const char c : to_lower(text)) {
@@ -80,7 +80,8 @@ Result<> collect_processes(sql::Connection& connection, const ExporterArguments&
 Result<> collect_response_times(sql::Connection& connection, const ExporterArguments&,
                                 Metrics& out) {
   const auto on = connection.query("SELECT @@query_response_time_stats AS value");
-  if (!on || on->empty() || on->number(0, "value").value_or(0) == 0) return {};  // Has none.
+  // Response time statistics are unavailable or disabled.
+  if (!on || on->empty() || on->number(0, "value").value_or(0) == 0) return {};
   constexpr std::array<std::array<std::string_view, 3>, 3> tables = {
       {{"query_response_time", "query_response_time_seconds",
         "The number of all queries by duration they took to execute."},
@@ -91,13 +92,14 @@ Result<> collect_response_times(sql::Connection& connection, const ExporterArgum
   for (const auto& [table, name, help] : tables) {
     const auto rows = connection.query(fmt::format(
         "SELECT time AS time, count AS count, total AS total FROM information_schema.{}", table));
-    if (!rows && table != tables[0][0]) continue;  // Only Percona's server tells them apart.
+    // Only Percona Server separates reads from writes.
+    if (!rows && table != tables[0][0]) continue;
     if (!rows) return std::unexpected(rows.error());
     Metrics::HistogramValues values;
     for (size_t row = 0; row < rows->size(); ++row) {
       values.count += static_cast<uint64_t>(std::max(rows->number(row, "count").value_or(0), 0.0));
       values.sum += sql::read_number(trim(rows->text(row, "total"))).value_or(0);
-      // The last has no bound: "TOO LONG".
+      // The last row has "TOO LONG" instead of a bound.
       const auto bound = sql::read_number(trim(rows->text(row, "time")));
       if (bound && *bound > 0) values.buckets[*bound] = values.count;
     }
@@ -301,8 +303,9 @@ Result<> collect_locks(sql::Connection& connection, const ExporterArguments&, Me
       const bool is_time = column.starts_with("sum_timer_");
       if (!is_time && !column.starts_with("count_")) continue;
       std::string_view operation = std::string_view(column).substr(is_time ? 10 : 6);
-      if (!operation.starts_with("read_") && !operation.starts_with("write_")) continue;  // A sum.
-      if (operation == "write_delayed") continue;  // No server delays writes any more.
+      // Other columns, such as COUNT_STAR, are totals.
+      if (!operation.starts_with("read_") && !operation.starts_with("write_")) continue;
+      if (operation == "write_delayed") continue;  // Current servers don't support delayed writes.
       const bool is_external = operation.ends_with("_external");
       if (is_external) operation.remove_suffix(9);
       const auto value = sql::read_number(rows.text(row, i));

@@ -20,12 +20,12 @@ using enum MetricKind;
 
 struct Collector {
   std::string_view name;
-  // Null: a query says it all.
+  // If this is null, the collector consists of queries from queries.h.
   Result<> (*run)(sql::Connection&, const ExporterArguments&, Metrics&) = nullptr;
   bool is_usual = false;
 };
 
-// The first of several ways to ask that the server understands.
+// Tries the statements in order and returns the result of the first that succeeds.
 Result<sql::Rows> ask_first(sql::Connection& connection,
                             std::initializer_list<const char*> statements) {
   Result<sql::Rows> rows = fail("nothing to ask");
@@ -63,7 +63,7 @@ Result<> collect_replica_status(sql::Connection& connection, const ExporterArgum
 
 Result<> collect_innodb_metrics(sql::Connection& connection, const ExporterArguments&,
                                 Metrics& out) {
-  // MariaDB says whether a counter is on in another column.
+  // MariaDB marks enabled counters in the column `enabled` instead of `status`.
   TRY(const sql::Rows rows,
       ask_first(connection,
                 {"SELECT name AS name, subsystem AS subsystem, type AS type, comment AS "
@@ -85,13 +85,13 @@ Result<> collect_binlog(sql::Connection& connection, const ExporterArguments&, M
   out.gauge("mysql_binlog_size_bytes", "Combined size of all registered binlog files.", {}, bytes);
   out.gauge("mysql_binlog_files", "Number of registered binlog files.", {},
             static_cast<double>(rows.size()));
-  const auto parts = split(last, '.');  // "binlog.000012"
+  const auto parts = split(last, '.');  // File names look like "binlog.000012".
   out.gauge("mysql_binlog_file_number", "The last binlog file number.", {},
             parts.size() < 2 ? 0 : sql::read_number(parts[1]).value_or(0));
   return {};
 }
 
-// "0 queries inside InnoDB, 0 queries in queue" and its like, in a text for people.
+// Parses lines such as "0 queries inside InnoDB, 0 queries in queue" in InnoDB's status report.
 Result<> collect_innodb_status(sql::Connection& connection, const ExporterArguments&,
                                Metrics& out) {
   TRY(const sql::Rows rows, connection.query("SHOW ENGINE INNODB STATUS"));
@@ -231,7 +231,7 @@ Result<> collect(std::string_view name, sql::Connection& connection,
   const auto collector = std::ranges::find(collectors, name, &Collector::name);
   ASSERT(collector != collectors.end());
   if (collector->run != nullptr) return collector->run(connection, arguments, out);
-  // Servers without these tables have nothing to show.
+  // These two collectors have no data unless the server has `userstat` enabled.
   if ((name == "info_schema.schemastats" || name == "info_schema.tablestats") &&
       !is_on(connection, "userstat"))
     return {};
@@ -239,7 +239,8 @@ Result<> collect(std::string_view name, sql::Connection& connection,
     for (const sql::Query& query : queries) {
       if (query.collector != name) continue;
       const auto done = sql::ask(connection, query, {}, out);
-      // Both are on by default, and many users may not read them.
+      // Errors of these two default collectors are ignored, since many users may not read their
+      // tables.
       if (name == "info_schema.innodb_cmp" || name == "info_schema.innodb_cmpmem") continue;
       TRY(done);
     }

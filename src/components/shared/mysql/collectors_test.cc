@@ -5,7 +5,7 @@
 namespace alloy::mysql {
 namespace {
 
-// A server with one answer for all questions.
+// A fake connection that returns the same rows for every query.
 class Answering final : public sql::Connection {
  public:
   explicit Answering(sql::Rows rows) : rows_(std::move(rows)) {}
@@ -14,7 +14,7 @@ class Answering final : public sql::Connection {
     return rows_;
   }
   void set_limits(sql::Limits) override {}
-  // The last question.
+  // Returns the last statement that was run.
   const std::string& asked() const { return asked_; }
 
  private:

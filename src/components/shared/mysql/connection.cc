@@ -16,7 +16,7 @@
 namespace alloy::mysql {
 namespace {
 
-// Each is mysql_<name>.
+// Each member is the function mysql_<name> of the dynamically loaded client library.
 struct Library {
   const DynamicLibrary& file;
 
@@ -46,13 +46,13 @@ const DynamicLibrary& library_file() {
   return file;
 }
 
-// Only once library_file() has been loaded.
+// Call this only after library_file() has been loaded.
 const Library& library() {
   static const Library bound{library_file()};
   return bound;
 }
 
-// Returns the ways to log in that a server may ask for. Some others reveal the password.
+// Returns the authentication plugins that a server may request. Some others reveal the password.
 std::string allowed_logins(const DataSource& source) {
   std::string logins =
       "caching_sha2_password,sha256_password,client_ed25519,parsec,auth_gssapi_client";
@@ -62,8 +62,8 @@ std::string allowed_logins(const DataSource& source) {
   return logins;
 }
 
-// Tells from the first bytes of a server whether it offers TLS; no answer if more have to come. An
-// error instead of a greeting passes, so that the library reports it.
+// Tells from a server's greeting whether it offers TLS, or returns nothing if more bytes are
+// needed. An error packet counts as true, so that the library reports the error.
 std::optional<bool> offers_tls(std::string_view greeting) {
   constexpr size_t header_size = 4;
   // The thread's id, the first part of the challenge and a filler follow the server's version.
@@ -100,10 +100,11 @@ class MysqlConnection final : public sql::Connection {
 
  private:
   Result<> set_options(const DataSource& source);
-  // Waits for what the library asks for, and gives what has come of it. Beyond the limits that is a
-  // timeout, with which the library ends whatever it is doing.
+  // Waits for the socket events that the library wants, and returns those to report to it. When the
+  // limits are exceeded, it reports a timeout, which makes the library abort the operation.
   int wait(int wanted);
-  // The library would log in without TLS, so its greeting is looked at before the library reads it.
+  // Checks the server's greeting for TLS before the library reads it, because the library would
+  // otherwise log in without TLS.
   Result<bool> peek_at_greeting();
   std::unexpected<Error> problem() const {
     if (!within_limits_) return std::unexpected(within_limits_.error());
@@ -132,7 +133,7 @@ Result<bool> MysqlConnection::peek_at_greeting() {
   pollfd state{.fd = socket, .events = POLLRDHUP, .revents = 0};
   while (true) {
     TRY(limits_.wait_for(socket, POLLIN));
-    // Asking in this way leaves the socket's error for the library.
+    // Using poll() doesn't clear the socket's pending error, which the library needs.
     const bool has_ended = ::poll(&state, 1, 0) > 0;
     if (has_ended && (state.revents & POLLERR) != 0) return false;
     char bytes[512];
@@ -141,7 +142,8 @@ Result<bool> MysqlConnection::peek_at_greeting() {
     if (offered == true) return true;
     if (offered == false) return without_tls();
     if (has_ended) return false;
-    std::this_thread::sleep_for(10ms);  // The socket stays readable while the rest is on its way.
+    // Polling would spin, as the peeked bytes keep the socket readable.
+    std::this_thread::sleep_for(10ms);
   }
 }
 
@@ -166,7 +168,7 @@ Result<> MysqlConnection::set_options(const DataSource& source) {
     TRY(ca_certificates_, sql::authority_file(net::system_ca_certificates()));
     is_good = is_good && set(MYSQL_OPT_SSL_CA, ca_certificates_->path().c_str());
   }
-  // Otherwise a server can ask for any of our files.
+  // LOCAL INFILE is disabled, because it lets a server read any of our files.
   const unsigned never = 0;
   is_good = is_good && set(MYSQL_OPT_LOCAL_INFILE, &never);
   if (!set(MARIADB_OPT_RESTRICTED_AUTH, allowed_logins(source).c_str()))
@@ -192,7 +194,7 @@ Result<> MysqlConnection::open(const DataSource& source) {
   if (!is_local) {
     TRY(place, net::split_host_port(source.address, 3306));
   }
-  // Without a path, the library looks where servers usually have it.
+  // Without a path, the library uses its default socket.
   const char* const socket = is_local && !source.address.empty() ? source.address.c_str() : nullptr;
   MYSQL* connected = nullptr;
   int state = mysql.real_connect_start(&connected, handle_, is_local ? nullptr : place.host.c_str(),
@@ -216,13 +218,13 @@ Result<> MysqlConnection::open(const DataSource& source) {
     state = mysql.real_connect_cont(&connected, handle_, happened);
   }
   ca_certificates_.reset();
-  // The library's own message has bytes of the login in place of the name.
+  // The library's own message is replaced, as it has login bytes in place of the plugin's name.
   if (connected == nullptr && mysql.errno_of(handle_) == CR_PLUGIN_NOT_ALLOWED)
     return fail(
         "the server asks for a login that isn't allowed; see allowCleartextPasswords, "
         "allowNativePasswords and allowOldPasswords");
   if (connected == nullptr) return problem();
-  // A local socket may connect and log in without any wait.
+  // TLS is checked again, because a login over a local socket may skip the check of the greeting.
   if (needs_tls && mysql.get_cipher(handle_) == nullptr) return without_tls();
   return {};
 }
@@ -239,7 +241,7 @@ Result<sql::Rows> MysqlConnection::query(const std::string& statement) {
   while (state != 0) state = mysql.store_result_cont(&result, handle_, wait(state));
   if (result == nullptr) {
     if (mysql.field_count(handle_) != 0) return problem();
-    return sql::Rows();  // The statement has no answer.
+    return sql::Rows();  // The statement has no result set.
   }
   std::vector<std::string> columns;
   const unsigned width = mysql.num_fields(result);

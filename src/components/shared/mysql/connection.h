@@ -12,7 +12,7 @@ namespace alloy::mysql {
 // Checks whether the client library exists.
 Result<> check_library();
 
-// Connects and logs in: one attempt, within the limits.
+// Connects and logs in, with a single attempt within `limits`.
 Result<std::unique_ptr<sql::Connection>> connect(const DataSource& source, sql::Limits limits);
 
 }  // namespace alloy::mysql

@@ -18,7 +18,7 @@ constexpr unsigned sends_local_files = 0x80;  // CLIENT_LOCAL_FILES
 // connection when the handshake of TLS begins.
 class LoginServer {
  public:
-  // `reply` is what it says to the login; by default, that all is well.
+  // `reply` is the response to the login, by default an OK packet.
   explicit LoginServer(unsigned more_capabilities = 0,
                        std::string reply = std::string("\0\0\0\2\0\0\0", 7))
       : more_capabilities_(more_capabilities), reply_(std::move(reply)) {
@@ -42,7 +42,7 @@ class LoginServer {
   }
   bool was_asked_for_tls() const { return (asked_ & supports_tls) != 0; }
   bool may_ask_for_files() const { return (asked_ & sends_local_files) != 0; }
-  // Returns all that the client has sent, once it has gone.
+  // Waits for the client to disconnect, and returns all that it has sent.
   std::string received() {
     executor_.run(wait_for_end(this));
     return received_;
@@ -55,7 +55,7 @@ class LoginServer {
     self->ended_.notify();
   }
   static Task<> talk(LoginServer* self, std::shared_ptr<net::Transport> client) {
-    // Protocol 4.1 with a challenge in two parts and named ways to log in.
+    // The server offers protocol 4.1, a two-part challenge and authentication plugins.
     const unsigned capabilities = 0x88201 | self->more_capabilities_;
     std::string greeting(
         "\x0a"

@@ -68,7 +68,7 @@ Result<DataSource> DataSource::parse(std::string_view text) {
     return fail("invalid DSN: missing the slash separating the database name", ErrorKind::invalid);
   std::string_view place = text.substr(0, slash);
   std::string_view rest = text.substr(slash + 1);
-  const size_t at = place.rfind('@');  // A password may have one, too.
+  const size_t at = place.rfind('@');  // The password may contain "@" too.
   if (at != place.npos) {
     const std::string_view who = place.substr(0, at);
     const size_t colon = who.find(':');
@@ -92,7 +92,7 @@ Result<DataSource> DataSource::parse(std::string_view text) {
     return fail("invalid DSN: default addr for network '" + source.network + "' unknown",
                 ErrorKind::invalid);
   const size_t query = rest.find('?');
-  // In a path, "+" is no blank. A "%" that begins no escape stands for itself.
+  // In the database name, "+" isn't a space, and a "%" that begins no escape is literal.
   const std::string_view database = rest.substr(0, query);
   source.database =
       net::unescape_query(replace_text(database, "+", "%2B", -1)).value_or(std::string(database));

@@ -25,7 +25,8 @@ std::string name_of(std::string_view text) {
   return result;
 }
 
-// Names of the status that differ in their end only are one family with a label.
+// Status variables with a common prefix form one metric family, with the rest of the name as a
+// label.
 struct Group {
   std::string_view prefix;
   std::string_view family;
@@ -48,7 +49,7 @@ constexpr auto groups = std::to_array<Group>({
 constexpr std::string_view pages_prefix = "innodb_buffer_pool_pages_";
 
 void add_buffer_pool(std::string_view state, double value, Metrics& out) {
-  if (state == "total") return;  // The sum of the others.
+  if (state == "total") return;  // The total is the sum of the other states.
   if (state == "data" || state == "free" || state == "misc" || state == "old") {
     out.gauge("mysql_global_status_buffer_pool_pages", "Innodb buffer pool pages by state.",
               {{"state", state}}, value);
@@ -61,7 +62,7 @@ void add_buffer_pool(std::string_view state, double value, Metrics& out) {
   }
 }
 
-// "0.1/0.2/0.3/0.1/5": how long messages of a Galera cluster took.
+// Adds Galera's replication latencies from a text such as "0.1/0.2/0.3/0.1/5".
 void add_latencies(std::string_view text, Metrics& out) {
   constexpr std::array<std::pair<std::string_view, std::string_view>, 5> parts = {
       {{"min_seconds", "PXC/Galera group communication latency. Min value."},
@@ -77,7 +78,7 @@ void add_latencies(std::string_view text, Metrics& out) {
                 {}, *value);
 }
 
-// "…; gcache.size = 128M; …" in bytes.
+// Returns the size in bytes from Galera options such as "…; gcache.size = 128M; …".
 std::optional<double> find_cache_size(std::string_view options) {
   constexpr std::string_view name = "gcache.size = ";
   const size_t start = options.find(name);
@@ -104,7 +105,7 @@ std::string_view get(const Texts& texts, std::string_view name) {
   return found == texts.end() ? std::string_view() : found->second;
 }
 
-// "0-1-23,1-2-5": the last transaction of each domain and server.
+// Adds the last transaction of each domain and server from a GTID list such as "0-1-23,1-2-5".
 void add_positions(std::string_view column, std::string_view text, LabelViews labels,
                    Metrics& out) {
   for (const std::string_view position : split(text, ',')) {
@@ -237,7 +238,7 @@ void add_innodb_metrics(const sql::Rows& rows, Metrics& out) {
       out.gauge(family("buffer_pool_dirty_pages"),
                 "Total number of dirty pages in the buffer pool.", {}, *value);
     } else if (subsystem == "buffer" && name.starts_with("buffer_pool_pages_")) {
-      if (name == "buffer_pool_pages_total") continue;  // The sum of the others.
+      if (name == "buffer_pool_pages_total") continue;  // The total is the sum of the other states.
       out.gauge(family("buffer_pool_pages"), "Total number of buffer pool pages by state.",
                 {{"state", rest_of("buffer_pool_pages_")}}, *value);
     } else {

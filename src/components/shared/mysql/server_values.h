@@ -1,4 +1,4 @@
-// The long lists of names and values that a MySQL server shows, as metrics.
+// Converts the status and variable lists of a MySQL server to metrics.
 #pragma once
 
 #include <string_view>
@@ -8,15 +8,17 @@
 
 namespace alloy::mysql {
 
-// Some words and times count as numbers, too.
+// Parses a status value as a number. Words such as "ON" become 1 or 0, and times become Unix
+// seconds.
 std::optional<double> read_status(std::string_view text);
 
-// SHOW GLOBAL STATUS and SHOW GLOBAL VARIABLES: names and values.
+// These add metrics from the rows of SHOW GLOBAL STATUS and SHOW GLOBAL VARIABLES.
 void add_status(const sql::Rows& rows, Metrics& out);
 void add_variables(const sql::Rows& rows, Metrics& out);
-// SHOW REPLICA STATUS, a row for each channel.
+// Adds metrics from SHOW REPLICA STATUS, which has one row per channel.
 void add_replica_status(const sql::Rows& rows, Metrics& out);
-// subsystem, name, comment, type and count of information_schema.innodb_metrics.
+// Adds metrics from the columns subsystem, name, comment, type and count of
+// information_schema.innodb_metrics.
 void add_innodb_metrics(const sql::Rows& rows, Metrics& out);
 
 }  // namespace alloy::mysql

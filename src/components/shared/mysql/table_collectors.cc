@@ -47,7 +47,7 @@ bool keeps_user_statistics(sql::Connection& connection) {
   return rows && !rows->empty() && rows->text(0, 1) == "ON";
 }
 
-// Each column is a family, with the name of the table or as one without a description.
+// Adds one metric family per column of a statistics table. Columns not in `known` are untyped.
 Result<> collect_columns(sql::Connection& connection, std::string_view table, std::string_view who,
                          std::span<const ColumnMetric> known, Metrics& out) {
   if (!keeps_user_statistics(connection)) return {};
@@ -107,7 +107,7 @@ Result<> collect_tablespaces(sql::Connection& connection, const ExporterArgument
                        "IN ('INNODB_SYS_TABLESPACES', 'INNODB_TABLESPACES')"));
   if (found.empty()) return fail("the server has no table of tablespaces");
   const std::string table = fmt::format("information_schema.{}", found.text(0, 0));
-  // Only older servers say the format of a file.
+  // Only older servers have the column file_format.
   const auto with_format =
       connection.query(fmt::format("SELECT file_format FROM {} LIMIT 1", table));
   const std::string info = fmt::format(

@@ -1,4 +1,4 @@
-// Collectors of MySQL that ask what their arguments say, or read answers in a way of their own.
+// The MySQL collectors whose queries depend on arguments or whose results need special parsing.
 #pragma once
 
 #include "components/shared/exporter/metrics.h"

@@ -58,14 +58,14 @@ constexpr auto statement_metrics = std::to_array<sql::ColumnMetric>({
 constexpr auto query_metrics =
     std::to_array<sql::ColumnMetric>({{"value", counter, "SQL Query to queryid mapping"}});
 
-// "AND d.datname NOT IN ('a', 'b')"; nothing for an empty list.
+// Returns a condition such as " AND d.datname NOT IN ('a', 'b')", or nothing for an empty list.
 std::string leave_out(std::string_view column, const std::vector<std::string>& names) {
   if (names.empty()) return "";
   return fmt::format(" AND {} NOT IN ({})", column, sql::extend_list("", names, sql::literal));
 }
 
-// The slowest nine tenths, as far as the limit goes. A statement can have several entries, one for
-// each level it runs on, and those of others have no number for who may not see them.
+// Collects the slowest 90% of statements, up to the limit. Rows are summed, since a statement has
+// one per nesting level. Without permission, the statements of other users have no query id.
 Result<> collect_statements(sql::Connection& connection, const Server& server,
                             const StatementArguments& arguments, Metrics& out) {
   const std::string_view time = server.version >= 130000 ? "total_exec_time" : "total_time";
@@ -121,7 +121,7 @@ struct Unit {
   double factor = 1;
 };
 
-// "8kB" is 8192 bytes, "min" 60 seconds.
+// Parses the unit of a setting: "8kB" is 8192 bytes, and "min" is 60 seconds.
 std::optional<Unit> read_unit(std::string_view text) {
   size_t digits = 0;
   while (digits < text.size() && std::isdigit(static_cast<unsigned char>(text[digits])) != 0)
@@ -171,7 +171,7 @@ Result<> collect(std::string_view collector, sql::Connection& connection, const 
   if (collector == "stat_statements")
     return collect_statements(connection, server, arguments.stat_statements, out);
   if (collector == "process_idle") return collect_process_idle(connection, out);
-  // Servers that don't have what it asks for have nothing to say.
+  // Queries that the server's version doesn't support are skipped.
   for (const auto& queries : {server_queries(), table_queries()}) {
     for (const sql::Query& metric_query : queries) {
       if (metric_query.collector != collector || server.version < metric_query.version_min ||
@@ -190,7 +190,7 @@ Result<> collect(std::string_view collector, sql::Connection& connection, const 
 
 Result<> collect_settings(sql::Connection& connection, LabelViews labels, Metrics& out) {
   TRY(const sql::Rows rows,
-      // This query has a timeout of its own, which is not the server's.
+      // statement_timeout is read from reset_val, because this query overrides the setting.
       connection.query("SELECT name, CASE name WHEN 'statement_timeout' THEN reset_val "
                        "ELSE setting END AS setting, coalesce(unit, '') AS unit, vartype "
                        "FROM pg_settings WHERE vartype IN ('bool', 'integer', 'real') "
@@ -206,7 +206,7 @@ Result<> collect_settings(sql::Connection& connection, LabelViews labels, Metric
     if (const auto unit = read_unit(rows.text(row, "unit"))) {
       name += fmt::format("_{}", unit->name);
       help += fmt::format(" [Units converted to {}.]", unit->name);
-      if (*value != -1) *value *= unit->factor;  // -1 means that something is off.
+      if (*value != -1) *value *= unit->factor;  // The value -1 means "disabled" and isn't scaled.
     }
     out.add(gauge, name, help, labels, *value);
   }

@@ -12,7 +12,7 @@ namespace alloy::postgres {
 
 // The server to query.
 struct Server {
-  int version = 0;  // 150018 is 15.18.
+  int version = 0;  // Version 15.18 is stored as 150018.
   std::string version_text;
 };
 Result<Server> identify(sql::Connection& connection);
@@ -24,7 +24,7 @@ Result<std::vector<std::string_view>> choose_collectors(const std::vector<std::s
 Result<> collect(std::string_view collector, sql::Connection& connection, const Server& server,
                  const ExporterArguments& arguments, Metrics& out);
 
-// The settings, with the label server.
+// Adds the server's numeric and boolean settings as gauges with the given labels.
 Result<> collect_settings(sql::Connection& connection, LabelViews labels, Metrics& out);
 
 }  // namespace alloy::postgres

@@ -49,13 +49,13 @@ const DynamicLibrary& library_file() {
   return file;
 }
 
-// Only once library_file() has been loaded.
+// Call this only after library_file() has been loaded.
 const Library& library() {
   static const Library bound{library_file()};
   return bound;
 }
 
-// The library's messages have several lines; the first says it all.
+// Returns the first line of a libpq message, which is enough to explain the error.
 std::string first_line(const char* text) {
   std::string_view line = text == nullptr ? "unknown error" : text;
   return std::string(trim(line.substr(0, line.find('\n'))));
@@ -155,7 +155,7 @@ size_t add_values(const PGresult* result, std::vector<sql::Rows::Value>& values)
   return bytes;
 }
 
-// The result is the one that ends a statement.
+// Builds the rows from the collected values and the final result of a statement.
 Result<sql::Rows> read_result(const PGresult* result, std::vector<sql::Rows::Value> values) {
   const Library& pq = library();
   const ExecStatusType status = pq.result_status(result);
@@ -184,7 +184,7 @@ Result<sql::Rows> PostgresConnection::query(const std::string& statement) {
   return read_results();
 }
 
-// The extended protocol takes one statement, whatever the text's quotes and comments hide.
+// The extended protocol accepts only one statement, so quotes or comments can't hide a second one.
 Result<sql::Rows> PostgresConnection::query_one(const std::string& statement) {
   if (library().send_one(handle_, statement.c_str(), 0, nullptr, nullptr, nullptr, nullptr, 0) == 0)
     return problem();
@@ -194,7 +194,7 @@ Result<sql::Rows> PostgresConnection::query_one(const std::string& statement) {
 Result<sql::Rows> PostgresConnection::read_results() {
   const Library& pq = library();
   constexpr size_t answer_bytes_max = 256 << 20;
-  // Otherwise, the library would collect any number of rows before we see the first one.
+  // Without single-row mode, libpq would buffer a result of any size before we could limit it.
   pq.set_single_row_mode(handle_);
   Result<sql::Rows> last;
   std::vector<sql::Rows::Value> values;
@@ -222,7 +222,7 @@ Result<std::unique_ptr<sql::Connection>> connect(const DataSource& source, sql::
   DataSource::Options options = source.connection_options();
   std::unique_ptr<FileInMemory> ca_certificates;
   const std::string named = source.ca_certificates();
-  // libpq knows what to do about a file that isn't there.
+  // If the CA file can't be read, its path is left for libpq to handle.
   if (const auto pem = named == "system" ? net::system_ca_certificates() : read_file(named)) {
     TRY(ca_certificates, sql::authority_file(*pem));
     options["sslrootcert"] = ca_certificates->path();

@@ -49,8 +49,8 @@ void read_column(const YamlNode& node, YamlErrors& errors, CustomQuery& query) {
   }
 }
 
-// A number, or a time as whole Unix seconds. Null is a series, too, so that dashboards can tell
-// "not known" from "not there".
+// Parses a number, or a time as whole Unix seconds. NULL becomes NaN, so that dashboards can tell
+// an unknown value from a missing series.
 std::optional<double> read_value(const sql::Rows::Value& value) {
   if (!value) return std::numeric_limits<double>::quiet_NaN();
   const std::string& text = *value;
@@ -77,7 +77,7 @@ std::string label_text(const sql::Rows& rows, size_t row, std::string_view colum
   return std::isfinite(*value) ? std::to_string(static_cast<int64_t>(*value)) : text;
 }
 
-// "{1,2.5}"
+// Parses a PostgreSQL array of numbers, such as "{1,2.5}".
 std::vector<double> read_array(std::string_view text) {
   std::vector<double> numbers;
   for (const std::string_view item : split(trim(text, "{} "), ','))
@@ -146,7 +146,7 @@ bool is_part_of_histogram(const CustomQuery& query, std::string_view key) {
   return false;
 }
 
-// 15.2.0 as 150002; an "x" or what is left out counts as `open`.
+// Converts a version such as 15.2.0 to 150002. An "x" or a missing part has the value `open`.
 std::optional<int> read_version(std::string_view text, int open) {
   int numbers[3] = {0, open, open};
   const auto parts = split(text, '.');
@@ -228,7 +228,8 @@ void add_custom(const CustomQuery& query, const sql::Rows& rows, LabelViews cons
   for (size_t row = 0; row < rows.size(); ++row) {
     std::vector<LabelView> labels(constant.begin(), constant.end());
     std::vector<std::string> texts;
-    texts.reserve(query.columns.size());  // The labels refer to them.
+    // The labels point into `texts`, so it must not reallocate.
+    texts.reserve(query.columns.size());
     for (const auto& [key, column] : query.columns)
       if (column.usage == ColumnUsage::label)
         labels.emplace_back(key, texts.emplace_back(label_text(rows, row, key)));

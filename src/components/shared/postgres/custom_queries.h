@@ -1,5 +1,5 @@
-// Queries of the user's own, from the file of custom_queries_config_path: a map of names to a query
-// and what its columns are.
+// The user's own queries from the file at custom_queries_config_path, which maps names to a query
+// and the descriptions of its columns.
 #pragma once
 
 #include <map>
@@ -18,9 +18,9 @@ enum class ColumnUsage : unsigned char {
   label,
   counter,
   gauge,
-  mapped,     // Words that stand for numbers.
-  duration,   // Text such as "1h30m".
-  histogram,  // Bounds; <name>_bucket, _sum and _count are columns, too.
+  mapped,     // Words in the column are mapped to numbers.
+  duration,   // The column has a duration such as "1h30m".
+  histogram,  // The column has the bounds; <name>_bucket, _sum and _count are further columns.
 };
 
 struct CustomColumn {
@@ -30,11 +30,12 @@ struct CustomColumn {
 };
 
 struct CustomQuery {
-  std::string name;  // Begins the names of its families.
+  std::string name;  // The name is the prefix of the query's metrics.
   std::string query;
-  bool is_of_server = false;  // Asked once, not in each database that was found.
+  bool is_of_server = false;  // If true, the query isn't run in discovered databases.
   Duration cached_for{};
-  std::string versions;  // ">=12.0.0 <15.0.0"; empty: all.
+  // The server versions to run on, such as ">=12.0.0 <15.0.0". Empty means all.
+  std::string versions;
   std::map<std::string, CustomColumn, std::less<>> columns;
 };
 
@@ -44,7 +45,7 @@ Result<std::vector<CustomQuery>> read_custom_queries(std::string_view yaml);
 // server_version_num.
 Result<bool> has_version(std::string_view range, int version);
 
-// Adds what the rows say.
+// Adds the metrics in the rows of a custom query.
 void add_custom(const CustomQuery& query, const sql::Rows& rows, LabelViews constant, Metrics& out);
 
 }  // namespace alloy::postgres

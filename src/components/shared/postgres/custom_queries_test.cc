@@ -27,7 +27,7 @@ pg_shop:
   CHECK(text.contains("# TYPE pg_shop_orders counter\npg_shop_orders" + labels + " 5\n"));
   CHECK(text.contains("pg_shop_state" + labels + " 1\n"));
   CHECK(text.contains("pg_shop_waiting_milliseconds" + labels + " 90000\n"));
-  // Nobody has said what it is.
+  // Columns that the file doesn't describe are untyped.
   CHECK(text.contains("# TYPE pg_shop_depth untyped\npg_shop_depth" + labels + " 7\n"));
   CHECK(text.contains("pg_shop_oldest" + labels + " NaN\n"));
 }

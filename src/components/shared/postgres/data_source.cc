@@ -54,7 +54,7 @@ constexpr auto libpq_keywords = std::to_array<std::string_view>({"application_na
 constexpr auto ignored =
     std::to_array<std::string_view>({"binary_parameters", "disable_prepared_binary_result"});
 
-// Reads "word" or "'quoted words'" with backslashes, and takes it off the front.
+// Consumes a plain or single-quoted value at the start of `text`, and resolves backslash escapes.
 Result<std::string> take_value(std::string_view& text) {
   const bool is_quoted = text.starts_with('\'');
   if (is_quoted) text.remove_prefix(1);
@@ -80,12 +80,12 @@ Result<std::string> take_value(std::string_view& text) {
 
 void DataSource::set(std::string_view keyword, std::string value) {
   if (contains(ignored, keyword)) return;
-  if (keyword == "database") keyword = "dbname";  // Go's driver knows both.
+  if (keyword == "database") keyword = "dbname";  // Go's driver accepts both keywords.
   if (contains(libpq_keywords, keyword)) {
     options_.insert_or_assign(std::string(keyword), std::move(value));
     return;
   }
-  // Anything else is a setting of the session.
+  // Any other keyword is passed to the server as a session setting.
   std::string escaped;
   for (const char c : value) {
     if (c == ' ' || c == '\\') escaped += '\\';
@@ -145,7 +145,7 @@ std::string DataSource::setting(std::string_view keyword, const char* variable) 
 }
 
 std::string DataSource::ca_certificates() const {
-  // A service may name them, and only libpq reads its file.
+  // A service definition may name the CA file, and only libpq reads those definitions.
   const bool has_service = !setting("service", "PGSERVICE").empty();
   std::string named = setting("sslrootcert", "PGSSLROOTCERT");
   const std::string mode = setting("sslmode", "PGSSLMODE");
@@ -159,9 +159,10 @@ std::string DataSource::ca_certificates() const {
 
 DataSource::Options DataSource::connection_options() const {
   Options options = options_;
-  // Otherwise the server uses the encoding of the database.
+  // Without this option, the server would use the encoding of the database.
   options["client_encoding"] = "UTF8";
-  // Otherwise libpq looks for a socket. Services can name the host as well.
+  // The default host is localhost, where libpq would use a Unix socket. A service may name the
+  // host.
   const bool is_named_elsewhere =
       !get("hostaddr").empty() || !get("service").empty() ||
       std::ranges::any_of(std::to_array({"PGHOST", "PGHOSTADDR", "PGSERVICE"}),

@@ -15,17 +15,17 @@ class DataSource {
   // Errors never show the text, which may hold a password.
   static Result<DataSource> parse(std::string_view text);
 
-  // "postgresql://host:5432/database", without user and password.
+  // Returns the instance label "postgresql://host:5432/database", without user and password.
   std::string instance() const;
-  // "host:5432"
+  // Returns the address in the form "host:5432".
   std::string server() const;
   std::string_view get(std::string_view keyword) const;
-  // The same server and user, another database.
+  // Returns a copy of this data source for another database.
   DataSource with_database(std::string name) const;
 
   using Options = std::map<std::string, std::string, std::less<>>;
-  // What libpq needs to connect, by its keywords: the options, and the defaults of Go's driver
-  // where libpq has others.
+  // Returns the connection options for libpq, including the defaults of Go's driver where they
+  // differ from libpq's.
   Options connection_options() const;
   // Returns the file with the CA certificates that verify the server, "system", or nothing.
   std::string ca_certificates() const;

@@ -1,5 +1,5 @@
-// The queries that releases of PostgreSQL before the newest understand. What the server doesn't
-// say, or not to this user, is NaN.
+// The queries of the exporter's older metrics, which have the label `server`. Values that the
+// server doesn't report, or hides from this user, are NaN.
 #include <array>
 
 #include "components/shared/postgres/queries.h"

@@ -7,11 +7,11 @@
 
 namespace alloy::postgres {
 
-// About the server as a whole.
+// Returns the queries about the server as a whole.
 std::span<const sql::Query> server_queries();
-// About tables and statements.
+// Returns the queries about databases, tables and indexes.
 std::span<const sql::Query> table_queries();
-// The older part, whose series have the label server.
+// Returns the queries of the exporter's older metrics, which have the label `server`.
 std::span<const sql::Query> older_queries();
 
 }  // namespace alloy::postgres

@@ -159,11 +159,11 @@ constexpr auto server_list = std::to_array<Query>({
      "SELECT buffers_used, buffers_unused, buffers_dirty, buffers_pinned, usagecount_avg "
      "FROM pg_buffercache_summary()",
      0, "pg_buffercache_summary_", buffercache, 160000},
-    // The size of a database that we may not connect to is not to be had.
+    // The size of a database can only be read with permission to connect or to read all statistics.
     {"database",
      "SELECT datname, datconnlimit AS connection_limit, CASE WHEN has_database_privilege(oid, "
      "'CONNECT') OR pg_has_role('pg_read_all_stats', 'MEMBER') THEN pg_database_size(oid) END "
-     "AS size_bytes FROM pg_database WHERE true",  // Conditions of the user follow.
+     "AS size_bytes FROM pg_database WHERE true",  // Filters are appended here.
      1, "pg_database_", database},
     {"database_wraparound",
      "SELECT datname, age(datfrozenxid) AS age_datfrozenxid_seconds, "

@@ -18,7 +18,8 @@ namespace alloy::postgres {
 namespace {
 
 constexpr size_t servers_at_once_max = 16;
-constexpr Duration idle_timeout = 1s;  // With a connection that may have been lost in silence.
+// The limit for checking a reused connection, which may have been dropped silently.
+constexpr Duration idle_timeout = 1s;
 constexpr const char* environment_name = "POSTGRES_EXPORTER_DATA_SOURCE_NAME";
 
 double seconds_since(SteadyTime start) {
@@ -51,7 +52,7 @@ bool is_wanted(const AutodiscoveryArguments& arguments, std::string_view databas
   return arguments.database_allowlist.empty() || contains(arguments.database_allowlist, database);
 }
 
-// "PostgreSQL 15.18 (Debian ...)" is 15.18.0.
+// Formats a version number: 150018 becomes "15.18.0".
 std::string short_version(int version) {
   if (version < 100000)
     return fmt::format("{}.{}.{}", version / 10000, version / 100 % 100, version % 100);
@@ -182,7 +183,8 @@ Result<> Source::read_older(sql::Connection& connection, const Server& server, L
               {labels[0], {"version", server.version_text}, {"short_version", version}}, 1);
   const auto custom = custom_queries();
   for (const sql::Query& metric_query : older_queries()) {
-    if (contains(*custom, metric_query.collector, &CustomQuery::name)) continue;  // It is replaced.
+    // A custom query of the same name replaces the built-in one.
+    if (contains(*custom, metric_query.collector, &CustomQuery::name)) continue;
     const auto done = sql::ask(connection, metric_query, labels, out);
     problems_.note(metric_query.collector, done);
     if (!done) result = done;
@@ -192,7 +194,7 @@ Result<> Source::read_older(sql::Connection& connection, const Server& server, L
 
 Result<> Source::read_other_databases(const DataSource& source, const sql::Limits& limits,
                                       sql::Connection& connection, Metrics& out) {
-  if (custom_queries()->empty()) return {};  // Nothing to ask there.
+  if (custom_queries()->empty()) return {};  // Only custom queries run in other databases.
   TRY(const sql::Rows rows,
       connection.query("SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate "
                        "AND datname <> current_database()"));
@@ -220,7 +222,7 @@ Result<sql::Rows> Source::ask_custom(const std::string& key, const CustomQuery& 
     if (cached != cache_.end() && cached->second.until > real_clock().steady())
       return cached->second.rows;
   }
-  // Times are read in this style, whatever the server's is.
+  // The date style is fixed, because read_value() only parses ISO times.
   TRY(sql::Rows rows, connection.query("SET LOCAL datestyle = 'ISO, MDY'; " + query.query));
   if (query.cached_for > Duration::zero()) {
     const MutexLock lock(mutex_);
@@ -236,7 +238,7 @@ Result<> Source::run_custom(const DataSource& source, sql::Connection& connectio
   const LabelView labels[] = {{"server", address}};
   Result<> result;
   for (const CustomQuery& query : *queries) {
-    if (query.query.empty()) continue;  // It only disables a built-in one.
+    if (query.query.empty()) continue;  // An empty query only disables a built-in one.
     if (query.is_of_server && database == Database::discovered) continue;
     if (!has_version(query.versions, server.version).value_or(true)) continue;
     const auto rows = ask_custom(source.instance() + " " + query.name, query, connection);

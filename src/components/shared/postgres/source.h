@@ -33,7 +33,7 @@ class Source final : public MetricsSource {
 
   // All of these run on threads of the scrape, one for each server.
   Result<> read_server(size_t index, const sql::Limits& limits, Metrics& out, bool* is_reached);
-  // By the connection of the last scrape, or by a new one if that is lost.
+  // Reuses the connection of the last scrape, or opens a new one if it is lost.
   Result<Reached> reach(size_t index, const sql::Limits& limits);
   void run_collectors(sql::Connection& connection, const Server& server, Metrics& out);
   Result<> read_older(sql::Connection& connection, const Server& server, LabelViews labels,
@@ -45,7 +45,7 @@ class Source final : public MetricsSource {
   enum class Database : unsigned char { named, discovered };
   Result<> run_custom(const DataSource& source, sql::Connection& connection, const Server& server,
                       Database database, Metrics& out);
-  // The answer, from the cache if it is to be found there.
+  // Returns the rows of a custom query, from the cache if they haven't expired.
   Result<sql::Rows> ask_custom(const std::string& key, const CustomQuery& query,
                                sql::Connection& connection);
   void load_custom_queries(Metrics& out);
@@ -61,7 +61,7 @@ class Source final : public MetricsSource {
   const std::vector<std::string_view> collectors_;
   Problems problems_;
   std::atomic<uint64_t> scrapes_ = 0;
-  std::vector<Idle<sql::Connection>> idle_;  // One for each data source.
+  std::vector<Idle<sql::Connection>> idle_;  // Each data source keeps one idle connection.
 
   Mutex mutex_;
   std::string custom_text_ GUARDED_BY(mutex_);

@@ -111,7 +111,7 @@ constexpr auto table_list = std::to_array<Query>({
      "SELECT datid, datname, active_time / 1000 AS active_time_seconds_total "
      "FROM pg_stat_database WHERE datname IS NOT NULL",
      2, "pg_stat_database_", stat_database, 140000},
-    // Tables without an index have no statistics of any.
+    // Tables without an index have NULL index statistics, which are reported as 0.
     {"stat_user_tables",
      "SELECT current_database() AS datname, schemaname, relname, seq_scan, seq_tup_read, "
      "coalesce(idx_scan, 0) AS idx_scan, coalesce(idx_tup_fetch, 0) AS idx_tup_fetch, n_tup_ins, "

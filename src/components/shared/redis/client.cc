@@ -11,7 +11,7 @@ namespace {
 
 constexpr uint16_t port_usual = 6379;
 constexpr int redirections_max = 5;
-// Each short line of INFO becomes an entry of a map, and then metrics.
+// INFO replies have a lower size limit, because each short line becomes a map entry and metrics.
 constexpr size_t info_bytes_max = 16 << 20;
 
 }  // namespace
@@ -74,7 +74,7 @@ Task<Result<Client::Node*>> Client::node(std::string place) {
     CO_TRY(co_await exchange(&node, std::move(select)));
   }
   if (!options_.name.empty()) {
-    // Old servers and careful ones refuse it; nothing depends on it.
+    // The reply is ignored, because old or restricted servers refuse CLIENT SETNAME.
     Command set_name{"CLIENT", "SETNAME", options_.name};
     node.unsent = write_command(set_name);
     node.waiting.push_back(std::move(set_name));
@@ -137,7 +137,7 @@ Task<Result<Reply>> Client::ask(Command command) {
     CO_TRY(Node* const asked, co_await node(place));
     auto reply = co_await exchange(asked, command);
     if (reply || !options_.is_cluster || i == redirections_max) co_return reply;
-    // "MOVED 3999 127.0.0.1:6381"
+    // A redirection looks like "MOVED 3999 127.0.0.1:6381".
     const std::string_view message = reply.error().message();
     if (!message.starts_with("MOVED ")) co_return reply;
     place = message.substr(message.rfind(' ') + 1);

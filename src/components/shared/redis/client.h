@@ -12,49 +12,50 @@
 
 namespace alloy::redis {
 
-// "redis://user:password@host:6379/2", "host:6379", "unix:///run/redis.sock", "/run/redis.sock".
+// A Redis address, such as "redis://user:password@host:6379/2", "host:6379",
+// "unix:///run/redis.sock" or "/run/redis.sock".
 struct Address {
-  std::string place;  // For net::dial().
+  std::string place;  // The host and port, or the socket path, for net::dial().
   std::string user;
   std::string password;
   std::string database;
   bool is_secure = false;
-  bool has_only_user = false;  // "redis://word@host": the word can also be the password.
+  bool has_only_user = false;  // True for "redis://word@host", where the word may be the password.
 
   static Result<Address> parse(std::string_view text);
 };
-// The same without user and password, for labels.
+// Returns the address without user and password, for use in labels.
 std::string without_credentials(std::string_view address);
 
 struct ClientOptions {
   Address address;
   net::TlsClientOptions tls;
-  std::string name;         // For CLIENT SETNAME; empty: none.
-  bool is_cluster = false;  // Follows where the nodes point to.
-  Duration timeout{};       // For each connection attempt and each reply; zero: none.
+  std::string name;         // The name for CLIENT SETNAME, which is skipped if it is empty.
+  bool is_cluster = false;  // If true, MOVED redirections are followed.
+  Duration timeout{};       // The timeout per connection attempt and per reply. Zero disables it.
   AnyExecutor blocking;
 };
 
 class Client {
  public:
-  // Connects and logs in. Nothing lasts beyond the deadline.
+  // Connects and logs in. The deadline applies to all operations of the client.
   static Task<Result<std::unique_ptr<Client>>> connect(ClientOptions options, SteadyTime deadline,
                                                        StopToken stop);
 
   using Command = std::vector<std::string>;
 
-  // An error of the server is an error, too.
+  // Sends a command and returns its reply. An error reply from the server becomes an error.
   Task<Result<Reply>> ask(Command command);
-  // Sends commands that ask() will be called with, in this order, so that all of them take one
-  // trip. A reply that nobody asks for is skipped.
+  // Pipelines commands in one round trip. ask() must then be called for them in the same order.
+  // Replies that aren't asked for are skipped.
   Task<Result<>> send_ahead(std::vector<Command> commands);
 
  private:
   struct Node {
     std::unique_ptr<net::ClientConnection> connection;
     ReplyReader reader;
-    std::string unsent;           // Commands that go with the next ones.
-    std::deque<Command> waiting;  // Commands without a reply yet, the first one first.
+    std::string unsent;           // Encoded commands that are sent with the next write.
+    std::deque<Command> waiting;  // The commands that await a reply, oldest first.
   };
 
   Client(ClientOptions options, SteadyTime deadline, StopToken stop)

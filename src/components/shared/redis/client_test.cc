@@ -8,7 +8,7 @@
 namespace alloy::redis {
 namespace {
 
-// Answers once it has heard the name of the client, A, B and C, and then once more.
+// Replies only after receiving CLIENT SETNAME and the commands A, B and C, then answers one more.
 Task<> answer_together(std::shared_ptr<net::Transport> transport, StopToken) {
   char data[1024];
   std::string asked;
@@ -40,7 +40,7 @@ Task<> ask(std::string address, std::vector<std::string>* replies) {
   }
 }
 
-// Answers A, and nothing else.
+// Replies only to the command A.
 Task<> answer_a(std::shared_ptr<net::Transport> transport, StopToken) {
   char data[1024];
   while (true) {
@@ -58,7 +58,7 @@ Task<> ask_slowly(std::string address, std::vector<std::string>* replies) {
   const auto client =
       co_await Client::connect(std::move(options), real_clock().steady() + 1min, {});
   if (!client) co_return;
-  co_await sleep_for(timeout, {});  // As long as other replies may take.
+  co_await sleep_for(timeout, {});  // Idle time must not count towards a reply's timeout.
   for (const char* name : {"A", "B"}) {
     const auto reply = co_await (*client)->ask(Client::Command{name});
     replies->emplace_back(reply ? reply->text : reply.error().message());

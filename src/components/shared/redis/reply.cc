@@ -8,7 +8,7 @@ namespace alloy::redis {
 namespace {
 
 constexpr size_t line_size_max = 64 << 10;
-// These limits hold for all parts of an answer together. The first is the server's own for a text.
+// These limits apply to a whole reply. The byte limit equals Redis's own limit for a string.
 constexpr size_t answer_bytes_max = 512 << 20;
 constexpr size_t items_max = 4'000'000;
 constexpr size_t depth_max = 32;

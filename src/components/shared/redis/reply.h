@@ -16,10 +16,10 @@ struct Reply {
   enum class Kind : unsigned char { null, text, number, array, error };
 
   Kind kind = Kind::null;
-  std::string text;  // Also set for numbers; for errors, the server's message.
+  std::string text;  // It also holds the digits of a number or the message of an error.
   std::vector<Reply> items;
 
-  // The item as text; "" if there are fewer.
+  // Returns the text of an item, or an empty string if the index is out of range.
   std::string_view at(size_t index) const {
     return index < items.size() ? std::string_view(items[index].text) : std::string_view();
   }
@@ -28,11 +28,11 @@ struct Reply {
   const Reply* find(std::string_view name) const;
 };
 
-// Puts together what comes in pieces.
+// Parses replies from bytes that arrive in arbitrary pieces.
 class ReplyReader {
  public:
   void add(std::string_view bytes) { buffer_ += bytes; }
-  // The next whole answer; none until more has come. Fails for what is not the protocol.
+  // Returns the next complete reply, or nothing if more bytes are needed. Fails for invalid RESP.
   Result<std::optional<Reply>> next();
 
  private:
@@ -41,20 +41,20 @@ class ReplyReader {
     size_t missing = 0;
   };
 
-  // The next element without its items; none until it is whole.
+  // Parses the next element, without the items of an array. Returns nothing if it is incomplete.
   Result<std::optional<Open>> element();
 
   std::string buffer_;
   size_t at_ = 0;
-  size_t items_ = 0;        // The arrays of the present answer have announced this many together.
-  std::vector<Open> open_;  // Arrays that miss items, the outermost first.
+  size_t items_ = 0;  // The total number of items that the arrays of the current reply announce.
+  std::vector<Open> open_;  // The incomplete arrays, outermost first.
 };
 
 // The fields in the answer to INFO or CLUSTER INFO.
 using Info = std::map<std::string, std::string, std::less<>>;
 Info read_info(std::string_view text);
 
-// A command as the server takes it.
+// Encodes a command in the Redis protocol.
 std::string write_command(const std::vector<std::string>& words);
 
 }  // namespace alloy::redis

@@ -20,13 +20,12 @@ struct QueryMatcher {
 
 using alloy::QueryLanguage;
 
-// The query with these matchers in each of its selectors, in place of those for the same labels.
-// Only selectors are changed. Fails where the query can't be taken apart.
+// Adds the matchers to each selector of the query, replacing matchers for the same labels. The rest
+// of the query is unchanged. Fails if the query can't be tokenised.
 Result<std::string> add_matchers(std::string_view query, const std::vector<QueryMatcher>& matchers,
                                  QueryLanguage language);
 
-// Fails for what can be no query of Loki: one without a selector of streams, or with names of
-// metrics.
+// Rejects queries that can't be LogQL, because they lack a stream selector or have metric names.
 Result<> check_logql(std::string_view query);
 
 }  // namespace alloy::rules

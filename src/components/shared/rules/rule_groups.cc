@@ -40,7 +40,7 @@ void each(const Value& object, std::string_view name, Use use) {
   for (size_t i = 0; i < list->as_array()->size(); ++i) use(list->as_array()->at(i));
 }
 
-// Spelled in the one way that rulers answer with: "1m" for "60s".
+// Returns a duration in the canonical form that rulers return: "60s" becomes "1m".
 Result<std::string> duration(const Value& object, std::string_view name) {
   const std::string given = text(object, name);
   if (given.empty()) return given;
@@ -135,7 +135,7 @@ void write_rule(YamlWriter& out, const Rule& rule) {
 RuleResource decode_resource(JsonNode object) {
   RuleResource resource;
   resource.meta = kubernetes::decode_meta(object);
-  // JSON is YAML.
+  // The spec is read with the YAML parser, since JSON is valid YAML.
   const auto spec = stdlib::decode_yaml(object["spec"].minified());
   const Value* list = spec ? find(*spec, "groups") : nullptr;
   if (list == nullptr) return resource;

@@ -14,7 +14,7 @@ struct Rule {
   std::string record;
   std::string alert;
   std::string expression;
-  std::string pending;  // `for`; durations as Prometheus spells them.
+  std::string pending;  // The field `for`. Durations are in Prometheus' format.
   std::string keep_firing_for;
   std::map<std::string, std::string> labels;
   std::map<std::string, std::string> annotations;
@@ -41,10 +41,10 @@ using RuleGroups = std::map<std::string, std::vector<RuleGroup>>;
 // Parses the response of a ruler.
 Result<RuleGroups> parse_rule_groups(const std::string& yaml);
 
-// A PrometheusRule.
+// A Kubernetes resource of the kind PrometheusRule.
 struct RuleResource final : kubernetes::ClusterObject {
   std::vector<RuleGroup> groups;
-  std::string problem;  // The reason why it can't be used, or empty.
+  std::string problem;  // The reason why the resource is invalid, or empty.
   bool operator==(const RuleResource&) const = default;
 };
 extern const kubernetes::ObjectType rule_resource_type;

@@ -1,4 +1,4 @@
-// The HTTP API by which Mimir and Loki take rules, and Mimir the routing of alerts.
+// A client for the ruler APIs of Mimir and Loki, and for Mimir's Alertmanager configuration API.
 #pragma once
 
 #include <memory>
@@ -24,13 +24,13 @@ class RulerApi {
     std::string address;
     std::string tenant_id;
     std::string metric;             // The name of the histogram with the durations.
-    bool missing_is_empty = false;  // Tells whether 404 means that there are none.
+    bool missing_is_empty = false;  // If true, status 404 is treated as an empty response.
   };
   static Result<std::shared_ptr<RulerApi>> create(const Options& options,
                                                   const HttpClientArguments& http,
                                                   Settings settings);
 
-  // The body of the answer. Kind invalid: trying again won't help.
+  // Sends a request and returns the response body. An error of kind invalid isn't worth retrying.
   Task<Result<std::string>> ask(RulerRequest request, StopToken stop);
 
  private:

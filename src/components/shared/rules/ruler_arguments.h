@@ -126,7 +126,7 @@ struct RulesDebugInfo {
   }
 };
 
-// "=", "!=", "=~" or "!~".
+// Fails unless the type is "=", "!=", "=~" or "!~".
 Result<> check_match_type(std::string_view type);
 
 }  // namespace alloy::rules

@@ -27,7 +27,7 @@ bool is_managed_namespace(std::string_view prefix, std::string_view separator,
   if (!name.starts_with(prefix)) return false;
   name.remove_prefix(prefix.size());
   if (!name.starts_with(separator) || !name.ends_with(separator)) return false;
-  // What is left has to be two names: "/n/r/".
+  // The rest must be a namespace and a resource name between separators, such as "/n/r/".
   const size_t between = name.find(separator, separator.size() + 1);
   return between != std::string_view::npos && name.size() > between + 2 * separator.size();
 }
@@ -136,14 +136,14 @@ Task<Result<>> RulesSync::apply(std::shared_ptr<const Setup> setup, std::string 
         {.method = "POST", .path = path, .body = group.to_yaml(), .operation = operation}, stop);
     if (!stored) {
       result = std::unexpected(stored.error());
-      // One that the ruler refuses for good doesn't keep the others from it.
+      // A group that the ruler rejects permanently doesn't block the other groups.
       if (stored.error().kind() == ErrorKind::invalid) continue;
       co_return result;
     }
     options_.logger.info(same == before.end() ? "added rule group" : "updated rule group",
                          {{"namespace", name_space}, {"group", group.name}});
   }
-  // A former group stays where the one that replaces it may have been refused.
+  // After a rejection, no old groups are deleted, since the rejected group may replace one of them.
   if (!result) co_return result;
   for (const RuleGroup& group : before) {
     if (std::ranges::find(wanted, group.name, &RuleGroup::name) != wanted.end()) continue;

@@ -24,14 +24,15 @@ struct SyncSettings {
   bool missing_is_empty = false;  // Tells whether 404 means that there are no rules.
   Duration interval = 5min;
   std::string prefix;     // The prefix of our namespaces.
-  std::string separator;  // Between the parts of their names.
-  // Changes the groups of one resource as the arguments say; fails for what the ruler would refuse.
+  std::string separator;  // It separates the parts of our namespaces' names.
+  // Adapts the groups of one resource to the arguments. Fails for rules that the ruler would
+  // reject.
   std::function<Result<>(const RuleResource&, std::vector<RuleGroup>&)> adapt;
 };
 
 class RulesSync {
  public:
-  // `metrics_prefix`: "mimir_rules".
+  // `metrics_prefix` begins the names of the metrics, such as "mimir_rules".
   RulesSync(const Options& options, std::string metrics_prefix);
 
   // Finds the cluster and fails if there is none. Call it on the component's strand.
@@ -40,7 +41,7 @@ class RulesSync {
   // Decides whether this node does the work. Takes effect at once.
   void set_leading(bool is_leading);
 
-  // From any thread.
+  // These two methods may be called from any thread.
   std::vector<RuleResourceInfo> resources() const;
   std::vector<RulerNamespaceInfo> namespaces() const;
 
@@ -70,7 +71,8 @@ class RulesSync {
 
   mutable Mutex mutex_;
   std::vector<RuleResourceInfo> resources_ GUARDED_BY(mutex_);
-  RuleGroups current_ GUARDED_BY(mutex_);  // Ours, as the ruler has them.
+  // This component's rule groups, as last listed by the ruler.
+  RuleGroups current_ GUARDED_BY(mutex_);
 };
 
 // Tells whether a ruler's namespace has a name that this component gives: the prefix, the

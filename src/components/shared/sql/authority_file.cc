@@ -8,7 +8,7 @@
 namespace alloy::sql {
 namespace {
 
-// Other blocks, such as lists of revoked certificates, stay as they are.
+// Marks each certificate in the PEM text as trusted. Other blocks, such as CRLs, are unchanged.
 std::string marked_as_trusted(std::string_view pem) {
   constexpr std::string_view begin = "-----BEGIN CERTIFICATE-----";
   constexpr std::string_view end = "-----END CERTIFICATE-----";

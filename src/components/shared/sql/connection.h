@@ -19,14 +19,14 @@ struct Limits {
 
   // Returns an error if the work has to stop.
   Result<> check() const;
-  // Waits until a socket is ready for `events`, those of poll().
+  // Waits until the socket is ready for the poll() flags in `events`.
   Result<> wait_for(int socket, short events) const;
 };
 
 // The types whose texts Go's drivers write differently than the server.
 enum class ColumnType : unsigned char { other, boolean, floating, time };
 
-// The answer to a query: text, or null.
+// The result of a query. Each value is a text or null.
 class Rows {
  public:
   using Value = std::optional<std::string>;
@@ -49,31 +49,31 @@ class Rows {
     const Value& value = at(row, column);
     return value ? std::string_view(*value) : std::string_view();
   }
-  // The text, or "" for null and for columns that the answer doesn't have.
+  // Returns the text of a value, or an empty string for null or a missing column.
   std::string_view text(size_t row, std::string_view column) const;
-  // The value as a number: also true and false in the spellings of databases. None for null, for
-  // what is no number and for columns that the answer doesn't have.
+  // Returns a value as a number, with booleans as 1 or 0. Returns nothing for null, other text or a
+  // missing column.
   std::optional<double> number(size_t row, std::string_view column) const;
   std::optional<size_t> find(std::string_view column) const;
 
  private:
   std::vector<std::string> columns_;
   std::vector<Value> values_;
-  std::vector<ColumnType> types_;  // Empty if the connection doesn't tell.
+  std::vector<ColumnType> types_;  // It is empty if the connection doesn't report column types.
 };
 
-// "12.5", "NaN", "t", "false", "YES": a number as databases write it.
+// Parses a number or boolean as databases write it, such as "12.5", "NaN", "t" or "YES".
 std::optional<double> read_number(std::string_view text);
 
 class Connection {
  public:
   virtual ~Connection() = default;
-  // The rows of the last statement. An error of the server leaves the connection usable.
+  // Returns the rows of the last statement. The connection stays usable after a server error.
   virtual Result<Rows> query(const std::string& statement) = 0;
-  // The same for text from strangers: the server refuses anything but a single statement. Only
-  // connections whose query() takes several have to override it.
+  // Runs an untrusted query, which the server refuses unless it is a single statement. Only
+  // connections whose query() accepts several statements must override this.
   virtual Result<Rows> query_one(const std::string& statement) { return query(statement); }
-  // For connections that live longer than one round of questions.
+  // Replaces the limits of a connection that is reused for another scrape.
   virtual void set_limits(Limits limits) = 0;
 };
 

@@ -1,6 +1,5 @@
-// Queries whose answers are metrics as they are: the first columns are labels under their own
-// names, each other column is a family. What a value needs (a unit, a zero in place of null) the
-// query does itself.
+// Converts query results directly to metrics. The first columns are labels, and each other column
+// is a metric family. The SQL itself must convert units and replace nulls.
 #pragma once
 
 #include <limits>
@@ -32,7 +31,7 @@ struct Query {
   bool takes_other_columns = false;
 };
 
-// Adds what the rows say; `constant` labels go to every series. Null is no series.
+// Adds the rows as metrics, with the `constant` labels on every series. Null values are skipped.
 void add_rows(const Rows& rows, const Query& metric_query, LabelViews constant, Metrics& out);
 
 Result<> ask(Connection& connection, const Query& metric_query, LabelViews constant, Metrics& out);

@@ -1,4 +1,4 @@
-// Texts and names as they stand in SQL statements.
+// Quotes strings and identifiers for SQL statements.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace alloy::sql {
 
-// Puts the text between two marks, and doubles those in it, as the standard has it: 'it''s'.
+// Encloses the text in `mark` and doubles each `mark` within it, as standard SQL does: 'it''s'.
 inline std::string between(char mark, std::string_view text) {
   std::string result(1, mark);
   for (const char c : text) result.append(c == mark ? 2 : 1, c);
@@ -16,7 +16,7 @@ inline std::string between(char mark, std::string_view text) {
 
 inline std::string literal(std::string_view text) { return between('\'', text); }
 
-// MySQL takes a backslash for an escape.
+// Quotes a string for MySQL, where a backslash is an escape character.
 inline std::string mysql_literal(std::string_view text) {
   std::string result = "'";
   for (const char c : text) {

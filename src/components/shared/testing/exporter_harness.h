@@ -27,7 +27,7 @@ class ExporterHarness final : private ComponentHttp {
     return std::string(targets[0].get("job")) + " " + std::string(targets[0].get("instance"));
   }
 
-  // What the exporter answers to a scrape.
+  // Scrapes the exporter and returns the response body.
   std::string scrape() {
     struct Scrape {
       static Task<> run(const net::Handler* handler, std::string* body) {
@@ -53,7 +53,8 @@ class ExporterHarness final : private ComponentHttp {
   const std::string address_ = "memory:1";
   SeriesStore store_;
   ComponentHarness component_;
-  // Last: it owns the exporter's idle connections, which use the component's executor.
+  // It is declared last, as it owns the exporter's idle connections, which use the component's
+  // executor.
   net::Handler handler_;
 };
 

@@ -41,9 +41,8 @@ class FakeApiServer {
 
   std::string url() const { return "http://" + server_->address(); }
 
-  // Adds or changes an object below a path ("/api/v1/pods"), and tells those who watch. `rest` is
-  // what follows the metadata, beginning with a comma; `meta` adds to the metadata and ends with
-  // one.
+  // Adds or changes an object below a path ("/api/v1/pods") and notifies watchers. `rest` is the
+  // JSON after the metadata and begins with a comma; `meta` adds metadata and ends with a comma.
   void put(const std::string& path, const std::string& name, const std::string& rest,
            const std::string& meta = "") {
     MutexLock lock(mutex_);
@@ -68,7 +67,7 @@ class FakeApiServer {
     events_.push_back({version_, path, fmt::format(R"({{"type":"DELETED","object":{}}})", object)});
     objects_[path].erase(name);
   }
-  // The next watches that begin report this error within their stream, one each.
+  // Makes each of the next `count` watches report an error with this code in its stream.
   void fail_watches(int count, int code) {
     MutexLock lock(mutex_);
     failing_watches_ = count;
@@ -89,7 +88,7 @@ class FakeApiServer {
     MutexLock lock(mutex_);
     logs_[path].push_back(line + "\n");
   }
-  // Only a bookmark: nothing has changed up to here.
+  // Sends a bookmark event, which advances the version without changing an object.
   void bookmark(const std::string& path) {
     MutexLock lock(mutex_);
     events_.push_back(
@@ -97,7 +96,7 @@ class FakeApiServer {
          fmt::format(R"({{"type":"BOOKMARK","object":{{"metadata":{{"resourceVersion":"{}"}}}}}})",
                      version_)});
   }
-  // Ends all watches; those who want to go on from before now get 410 Gone.
+  // Ends all watches. Watches from earlier versions then get 410 Gone.
   void forget() {
     MutexLock lock(mutex_);
     ++generation_;
@@ -110,14 +109,13 @@ class FakeApiServer {
     ++generation_;
     end_ = end;
   }
-  // Watches that are open or begin meanwhile fall silent for good, as behind a proxy that has lost
-  // its backend.
+  // Watches that are open, or begin while this is set, stay silent forever, as behind a proxy that
+  // has lost its backend.
   void set_silent(bool is_silent) {
     MutexLock lock(mutex_);
     silent_before_ = is_silent ? SIZE_MAX : requests_.size();
   }
-  // Everything, or what has `part` in its path, is refused with this status from now on; 0:
-  // nothing.
+  // Refuses all requests whose path contains `part` with this status. Status 0 ends the refusals.
   void refuse(int status, std::string part = "") {
     MutexLock lock(mutex_);
     refusal_ = status;
@@ -145,7 +143,7 @@ class FakeApiServer {
     std::string first;  // The lines of the initial list.
     unsigned seen;
     unsigned generation;
-    size_t number;  // Of its request.
+    size_t number;  // The sequence number of the watch's request.
     SteadyTime end;
   };
 
@@ -231,8 +229,7 @@ class FakeApiServer {
                   refusal_ == 403 ? fmt::format("{} is forbidden: not now", resource) : "not now");
   }
 
-  // As from the cache of a real server, all objects of version 0 come at once, whatever the limit
-  // is. Other lists have pages.
+  // As with a real server's cache, a list at version 0 ignores the limit. Other lists have pages.
   net::ServerResponse list(const std::string& path, std::map<std::string, std::string> query)
       REQUIRES(mutex_) {
     if (!query["continue"].empty() && page_refusal_ != 0)
@@ -258,7 +255,7 @@ class FakeApiServer {
 
   static Task<Result<>> watch(FakeApiServer* self, Watch wanted, StopToken stop,
                               std::shared_ptr<net::BodyWriter> writer) {
-    // An empty line makes the head leave at once, as it does with a real server.
+    // The empty line flushes the response headers at once, as a real server does.
     CO_TRY(co_await writer->write(wanted.first + "\n"));
     while (!stop.stop_requested() && !self->stop_.stop_requested()) {
       std::string lines;
@@ -277,7 +274,7 @@ class FakeApiServer {
     co_return Result<>();
   }
 
-  // Sends the lines of the last second and new ones, until it is asked to disconnect.
+  // Sends the log lines from the second `since` on, and then new ones until disconnect() is called.
   static Task<Result<>> follow_log(FakeApiServer* self, std::string path, std::string since,
                                    unsigned generation, StopToken stop,
                                    std::shared_ptr<net::BodyWriter> writer) {

@@ -1,4 +1,4 @@
-// For tests of exporters: the HTTP server that they ask.
+// A fake HTTP service for exporters to query in tests.
 #pragma once
 
 #include <functional>
@@ -17,7 +17,7 @@ namespace alloy {
 
 class FakeService {
  public:
-  // Gives the answer to a request, which is "GET /path?query".
+  // Returns the response to a request, which has the form "GET /path?query".
   using Answer = std::function<net::ServerResponse(const std::string& request)>;
 
   explicit FakeService(Answer answer) : answer_(std::move(answer)) {
@@ -51,7 +51,7 @@ class FakeService {
 
   const Answer answer_;
   Executor executor_{1};
-  mutable Mutex mutex_;  // It is also held while an answer is made.
+  mutable Mutex mutex_;  // The mutex is also held while `answer_` runs.
   std::vector<std::string> requests_ GUARDED_BY(mutex_);
   StopSource stop_;
   TaskGroup tasks_{executor_.any()};

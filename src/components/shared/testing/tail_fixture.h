@@ -1,4 +1,4 @@
-// A target in a folder of its own, with what lives around it, for the tests of tailing.
+// Fixtures for tests of file tailing: a log file in its own folder and the tail's environment.
 #pragma once
 
 #include <algorithm>
@@ -34,7 +34,7 @@ inline std::string brief(std::string lines) {
   return lines;
 }
 
-// Keeps the lines.
+// A receiver that records all lines.
 class Collector final : public LogsReceiver {
  public:
   Result<> receive(const LogBatch& batch) override {
@@ -58,8 +58,7 @@ struct TestFolder {
   void write(std::string_view text, std::ios::openmode mode = std::ios::app) const {
     std::ofstream(log, std::ios::binary | mode) << text;
   }
-  // Returns when files that are made from now on are younger than those there are, and than what
-  // has been read by now.
+  // Waits until new files get a later creation time than the log file and all reads so far.
   void let_time_pass() const { let_time_pass(log); }
   void let_time_pass(const std::string& since) const {
     int64_t born = std::chrono::system_clock::now().time_since_epoch() / 1ns;
@@ -114,9 +113,9 @@ struct Run {
     made->open();
     return made;
   }
-  // All lines so far, each with a space behind it.
+  // Reads the file and returns all lines so far, each followed by a space.
   std::string read() { return read_with(*tail); }
-  // Lets a target, which may be another one, work until it has come to rest.
+  // Lets the given tail work until it is idle, and returns all lines so far.
   std::string read_with(Tail& other) {
     ReadBuffers buffers;
     for (int i = 0; i < 4; ++i) {

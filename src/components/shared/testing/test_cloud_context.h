@@ -1,4 +1,4 @@
-// For tests: a machine that is made up, in which no time passes and nobody else is asked.
+// A fake cloud environment for tests, which uses no real time and contacts no real service.
 #pragma once
 
 #include <map>
@@ -36,9 +36,9 @@ class TestCloudContext final : public CloudContext {
   };
   std::map<std::string, std::string> variables;
   std::map<std::string, std::string> files;
-  std::map<std::string, std::string> outputs;  // Of commands, by their line.
-  // By "GET http://host/path", without the query; several come in turn, and the last one stays.
-  // Hosts that aren't in this list don't answer.
+  std::map<std::string, std::string> outputs;  // Maps command lines to their output.
+  // The responses by request ("GET http://host/path", without the query). They are used in order,
+  // and the last one repeats. Other requests time out.
   std::map<std::string, std::vector<Answer>> answers;
   std::vector<CloudRequest> asked;
   std::vector<Command> commands;
@@ -77,7 +77,7 @@ class TestCloudContext final : public CloudContext {
                             .headers = answer.headers,
                             .body = answer.body};
   }
-  // Those that were asked, without repetitions.
+  // Returns the method and URL of each request, without consecutive duplicates.
   std::vector<std::string> places() const {
     std::vector<std::string> all;
     for (const CloudRequest& request : asked) {

@@ -1,5 +1,4 @@
-// An endpoint for tests of writers: takes requests packed with snappy and remembers what was in
-// them.
+// An HTTP endpoint for tests of writers, which records the bodies of snappy-compressed requests.
 #pragma once
 
 #include <atomic>
@@ -45,7 +44,7 @@ class TestEndpoint {
         [status](const net::ServerRequest&) { return net::ServerResponse{.status = status}; });
   }
 
-  // Requests stay under way until it resumes.
+  // Requests get no response until resume() is called.
   void pause() { is_paused_ = true; }
   void resume() { is_paused_ = false; }
 
@@ -60,7 +59,7 @@ class TestEndpoint {
     const MutexLock lock(mutex_);
     return headers_;
   }
-  // Waits (in real time) until this holds.
+  // Waits in real time until the condition is true.
   bool wait_until(const std::function<bool()>& condition) const {
     return alloy::wait_until(condition);
   }

@@ -1,4 +1,4 @@
-// For tests: the variable KUBECONFIG leads to an API server as long as this lives.
+// Points KUBECONFIG to a test API server while the object lives.
 #pragma once
 
 #include <cstdio>

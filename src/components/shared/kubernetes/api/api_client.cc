@@ -8,7 +8,7 @@ namespace alloy::kubernetes {
 
 Result<> ClientArguments::validate() {
   HttpClientArguments given = http;
-  if (given.tls == TlsClientArguments{}) given.tls.reset();  // An empty block says nothing.
+  if (given.tls == TlsClientArguments{}) given.tls.reset();  // An empty block is treated as absent.
   const bool is_usual = given == HttpClientArguments{};
   if (!api_server.empty() && !kubeconfig_file.empty())
     return fail("only one of api_server and kubeconfig_file can be set");
@@ -60,7 +60,7 @@ Task<Result<std::string>> ApiClient::get(std::string path, Duration timeout, Sto
   net::Request request{.url = url_ + path, .timeout = timeout};
   request.headers.add("Accept", "application/json");
   auto response = co_await http_->fetch(std::move(request), std::move(stop));
-  // A missing file of credentials has kind not_found too, which says nothing about the object.
+  // A missing credentials file is also not_found, but must not be mistaken for a missing object.
   if (!response && response.error().kind() == ErrorKind::not_found)
     co_return fail(response.error().message());
   if (!response) co_return std::unexpected(std::move(response).error());

@@ -12,7 +12,7 @@
 
 namespace alloy::kubernetes {
 
-// The `client` block. With neither a server nor a kubeconfig file: the pod's own credentials.
+// The `client` block. Without a server or a kubeconfig file, the pod's own credentials are used.
 struct ClientArguments {
   UrlArgument api_server;
   std::string kubeconfig_file;
@@ -35,7 +35,7 @@ Result<Connection> find_connection(const UrlArgument& api_server,
                                    const std::string& kubeconfig_file,
                                    const HttpClientArguments& http, const Logger& logger);
 
-// An API server and how to talk to it. From any strand.
+// A client for a Kubernetes API server. It may be used from any strand.
 class ApiClient {
  public:
   static Result<std::shared_ptr<ApiClient>> create(const ClientArguments& arguments,
@@ -49,8 +49,8 @@ class ApiClient {
   const std::string& url() const { return url_; }
   net::HttpClient& http() { return *http_; }
 
-  // The body of what is at a path ("/api/v1/…"). Fails with what the server says about any status
-  // but 200; kind not_found for 404.
+  // Returns the response body for a path such as "/api/v1/…". Any status but 200 is an error with
+  // the server's message, and 404 has the kind not_found.
   Task<Result<std::string>> get(std::string path, Duration timeout, StopToken stop);
 
  private:
@@ -62,7 +62,7 @@ class ApiClient {
   std::unique_ptr<net::HttpClient> http_;
 };
 
-// "/api/v1/namespaces/<namespace>/<plural>/<name>"
+// Returns the path "/api/v1/namespaces/<namespace>/<plural>/<name>".
 std::string core_path(std::string_view name_space, std::string_view plural, std::string_view name);
 
 }  // namespace alloy::kubernetes

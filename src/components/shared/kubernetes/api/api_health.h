@@ -14,15 +14,15 @@ class ComponentHost;
 
 namespace alloy::kubernetes {
 
-// Thread-safe.
+// This class is thread-safe.
 class ApiHealth {
  public:
-  // Gets what is wrong, or nothing once all is well again. It must not call back.
+  // Receives the current problem, or an empty string after recovery. It must not call ApiHealth.
   using Report = std::function<void(const std::string& problem)>;
   explicit ApiHealth(Report report) : report_(std::move(report)) {}
   explicit ApiHealth(ComponentHost& host);
 
-  // `reader` identifies the watch or log. It has to recover before it goes.
+  // `reader` identifies the watch or log stream, which must call recover() before it is destroyed.
   void fail(const void* reader, std::string problem);
   void recover(const void* reader);
   // Sets a problem of the component itself, which takes precedence; empty means none.

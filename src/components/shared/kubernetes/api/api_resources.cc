@@ -78,7 +78,7 @@ Task<Result<std::optional<ApiResource>>> ResourceFinder::find(std::string plural
       resources_.emplace(version, std::move(resources));
     }
     const auto& resources = resources_.at(version);
-    // Many clusters have a group whose own server is down, which must not hide the others.
+    // An API group whose aggregated server is down is common, and must not hide the other groups.
     if (!resources && group_of(version) != group) continue;
     if (!resources) co_return std::unexpected(Error(resources.error()).with_context(version));
     const auto found = std::ranges::find(*resources, plural, &ApiResource::plural);

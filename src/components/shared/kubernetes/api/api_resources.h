@@ -1,4 +1,4 @@
-// Finds where an API server has a kind of object, of which only the plural name is known.
+// Finds the API group and version of a Kubernetes resource from its plural name.
 #pragma once
 
 #include <map>
@@ -25,16 +25,17 @@ struct ApiResource {
 std::string api_prefix(std::string_view api_version);
 // Reads the answer of /apis. The preferred version of each group comes before its others.
 Result<std::vector<std::string>> parse_api_versions(std::string_view json);
-// Reads the answer of a prefix. Parts of objects, such as pods/log, are left out.
+// Parses the resources of an API version. Subresources, such as pods/log, are omitted.
 Result<std::vector<ApiResource>> parse_api_resources(std::string_view json);
 
-// It asks for as little as it can, and for nothing twice. Use a new one to see changes.
+// Finds resources with as few requests as possible and caches all responses. Create a new finder to
+// see changes.
 class ResourceFinder {
  public:
   explicit ResourceFinder(std::shared_ptr<ApiClient> client) : client_(std::move(client)) {}
 
-  // Looks into `group` first, which is the core group if it is empty, and then into all others.
-  // Returns nothing if none has the name. It fails if `group` itself can't be read.
+  // Searches `group` first (empty means the core group), and then all other groups. Returns nothing
+  // if no group has the resource, and fails if `group` itself can't be read.
   Task<Result<std::optional<ApiResource>>> find(std::string plural, std::string group,
                                                 StopToken stop);
 

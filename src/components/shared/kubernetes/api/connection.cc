@@ -114,7 +114,7 @@ Result<Connection> parse_kubeconfig(const std::string& text, const std::string& 
   const std::string user_name = text_member(&context, "user");
   if (!user_name.empty()) {
     TRY(const Value user, named(root, "users", "user", user_name));
-    // Without TLS anybody on the way could read them.
+    // Credentials are only sent over TLS, so that they can't be intercepted.
     if (connection.url.starts_with("https://")) TRY(read_user(user, folder, connection.client));
   }
   return connection;
@@ -137,7 +137,7 @@ Result<Connection> connection_in_cluster(std::string_view folder) {
   TRY(connection.url, url_in_cluster());
   const std::string token_file = std::string(folder) + "/token";
   TRY(read_file(token_file));
-  // Tokens are renewed under way: the file is read for each request.
+  // Kubernetes rotates the token, so the file is read for each request.
   connection.client.authorization = net::Authorization{.credentials_file = token_file};
   connection.client.tls.ca_file = std::string(folder) + "/ca.crt";
   if (auto name = read_file(std::string(folder) + "/namespace"))

@@ -11,7 +11,7 @@
 namespace alloy::kubernetes {
 
 struct Connection {
-  std::string url;  // Without a slash at the end.
+  std::string url;  // The URL has no trailing slash.
   net::HttpClientOptions client;
   std::string name_space;  // The namespace of this program's pod, or of the kubeconfig's context.
 };
@@ -20,8 +20,8 @@ struct Connection {
 inline constexpr std::string_view service_account_folder =
     "/var/run/secrets/kubernetes.io/serviceaccount";
 
-// Errors read like client-go's: "stat x: no such file or directory", "unable to load in-cluster
-// configuration, …". Reads files: small ones, at once.
+// These functions block briefly to read files. Their errors match those of client-go, such as "stat
+// x: no such file or directory".
 Result<Connection> connection_from_kubeconfig(const std::string& path,
                                               std::string_view context = {});
 Result<Connection> connection_in_cluster(std::string_view folder = service_account_folder);
@@ -30,7 +30,7 @@ Result<Connection> connection_in_cluster(std::string_view folder = service_accou
 // `context` selects a context in the file; empty means the current one.
 Result<Connection> connection_from_environment(std::string_view context = {});
 
-// A context of a kubeconfig, by default its current one; paths in it are relative to `folder`.
+// Parses a context of a kubeconfig, by default the current one. Its paths are relative to `folder`.
 Result<Connection> parse_kubeconfig(const std::string& text, const std::string& folder,
                                     std::string_view context = {});
 

@@ -74,7 +74,7 @@ users: [{{name: u, user: {{token: t}}}}]
   };
   CHECK(connect("server: http://x") == "http://x without");
   CHECK(connect("server: https://x") == "https://x with");
-  // Without a scheme, the other settings decide.
+  // Without a scheme, the TLS settings decide between HTTP and HTTPS.
   CHECK(connect("server: 'x:1'") == "http://x:1 without");
   CHECK(connect("server: 'x:1', insecure-skip-tls-verify: true") == "https://x:1 with");
 }

@@ -12,7 +12,7 @@ constexpr size_t page_size = 500;
 constexpr Duration backoff_min = 600ms;
 constexpr Duration backoff_max = 22s;
 constexpr double backoff_jitter = 0.3;
-constexpr Duration watch_lasts = 2s;  // One that ends earlier is asked for ever more seldom.
+constexpr Duration watch_lasts = 2s;  // A watch that ends sooner is retried with a growing backoff.
 constexpr size_t refusal_bytes_max = size_t{64} << 10;
 constexpr int bad_request = 400;
 constexpr int forbidden = 403;
@@ -65,7 +65,7 @@ Result<WatchEvent> parse_watch_event(std::string_view line, const ObjectType& ty
   return event;
 }
 
-// The answer to a request. Its bytes come on the client's strand.
+// Receives the response to one request. The body arrives on the HTTP client's strand.
 class Informer::Answer {
  public:
   virtual ~Answer() = default;
@@ -88,11 +88,11 @@ class Informer::Answer {
     return std::unexpected(status_error(status_, status_line_, refusal_));
   }
   const Result<>& content() const { return content_; }
-  // The name of the kind that asks for metadata only.
+  // Returns the kind to put in the Accept header to request only metadata.
   virtual std::string_view metadata_kind() const = 0;
 
   // These can be called from any thread.
-  virtual Duration silence_max() const = 0;  // Zero ends the request without an error.
+  virtual Duration silence_max() const = 0;  // A limit of zero ends the request without an error.
   int status() const { return status_; }
   bool is_http2() const { return is_http2_; }
   Event& progress() { return progress_; }
@@ -123,8 +123,8 @@ class Informer::ListAnswer final : public Answer {
   const Duration silence_max_;
 };
 
-// Takes a watch's bytes apart into lines and hands on what they say. While an initial list streams
-// in, objects are gathered until the bookmark that ends it.
+// Splits the response of a watch into events and reports them. During a streamed initial list,
+// objects are collected until the bookmark that ends the list.
 class Informer::WatchAnswer final : public Answer {
  public:
   enum class Begins : unsigned char { with_list, at_version };
@@ -147,21 +147,21 @@ class Informer::WatchAnswer final : public Answer {
   Duration silence_max() const override {
     const Timeouts& timeouts = informer_.options_.timeouts;
     if (is_listing_) return timeouts.streamed_list;
-    // Without pings, the long watch that has brought the list makes way for short ones.
+    // Without HTTP/2 pings, the long watch ends after the initial list, and short watches follow.
     if (begins_ == Begins::with_list && !is_http2()) return Duration::zero();
     return duration_ + timeouts.end_of_watch;
   }
   // The server is to end the watch after this time.
   std::chrono::seconds duration() const { return duration_; }
   bool is_listing() const { return is_listing_; }
-  // Tells whether the server has said that it can't stream lists, rather than "not now".
+  // Tells whether the server doesn't support streamed lists, as opposed to failing temporarily.
   bool is_unsupported() const {
     return status() == bad_request || status() == unprocessable || is_foreign_ ||
            (!content() && content().error().message().contains("RequestWatchProgress"));
   }
 
  private:
-  // A long one takes five to ten minutes, so that not all watches end at once.
+  // A long watch lasts a random five to ten minutes, so that watches don't all end at once.
   std::chrono::seconds choose_duration() {
     if (!informer_.has_pings_ && begins_ == Begins::at_version)
       return informer_.options_.timeouts.short_watch;
@@ -200,7 +200,7 @@ class Informer::WatchAnswer final : public Answer {
             {.key = event.object->key(), .object = nullptr, .last_state = event.object});
         break;
       case WatchEvent::Kind::other:
-        // A server may answer with something else altogether, such as a plain list.
+        // The server may send something other than watch events, such as a plain list.
         is_foreign_ = is_listing_;
         break;
     }
@@ -226,14 +226,14 @@ class Informer::WatchAnswer final : public Answer {
   const std::chrono::seconds duration_;
   std::atomic<bool> is_listing_;
   bool is_foreign_ = false;
-  std::string line_;  // Its end hasn't arrived yet.
+  std::string line_;  // The incomplete last line of the response so far.
   ObjectChanges changes_;
 };
 
 Informer::Informer(Options options)
     : options_(std::move(options)), backoff_(backoff_min, backoff_max) {}
 
-// Every request carries the selectors; parameters in the order of their names.
+// Returns the URL of the resource with the query and the selectors.
 std::string Informer::url_with(std::string query) const {
   std::string url = options_.url + std::string(options_.type.prefix);
   if (!options_.name_space.empty() && options_.type.is_namespaced)
@@ -255,9 +255,9 @@ Task<> Informer::run(StopToken stop) {
     const auto result = co_await step(stop);
     if (stop.stop_requested()) break;
     if (!result && result.error().kind() == ErrorKind::not_found) {
-      version_.reset();  // 410: what we know is too old to go on from.
+      version_.reset();  // Status 410 means that the version has expired.
     } else if (!result) {
-      // A role that only allows to list still gets the changes, if late.
+      // If the role permits listing but not watching, repeated lists still deliver the changes.
       if (result.error().kind() == ErrorKind::invalid && !only_watches_) version_.reset();
       if (options_.health != nullptr) options_.health->fail(this, result.error().message());
       options_.on_failure(result.error());
@@ -290,7 +290,7 @@ Task<Result<>> Informer::step(StopToken stop) {
         "&watch=true",
         &answer, stop);
     const bool has_ended = !answer.is_listing() && (!result || answer.is_http2());
-    // Silence may also come from a proxy that holds streams back, but lets lists through.
+    // A timeout falls back to a plain list, because a proxy may buffer streams but pass lists.
     const bool is_away =
         answer.status() == too_many_requests ||
         (answer.status() == 0 && !result && result.error().kind() != ErrorKind::timeout);
@@ -311,7 +311,7 @@ Task<Result<>> Informer::list(StopToken stop) {
   std::string next;
   do {
     std::string query = fmt::format("limit={}", page_size);
-    // This lets the server answer from its cache, which spares etcd, but then it makes no pages.
+    // Version 0 lets the server answer from its cache, which spares etcd but disables paging.
     query += next.empty() ? "&resourceVersion=0" : "&continue=" + net::escape_query(next);
     CO_TRY(auto page, co_await read_page(std::move(query), stop));
     for (ClusterObjectPointer& object : page.objects) {
@@ -337,15 +337,15 @@ Task<Result<>> Informer::watch(std::string query, WatchAnswer* answer, StopToken
   const bool has_lasted = answer->status() == 200 && !answer->is_listing() &&
                           options_.clock.steady() - began > watch_lasts;
   watched_ = !has_lasted ? Watched::briefly : result ? Watched::to_its_end : Watched::until_cut;
-  // The same version may lead to the same error. A reader of every change tries it once more,
-  // because a list doesn't tell what has happened in between.
+  // After an error in the stream, the objects are listed again, since the same version may fail
+  // again. watch_from() retries the version once, because a list omits intermediate changes.
   if (!answer->content() &&
       (!only_watches_ || std::exchange(failed_version_, version_) == version_))
     version_.reset();
   if (result && answer->silence_max() != Duration::zero()) co_return answer->finish();
   if (result || !answer->content()) co_return result;
-  // Proxies cut connections on which nothing happens; the next watch shows whether the server is
-  // still there. Silence is different: changes may have been missed for a while.
+  // A cut connection isn't an error, since proxies close idle ones and the next watch detects a
+  // dead server. A timeout is an error, because changes may have been missed for a while.
   if (has_lasted && !is_silence(result.error())) co_return Result<>();
   co_return result;
 }
@@ -390,7 +390,7 @@ Task<Result<>> Informer::fetch(std::string query, Answer* answer, StopToken stop
     co_return fail(fmt::format("the API server has been silent for {}", format_duration(silence)),
                    ErrorKind::timeout);
   }
-  // Other kinds would be taken for the server's answers: a missing token file is no 410.
+  // Local errors get a neutral kind, so that a missing token file isn't mistaken for status 410.
   const Error& error = response->error();
   co_return fail(error.message(),
                  error.kind() == ErrorKind::timeout ? ErrorKind::timeout : ErrorKind::failed);

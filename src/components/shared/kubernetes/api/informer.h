@@ -18,18 +18,18 @@
 
 namespace alloy::kubernetes {
 
-// News about a kind of object.
+// A change of one Kubernetes object.
 struct ObjectChange {
   std::string key;
-  ClusterObjectPointer object;  // Null: it is gone.
-  // Only a watch tells these two.
+  ClusterObjectPointer object;  // It is null if the object was deleted.
+  // Only watches set `is_new` and `last_state`; lists don't.
   bool is_new = false;
   ClusterObjectPointer last_state = nullptr;  // It is set if the object is gone.
 };
 struct ObjectChanges {
-  bool is_complete = false;  // These are all that there are; what isn't among them is gone.
+  bool is_complete = false;  // True for a full list: objects that are missing from it were deleted.
   std::vector<ObjectChange> changes;
-  std::string version = {};  // A watch from this version brings what follows these changes.
+  std::string version = {};  // A watch from this resource version continues after these changes.
 };
 
 struct Selectors {
@@ -44,7 +44,8 @@ struct Timeouts {
   Duration list = 70s;  // The server gives up after a minute.
   // Without pings, only the end of a watch shows that its connection is alive.
   std::chrono::seconds short_watch = 30s;
-  Duration end_of_watch = 10s;  // Adds to the time after which the server was asked to end it.
+  // A watch may last this much longer than the duration requested from the server.
+  Duration end_of_watch = 10s;
 };
 
 class Informer {
@@ -53,28 +54,30 @@ class Informer {
     net::HttpClient& client;
     std::string url;  // The URL of the API server.
     const ObjectType& type;
-    std::string name_space;  // Empty: all.
+    std::string name_space;  // An empty name selects all namespaces.
     Selectors selectors;
     Clock& clock;
-    // Both are called from any thread and must be quick. Kind invalid means "forbidden".
+    // Both callbacks may run on any thread and must be quick. An error of kind invalid means that
+    // the server has forbidden the request.
     std::function<void(ObjectChanges)> on_changes;
     std::function<void(const Error&)> on_failure;
     // Decides when to accept more changes; null means always.
     std::shared_ptr<net::Throttle> throttle = nullptr;
-    // Has the failure until the next watch begins; may be null.
+    // Failures are reported here until the next watch begins. It may be null.
     ApiHealth* health = nullptr;
     Timeouts timeouts = {};
   };
   explicit Informer(Options options);
 
-  // Follows until asked to stop, whatever happens on the way.
+  // Lists and watches the objects until a stop is requested, and retries after any failure.
   Task<> run(StopToken stop);
 
-  // The two halves of run(), for readers that keep no objects and so must not hold a whole list.
-  // Only one may be in progress. This one watches from a version, and returns once the server can't
-  // continue from where it is. A bookmark is reported too, without any changes.
+  // watch_from() and read_page() replace run() for readers that must not hold a whole list. Only
+  // one may be in progress. watch_from() returns when the server can't continue from the last
+  // version. It also reports bookmarks, as empty changes.
   Task<> watch_from(std::string version, StopToken stop);
-  // `query` selects the page, as in "limit=500". Kind not_found means that it has expired.
+  // Reads one page of a list; `query` is like "limit=500". The error not_found means that the list
+  // has expired.
   Task<Result<ObjectList>> read_page(std::string query, StopToken stop);
 
  private:
@@ -93,17 +96,17 @@ class Informer {
 
   Options options_;
   bool can_stream_lists_ = true;
-  bool has_pings_ = true;  // Only HTTP/2 has them; the last answer tells.
+  bool has_pings_ = true;  // True if the last response used HTTP/2, which has pings.
   // The version from which to watch; nothing if it is unknown.
   std::optional<std::string> version_;
-  std::optional<std::string> failed_version_;  // The last one whose watch has reported an error.
+  std::optional<std::string> failed_version_;  // The last version whose watch reported an error.
   bool only_watches_ = false;
   Backoff backoff_;
   Watched watched_ = Watched::briefly;
   std::minstd_rand random_{std::random_device{}()};
 };
 
-// A watch's line: what happened to which object. For Informer and for fuzzing.
+// One event of a watch stream. It is public for the fuzz tests.
 struct WatchEvent {
   enum class Kind : unsigned char { added, changed, deleted, bookmark, other };
   Kind kind = Kind::other;
@@ -111,7 +114,8 @@ struct WatchEvent {
   std::string version;
   bool ends_initial_list = false;
 };
-// Fails with what the server reports; kind not_found where it has forgotten the version (410).
+// Parses one line of a watch. An ERROR event becomes an error, of kind not_found for an expired
+// version (410).
 Result<WatchEvent> parse_watch_event(std::string_view line, const ObjectType& type);
 
 // Returns the error of a failed request: "pods is forbidden: …", or its status and body.

@@ -15,7 +15,7 @@ bool comes_true(const std::function<bool()>& condition) {
   return false;
 }
 
-// Follows the pods of a server, and notes what it hears.
+// Runs an informer for the pods of a server, and records its changes and health.
 class RunningInformer {
  public:
   explicit RunningInformer(const FakeApiServer& server, Timeouts timeouts = {},
@@ -39,7 +39,7 @@ class RunningInformer {
     executor_.run(tasks_.join());
   }
 
-  // Waits for a key or a health whose text contains this, and forgets what came before it.
+  // Waits for a key or health message that contains the text, and discards earlier records.
   bool hears(std::string_view text) {
     return comes_true([&] {
       clock_.advance(1s);

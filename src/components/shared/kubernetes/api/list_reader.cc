@@ -5,7 +5,7 @@
 namespace alloy::kubernetes {
 namespace {
 
-constexpr int64_t depth_of_items = 2;  // They are within the list's object and its array.
+constexpr int64_t depth_of_items = 2;  // Items are nested in the list's object and its array.
 
 // Tells whether the text ends with `"items": [`.
 bool opens_items(std::string_view text) {
@@ -66,7 +66,8 @@ Result<> ListReader::end_item() {
 Result<ObjectList> ListReader::finish() {
   TRY(const auto document, JsonDocument::parse(envelope_));
   const JsonNode root = document.root();
-  // Any that are left have a name in another spelling, or the wrong type.
+  // Decodes items that the streaming scan missed, because "items" is spelled differently or has the
+  // wrong type.
   for (const JsonNode& item : root["items"].elements()) list_.objects.push_back(type_.decode(item));
   list_.version = root["metadata"]["resourceVersion"].text();
   list_.next = root["metadata"]["continue"].text();

@@ -16,10 +16,10 @@ inline constexpr size_t object_bytes_max = size_t{32} << 20;
 struct ObjectList {
   std::vector<ClusterObjectPointer> objects;
   std::string version;
-  std::string next;  // To go on with, when there are more.
+  std::string next;  // The token for the next page, or empty on the last page.
 };
 
-// Keeps the text of one object at a time.
+// Parses a list incrementally, and buffers the JSON of only one object at a time.
 class ListReader {
  public:
   explicit ListReader(const ObjectType& type) : type_(type) {}
