@@ -45,6 +45,12 @@ bool is_ip_address(const std::string& host) {
   return !error;
 }
 
+bool is_loopback_ip(const std::string& host) {
+  boost::system::error_code error;
+  const auto address = boost::asio::ip::make_address(host, error);
+  return !error && address.is_loopback();
+}
+
 bool is_international(std::string_view host) {
   return std::ranges::any_of(host, [](unsigned char c) { return c >= 0x80; });
 }

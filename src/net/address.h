@@ -32,6 +32,8 @@ std::string join_host_port(std::string_view host, uint16_t port);
 inline constexpr std::string_view address_without_host = "127.0.0.1";
 
 bool is_ip_address(const std::string& host);
+// A name never counts, not even one that begins like such an address.
+bool is_loopback_ip(const std::string& host);
 // Tells whether a name has letters beyond ASCII, which need another spelling in the DNS (RFC 5890).
 bool is_international(std::string_view host);
 

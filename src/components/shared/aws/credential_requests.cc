@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/time/time_text.h"
 #include "components/shared/aws/endpoints.h"
+#include "net/address.h"
 #include "net/url.h"
 #include "text/json_document.h"
 #include "text/xml.h"
@@ -63,7 +64,7 @@ Result<> check_container_url(const std::string& address) {
   TRY(const net::Url url, net::parse_url(address));
   if (url.scheme == "https") return {};
   const std::string host = url.host_name();
-  const bool is_here = host == "localhost" || host.starts_with("127.") || host == "::1" ||
+  const bool is_here = host == "localhost" || net::is_loopback_ip(host) ||
                        host == "169.254.170.2" || host == "169.254.170.23" ||
                        host == "fd00:ec2::23";
   if (is_here) return {};

@@ -181,6 +181,12 @@ const Case cases[] = {
      "",
      "invalid endpoint host, \"example.com\", only host resolving to loopback addresses, ECS or "
      "EKS are allowed"},
+    {"credentials from a name that begins like a loopback address",
+     {{"AWS_CONTAINER_CREDENTIALS_FULL_URI", "http://127.example/"}},
+     "",
+     "",
+     "invalid endpoint host, \"127.example\", only host resolving to loopback addresses, ECS or "
+     "EKS are allowed"},
     {"a machine that is not to be asked",
      {{"AWS_EC2_METADATA_DISABLED", "true"}},
      "",

@@ -105,8 +105,7 @@ Result<postgres::DataSource> data_source_of(const Arguments& arguments) {
 std::string instance_of(const std::string& endpoint) {
   const net::HostPortText address = net::split_at_port(endpoint);
   const std::string host(address.host);
-  const bool is_local = ascii::lower(host) == "localhost" || host == "::1" ||
-                        (host.starts_with("127.") && net::is_ip_address(host));
+  const bool is_local = ascii::lower(host) == "localhost" || net::is_loopback_ip(host);
   return fmt::format("{}:{}", is_local ? host_name() : host, address.port);
 }
 

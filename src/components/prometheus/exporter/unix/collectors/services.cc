@@ -13,6 +13,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "components/prometheus/exporter/unix/collectors/all.h"
+#include "net/address.h"
 
 namespace alloy::prometheus::exporter_unix {
 namespace {
@@ -20,13 +21,6 @@ namespace {
 constexpr double seconds_1900_to_1970 = 2208988800.0;
 
 double real(Duration duration) { return std::chrono::duration<double>(duration).count(); }
-
-bool is_loopback(const std::string& address) {
-  in_addr four{};
-  in6_addr six{};
-  if (::inet_pton(AF_INET, address.c_str(), &four) == 1) return ntohl(four.s_addr) >> 24 == 127;
-  return ::inet_pton(AF_INET6, address.c_str(), &six) == 1 && IN6_IS_ADDR_LOOPBACK(&six);
-}
 
 // An NTP message as RFC 5905 lays it out, in seconds since 1970.
 struct NtpAnswer {
@@ -76,7 +70,7 @@ class Ntp final : public Collector {
 
   static Result<std::unique_ptr<Ntp>> create(const CollectorOptions& options) {
     const NtpArguments& arguments = options.arguments.ntp;
-    if (!arguments.server_is_local && !is_loopback(arguments.server)) {
+    if (!arguments.server_is_local && !net::is_loopback_ip(arguments.server)) {
       return fail("only IP address of local NTP server is valid for --collector.ntp.server");
     }
     if (arguments.protocol_version < 2 || arguments.protocol_version > 4) {
