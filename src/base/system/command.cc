@@ -24,6 +24,9 @@ namespace {
 constexpr size_t complaint_bytes_max = 2000;
 // A stop request doesn't interrupt poll(), so poll() times out this often to check for one.
 constexpr int poll_milliseconds = 200;
+// The exit of a process doesn't interrupt it either, and mostly follows the end of its pipes at
+// once.
+constexpr int exit_milliseconds = 2;
 
 // The reading end of a pipe, and what has come through it.
 struct Pipe {
@@ -103,16 +106,25 @@ Result<pid_t> start(const Command& command, const Pipe& output, const Pipe& erro
   return pid;
 }
 
-// Reads until the command has closed both its standard output and its standard error.
-Result<> read_all(const Command& command, Pipe& output, Pipe& errors, const StopToken& stop) {
+// Leaves the exit status for waitpid(), so the number of the process stays taken.
+bool has_exited(pid_t pid) {
+  siginfo_t info{};
+  return ::waitid(P_PID, pid, &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid != 0;
+}
+
+// Reads until the command has closed both its standard output and its standard error, and exited.
+Result<> read_all(const Command& command, pid_t pid, Pipe& output, Pipe& errors,
+                  const StopToken& stop) {
   const SteadyTime deadline = real_clock().steady() + command.timeout;
-  while (output.read_end >= 0 || errors.read_end >= 0) {
+  const auto is_open = [&] { return output.read_end >= 0 || errors.read_end >= 0; };
+  while (is_open() || !has_exited(pid)) {
     if (stop.stop_requested()) return fail("context canceled", ErrorKind::stopped);
     if (real_clock().steady() >= deadline) return fail("it took too long", ErrorKind::timeout);
     if (output.text.size() > command.output_bytes_max) return fail("it printed too much");
     std::array<pollfd, 2> ends = {pollfd{output.read_end, POLLIN, 0},
                                   pollfd{errors.read_end, POLLIN, 0}};
-    if (::poll(ends.data(), ends.size(), poll_milliseconds) <= 0) continue;
+    if (::poll(ends.data(), ends.size(), is_open() ? poll_milliseconds : exit_milliseconds) <= 0)
+      continue;
     if (ends[0].revents != 0) output.drain();
     if (ends[1].revents != 0) errors.drain();
     if (errors.text.size() > complaint_bytes_max) errors.text.resize(complaint_bytes_max);
@@ -129,7 +141,7 @@ Result<std::string> run_command(const Command& command, const StopToken& stop) {
   TRY(const pid_t pid, start(command, output, errors));
   Pipe::close_end(output.write_end);
   Pipe::close_end(errors.write_end);
-  const Result<> read = read_all(command, output, errors, stop);
+  const Result<> read = read_all(command, pid, output, errors, stop);
   if (!read) ::kill(-pid, SIGKILL);
   int status = 0;
   while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {

@@ -20,6 +20,8 @@ TEST_CASE("a command that fails says why") {
 TEST_CASE("a command ends with all that it started when it takes too long or is not wanted") {
   const Command command{.line = "sleep 1000 & sleep 1000", .timeout = std::chrono::milliseconds(1)};
   CHECK(run_command(command, {}).error().kind() == ErrorKind::timeout);
+  const Command silent{.line = "exec >&- 2>&-; sleep 1000", .timeout = std::chrono::seconds(1)};
+  CHECK(run_command(silent, {}).error().kind() == ErrorKind::timeout);
   StopSource stop;
   stop.request_stop();
   CHECK(run_command({.line = "sleep 1000"}, stop.get_token()).error().kind() == ErrorKind::stopped);
