@@ -36,18 +36,18 @@ class PlainSource final : public ByteSource {
   const int descriptor_;
 };
 
-// Takes apart one compressed stream after another.
+// Decompresses a sequence of concatenated streams.
 class Inflater {
  public:
   virtual ~Inflater() = default;
-  // Decompresses from the front of `in` to the front of `out`, advances both; true at the end of a
-  // stream, after which it can go on with the next one.
+  // Decompresses from `in` to `out`, and advances both spans. Returns true at the end of a stream;
+  // the next call then begins the next stream.
   virtual Result<bool> inflate(std::span<char>& in, std::span<char>& out) = 0;
 };
 
 class ZlibInflater final : public Inflater {
  public:
-  // 15: the largest window; 16 more: with gzip's header rather than zlib's.
+  // 15 selects the largest window, and adding 16 selects the gzip header instead of zlib's.
   explicit ZlibInflater(Compression compression) {
     ASSERT(::inflateInit2(&stream_, compression == Compression::gz ? 15 + 16 : 15) == Z_OK);
   }
@@ -132,7 +132,7 @@ constexpr int64_t tar_block_size = 512;
 
 struct TarMember {
   int64_t size = 0;      // This includes the header and the padding.
-  bool is_file = false;  // The others hold long names and attributes.
+  bool is_file = false;  // Other members hold long names and attributes.
 };
 
 // Reads a header of POSIX's format ustar, or of GNU's variant.
@@ -148,7 +148,7 @@ std::optional<TarMember> read_tar_header(std::string_view block) {
                    .is_file = !"xgLK"sv.contains(block[156])};
 }
 
-// Decompresses on the way; keeps the last stretch, so that it can be read again.
+// Decompresses a file while it is read. The last window is kept, so that it can be read again.
 class CompressedSource final : public ByteSource {
  public:
   CompressedSource(int descriptor, Compression compression, TarHeaders headers)
@@ -177,7 +177,7 @@ class CompressedSource final : public ByteSource {
   static constexpr size_t step = size_t{64} << 10;
 
   int64_t window_end() const { return window_begin_ + static_cast<int64_t>(window_.size()); }
-  // What may be the beginning of a header has to wait for the rest.
+  // Returns the end of the usable data. A possible tar header is held back until it is complete.
   int64_t ready_end() const { return std::min(window_end(), next_header_.value_or(window_end())); }
 
   void zero_tar_headers() {
@@ -244,10 +244,10 @@ class CompressedSource final : public ByteSource {
   PlainSource file_;
   const Compression compression_;
   const TarHeaders headers_;
-  std::optional<int64_t> next_header_;  // It is empty once the data has turned out to be no tar.
-  std::pair<int64_t, int64_t> zeros_;   // The last header begins and ends here.
+  std::optional<int64_t> next_header_;  // It is empty if the data isn't a tar archive.
+  std::pair<int64_t, int64_t> zeros_;   // The start and end offsets of the last tar header.
   std::unique_ptr<Inflater> inflater_;
-  std::string window_;  // Decompressed, from `window_begin_` on.
+  std::string window_;  // The decompressed data from `window_begin_` on.
   int64_t window_begin_ = 0;
   std::vector<char> input_;
   std::span<char> pending_;  // The input that hasn't been decompressed yet.

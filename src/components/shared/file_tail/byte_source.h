@@ -13,15 +13,16 @@ namespace alloy::file_tail {
 
 enum class Compression : unsigned char { none, gz, z, bz2, zstd };
 
-// Says what becomes of tar's headers in compressed data. Zeros are no text, and move no position.
+// Says whether tar headers in compressed data are kept or zeroed. Zeros are skipped like a hole, so
+// offsets don't change.
 enum class TarHeaders : unsigned char { kept, zeroed };
 
 class ByteSource {
  public:
   virtual ~ByteSource() = default;
 
-  // Reads data at `position` into `into`. Returns less only at the end of the file. Fast if
-  // positions increase or repeat the last one. Blocks.
+  // Reads data at `position` into `into`, and only returns less at the end of the file. The call
+  // blocks. It is fast if positions increase or repeat the last one.
   virtual Result<size_t> read(int64_t position, std::span<char> into) = 0;
 
   static std::unique_ptr<ByteSource> create(int descriptor, Compression compression,

@@ -11,7 +11,7 @@ DeliveryPointer DeliveryLedger::begin(Range range) {
   const auto ledger = shared_from_this();
   return make_file_delivery(
       [ledger, underway](const Delivery::Settlement& settlement) {
-        // Lines that are refused for good have been counted, and would be refused again.
+        // Permanently refused lines aren't retried: they were counted, and would be refused again.
         ledger->settle(underway, settlement.refusal.is_permanent ? Delivery::Outcome::delivered
                                                                  : settlement.outcome);
       },
@@ -38,9 +38,9 @@ void DeliveryLedger::settle(Ranges::iterator underway, Delivery::Outcome outcome
   if (on_failure) on_failure();
 }
 
-// Notes the parts of the range that nothing waits for.
+// Records the parts of the range that no pending or failed delivery overlaps.
 void DeliveryLedger::note_delivered(Range range) {
-  // The search must stay short however many lines are held. A missing note only risks copies.
+  // This bounds the search when many lines are held. A missing record only risks duplicates.
   if (underway_.size() + failed_.size() > ReadMarks::delivered_max) return;
   Ranges open = {{range.end, range.end}};
   for (const Ranges* ranges : {&underway_, &failed_})

@@ -11,7 +11,7 @@ namespace {
 
 using Directory = std::unique_ptr<DIR, decltype([](DIR* directory) { ::closedir(directory); })>;
 
-// A smaller one is listed nearly as fast as it is looked up, and would only crowd the others out.
+// Smaller folders aren't cached: listing them is cheap, and they would evict the large ones.
 constexpr size_t entries_worth_keeping = 32;
 constexpr size_t kept_max = 16;
 
@@ -53,7 +53,7 @@ std::shared_ptr<const Listing> Directories::list(const std::string& directory) {
   std::ranges::sort(listing->dated, {}, [](auto* each) { return without_date(each->name); });
   if (listing->size() < entries_worth_keeping || !info || is_remote(::dirfd(handle.get())))
     return listing;
-  // The next change may have the same time as one that has only just been.
+  // A folder that has just changed isn't cached, as its next change may get the same timestamp.
   if (now_ns - info->changed_ns < file_time_grain_ns) return listing;
   const MutexLock lock(mutex_);
   if (known_.size() >= kept_max) known_.clear();

@@ -35,7 +35,7 @@ std::string_view without_date(std::string_view name);
 // Returns the entries whose names begin with the prefix.
 std::span<const DirectoryEntry> with_prefix(const Listing& listing, std::string_view prefix);
 
-// From any thread.
+// The class is thread-safe.
 class Directories {
  public:
   // Returns the current contents, or an empty list if the folder can't be read. Blocks.

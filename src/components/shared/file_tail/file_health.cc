@@ -8,7 +8,7 @@ namespace alloy::file_tail {
 
 void FileHealth::report(Problems problems) {
   if (problems == reported_) return;
-  // A wrong user is locked out of every pod's folder at once.
+  // The log is limited, because running as the wrong user fails for every pod's folder at once.
   constexpr size_t logged_max = 10;
   size_t logged = 0;
   for (const std::string& problem : problems) {

@@ -8,16 +8,16 @@
 
 namespace alloy::file_tail {
 
-// Each is a sentence that names its path.
+// Each problem is a sentence that names its path.
 using Problems = std::set<std::string>;
 
-// Not safe for several threads.
+// The class is not thread-safe.
 class FileHealth {
  public:
-  // `component` outlives it.
+  // `component` must outlive this object.
   explicit FileHealth(const Options& component) : component_(component) {}
 
-  // Takes all problems that there are now. The log gets those that are new.
+  // Replaces the set of current problems, and logs the new ones.
   void report(Problems problems);
 
  private:

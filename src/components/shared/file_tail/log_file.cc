@@ -15,12 +15,12 @@ constexpr size_t chunk_bytes = size_t{256} << 10;
 constexpr size_t batch_lines_max = 8192;
 // A longer line is handed on in pieces.
 constexpr int64_t line_bytes_max = int64_t{16} << 20;
-// How long a file that is being overwritten must be quiet before it is read, and after which time
-// it is read anyway, because it may be written to all the time.
+// A file that is being overwritten is read once it has been quiet for the timeout, or else after
+// the maximum time, because the writing may never pause.
 constexpr Duration rewrite_timeout = 100ms;
 constexpr Duration rewrite_time_max = 1s;
 
-// The content is lost. A vector that grows by itself would need thrice the size of a long line.
+// Enlarges the buffer and discards its content. resize() would need three times a long line's size.
 void make_room(ReadBuffers& buffers, size_t size) {
   if (buffers.bytes.size() < size) (buffers.bytes = std::vector<char>()).resize(size);
 }
@@ -99,7 +99,7 @@ void LogFile::learn_beginning() {
 
 void LogFile::skip_to(int64_t end) {
   if (end <= position_) return;
-  // No component keeps the delivery, so it is acknowledged once everything before it is.
+  // The delivery is dropped at once, so the range counts as acknowledged.
   ledger_->begin({position_, end});
   position_ = scanned_ = end;
 }
@@ -199,7 +199,7 @@ LogFile::Check LogFile::check() {
   is_doubtful_ = false;
   bool is_same = head_.empty() || is_content_of(file_.get());
   if (char byte; !is_same && ::pread(file_.get(), &byte, 1, 0) < 0) {
-    // It can't be read just now, which says nothing about what it has.
+    // A read error says nothing about the content, so the check is repeated later.
     doubt();
     return Check::same;
   }
@@ -211,7 +211,7 @@ LogFile::Check LogFile::check() {
     is_same = is_same && size_ >= position_;
     if (is_same) {
       other_since_.reset();
-      // A file of which nothing was read may have lost its previous content.
+      // The time isn't stored for an unread file, which may have lost earlier content.
       if (!is_untouched()) mark_.set_modified_ns(modified_ns_);
     } else if (!other_since_) {
       other_since_ = environment_.clock.steady();
@@ -224,7 +224,7 @@ LogFile::Check LogFile::check() {
 bool LogFile::is_being_rewritten() const {
   const SteadyTime now = environment_.clock.steady();
   if (!other_since_ || now - grown_at_ >= rewrite_timeout) return false;
-  // Shorter, it may only get back what it had if that was not little.
+  // A shortened file is only expected to regain its content if enough of it was read.
   if (size_ < position_)
     return is_distinctive() && (size_ < head_.size() || head_.matches(file_.get())) &&
            now - *other_since_ < rewrite_time_max;
@@ -260,7 +260,7 @@ bool LogFile::has_changed() const {
 
 void LogFile::set_head(Head head) {
   if (head == head_) return;
-  // By the finest clock, since no file has been given a later time by now.
+  // The precise clock is used, so that no existing file has a later timestamp.
   if (head_.empty()) begun_ns_ = std::chrono::system_clock::now().time_since_epoch() / 1ns;
   head_ = head;
   mark_.set_head(head_);
@@ -278,13 +278,13 @@ bool LogFile::is_confirmed(Range range, std::string_view text) {
     text_print_ = Print::of(text, range.end);
     return true;
   }
-  // Before it is compared: until then it was whole.
+  // The time is taken before the comparison, which proves that the file was intact then.
   const auto info = inspect(file_.get());
   if (range.begin == 0 && head_.empty()) {
     set_head(Head::of(text));
   } else {
     auto grown = head_.grown(file_.get(), range.end);
-    // A hole has taken the place of the beginning.
+    // A hole has been punched into the beginning of the file.
     if (!grown && is_content_of(file_.get())) grown = Head::of_file(file_.get(), range.end);
     is_doubtful_ = !grown || !print_.agrees(file_.get());
     if (is_doubtful_) return false;
@@ -321,7 +321,7 @@ LogFile::Progress LogFile::read_some(ReadBuffers& buffers, const Series& labels,
   std::string_view text(buffers.bytes.data(), static_cast<size_t>((*range)->end - (*range)->begin));
   text.remove_suffix(split(text, find_suspect_region() ? 1 : batch_lines_max, buffers, labels));
   (*range)->end = (*range)->begin + std::ssize(text);
-  // It may have had other content since it was looked at, which is to be looked for first.
+  // An unread file that has changed may have been rotated, so its copies are searched first.
   if (is_untouched() && compression_ == Compression::none && has_changed()) return Progress::at_end;
   if (const auto progress = set_aside_if_deadly(**range, text, counters)) return *progress;
   if (!is_confirmed(**range, text)) return Progress::at_end;
@@ -331,7 +331,7 @@ LogFile::Progress LogFile::read_some(ReadBuffers& buffers, const Series& labels,
   return hand_on(**range, text, std::move(delivery), buffers, counters);
 }
 
-// Reads whatever there is, up to the size of a piece.
+// Reads the available bytes, up to the size of a piece.
 Result<std::optional<Range>> LogFile::find_piece(ReadBuffers& buffers) {
   make_room(buffers, piece_bytes_);
   TRY(const size_t size, source().read(position_, std::span(buffers.bytes).first(piece_bytes_)));
@@ -342,7 +342,7 @@ Result<std::optional<Range>> LogFile::find_piece(ReadBuffers& buffers) {
 // Reads the next whole lines into the buffer. What has been searched for a newline before is not
 // searched again, so that a long line that grows slowly costs nothing.
 Result<std::optional<Range>> LogFile::find_lines(ReadBuffers& buffers) {
-  size_t wanted = suspect_region_ ? 4096 : chunk_bytes;  // Only the first line is taken then.
+  size_t wanted = suspect_region_ ? 4096 : chunk_bytes;  // A suspect region is read by line.
   while (true) {
     make_room(buffers, chunk_bytes);
     const auto unit = static_cast<int64_t>(encoding_.newline().size());
@@ -398,7 +398,7 @@ LogFile::Progress LogFile::hand_on_again(Range range, DeliveryPointer delivery,
   const bool is_there =
       size && *size == wanted && (compression_ != Compression::none || is_content_of(file_.get()));
   if (!is_there && !has_ended_) {
-    // It will be looked for, elsewhere if need be.
+    // The range is retried later, from a copy of the file if necessary.
     refused_ = Refused{range, std::move(delivery)};
     return Progress::at_end;
   }
@@ -440,7 +440,7 @@ LogFile::Progress LogFile::hand_on(Range range, std::string_view text, DeliveryP
   const uint64_t lines = buffers.batch.entries().size();
   buffers.batch.clear();
   if (!result && result.error().kind() == ErrorKind::invalid) {
-    // They would be refused again, and hold up all lines behind them.
+    // The lines are dropped, since they would be refused again and block all later lines.
     counters.lost_bytes += text.size();
     environment_.logger.error(
         "lines were refused for good",
@@ -453,7 +453,7 @@ LogFile::Progress LogFile::hand_on(Range range, std::string_view text, DeliveryP
   return Progress::more;
 }
 
-// Returns how many bytes are left.
+// Splits the text into at most `lines_max` entries, and returns the number of bytes left over.
 size_t LogFile::split(std::string_view text, size_t lines_max, ReadBuffers& buffers,
                       const Series& labels) {
   std::vector<LogEntry>& entries = buffers.batch.entries();
@@ -466,7 +466,7 @@ size_t LogFile::split(std::string_view text, size_t lines_max, ReadBuffers& buff
     return 0;
   }
   buffers.text.clear();
-  std::vector<size_t> ends;  // The ends of decoded lines, whose memory can still move.
+  std::vector<size_t> ends;  // Offsets are kept because the buffer of decoded text may move.
   const size_t unit = encoding_.newline().size();
   while (!text.empty() && entries.size() < lines_max) {
     size_t end;
@@ -485,7 +485,7 @@ size_t LogFile::split(std::string_view text, size_t lines_max, ReadBuffers& buff
       encoding_.append_decoded(buffers.text, line);
       ends.push_back(buffers.text.size());
     }
-    // A nanosecond apart, so that the order of lines is that of their timestamps.
+    // Timestamps are a nanosecond apart, so that they preserve the order of the lines.
     entries.push_back({.labels = &labels, .timestamp_ns = timestamp++, .line = line});
   }
   last_timestamp_ns_ = timestamp - 1;

@@ -1,5 +1,5 @@
-// One file, whatever it is called by now: reads its lines, hands them on, and knows how far that
-// has been acknowledged.
+// Reads the lines of one file, even after a rename, passes them on, and tracks how far they have
+// been acknowledged.
 #pragma once
 
 #include <atomic>
@@ -28,14 +28,14 @@ class StoredData;
 
 namespace alloy::file_tail {
 
-// Lines that have ended the program have this name among the refused requests.
+// Lines that have crashed the program are stored under this name among the refused requests.
 inline constexpr std::string_view deadly_lines_name = "lines of files";
 
-// Says where the files of a component note such lines; see CrashNote.
+// Says where a component notes the lines that have crashed the program; see CrashNote.
 struct CrashWatch {
   static CrashWatch of(const Options& component);
 
-  outgoing::StoredData* stored = nullptr;  // If it is null, no line is watched.
+  outgoing::StoredData* stored = nullptr;  // If it is null, crashes aren't tracked.
   std::string component_id = {};
   uint64_t growth_bytes_max = uint64_t{64} << 20;
 };
@@ -44,24 +44,24 @@ struct CrashWatch {
 struct ReadSettings {
   std::string encoding;
   Compression compression = Compression::none;
-  Duration initial_delay = Duration::zero();  // For compressed files.
-  // Files that are no text are handed on in pieces of up to this size. 0: in lines.
+  Duration initial_delay = Duration::zero();  // The delay applies to compressed files.
+  // Binary files are passed on in pieces of up to this size. 0 means that files are read as lines.
   size_t piece_bytes = 0;
   bool reads_earlier = false;  // The receiver uses FilePlace::read_earlier.
 };
 
-// State that all files of a component share. It outlives them.
+// The state that all files of a component share. It must outlive the files.
 struct ReadEnvironment {
   LogsFanout& fanout;
   Clock& clock;
   Logger logger;
-  FileEvents* events = nullptr;  // Null: everything has to be polled.
+  FileEvents* events = nullptr;  // If it is null, files are polled.
   std::shared_ptr<ReadMarks> marks;
   CrashWatch crashes = {};
-  SerialMutex* huge_batch_turn = nullptr;  // It is the FileTable's, if there is one.
+  SerialMutex* huge_batch_turn = nullptr;  // The FileTable owns this mutex; it may be null.
 
-  // Receivers copy a batch several times, so the huge ones of all files take turns. A turn that
-  // hangs, as on a network file system, only delays the others.
+  // Receivers copy a batch several times, so only one huge batch is passed on at a time. The wait
+  // has a timeout, so a reader that hangs on a network file system only delays the others.
   SerialLock turn_for(size_t batch_bytes) const {
     constexpr size_t usual_bytes_max = size_t{2} << 20;
     if (huge_batch_turn == nullptr || batch_bytes <= usual_bytes_max) return {};
@@ -79,10 +79,10 @@ struct ReadBuffers {
 // The counters that a target's files share.
 struct ReadCounters {
   std::atomic<uint64_t> lines = 0;
-  std::atomic<uint64_t> lost_bytes = 0;  // Gone before they were handed on, or refused for good.
-  std::atomic<uint64_t> uncopied = 0;    // Truncations without a copy of what the file had.
-  std::atomic<uint64_t> zero_bytes = 0;  // Runs of zeros that were skipped.
-  std::atomic<uint64_t> vanished = 0;    // Files that went away while they weren't open.
+  std::atomic<uint64_t> lost_bytes = 0;  // These bytes vanished unsent or were refused for good.
+  std::atomic<uint64_t> uncopied = 0;    // Counts truncations for which no copy was found.
+  std::atomic<uint64_t> zero_bytes = 0;  // Counts the zero bytes that were skipped.
+  std::atomic<uint64_t> vanished = 0;    // Counts files that disappeared while they weren't open.
 };
 
 // Returns the time for a line that is read now. It is later than that of the previous line, which
@@ -92,40 +92,40 @@ int64_t timestamp_after(int64_t last_ns, int64_t now_ns);
 
 class LogFile {
  public:
-  // A file known by its mark only, until open() finds it.
-  // `wake` is called, from any thread, when the file has changed or something has to be handed on
-  // again.
+  // Creates a file from its read mark; open() supplies the descriptor. `wake` is called from any
+  // thread when the file has changed or lines have to be sent again.
   LogFile(const ReadEnvironment& environment, ReadMark mark, std::function<void()> wake);
   ~LogFile();
   LogFile(const LogFile&) = delete;
   LogFile& operator=(const LogFile&) = delete;
 
-  // Error: an unknown encoding, or a file that can't be decompressed.
+  // Fails if the encoding is unknown or the file can't be decompressed.
   Result<> open(Descriptor file, const ReadSettings& settings);
   bool is_open() const { return static_cast<bool>(file_); }
-  // Goes to the end of the last line; only of a file that has just been opened.
+  // Skips to the end of the last complete line. Call it only right after open().
   Result<> skip_lines();
-  // Goes on in a copy of the file, at the same position. The mark still names the original.
+  // Continues in a copy of the file at the same offset. The mark still names the original.
   void continue_in(Descriptor copy);
-  // Closes a file that is read to its end and gone. What was read of it stays known, to compare.
+  // Closes a file that was read to its end and has left its path. Its identity is kept for
+  // comparison.
   void let_go();
   bool is_let_go() const { return is_let_go_; }
 
   // The result of checking whether the open file is still the one that was read.
   enum class Check : unsigned char { same, other };
   Check check();
-  // The next check() looks at the content, whether it seems to have changed or not.
+  // Makes the next check() compare the content even if the size and time are unchanged.
   void doubt() { is_doubtful_ = true; }
   bool is_doubtful() const { return is_doubtful_; }
-  // After Check::other: whether that may be a moment between two states. Who writes a file over in
-  // place leaves the old rest until the end, and what gets shorter may get back what it had.
+  // Tells whether Check::other may only be temporary. A file that is overwritten in place keeps its
+  // old end until the writer is done, and a shortened file may regain its content.
   bool is_being_rewritten() const;
   // Tells whether the file, in its current state, still contains everything that was read. This is
   // unknown if nothing was read: the file may have been copied and truncated.
   bool is_whole(const FileInfo& now) const;
   // Returns the size of the unread part that existed before the last change.
   int64_t unread_before() const { return unread_before_; }
-  // Tells whether nothing has been read, so that it could be any file.
+  // Tells whether nothing has been read, so that the content can't identify the file.
   bool is_untouched() const { return head_.empty(); }
   // Tells whether so much has been read that no other file is likely to have the same beginning.
   bool is_distinctive() const { return position_ >= int64_t{Head::size_max}; }
@@ -133,26 +133,26 @@ class LogFile {
   enum class Progress : unsigned char {
     more,     // Lines were handed on, and there may be more.
     at_end,   // There are no more whole lines for now.
-    refused,  // The receivers want to be asked again a little later.
-    failed,   // It can't be read.
+    refused,  // The receivers refused the lines, and the caller should retry later.
+    failed,   // The file can't be read.
   };
-  // Hands on the next lines, at most a chunk. Blocks.
+  // Passes on the next lines, at most one chunk. The call blocks.
   Progress read_some(ReadBuffers& buffers, const Series& labels, ReadCounters& counters);
-  // Hands on what stands behind the last newline, as a line. Only at the end.
+  // Passes on the text after the last newline as a line. Call it only at the end of the file.
   Progress read_rest(ReadBuffers& buffers, const Series& labels, ReadCounters& counters);
   const std::string& error() const { return error_; }
-  // Since when it could not be read, if the last attempt failed.
+  // Returns the time since which reads have failed, or nothing if the last read succeeded.
   std::optional<SteadyTime> failed_since() const { return failed_since_; }
 
-  // Notes what the file begins with before anything is read of it, to know it again.
+  // Records the hash of the first bytes of an unread file, so that it can be recognised later.
   void learn_beginning();
-  // Data before `end` is read from another file.
+  // Skips the data before `end`, for example because it is read from another file.
   void skip_to(int64_t end);
-  // Another file has taken its place, and its content: only who still writes to this one matters.
-  // After a restart it is not looked for.
+  // Notes that a new file has replaced this one with the same content. Only late writes to this
+  // file still matter, and it isn't searched for after a restart.
   void hand_over();
   bool is_handed_over() const { return is_handed_over_; }
-  // Nothing more is to be read, but what failed is handed on again.
+  // Stops reading new data. Failed deliveries are still sent again.
   void end_here();
   // No text is read beyond this position.
   void end_at(int64_t end) { end_ = end; }
@@ -160,10 +160,10 @@ class LogFile {
   // Tells whether everything that was read has been acknowledged.
   bool is_settled() const;
 
-  // Returns what is known about it now. The bytes are valid while it stays open.
+  // Returns a snapshot of the file's state. Its `bytes` are valid while the file stays open.
   KnownFile known() const;
   int descriptor() const { return file_.get(); }
-  // The size when last looked at, and when it was found to have grown.
+  // Returns the file's size at the last look().
   int64_t size() const { return size_; }
   // The size without the zeros at the end, once reading has reached them.
   int64_t text_size() const { return zeros_at_ && !gap_ ? std::min(*zeros_at_, size_) : size_; }
@@ -172,7 +172,7 @@ class LogFile {
   int64_t modified_ns() const { return modified_ns_; }
   uint64_t links() const { return links_; }
   SteadyTime grown_at() const { return grown_at_; }
-  // At this time, something was last found to have happened to the file, such as a new name.
+  // Returns when a change of the file's ctime, as by a rename, was last noticed.
   SteadyTime changed_at() const { return changed_at_; }
   void look();
 
@@ -181,13 +181,13 @@ class LogFile {
   Inode open_inode() const { return open_inode_; }
   // Returns the identity by which copies of the read part are recognised.
   Identity content() const { return {.inode = {}, .head = head_, .print = print_}; }
-  // Returns the print of the unpacked text that was read since the last call, if there is any.
+  // Returns the fingerprint of the decompressed text read since the last call, if there is any.
   Print take_text_print() { return std::exchange(text_print_, {}); }
   int64_t position() const { return position_; }
   int64_t committed() const { return ledger_->committed(); }
   ReadMark mark() const { return mark_; }
   std::shared_ptr<DeliveryLedger> ledger() const { return ledger_; }
-  // Otherwise it has to be polled.
+  // Tells whether the file has change notifications. Otherwise, it has to be polled.
   bool is_watched() const { return watch_.has_value(); }
 
  private:
@@ -196,14 +196,14 @@ class LogFile {
     DeliveryPointer delivery;
   };
 
-  // Zeros with text behind them have been seen at this time, when the file had this size.
+  // Describes a run of zeros with text behind it, when it was first seen, and the file's size then.
   struct Gap {
     int64_t begin = 0;
     SteadyTime seen_at;
     int64_t size = 0;
     bool is_skipped = false;
   };
-  // The file had only zeros up to its end at this time.
+  // Records a search that found only zeros up to the end of the file.
   struct ZeroSearch {
     SteadyTime at;
     int64_t changed_ns = 0;
@@ -242,7 +242,7 @@ class LogFile {
   ReadMark mark_;
   const std::function<void()> wake_;
   std::shared_ptr<DeliveryLedger> ledger_;
-  std::vector<Range> delivered_;  // An earlier run has delivered these. The next one is the last.
+  std::vector<Range> delivered_;  // The ranges that an earlier run delivered, in reverse order.
   Descriptor file_;
   Inode open_inode_;
   std::unique_ptr<ByteSource> source_;
@@ -253,16 +253,16 @@ class LogFile {
   Print text_print_;
   Head head_;
   Print print_;           // Describes the last bytes that were read.
-  int64_t begun_ns_ = 0;  // When its first lines were read; 0: by an earlier run.
-  int64_t position_;      // Everything before has been handed on at least once.
-  int64_t scanned_;       // No newline lies between the position and here.
+  int64_t begun_ns_ = 0;  // The time of the first read, or 0 if an earlier run did it.
+  int64_t position_;      // All data before this offset was passed on at least once.
+  int64_t scanned_;       // There is no newline between position_ and this offset.
   int64_t end_ = std::numeric_limits<int64_t>::max();
   int64_t size_ = 0;
   uint64_t links_ = 1;
   int64_t modified_ns_ = 0;
-  bool is_fresh_ = false;     // Modified so lately that it may have been again, at the same time.
+  bool is_fresh_ = false;     // The mtime is so recent that another write may not change it.
   bool is_doubtful_ = false;  // Set if the last data that was read didn't match.
-  std::optional<SteadyTime> other_since_;  // Since when it has not what was read of it.
+  std::optional<SteadyTime> other_since_;  // The content has differed since this time.
   int64_t unread_before_ = 0;
   SteadyTime grown_at_;
   int64_t changed_ns_ = 0;

@@ -1,8 +1,8 @@
-// This part of LogFile keeps a line that ends the program from ending every start.
+// This part of LogFile keeps a line that crashes the program from crashing every start.
 //
-// Only what a file had when it was opened is watched, so following a file costs nothing. A batch
-// that ends the program makes its region of the file suspect, and the next start hands that on
-// line by line. A line that then ends the program again is set aside. No other kill counts.
+// Only data that existed when the file was opened is watched, so tailing costs nothing. A batch
+// that crashes the program makes its region of the file suspect, and the next start sends that
+// region line by line. A line that crashes it again is set aside. Other kills don't count.
 #include <algorithm>
 #include <limits>
 #include <utility>
@@ -18,7 +18,7 @@
 namespace alloy::file_tail {
 namespace {
 
-// The lines of a batch begin in the region of its first one, or in the next.
+// Crashes are noted per region of this size. A batch's lines begin in at most two adjacent regions.
 constexpr int64_t region_bytes = int64_t{256} << 10;
 constexpr size_t example_bytes_max = 2 << 10;
 
@@ -38,7 +38,7 @@ CrashWatch CrashWatch::of(const Options& component) {
   return watch;
 }
 
-// A piece of a file that is no text can't be left out.
+// Binary files aren't watched for crashes, because none of their pieces can be left out.
 void LogFile::watch_present_lines() {
   if (environment_.crashes.stored == nullptr || piece_bytes_ > 0) return;
   watched_until_ = compression_ == Compression::none ? size_ : std::numeric_limits<int64_t>::max();
@@ -69,14 +69,14 @@ Result<> LogFile::pass_to_receivers(Range range, std::string_view text, const Lo
   return result;
 }
 
-// Returns nothing if the line has not ended the program twice.
+// Sets a line aside that has crashed the program twice. Returns nothing for any other line.
 std::optional<LogFile::Progress> LogFile::set_aside_if_deadly(Range range, std::string_view line,
                                                               ReadCounters& counters) {
   if (!suspect_region_) return std::nullopt;
   const CrashWatch& watch = environment_.crashes;
   const CrashNote note = note_of(watch, inode(), range.begin, line);
   if (note.crashes() == 0) return std::nullopt;
-  // The line may only have made a stage let go of earlier ones. These must prove harmless first.
+  // The line may only have made a stage flush earlier lines, so those must be delivered first.
   if (!is_settled()) {
     if (!std::exchange(has_told_of_wait_, true))
       environment_.logger.warn(

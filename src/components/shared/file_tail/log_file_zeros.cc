@@ -10,7 +10,7 @@ constexpr Duration gap_timeout = 2s;
 // A search through zeros that take room on the disk is slow, so it is seldom repeated unless the
 // file changes.
 constexpr Duration zero_search_interval = 10s;
-// A shorter run within a line is what a program has logged. A crash leaves longer ones.
+// Zeros within a line are logged data up to this length. Longer runs are left by a crash.
 constexpr int64_t padding_bytes_max = 256;
 
 }  // namespace
@@ -27,11 +27,11 @@ Result<size_t> LogFile::read_text(int64_t position, std::span<char> into) {
   return text;
 }
 
-// Returns where the text goes on, or nothing while the zeros may still be replaced.
+// Returns the offset of the text after the zeros, or nothing while they may still be overwritten.
 Result<std::optional<int64_t>> LogFile::find_text_behind_zeros(ReadBuffers& buffers) {
   const bool is_plain = compression_ == Compression::none;
   const SteadyTime now = environment_.clock.steady();
-  // One wait serves all gaps that the file had at its beginning, unless the first one was filled.
+  // One wait covers all gaps that existed when it began, unless the first gap was filled.
   const bool is_known =
       gap_ && (*zeros_at_ == gap_->begin || (gap_->is_skipped && *zeros_at_ < gap_->size));
   if (is_known && now - gap_->seen_at < gap_timeout) return std::nullopt;
@@ -46,7 +46,8 @@ Result<std::optional<int64_t>> LogFile::find_text_behind_zeros(ReadBuffers& buff
     searched_zeros_ = ZeroSearch{.at = now, .changed_ns = changed_ns_};
     return std::nullopt;
   }
-  if (*end - *zeros_at_ < int64_t{zero_run_min}) return std::nullopt;  // It was just written.
+  // A writer has filled the gap.
+  if (*end - *zeros_at_ < int64_t{zero_run_min}) return std::nullopt;
   if (is_plain && !is_known) {
     gap_ = Gap{.begin = *zeros_at_, .seen_at = now, .size = std::max(size_, *end)};
     return std::nullopt;
@@ -74,7 +75,7 @@ LogFile::Progress LogFile::pass_zeros(ReadBuffers& buffers, const Series& labels
   return Progress::more;
 }
 
-// Unlike new lines, these wait for nothing: zeros among them have been skipped before.
+// Reads earlier lines again. It never waits at zeros, because the first read has skipped them.
 int64_t LogFile::read_earlier(Range range, const FilePlace::Visit& visit) {
   constexpr int64_t turn_bytes_max = int64_t{64} << 20;
   constexpr size_t line_max = size_t{16} << 20;

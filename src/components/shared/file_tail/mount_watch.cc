@@ -19,7 +19,7 @@ bool is_network_type(std::string_view type) {
   return type.starts_with("fuse.") || std::ranges::find(types, type) != types.end();
 }
 
-// Blanks and the like are written as "\040".
+// The mount table writes spaces and similar characters as octal escapes, such as "\040".
 std::string unescape(std::string_view text) {
   constexpr size_t digits = 3;
   std::string result;
@@ -62,15 +62,15 @@ bool HangingMounts::has(std::string_view path) const {
 bool HangingMounts::concern(std::string_view path) const {
   if (folders_.empty()) return false;
   if (has("/")) return true;
-  constexpr int links_max = 40;    // As the kernel has it.
-  std::vector<std::string> parts;  // Those still to go, the next one last.
+  constexpr int links_max = 40;    // This is the kernel's limit.
+  std::vector<std::string> parts;  // The remaining path components, in reverse order.
   const auto go_through = [&parts](const std::filesystem::path& way) {
     const std::vector<std::string> more(way.begin(), way.end());
     parts.insert(parts.end(), more.rbegin(), more.rend());
   };
   std::error_code error;
   go_through(std::filesystem::absolute(path, error).lexically_normal());
-  std::string reached;  // Without links. Empty: the root.
+  std::string reached;  // The resolved path so far; it is empty for the root.
   for (int links = 0; !parts.empty();) {
     const std::string part = std::move(parts.back());
     parts.pop_back();
@@ -81,7 +81,7 @@ bool HangingMounts::concern(std::string_view path) const {
     } else if (!part.empty() && part != ".") {
       reached += "/" + part;
       if (has(reached)) return true;
-      // A link can be read without touching what it leads to.
+      // Reading a symbolic link doesn't access its target, so it can't hang on the mount.
       const std::filesystem::path target = std::filesystem::read_symlink(reached, error);
       if (error || ++links > links_max) continue;
       reached.erase(reached.rfind('/'));
@@ -97,7 +97,7 @@ MountWatch::System MountWatch::real_system() {
                 const auto table = read_file("/proc/self/mountinfo");
                 return table ? network_mounts(*table) : std::vector<std::string>();
               },
-          // Unlike other queries, this one is never answered from a cache.
+          // Unlike stat(), statvfs() is never answered from a cache.
           .ask =
               [](const std::string& mount) {
                 struct statvfs info = {};
@@ -105,11 +105,11 @@ MountWatch::System MountWatch::real_system() {
               }};
 }
 
-// State that the threads of queries share. They may outlive the watch.
+// The query threads share this state, because they may outlive the MountWatch.
 struct MountWatch::Queries {
   Mutex mutex;
   ConditionVariable answered;
-  // The mounts that owe an answer, and other work that isn't done.
+  // The names of the mounts and other jobs whose threads haven't finished.
   std::set<std::string> open GUARDED_BY(mutex);
 };
 
@@ -131,7 +131,7 @@ bool MountWatch::is_done_in_time(const std::string& name, std::function<void()> 
   });
   MutexLock lock(queries_->mutex);
   if (!thread) {
-    queries_->open.erase(name);  // Nobody can tell, so mounts are used as if they answered.
+    queries_->open.erase(name);  // Without a thread, the mount is assumed to answer.
     return true;
   }
   const auto deadline = std::chrono::steady_clock::now() + system_.timeout;
@@ -139,7 +139,7 @@ bool MountWatch::is_done_in_time(const std::string& name, std::function<void()> 
     if (!queries_->answered.wait_until(queries_->mutex, deadline)) break;
   const bool is_done = !queries_->open.contains(name);
   lock.unlock();
-  // The kernel may hold the thread for ever; it touches nothing but what it shares.
+  // A stuck thread is detached. It may never return, and it only uses shared state.
   is_done ? thread->join() : thread->detach();
   return is_done;
 }
@@ -156,7 +156,7 @@ HangingMounts MountWatch::look() {
 }
 
 void MountWatch::touch_files(std::function<void()> touch) const {
-  const std::string name;  // No mount has an empty one.
+  const std::string name;  // The empty name can't collide with a mount.
   is_done_in_time(name, [system = system_, touch = std::move(touch)] {
     for (const std::string& mount : system.list()) system.ask(mount);
     touch();

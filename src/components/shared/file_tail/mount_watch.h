@@ -1,5 +1,5 @@
-// Knows which network mounts don't answer. Whoever touches a file there waits until the server is
-// back, which may take days, and so does everything that comes behind it on the same thread.
+// Detects network mounts that don't answer. Any file access there blocks its thread until the
+// server is back, which may take days.
 #pragma once
 
 #include <functional>
@@ -13,19 +13,19 @@
 
 namespace alloy::file_tail {
 
-// Returns the folders on which network file systems are mounted. `table` is the text of
-// /proc/self/mountinfo, which can be read whatever the servers do.
+// Returns the mount points of network file systems. `table` is the text of /proc/self/mountinfo,
+// which can be read even if the servers hang.
 std::vector<std::string> network_mounts(std::string_view table);
 
-// Folders that must not be touched.
+// Lists the mount points that hang, and therefore must not be accessed.
 class HangingMounts {
  public:
   HangingMounts() = default;
   explicit HangingMounts(std::vector<std::string> folders) : folders_(std::move(folders)) {}
 
   bool empty() const { return folders_.empty(); }
-  // Tells whether a file or folder is one of them or in one, also if a link leads there. Touches
-  // only what is outside of them.
+  // Tells whether a path is on a hanging mount, even through a symbolic link. The check never
+  // accesses such a mount.
   bool concern(std::string_view path) const;
 
  private:
@@ -34,10 +34,10 @@ class HangingMounts {
   std::vector<std::string> folders_;
 };
 
-// From any thread.
+// The class is thread-safe.
 class MountWatch {
  public:
-  // Tests may replace all of it. `ask` returns when the mount has answered.
+  // Tests can replace these system calls. `ask` returns when the mount has answered.
   struct System {
     std::function<std::vector<std::string>()> list;
     std::function<void(const std::string& mount)> ask;
@@ -47,14 +47,14 @@ class MountWatch {
 
   explicit MountWatch(System system = real_system());
 
-  // Asks all mounts, but for those that still owe an answer. Blocks for about a second for each
-  // that turns out to hang.
+  // Probes all mounts except those with an unanswered probe. It blocks for about a second for each
+  // mount that turns out to hang.
   HangingMounts look();
-  // The result of the last look. Never blocks.
+  // Returns the result of the last look() without blocking.
   HangingMounts hanging() const;
-  // Does something that touches files anywhere, as soon as all mounts have answered. Blocks for
-  // about a second at most: what isn't done by then is done later, by a thread that may outlive the
-  // watch, and until then further calls do nothing.
+  // Runs `touch`, which may access any file, once all mounts have answered. The call blocks for
+  // about a second at most. Unfinished work continues on a thread that may outlive the watch, and
+  // further calls do nothing until it is done.
   void touch_files(std::function<void()> touch) const;
 
  private:
@@ -63,7 +63,8 @@ class MountWatch {
 
   const System system_;
   const std::shared_ptr<Queries> queries_;
-  SerialMutex looking_;  // Held by a look: another one would take its queries for unanswered.
+  // look() holds it, or a second call would take the pending probes for hanging mounts.
+  SerialMutex looking_;
   mutable Mutex mutex_;
   HangingMounts hanging_ GUARDED_BY(mutex_);
 };

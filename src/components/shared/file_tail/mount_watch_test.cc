@@ -56,7 +56,8 @@ TEST_CASE("a mount that two threads ask at the same time doesn't count as hangin
                         [&](const std::string&) {
                           if (!is_first.exchange(false)) return;
                           asked.set_value();
-                          // Only a look that doesn't wait for this answer ends before it.
+                          // This answer is delayed, so only a look() that doesn't wait for it can
+                          // end first.
                           second_is_over.get_future().wait_for(100ms);
                         },
                     .timeout = 100s});

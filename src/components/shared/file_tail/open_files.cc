@@ -35,13 +35,14 @@ void OpenFiles::remove(ReadMark mark) {
 }
 
 std::shared_ptr<Tail> OpenFiles::find_other(const FoundFile& found, const Tail& tail) {
-  std::vector<std::shared_ptr<Tail>> candidates;  // Outlive the lock, since they may be the last.
+  // They may be the last references, so they are released after the lock.
+  std::vector<std::shared_ptr<Tail>> candidates;
   {
     const MutexLock lock(mutex_);
     const auto [begin, end] = readers_.equal_range(found.info.inode.number);
     for (auto at = begin; at != end; ++at) {
       const Reader& reader = at->second;
-      // Another file system may have the same number for another file.
+      // Another file system may use the same inode number for another file.
       const bool is_it = (reader.is_open && reader.mark.inode() == found.info.inode) ||
                          is_same_file(found, reader.mark);
       if (reader.address == &tail || !is_it) continue;

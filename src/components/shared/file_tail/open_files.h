@@ -18,20 +18,20 @@ inline bool is_same_file(const FoundFile& found, ReadMark mark) {
   return is_same_file(found, mark.identity());
 }
 
-// Thread-safe.
+// The class is thread-safe.
 class OpenFiles {
  public:
-  // The file of a mark may be gone, and another file may have its inode, unless it is open.
+  // Registers a file's reader. Unless the file is open, it may be gone and its inode reused.
   void add(ReadMark mark, std::weak_ptr<Tail> tail);
   void set_open(ReadMark mark, bool is_open);
   void remove(ReadMark mark);
   // Tells whether a target still works on the file of the mark.
   bool has(ReadMark mark);
-  // Another one than `tail` that reads the file, with the same labels.
+  // Returns a target other than `tail` that reads the file with the same labels, or null.
   std::shared_ptr<Tail> find_other(const FoundFile& found, const Tail& tail);
-  // Held from the question whether anybody reads a file until its reader is added: two targets that
-  // find one file at the same time, as it is renamed, must not both begin it.
-  // Archives have their own lock, because it takes long to compare them.
+  // Hold this lock from checking whether a file has a reader until adding one, so that two targets
+  // don't both begin a file that is being renamed. Archives have their own lock, because comparing
+  // them is slow.
   SerialLock lock_taking(Compression compression) {
     return SerialLock(compression == Compression::none ? taking_ : taking_archive_);
   }

@@ -8,7 +8,7 @@ namespace alloy::file_tail {
 namespace {
 
 constexpr Duration folder_check_interval = 500ms;
-// The interval grows by its own length for so many files and folders.
+// The check interval grows by its base length per this many files and folders.
 constexpr size_t entries_per_interval = 1000;
 
 // Returns 0 if the folder doesn't exist.
@@ -30,7 +30,7 @@ bool is_on_network(std::string folder) {
 
 FolderHandler SearchedFolders::recorder() {
   return [this](const std::string& folder) {
-    // A look at a network mount may never return.
+    // Network folders aren't recorded, because an access to them may hang.
     if (changed_ns_.contains(folder) || is_on_network(folder)) return;
     const int64_t now = file_time_now();
     const int64_t changed = folder_time(folder);

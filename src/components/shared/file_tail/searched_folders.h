@@ -18,12 +18,12 @@ namespace alloy::file_tail {
 // In the table of files, this label of a pattern has its ignore_older_than in nanoseconds.
 inline constexpr std::string_view age_max_label = "__age_max_ns__";
 
-// It is not safe for several threads.
+// The class is not thread-safe.
 class SearchedFolders {
  public:
   // Returns the handler for FileQuery::on_folder, which blocks.
   FolderHandler recorder();
-  // Larger searches are repeated more seldom.
+  // Counts the files found, because larger searches are repeated less often.
   void add_files(size_t count) { files_ += count; }
 
   struct Wait {

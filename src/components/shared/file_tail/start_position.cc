@@ -14,9 +14,9 @@ std::optional<int64_t> parse_position(const std::string& text) {
   return std::max<int64_t>(position, 0);
 }
 
-// For a compressed file, Promtail and older releases of Grafana Alloy store a number of lines, and
-// newer ones a number of bytes. The text shows which it is: bytes end where a line does, and a
-// count of all lines is no coincidence. Returns bytes, or nothing after a stop or an error.
+// For a compressed file, Promtail and older releases of Grafana Alloy store a line count, and newer
+// ones a byte offset. The number counts as an offset if a line ends there, unless it equals the
+// total number of lines. Returns the byte offset, or nothing after a stop or an error.
 std::optional<int64_t> unpacked_offset(Turn& turn, const FoundFile& file, int64_t number) {
   const auto source = ByteSource::create(file.file.get(), turn.settings->read.compression);
   std::string piece(size_t{64} << 10, '\0');
@@ -28,7 +28,7 @@ std::optional<int64_t> unpacked_offset(Turn& turn, const FoundFile& file, int64_
   while (lines <= number) {
     if (turn.environment.is_stopped()) return std::nullopt;
     const auto read = source->read(size, piece);
-    // The text ends at a damage, but an error of the disk may pass.
+    // Damaged data ends the text, but a disk error may be temporary and is retried.
     if (!read && read.error().kind() != ErrorKind::invalid) {
       turn.is_hindered = true;
       turn.report_once("failed to get file position", read.error().message());
@@ -54,7 +54,7 @@ std::optional<int64_t> unpacked_offset(Turn& turn, const FoundFile& file, int64_
 int64_t published_position(const PositionsFile& positions, const PositionKey& key) {
   const auto text = positions.get(key);
   if (!text) return ReadMark::unpublished;
-  // Text that is no position agrees with nothing.
+  // An invalid position becomes a value that no mark agrees with.
   return parse_position(*text).value_or(std::numeric_limits<int64_t>::min());
 }
 

@@ -1,4 +1,4 @@
-// What positions.yml says about a target.
+// Reads a target's entry in positions.yml, and decides where reading starts.
 #pragma once
 
 #include <optional>
@@ -13,11 +13,11 @@ int64_t published_position(const PositionsFile& positions, const PositionKey& ke
 // Returns the position of the target, also one of the older format; 0 if there is none.
 int64_t stored_position(const Turn& turn);
 
-// Where to begin the first file of a target that has no marks.
+// Says where to begin the first file of a target that has no marks.
 struct StartPosition {
   int64_t offset = 0;
-  bool skips_lines = false;  // It begins behind the last line.
-  bool is_new = false;       // What was rotated lately is wanted too.
+  bool skips_lines = false;  // Reading begins after the last complete line.
+  bool is_new = false;       // Recently rotated files are read too.
 };
 // Returns nothing if the file must be left alone, because its position can't be understood.
 std::optional<StartPosition> find_start_position(Turn& turn, const FoundFile& found);

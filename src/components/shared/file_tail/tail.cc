@@ -15,7 +15,7 @@ namespace {
 
 // The number of chunks that are read from one target before others get their turn.
 constexpr int chunks_a_turn = 4;
-// Without a notification, and in case one was missed.
+// A file is checked this often even without a notification, in case one was missed.
 constexpr Duration sweep_interval = 10s;
 constexpr Duration linger_interval = 1s;
 constexpr Duration link_interval = 1s;
@@ -31,19 +31,19 @@ constexpr Duration rest_timeout = 1s;
 constexpr Duration deleted_timeout = 1s;
 constexpr Duration rotated_timeout = 60s;
 constexpr Duration rotated_timeout_short = 5s;
-constexpr size_t rotated_many = 8;  // With more than these, the short one.
+constexpr size_t rotated_many = 8;  // With more files than this, the short timeout applies.
 // A copy of a replaced file may contain more, so it is searched for during this time.
 constexpr Duration continuation_timeout = 10s;
-// A removed target may be a mistake that has been taken back, so a larger rest isn't read. The
-// kubelet's files are smaller.
+// A removed target's rest is only read up to this size, since the target may have been added by
+// mistake. The kubelet's files are smaller.
 constexpr int64_t last_read_bytes_max = int64_t{64} << 20;
 
 constexpr Duration closed_interval = 1s;
 
-// The system gives out the lowest free descriptor, so a number tells how few are left.
+// The kernel assigns the lowest free descriptor, so a descriptor's number shows how many are left.
 struct DescriptorLimits {
-  int64_t kept = 0;    // A file with a higher one is closed whenever it has been read.
-  int64_t opened = 0;  // Higher ones are left to connections, queues and searches.
+  int64_t kept = 0;    // A file with a descriptor from here on is closed after each read.
+  int64_t opened = 0;  // Higher descriptors are left for connections, queues and searches.
 };
 
 DescriptorLimits descriptor_limits() {
@@ -51,7 +51,7 @@ DescriptorLimits descriptor_limits() {
   ::getrlimit(RLIMIT_NOFILE, &limit);
   const auto all = static_cast<int64_t>(std::min<rlim_t>(limit.rlim_cur, rlim_t{1} << 31));
   const int64_t reserve = std::min(std::clamp<int64_t>(all / 16, 64, 2048), all / 4);
-  // A closed file can be deleted with unread lines, so only a few descriptors are used in turns.
+  // A closed file can be deleted with unread lines, so as many files as possible are kept open.
   return {.kept = all - reserve - reserve / 4, .opened = all - reserve};
 }
 
@@ -88,7 +88,7 @@ void Tail::open() {
   }
   const bool is_started = path_.start();
   show_problem();
-  // From now on it belongs to work(), which tries again if necessary.
+  // Setting either flag hands the target over to work(), which retries if necessary.
   (is_started ? is_open_ : wants_open_) = true;
 }
 
@@ -102,7 +102,7 @@ Tail::Next Tail::work(ReadBuffers& buffers) {
       ++turn_.counters.vanished;
       turn_.report_once("a file may have had more lines", "its folder is gone");
     }
-    // Whoever goes on may free the marks, so late answers must leave them alone.
+    // The next reader may free the marks, so late acknowledgements must not update them.
     for (size_t i = 0; i < files_.size(); ++i) files_[i].ledger()->abandon();
     forget(Position::stays);
     return {.is_over = true};
@@ -112,7 +112,7 @@ Tail::Next Tail::work(ReadBuffers& buffers) {
   if (turn_.now() < begin_at_) return next(false);
   begin_look();
   path_.follow();
-  // A stop cuts searches short: what they would have found comes before whatever is read now.
+  // A stop cuts searches short. Nothing is read then, as the files they missed must come first.
   if (turn_.environment.is_stopped()) return next(false);
   if (!turn_.is_hindered && !path_.is_waiting() && (files_.empty() || !files_.last().is_doubtful()))
     complete_look();
@@ -132,7 +132,7 @@ bool Tail::has_scarce_descriptor() const {
   return descriptor >= always_kept && descriptor >= descriptor_limits().kept;
 }
 
-// Closes a file that has been read. When it changes, the target goes on as after a restart.
+// Closes a fully read file to free its descriptor. On a change, it resumes as after a restart.
 bool Tail::give_way() {
   if (files_.size() != 1 || turn_.is_behind || turn_.is_hindered || turn_.has_news ||
       is_retired() || !has_scarce_descriptor())
@@ -148,7 +148,7 @@ bool Tail::give_way() {
       file_time_now() - info->changed_ns < file_time_grain_ns)
     return false;
   closed_ = *info;
-  // A watch needs no descriptor, so new lines are read at once and hardly meet a deletion.
+  // A watch needs no descriptor. It gets new lines read at once, before the file may be deleted.
   if (FileEvents* events = file.is_watched() ? turn_.environment.read.events : nullptr) {
     auto watch = events->watch(file.descriptor(), files_.waker());
     if (watch) closed_watch_.emplace(*std::move(watch));
@@ -182,7 +182,7 @@ void Tail::begin_turn() {
   series_ = std::move(news.labels);
   wanted_ = news.asked_for;
   if (!news.key) return;
-  // The position stays, under another name.
+  // The labels have changed, so the position moves to the new key.
   turn_.environment.positions.remove(turn_.key);
   turn_.key = *std::move(news.key);
   files_.move_to(turn_.key);
@@ -207,7 +207,7 @@ bool Tail::read_files(ReadBuffers& buffers) {
   return false;
 }
 
-// A target that is gone still reads what its file had by then.
+// Limits a removed target to the data that its file had at the time of the removal.
 void Tail::limit_last_read(LogFile& file) {
   const bool is_rotated = size_at_retirement(file.inode()) < 0 && !is_at_path(file.inode());
   if (file.has_ended() || is_rotated) return;
@@ -219,8 +219,8 @@ void Tail::limit_last_read(LogFile& file) {
   if (!turn_.is_compressed()) file.end_at(file.position() + std::max<int64_t>(rest, 0));
 }
 
-// Lets stages stop waiting for the rest of a line. A rotation is no end: the line may go on in the
-// next file.
+// Tells stages when to stop waiting for the rest of a line. A rotation doesn't count as an end,
+// because the line may continue in the next file.
 void Tail::announce_end(bool is_all_read) {
   if (files_.empty()) return;
   const LogFile& last = files_.last();
@@ -267,7 +267,7 @@ void Tail::announce_pause() {
     if (file.is_open() && !file.has_ended() && !is_gone) {
       file.look();
       const bool is_behind = turn_.is_compressed() || file.position() < file.text_size();
-      // A runtime may be about to open the next file.
+      // After a rotation, a container runtime may be about to open the next file.
       const bool is_rotated = !is_at_path(file.open_inode());
       if (is_behind)
         state = SourceState::paused_behind;
@@ -285,7 +285,7 @@ bool Tail::read_file(LogFile& file, ReadBuffers& buffers, int& budget) {
   // An earlier run may have read the file with decompression.
   const bool is_unknown = !std::exchange(has_read_, true) || file.position() == 0;
   if (is_plain && is_unknown && file.size() > 0 && is_archive(file.descriptor())) {
-    // Its bytes are no lines, and what is in it was read before it was compressed.
+    // Compressed bytes aren't lines, and the content was read before it was compressed.
     turn_.report_once("left alone, since it is compressed", "no decompression is configured");
     file.end_here();
   }
@@ -303,7 +303,8 @@ bool Tail::read_file(LogFile& file, ReadBuffers& buffers, int& budget) {
       case LogFile::Progress::failed:
         turn_.report_once("failed to tail file", file.error());
         turn_.is_hindered = true;
-        // Others go on; what can't be decompressed stays so until it changes.
+        // Other files are still read. A file that can't be decompressed is skipped until it
+        // changes.
         if (is_plain) return true;
         if (is_current(file))
           if (const auto info = inspect(file.descriptor())) turn_.failed = *info;
@@ -327,7 +328,7 @@ void Tail::read_rest(LogFile& file, const LogFile* successor, ReadBuffers& buffe
   }
   const auto progress = file.read_rest(buffers, *series_, turn_.counters);
   is_refused_ = progress == LogFile::Progress::refused;
-  // A compressed file is complete; what it took to read it is freed.
+  // A compressed file doesn't grow, so it is ended here, which frees its decompressor.
   if (!is_compressed || is_refused_) return;
   file.end_here();
   files_.mark_text(file);
@@ -343,14 +344,14 @@ bool Tail::is_over(LogFile& file) const {
   if (turn_.is_compressed()) return false;
   if (file.position() < file.text_size()) return false;
   const SteadyTime now = turn_.now();
-  // The file that replaces the last one is compared with it.
+  // The last file stays open for a while, so that its replacement can be compared with it.
   const bool is_last = &file == &files_.last();
   if (is_last && (path_.is_waiting() || now - file.changed_at() < deleted_timeout)) return false;
   const Duration quiet = now - file.grown_at();
   const auto is_written = has_writer(file.descriptor());
   if (is_written == false) {
     const int64_t modified_before = file.modified_ns();
-    file.look();  // The last lines may have come just before.
+    file.look();  // The last lines may have been written just before the writer closed it.
     return file.position() >= file.text_size() &&
            (!file.awaits_text() || file.modified_ns() == modified_before);
   }
@@ -362,7 +363,7 @@ bool Tail::is_over(LogFile& file) const {
 bool Tail::is_finished(const LogFile& file) const {
   if (!file.is_settled()) return false;
   const bool is_last = &file == &files_.last();
-  // The last file goes last, or another one would count as the file under the path.
+  // The last file is finished last, or another one would count as the file under the path.
   if (is_retired())
     return (file.has_ended() || !file.is_open() || is_given_away(file)) &&
            (!is_last || files_.size() == 1);
@@ -398,7 +399,8 @@ void Tail::finish_files() {
   }
 }
 
-// A folder is no problem, and neither is a file that doesn't exist yet, unless it never will.
+// Reports why the file can't be read. A folder or a missing file isn't reported, unless the missing
+// path looks like an unexpanded pattern.
 void Tail::show_problem() {
   const bool has_failed = turn_.failed && turn_.failed->is_regular && !turn_.is_missing;
   const bool is_stuck =

@@ -1,5 +1,5 @@
-// Follows one target: reads the file under its path, and those that were there before and are not
-// read to their end yet. Which files these are is the business of path_follower.h.
+// Follows one target: it reads the file under its path, and earlier files that aren't read to their
+// end yet. path_follower.h determines these files.
 #pragma once
 
 #include <atomic>
@@ -9,14 +9,14 @@
 
 namespace alloy::file_tail {
 
-// Other threads use it as a TargetState.
+// Other threads only use the TargetState part of a Tail.
 class Tail final : public TargetState, public std::enable_shared_from_this<Tail> {
  public:
   Tail(const TailEnvironment& environment, const PositionKey& key, SeriesRef labels,
        const std::shared_ptr<const TailSettings>& settings);
 
-  // The start, in two steps, since what one target has to finish another must not begin: takes the
-  // marks of earlier runs; looks for the files and opens them.
+  // load() takes the marks of earlier runs, and open() finds and opens the files. The steps are
+  // separate, so that no target begins a file that another one has to finish.
   void load();
   void open();
   // Tells whether load() has found marks or a position.
@@ -25,18 +25,19 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
   // The next action after work().
   struct Next {
     bool at_once = false;
-    bool is_over = false;  // Never again.
+    bool is_over = false;  // The target has ended, and work() must not be called again.
     Duration after = Duration::zero();
   };
-  // Reads a share of what there is. Never twice at the same time. Blocks.
+  // Reads a limited amount of the available data. It blocks, and must not be called concurrently.
   Next work(ReadBuffers& buffers);
-  // Tells the stages, after the last turn, whether the next run may find the rest of their lines.
-  // Blocks.
+  // Tells the stages, after the last work(), whether the next run may find the rest of the lines
+  // that they hold. The call blocks.
   void announce_pause();
-  // Logs and returns how much is lost of a deleted log if it gets no further turn. Blocks.
+  // Logs and returns the bytes of a deleted log that are lost if reading stops now. The call
+  // blocks.
   int64_t abandon_deleted();
 
-  // From any thread.
+  // The counters may be read from any thread.
   const ReadCounters& counters() const { return turn_.counters; }
 
  private:
@@ -60,21 +61,21 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
   Duration next_pause();
 
   std::atomic<bool> is_open_ = false;     // Set when open() has succeeded.
-  std::atomic<bool> wants_open_ = false;  // Tells work() to call it.
+  std::atomic<bool> wants_open_ = false;  // It tells work() to call open().
 
-  // Only for work() and what comes before it:
+  // Only load(), open() and the thread that runs work() use the following members.
   Turn turn_;
   FileChain files_;
   PathFollower path_;
-  SeriesRef series_;  // The labels of lines in flight must not change under them.
+  SeriesRef series_;  // This copy keeps the labels unchanged while lines are passed on.
   Inode wanted_;      // The file that another target waits for in this turn.
   const SteadyTime begin_at_;
-  std::optional<FileInfo> closed_;  // The file was like this when it gave its descriptor up.
+  std::optional<FileInfo> closed_;  // The file's state when it was closed to free its descriptor.
   std::optional<FileEvents::Watch> closed_watch_;
   bool had_marks_ = false;
   bool has_read_ = false;
   bool is_refused_ = false;
-  bool is_held_back_ = false;  // It hasn't caught up since lines were refused.
+  bool is_held_back_ = false;  // Reading hasn't caught up since lines were refused.
   bool has_progress_ = false;
   Duration refused_pause_ = Duration::zero();
   Duration poll_pause_ = Duration::zero();

@@ -1,5 +1,5 @@
-// Files, disks and limits at their worst: what looks like the same file and isn't, what can't be
-// read or opened for a while.
+// Tests adverse cases: files that only look like the same file, and files that can't be read or
+// opened for a while.
 #include <fcntl.h>
 #include <sys/fsuid.h>
 #include <sys/resource.h>
@@ -16,7 +16,7 @@
 namespace alloy::file_tail {
 namespace {
 
-// Longer than what is known of the beginning of a file.
+// The banner is longer than the hashed beginning of a file.
 const std::string banner = std::string(1500, '=') + "\n";
 
 // The descriptor under which the log is being read.
@@ -378,7 +378,7 @@ TEST_CASE("without descriptors to look for rotated files, they are looked for la
     const auto make = [&] { run.emplace(folder); };
     make();
     {
-      // The marks and positions are open; what they lead to can't be opened.
+      // The marks and positions are open already, but the log files can't be opened.
       const NoDescriptors limit;
       run->tail = run->make_tail(folder);
       CHECK(run->read().empty());
@@ -415,7 +415,7 @@ TEST_CASE("positions that the disk has no room for are in the marks") {
 
 namespace {
 
-// Stands still as another clock does, and tells when it is asked for the time.
+// Wraps another clock, and calls a function whenever it is asked for the time.
 class AskedClock final : public Clock {
  public:
   AskedClock(Clock& clock, std::function<void()> on_asked)
@@ -434,9 +434,8 @@ class AskedClock final : public Clock {
   const std::function<void()> on_asked_;
 };
 
-// Replaces a file by a longer copy of itself, which is copied and truncated in its turn the moment
-// that the clock is asked so many times more. Gives what was read; nothing if it was not asked so
-// often.
+// Replaces a file by a longer copy, which is copied and truncated after `asked_before` more reads
+// of the clock. Returns the lines read, or nothing if the clock wasn't read that often.
 std::optional<std::string> read_replaced(int asked_before, bool is_read, const std::string& later) {
   const TestFolder folder;
   Run run(folder);

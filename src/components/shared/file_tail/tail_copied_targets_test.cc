@@ -1,5 +1,5 @@
-// Copies of a log that are targets themselves, as with app.log*: what the log's own target has read
-// of them is not read again.
+// Tests copies of a log that are targets themselves, as with app.log*. Lines that the log's own
+// target has read are not read again.
 #include <map>
 
 #include <doctest/doctest.h>
@@ -218,7 +218,7 @@ TEST_CASE("a copy of what a log had before anybody looked is read by its own tar
     folder.write("new\n");
     CHECK(brief(run.read()) == expected + "new ");
     const auto own = run.make_tail(PositionKey{folder.log + ".1", "{}"});
-    run.read();  // The log looks first.
+    run.read();  // The log's target checks its path first.
     CHECK(brief(run.read_with(*own)) == expected + "new two ");
   }
 }

@@ -15,7 +15,7 @@ void write_to(const std::string& path, std::string_view text) {
   std::ofstream(path, std::ios::binary | std::ios::app) << text;
 }
 
-// The same file with another inode.
+// Replaces a file by an identical copy with another inode.
 void make_anew(const std::string& path) {
   fs::copy_file(path, path + ".tmp");
   fs::rename(path + ".tmp", path);
@@ -38,7 +38,7 @@ TEST_CASE("a line between copy and truncation sends nothing again") {
       folder.write("", std::ios::trunc);
       folder.write("new\n");
       CHECK(brief(run->read()) == sent + "late new ");
-      // Nor at the next rotation.
+      // The file isn't read again at the next rotation either.
       folder.let_time_pass();
       fs::rename(folder.log + ".1", folder.log + ".2");
       fs::rename(folder.log, folder.log + ".1");
@@ -92,13 +92,13 @@ TEST_CASE("a rotated file that only gets another inode is not read again") {
   const TestFolder folder;
   const std::string old = folder.log + ".1";
   const std::vector<std::function<void()>> changes = {
-      [&] { make_anew(old); },                                // Copied.
-      [&] { fs::copy_file(old, folder.log + "-20240131"); },  // Copied to another name.
-      [&] {                                                   // Unpacked.
+      [&] { make_anew(old); },                                // The file is replaced by a copy.
+      [&] { fs::copy_file(old, folder.log + "-20240131"); },  // The file is copied.
+      [&] {                                                   // The file is unpacked.
         make_anew(old);
         fs::last_write_time(old, fs::file_time_type::clock::now() - 48h);
       },
-      [&] {  // Edited.
+      [&] {  // The file is edited.
         fs::remove(old);
         write_to(old, "edited\n" + many("old"));
       }};
@@ -360,7 +360,7 @@ TEST_CASE("what was rotated before the first start is left alone") {
   const std::string log = folder.path + "/logs/b.log";
   fs::create_directory(folder_of(log));
   write_to(log, "now\n");
-  write_to(log + ".1", "before\n");  // The last change of the folder.
+  write_to(log + ".1", "before\n");  // This is the last change of the folder.
   while (file_time_now() <= inspect(log + ".1")->born_ns) std::this_thread::yield();
   Run run(folder);
   const auto tail = run.make_tail(PositionKey{log, "{}"});
@@ -380,7 +380,7 @@ TEST_CASE("a copy is read if what it was made of is truncated again before that 
   folder.let_time_pass(folder.log + ".2");
   folder.write("late\n");
   int rounds = 0;
-  run.environment.is_stopped = [&] {  // Asked between the search for copies and the reading.
+  run.environment.is_stopped = [&] {  // It runs between the search for copies and the read.
     if (rounds++ == 0) folder.write("", std::ios::trunc);
     return false;
   };

@@ -14,28 +14,28 @@
 
 namespace alloy::file_tail {
 
-// What to do with an invalid position.
+// Says how to handle an invalid position in positions.yml.
 enum class OnPositionError : unsigned char { skip, restart_from_end, restart_from_beginning };
 
 struct TailSettings {
   ReadSettings read;
   Duration poll_min = 250ms;
   Duration poll_max = 250ms;
-  // After which an unfinished last line counts as one; 0: never, as long as the file is written to.
+  // An unfinished last line is sent after this time. With 0, it waits while the file is current.
   Duration partial_line_timeout = Duration::zero();
   bool tail_from_end = false;
   bool has_legacy_positions = false;
-  // It is shown if there is no file under a path that looks like a pattern; empty means never.
-  std::string_view pattern_hint = {};  // A literal.
+  // This hint is shown if a path that looks like a pattern has no file. Empty text disables it.
+  std::string_view pattern_hint = {};  // It must refer to a string literal.
   OnPositionError on_position_error = OnPositionError::restart_from_beginning;
-  // Files that match are not read for having a rotated name.
+  // Files that match these patterns are never read as rotated files of the log.
   std::vector<Glob> excluded = {};
   // Tells whether an archive is, or will be, read as a target of its own, with gzip. Such a target
   // leaves out what others have read before it was compressed. It may be empty.
   std::function<bool(const std::string& path)> is_compressed_target = {};
 };
 
-// State that all targets of a component share. It outlives them.
+// The state that all targets of a component share. It must outlive the targets.
 struct TailEnvironment {
   ReadEnvironment read;
   PositionsFile& positions;
@@ -48,7 +48,7 @@ struct TailEnvironment {
   std::function<bool(const PositionKey& key)> is_target_key;
   std::function<std::shared_ptr<Tail>(const PositionKey& key)> find_target =
       [](const PositionKey&) -> std::shared_ptr<Tail> { return nullptr; };
-  // The folder for unpacking compressed files, and whether that has to stop.
+  // Archives are unpacked into data_folder. Long operations poll is_stopped to end early.
   std::string data_folder = "/tmp";
   std::function<bool()> is_stopped = [] { return false; };
   const FileTable* table = nullptr;

@@ -1,5 +1,5 @@
-// Files that come under the path of another target: as who writes them calls them something else
-// until they are whole, or renames what others name as well.
+// Tests files that move to the path of another target, as when a writer uses a temporary name until
+// a file is complete, or renames a file that has several names.
 #include <doctest/doctest.h>
 
 #include "components/shared/testing/tail_fixture.h"
@@ -62,7 +62,7 @@ TEST_CASE("a file that an earlier run has read as that of a target that is gone 
   folder.write("two\n");
   Run run(folder);
   CHECK(run.read() == "two ");
-  // Nor does the target come back to it.
+  // The first target doesn't return to the file either.
   folder.write("three\n");
   std::ofstream(draft) << "new\n";
   const auto other = run.make_tail(PositionKey{draft, "{}"});

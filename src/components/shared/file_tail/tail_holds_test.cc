@@ -1,4 +1,4 @@
-// Lines arrive once while stages hold some of them back, and while their target is removed.
+// Tests that lines arrive once while stages hold some back, and while their target is removed.
 #include <doctest/doctest.h>
 
 #include "components/shared/line_holds.h"
@@ -7,7 +7,7 @@
 namespace alloy::file_tail {
 namespace {
 
-// Holds the lines that begin with "open". Its end fails them, so they stay undelivered.
+// Holds the lines that begin with "open". The destructor fails them, so they stay undelivered.
 class OpenLineHolder final : public LogsReceiver {
  public:
   ~OpenLineHolder() override { fail_all(); }

@@ -6,16 +6,16 @@
 namespace alloy::file_tail {
 namespace {
 
-// Files read side by side: more would only fight for the same disk and the same writer.
+// This many files are read in parallel. More would only contend for the disk and the writer.
 constexpr unsigned workers_usual = 2;
-// A read that takes longer waits for a server that may never answer. Others must go on.
+// A read that takes longer counts as stuck on a server, and other files must not wait for it.
 constexpr Duration turn_stuck = 2s;
 constexpr size_t workers_max = 16;
-// For how long a worker holds a thread of the blocking pool.
+// A worker holds a thread of the blocking pool for about this long at a time.
 constexpr Duration turn_max = 20ms;
 // Alarms are rounded up to this, so that targets are looked at in groups.
 constexpr Duration alarm_grain = 50ms;
-// Memory that one huge line has needed is given back.
+// Larger read buffers, as after one huge line, are freed.
 constexpr size_t buffer_bytes_kept = size_t{1} << 20;
 
 }  // namespace
@@ -83,7 +83,7 @@ void TailQueue::put_back(const std::shared_ptr<Tail>& tail, const Tail::Next& ne
   on_over_(tail);
 }
 
-// On a thread that may block.
+// This function runs on a thread of the blocking pool.
 void TailQueue::take_turns(Worker& worker) {
   const auto end = real_clock().steady() + turn_max;
   while (real_clock().steady() < end) {
@@ -110,7 +110,7 @@ Task<> TailQueue::work(Worker* worker, StopToken stop) {
   }
 }
 
-// Wakes those whose time has come.
+// Wakes the targets whose alarm is due.
 Task<> TailQueue::ring(StopToken stop) {
   std::stop_callback on_stop(stop, [this] {
     const MutexLock lock(mutex_);
@@ -122,7 +122,7 @@ Task<> TailQueue::ring(StopToken stop) {
     {
       const MutexLock lock(mutex_);
       while (!alarms_.empty() && alarms_.begin()->first <= clock_.steady()) {
-        // The alarm goes with the map's entry, which the waking removes.
+        // The pointer is copied, because waking the target erases the map's entry.
         auto tail = alarms_.begin()->second;
         wake_locked(std::move(tail));
       }

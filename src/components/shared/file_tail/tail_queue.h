@@ -1,5 +1,5 @@
-// Gives many targets their turns on few threads: at once, when something has happened to their
-// files, or after some time.
+// Schedules the reading of many targets on a few threads, either at once when their files have
+// changed, or after a delay.
 #pragma once
 
 #include <deque>
@@ -22,13 +22,13 @@ class TailQueue {
   TailQueue(Executor& executor, Clock& clock, MountWatch& mounts,
             std::function<void(const std::shared_ptr<Tail>&)> on_over);
 
-  // Gives the target a turn as soon as possible. From any thread.
+  // Schedules the target for reading as soon as possible. It may be called from any thread.
   void wake(std::shared_ptr<Tail> tail);
-  // Works until asked to stop.
+  // Runs the workers until asked to stop.
   Task<> run(StopToken stop);
 
  private:
-  // A file has one turn at a time; if it is woken meanwhile, it gets another one.
+  // Only one worker reads a target at a time. A target that is woken meanwhile is queued again.
   enum class State : unsigned char { resting, queued, working, woken };
   struct Place {
     State state = State::resting;
@@ -38,7 +38,7 @@ class TailQueue {
     Event wake;
     ReadBuffers buffers;
     bool is_idle = true;
-    SteadyTime turn_began;  // The last one.
+    SteadyTime turn_began;  // The time when the worker began with its latest target.
   };
 
   Task<> work(Worker* worker, StopToken stop);

@@ -53,7 +53,7 @@ TEST_CASE("a kill while a copied and truncated file is taken up loses none of wh
   folder.let_time_pass(folder.log + ".1");
   std::ofstream(folder.log + ".5") << "five\n";
   folder.write("three\n");
-  // The marks as a kill would leave them in the middle of a search.
+  // The marks are saved as a kill would leave them in the middle of a search.
   const std::string marks = folder.path + "/read_marks";
   const std::string then = folder.path + "/then";
   const auto keep = [&] {
@@ -150,7 +150,7 @@ TEST_CASE("the number of a file that is gone may be that of another one by now")
   folder.write("one\n");
   Run run(folder);
   CHECK(run.read() == "one ");
-  // Another target has read something else under the number of what will be found in between.
+  // Another target has a mark with the inode number that the rotated file will have.
   folder.let_time_pass();
   std::ofstream(folder.log + ".1") << "two\n";
   const FileInfo between = *inspect(folder.log + ".1");

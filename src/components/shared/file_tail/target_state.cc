@@ -78,7 +78,7 @@ Compression TargetState::compression() const {
 
 void TargetState::linger() {
   const MutexLock lock(mutex_);
-  // A file that a search has only missed is still there, so it can't come back.
+  // Only a file that has really left the path can come back; a search may just have missed it.
   const auto there = inspect(key_.path);
   const bool has_vanished = current_ && (!there || there->inode != current_->inode());
   vanished_ = has_vanished ? current_->inode() : Inode();
@@ -89,7 +89,7 @@ void TargetState::linger() {
 bool TargetState::revive() {
   const MutexLock lock(mutex_);
   const auto there = inspect(key_.path);
-  // A new file may have the same number, and may have been begun by now.
+  // The birth time is checked too, since a new file may reuse the inode and be begun already.
   const bool is_own_file =
       is_lingering() && there && there->inode == vanished_ && there->born_ns <= vanished_begun_ns_;
   if (is_own_file) is_retired_ = begins_anew_ = true;

@@ -1,4 +1,4 @@
-// What other threads tell a target, and what they may know about it, while it is being read.
+// Holds the state through which other threads control and observe a target while it is being read.
 #pragma once
 
 #include <atomic>
@@ -12,7 +12,7 @@
 
 namespace alloy::file_tail {
 
-// Thread-safe.
+// The class is thread-safe.
 class TargetState {
  public:
   // A target is kept for this long after its file has disappeared.
@@ -21,24 +21,25 @@ class TargetState {
   TargetState(const TailEnvironment& environment, PositionKey key, SeriesRef labels,
               std::shared_ptr<const TailSettings> settings);
 
-  // The target has other labels now.
+  // Gives the target new labels, and the matching key for its position.
   void set_key(PositionKey key, SeriesRef labels);
   void set_settings(std::shared_ptr<const TailSettings> settings);
-  // The target is gone. What was rotated away or deleted is read to its end. The file under the
+  // Removes the target. Rotated or deleted files are still read to their end. The file under the
   // path is read up to the size in `at_path`, if that is given.
   void retire(const std::optional<FileInfo>& at_path = std::nullopt);
-  // It ends with its next turn, and leaves the rest to whoever goes on from its marks.
+  // Ends the target at its next work(), and leaves the unread data to the next owner of its marks.
   void give_up() { is_retired_ = is_given_up_ = true; }
-  // Returns how much of the file under the path is to be read after that, or -1 for another file.
+  // Returns the file's size at retire(), or -1 if it wasn't the file under the path then.
   int64_t size_at_retirement(Inode inode) const;
-  // The same in a while, unless it is revived until then: its file has vanished, but may come back.
+  // Retires the target after linger_time unless it is revived, since its missing file may return.
   void linger();
-  // Returns whether it continues as if it had never been removed. Otherwise, it is already ending.
-  // A target whose file disappeared and returned is a new target, which is read from the start.
+  // Returns whether the target continues as if it had never been removed; otherwise it is ending. A
+  // target whose file disappeared and returned is a new target, which is read from the start.
   bool revive();
-  // Another target has the file under its path, and waits to go on with it.
+  // Notes that another target has this file under its path, and waits to continue reading it.
   void ask_for(Inode inode);
-  // Puts the position into positions.yml; before and after it is written.
+  // Call publish_begin() before saving positions.yml to enter the position, and publish_end()
+  // after.
   void publish_begin();
   void publish_end();
 
@@ -57,7 +58,7 @@ class TargetState {
   int64_t size() const { return size_; }
   // Returns why the file under the path can't be read, or an empty text.
   std::string problem() const;
-  // This is as in Folder.
+  // See Folder::proven_name().
   std::string proven_name() const;
   // The number of bytes from the beginning of a file that are durable elsewhere; for a compressed
   // file, all or none.
@@ -69,14 +70,14 @@ class TargetState {
   Durable durable() const;
   // Tells whether the file is the one under the target's path. Blocks.
   bool is_at_path(Inode inode) const;
-  // Looks at the path are numbered. After a complete one, the target has marks for all files that
-  // had been rotated at its beginning.
+  // Each check of the path gets a number. After a complete check, the target has marks for all
+  // files that had been rotated when the check began.
   uint64_t last_look() const { return last_look_; }
   uint64_t last_complete_look() const { return last_complete_look_; }
 
-  // The following are only for the thread whose turn it is to read the target.
+  // Only the thread that currently reads the target may use the following functions.
 
-  // What others have said since the last turn.
+  // Holds the changes that other threads have requested since the target was last read.
   struct News {
     SeriesRef labels;
     std::shared_ptr<const TailSettings> settings;
@@ -84,7 +85,7 @@ class TargetState {
     Inode asked_for;
   };
   News take_news();
-  // Shows how far the last file, which may be null, has been read.
+  // Tells other threads how far the last file, which may be null, has been read.
   void show(const LogFile* last, bool is_gone, bool is_compressed);
   void set_problem(std::string problem);
   void set_proven_name(std::string_view name);

@@ -14,7 +14,8 @@ constexpr Duration return_interval = 1s;
 
 constexpr std::string_view filename_label = "filename";
 
-// Tells whether the search may have run between a rotation and the creation of this file.
+// Tells whether the search may have missed this file by running between a rotation and its
+// creation.
 bool is_missed_by(const FileSearch& search, const PositionKey& key, const FileInfo& file,
                   const FileTable* table) {
   if (file_time_now() - std::min(file.born_ns, file.modified_ns) > 5 * second_ns) return false;
@@ -65,7 +66,7 @@ TailEnvironment TailedTargets::make_environment() {
           .table = options_.table};
 }
 
-// One without a file under its path still knows what its copies have.
+// Retired targets are found too, because they still know how much of their rotated files was read.
 std::shared_ptr<Tail> TailedTargets::find_target(const PositionKey& key) const {
   const MutexLock lock(mutex_);
   if (const auto found = tails_.find(key); found != tails_.end()) return found->second;
@@ -117,7 +118,7 @@ bool TailedTargets::reconcile(const FileSearch& search) {
     std::ranges::for_each(tails_, renew);
     std::ranges::for_each(retired_, renew);
   }
-  is_complete_ = search.has_patterns || !has_links;  // A link may be turned at any time.
+  is_complete_ = search.has_patterns || !has_links;  // A link may be retargeted at any time.
   relabel(wanted);
   retire_others(wanted);
   std::vector<std::shared_ptr<Tail>> fresh = begin_new(wanted);
@@ -129,7 +130,7 @@ bool TailedTargets::reconcile(const FileSearch& search) {
     tail->linger();
   }
   fresh.insert(fresh.begin(), vanished.begin(), vanished.end());
-  // First those that have something to finish: others might take it for new.
+  // Targets with marks are opened first, or other targets might take their files for new ones.
   for (const bool has_marks : {true, false}) {
     for (const auto& tail : fresh) {
       if (tail->had_marks() != has_marks) continue;
@@ -241,7 +242,7 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_new(const Labels& wanted
     const auto leaving = retired_.find(key);
     const bool is_known = leaving != retired_.end();
     if (is_known) queue_.wake(leaving->second);
-    // One that is not quite gone yet would be in the way.
+    // A new target must wait until the removed target of the same path has ended.
     if (is_known ? !leaving->second->revive() : is_leaving(key.path)) {
       is_complete_ = false;
       continue;
@@ -258,9 +259,9 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_new(const Labels& wanted
   return fresh;
 }
 
-// Targets of an earlier run under whose path there is nothing just now, as in the middle of a
-// rotation, though there are rotated files that are targets. They linger as if the program had run
-// all the time: nobody else knows how much of these files has been read.
+// Recreates targets of an earlier run whose path has no file just now, as during a rotation, but
+// whose rotated files are targets. They linger as if the program had kept running, because only
+// their marks tell how much of these files has been read.
 std::vector<std::shared_ptr<Tail>> TailedTargets::begin_vanished(
     const Labels& wanted, std::span<const std::shared_ptr<Tail>> fresh) {
   std::vector<std::shared_ptr<Tail>> vanished;
@@ -272,7 +273,7 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_vanished(
       if (wanted.contains(key) || tails_.contains(key) || retired_.contains(key) ||
           options_.marks->find(key).empty())
         continue;
-      // Otherwise it is no target any more, or has other labels.
+      // If the file exists and wasn't just missed, it is no target any more or has other labels.
       if (const auto there = inspect(path);
           there && !is_missed_by(*previous_, key, *there, options_.table))
         continue;
@@ -284,7 +285,7 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_vanished(
   return vanished;
 }
 
-// The same for logs that no search finds, because a rotation has left no new file.
+// Recreates the targets of logs that no search finds, because a rotation has left no new file.
 void TailedTargets::begin_rotated_away(const FileSearch& search, const HangingMounts& hanging,
                                        std::vector<std::shared_ptr<Tail>>& vanished) {
   std::vector<std::string> gone = find_passed_logs(search, hanging);
@@ -327,8 +328,8 @@ void TailedTargets::forget(const std::shared_ptr<Tail>& tail) {
   retired_.erase(found);
 }
 
-// A position goes when its file does. The marks stay a while longer, because a new file under the
-// path is read with its rotated files.
+// Frees the marks of ended targets. Marks outlive the position for a while, because a new file
+// under the path is read together with its rotated files.
 void TailedTargets::forget_departed() {
   const SteadyTime now = options_.clock.steady();
   const MutexLock lock(mutex_);
@@ -372,9 +373,9 @@ Task<> TailedTargets::await_vanished(StopToken stop) {
   }
 }
 
-// Looks at folders rather than at each file: of logs that come and go there may be thousands.
+// Wakes the targets whose file has returned. It checks folders, as there may be thousands of files.
 void TailedTargets::wake_returned() {
-  std::vector<std::pair<std::string, std::shared_ptr<Tail>>> vanished;  // In the order of paths.
+  std::vector<std::pair<std::string, std::shared_ptr<Tail>>> vanished;  // Paths are sorted.
   const HangingMounts hanging = mounts_.hanging();
   {
     const MutexLock lock(mutex_);

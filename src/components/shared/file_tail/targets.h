@@ -1,5 +1,5 @@
-// The files of a component that are being read: follows what its arguments and the file system say,
-// keeps positions.yml, counts.
+// Manages the files that a component reads. It follows changes of the arguments and the file
+// system, maintains positions.yml, and counts losses.
 #pragma once
 
 #include <map>
@@ -21,17 +21,17 @@ namespace alloy::file_tail {
 inline constexpr std::string_view path_label = "__path__";
 inline constexpr std::string_view exclude_label = "__path_exclude__";
 
-// The labels that lines get: all but those that begin with two underscores.
+// Returns the labels for a target's lines: all except those that begin with two underscores.
 LabelSet public_labels(const Target& target);
 
 // The files to read, and how to find them.
 struct FileSearch {
-  TargetList targets;         // Each names a file by the label __path__.
-  bool has_patterns = false;  // Tells whether these are patterns, optionally with __path_exclude__.
+  TargetList targets;         // Each target names a file in the label __path__.
+  bool has_patterns = false;  // If true, the paths are patterns, optionally with __path_exclude__.
   Duration ignore_older_than = Duration::zero();  // Quiet files are closed; 0 means never.
   TailSettings settings;
-  // A component that searches by itself tells whether a missing file would be a target, without
-  // labels.
+  // A component that searches by itself sets this to tell whether a missing file would be a target.
+  // Such targets have no labels.
   std::function<bool(const std::string& path)> would_find = {};
 
   // Tells whether a target names the path.
@@ -50,7 +50,7 @@ struct TailState {
   uint64_t lines = 0;
 };
 
-// The environment of a component's targets. It outlives them.
+// The environment of a component's targets. It must outlive the targets.
 struct TargetsOptions {
   Executor& executor;
   Clock& clock;
@@ -76,9 +76,9 @@ class TailedTargets {
   // Enters the wanted paths into the program's table. A component calls it in update(), so that
   // the others know of them before any file is read.
   void announce(std::function<bool(const std::string& path)> asks_for);
-  // Begins, goes on with and ends targets. Not twice at the same time. Blocks. False if a target
-  // has to wait until its predecessor is gone or its mount answers: ask again soon. Patterns find
-  // what is on other mounts, and the rest when they are searched again.
+  // Starts, keeps and ends targets to match the search. It blocks, and must not run concurrently.
+  // Returns false if it should be called again soon, because a target waits for its predecessor or
+  // its mount. Patterns skip hanging mounts until a later search.
   bool reconcile(const FileSearch& search);
   // Tells whether the last reconcile() has left targets waiting for other components.
   bool awaits_others() const { return !awaited_.empty(); }
@@ -91,18 +91,18 @@ class TailedTargets {
   bool has_unread_rest(const PositionKey& key) const;
   // Brings positions.yml up to date. Blocks, but not for mounts that don't answer.
   void save_positions();
-  // Saves them a last time after run(), and leaves the files to other components. Blocks.
+  // Saves the positions after run(), and leaves the files to other components. The call blocks.
   void finish();
-  // Reads until asked to stop.
+  // Reads the targets' files until asked to stop.
   Task<> run(StopToken stop);
 
-  // From any thread. Returns the states of the targets whose files have been found, sorted by path.
+  // Returns the states of the targets whose files were found, sorted by path. It is thread-safe.
   std::vector<TailState> states() const;
   // Counts data that could not be read in time, including that of removed targets.
   struct Losses {
     uint64_t bytes = 0;
-    uint64_t uncopied = 0;    // Truncations without a copy of what the file had.
-    uint64_t zero_bytes = 0;  // These are no loss: they were never written.
+    uint64_t uncopied = 0;    // Counts truncations for which no copy was found.
+    uint64_t zero_bytes = 0;  // Skipped zeros are no loss, because they were never written.
     uint64_t vanished = 0;    // These files may have got more lines while they weren't open.
 
     void add(const ReadCounters& target);
@@ -149,15 +149,19 @@ class TailedTargets {
   MountWatch mounts_;
   TailQueue queue_;
   const TailEnvironment environment_;
-  const FileSearch* previous_ = nullptr;  // Only to compare; only for reconcile().
-  bool is_complete_ = true;               // The result of reconcile().
-  bool awaits_mount_ = false;             // Some targets are on a mount that doesn't answer.
-  std::set<std::string> reported_;      // Patterns that can't be understood; only for reconcile().
-  std::set<PositionKey> second_names_;  // Only for reconcile().
+  // The search of the current or last reconcile(). It may only be used during that call.
+  const FileSearch* previous_ = nullptr;
+  bool is_complete_ = true;    // The result of reconcile().
+  bool awaits_mount_ = false;  // Some targets are on a mount that doesn't answer.
+  // Only reconcile() uses these invalid patterns, to log each once.
+  std::set<std::string> reported_;
+  // Only reconcile() uses these paths, which it has left out as second names of a file.
+  std::set<PositionKey> second_names_;
   SearchedFolders searched_;
-  std::map<PositionKey, SteadyTime> awaited_;  // These wait for their former readers, since then.
-  std::set<uint64_t> unknown_;   // The keys of the last claims, which quiet files make each time.
-  bool has_found_left_ = false;  // Only for reconcile().
+  // Maps the targets that wait for their former readers to the start of the wait.
+  std::map<PositionKey, SteadyTime> awaited_;
+  std::set<uint64_t> unknown_;   // Path keys for which the last claim found no marks.
+  bool has_found_left_ = false;  // Only reconcile() uses this, to call FileTable::find_left() once.
   const int64_t begun_ns_ = file_time_now();
   // Folders with vanished files changed at these times. Only wake_returned() uses them.
   std::map<std::string, int64_t, std::less<>> folders_;
@@ -165,7 +169,7 @@ class TailedTargets {
   mutable Mutex mutex_;
   std::shared_ptr<const FileTable::Section> section_ GUARDED_BY(mutex_);
   std::shared_ptr<const TailSettings> settings_ GUARDED_BY(mutex_);
-  // They are for is_compressed_target.
+  // These settings apply to the paths that is_compressed_target accepts.
   std::shared_ptr<const TailSettings> archive_settings_ GUARDED_BY(mutex_);
   std::map<PositionKey, std::shared_ptr<Tail>> tails_ GUARDED_BY(mutex_);
   // Targets that are ending, and those whose file has disappeared and may return.
@@ -173,8 +177,9 @@ class TailedTargets {
   Retired retired_ GUARDED_BY(mutex_);
   // Targets that have ended, and when. Their marks stay as long as their files exist.
   std::map<PositionKey, SteadyTime> departed_ GUARDED_BY(mutex_);
-  std::set<std::string> search_problems_ GUARDED_BY(mutex_);  // Those of the last search.
-  mutable Losses losses_ GUARDED_BY(mutex_);                  // The losses of removed targets.
+  // The problems that the last search has found.
+  std::set<std::string> search_problems_ GUARDED_BY(mutex_);
+  mutable Losses losses_ GUARDED_BY(mutex_);  // The losses of removed targets.
 };
 
 }  // namespace alloy::file_tail

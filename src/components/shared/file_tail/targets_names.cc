@@ -46,7 +46,7 @@ std::optional<Target> FileSearch::find_pattern(const PositionKey& key,
   return std::nullopt;
 }
 
-// Returns nothing if this can't be determined at the moment.
+// Returns the wanted targets, or nothing if they can't be determined at the moment.
 std::optional<TailedTargets::Labels> TailedTargets::find_wanted(const FileSearch& search,
                                                                 const HangingMounts& hanging) {
   Labels wanted;
@@ -133,7 +133,8 @@ std::vector<std::string> TailedTargets::find_passed_logs(const FileSearch& searc
   return passed;
 }
 
-// local.file_match passes the label on, but only while it finds a file.
+// Collects the exclusion patterns, also from local.file_match, which only passes __path_exclude__
+// on while it finds a file.
 std::vector<Glob> TailedTargets::exclusions_of(const FileSearch& search) const {
   std::set<std::string, std::less<>> texts;
   for (const Target& target : search.targets) texts.emplace(target.get(exclude_label));

@@ -60,7 +60,7 @@ void TailedTargets::announce(std::function<bool(const std::string& path)> asks_f
   section_ = std::move(section);
 }
 
-// Before its first target, a discovery may only be slow to name the files.
+// A new component without targets may just be waiting for its discovery, so it keeps its files.
 bool TailedTargets::is_undecided() const {
   return tails_.empty() && retired_.empty() && departed_.empty() &&
          file_time_now() - begun_ns_ < 10 * second_ns;
@@ -101,7 +101,7 @@ void TailedTargets::leave_table() {
   if (section != nullptr) options_.table->leave(*section);
 }
 
-// The targets of the path neither linger nor read on, since another one takes the rest.
+// Retires the path's targets without lingering or reading on, since another target takes over.
 void TailedTargets::retire_at_once(const std::string& path) {
   const MutexLock lock(mutex_);
   for (auto at = tails_.lower_bound({path, ""}); at != tails_.end() && at->first.path == path;)

@@ -33,8 +33,7 @@ class Gate final : public LogsReceiver {
   Collector collector_ GUARDED_BY(mutex_);
 };
 
-// A component that reads until its end, which is a stop. Its clock only moves when the test says
-// so.
+// Models a component that reads until it is destroyed. Only the test advances its clock.
 class Source {
  public:
   Source(const TestFolder& folder, FileTable& table, const std::string& name)

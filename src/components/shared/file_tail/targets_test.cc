@@ -1,4 +1,4 @@
-// Files stay the right targets while they come, go and change their names.
+// Tests that files keep the right targets while they come, go and change their names.
 #include "components/shared/file_tail/targets.h"
 
 #include <algorithm>
@@ -13,7 +13,7 @@
 namespace alloy::file_tail {
 namespace {
 
-// Keeps the lines, from any thread.
+// Collects lines from any thread.
 class SharedCollector final : public LogsReceiver {
  public:
   Result<> receive(const LogBatch& batch) override {
@@ -31,7 +31,7 @@ class SharedCollector final : public LogsReceiver {
     while (std::ranges::find(lines_, line) == lines_.end())
       if (!has_more_.wait_until(mutex_, deadline)) break;
   }
-  // In the order of their text, since that of different files doesn't matter.
+  // Returns the lines sorted by text, since the order of different files doesn't matter.
   std::string sorted() const {
     const MutexLock lock(mutex_);
     std::vector<std::string> lines = lines_;
@@ -63,7 +63,7 @@ class TestMount {
   const std::string path;
 
  private:
-  // Questions may outlive the test.
+  // The flag is shared, because probe threads may outlive the test.
   const std::shared_ptr<std::atomic<bool>> answers_ = std::make_shared<std::atomic<bool>>(false);
 };
 
@@ -113,7 +113,7 @@ class TargetsRun {
   void save_positions() { targets_.save_positions(); }
   void set_age_max(Duration age) { search_.ignore_older_than = age; }
   size_t count() const { return targets_.states().size(); }
-  // All lines once this one is among them.
+  // Waits for the line `last`, and then returns all lines.
   std::string read_until(const std::string& last) {
     collector_->wait_for(last);
     return collector_->sorted();

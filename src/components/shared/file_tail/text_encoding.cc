@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::string_view replacement = "\xef\xbf\xbd";
 
-// One conversion of all that there is; incomplete or impossible text counts as nothing.
+// Converts a short text in one call. The result is empty if the text is incomplete or invalid.
 std::string convert(const std::string& to, const std::string& from, std::string_view text) {
   const iconv_t handle = ::iconv_open(to.c_str(), from.c_str());
   if (handle == iconv_t(-1)) return {};
@@ -25,7 +25,7 @@ std::string convert(const std::string& to, const std::string& from, std::string_
   return result == size_t(-1) ? std::string() : std::string(buffer, out);
 }
 
-// Without a mark in the file, the order of bytes that these names leave open is big endian.
+// Without a byte order mark, "UTF-16" and "UTF-32" mean big endian.
 std::string resolve(const std::string& name) {
   std::string upper;
   for (const char c : name) upper += static_cast<char>(std::toupper(static_cast<unsigned char>(c)));

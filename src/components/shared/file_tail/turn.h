@@ -1,5 +1,5 @@
-// What the parts of a target's reader share while it is the target's turn. Only one thread at a
-// time has it.
+// Holds the state that the parts of a target's reader share during a turn, which is one call of
+// Tail::work(). Only one thread at a time uses it.
 #pragma once
 
 #include <memory>
@@ -16,7 +16,7 @@ struct Turn {
   const TailEnvironment& environment;
   Tail& tail;
   TargetState& state;
-  // These two don't change during a turn.
+  // The key and the settings don't change during a turn.
   PositionKey key;
   std::shared_ptr<const TailSettings> settings;
   ReadCounters counters = {};
@@ -24,9 +24,9 @@ struct Turn {
   bool is_missing = false;  // There is no file under the path.
   // Something has to be tried again: files can't be read or opened, or a search was cut short.
   bool is_hindered = false;
-  bool has_lost_folder = false;  // This hinders it: the folder has been moved or removed.
+  bool has_lost_folder = false;  // The log's folder has been moved or removed.
   bool is_behind = false;        // The last read has left text unread.
-  bool has_news = false;         // The path leads to another file already.
+  bool has_news = false;         // Another file is under the path already, so the next turn is due.
   std::optional<FileInfo> failed = std::nullopt;  // This file can't be read until it changes.
   std::string reported = {};                      // The last error that was logged.
 

@@ -13,9 +13,8 @@ namespace {
 // other.
 constexpr int64_t clocks_apart_max = 3600 * second_ns;
 
-// Tells whether a time comes from a clock that was set back afterwards: a folder can't change in
-// the future or earlier than before. Times that count as before a change are one or two nanoseconds
-// later.
+// Tells whether the clock was set back after `noted`: that time is then after the folder's last
+// change, or in the future. Valid noted times may be up to two nanoseconds after the change.
 bool is_of_other_clock(int64_t noted, int64_t changed, int64_t now) {
   return noted > changed + 2 || noted > now + second_ns;
 }
@@ -43,7 +42,7 @@ bool ends_within(const FoundFile& found, const KnownFile& file) {
 
 Window window_after(const KnownFile& last, int64_t before_ns, Folder& folder) {
   const int64_t changed = folder.changed_ns().value_or(no_time_limit / 2);
-  // Without a note, as in marks of earlier releases, the file's own beginning has to do.
+  // Marks of earlier releases have no seen time, so the file's start time is used instead.
   const int64_t noted = last.seen_ns != 0 ? last.seen_ns : last.begun_ns();
   const bool is_valid =
       !is_of_other_clock(noted, last.seen_ns != 0 ? changed : noted, folder.now_ns());
@@ -58,8 +57,8 @@ Window window_after(const KnownFile& last, int64_t before_ns, Folder& folder) {
   return {0, 0, before_ns, 0};
 }
 
-// The file was whole when it was last seen to be changed, so whatever had been made beside it by
-// then is a copy of what was read.
+// The file was intact at its last known modification, so any file created beside it until then is a
+// copy of data already read.
 Window window_after_truncation(const KnownFile& last, const FileInfo& now, int64_t before_ns,
                                Folder& folder) {
   Window window = window_after(last, before_ns, folder);
@@ -77,7 +76,7 @@ std::optional<int64_t> later_seen_time(int64_t seen_ns, Folder& folder) {
   if (later > now + second_ns)
     later = now;  // The time comes from another machine or from a clock that was set back.
   else if (later < now)
-    ++later;  // Nothing can be made with that time any more.
+    ++later;  // No new file can get that timestamp any more.
   if (later <= seen_ns && !is_of_other_clock(seen_ns, *changed, now)) return std::nullopt;
   return later;
 }
@@ -96,8 +95,8 @@ int64_t known_part(const ReadHistory& history, const FoundFile& found) {
   const int64_t size = found.text_size();
   for (const Identity& file : history.finished)
     if (file.print.end() >= size && is_same_file(found, file)) return size;
-  // Files may begin with the same few lines. They only count if they are all that an archive has,
-  // because nothing else says what it was made of.
+  // Files may begin with the same few lines. A short match only counts if it is an archive's whole
+  // content, because nothing else identifies an archive's original.
   const bool is_short = size < int64_t{Head::size_max};
   if (is_short && found.packed == nullptr) return 0;
   const bool is_new = size < header_bytes_max && found.kept_time_ns >= history.new_from_ns;
@@ -109,7 +108,7 @@ int64_t known_part(const ReadHistory& history, const FoundFile& found) {
       return is_new ? 0 : size;
     contents.push_back(content_of(file));
   }
-  // An archive is slow to read backwards.
+  // The offsets are sorted, because seeking backwards in an archive is slow.
   std::ranges::sort(contents, {}, [](const Identity& each) { return each.print.end(); });
   int64_t known = 0;
   for (const Identity& content : contents) {
@@ -149,14 +148,14 @@ std::vector<Unread> find_all_unread(const ReadHistory& history, const Window& wi
     if (*known >= header_bytes_max ||
         (*known > 0 && is_clearly_rotated(name_before_compression(file.path), folder)))
       return known;
-    // Nothing was written to it since, so that it only got another inode.
+    // A file with an old birth time or mtime has no new lines; at most it has got a new inode.
     const bool is_old =
         info.born_ns < window.after_ns || info.modified_ns + clocks_apart_max < window.after_ns;
     const bool was_rotated =
         is_packed ? evidence.admits_archive(file) : !is_old && evidence.admits(file);
     return was_rotated ? known : std::nullopt;
   };
-  // These are opened before the archives, since any of them may be compressed meanwhile.
+  // Plain files are opened before the archives, since any of them may be compressed meanwhile.
   for (FoundFile& file : folder.find_between(window.begun_ns, window.before_ns)) {
     if (file.info.size == 0 || !is_unread(history, file, folder)) continue;
     if (const auto offset = unread_part(file)) plain.push_back({std::move(file), *offset});

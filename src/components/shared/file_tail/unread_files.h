@@ -1,5 +1,5 @@
-// Finds rotated files that nobody has read, because they were under the path only briefly or while
-// the program wasn't running. Like rotation_detector.h, it only asks and changes nothing.
+// Finds rotated files that were never read, because they were under the path only briefly or while
+// the program wasn't running. Like rotation_detector.h, it only queries and changes nothing.
 #pragma once
 
 #include <optional>
@@ -13,19 +13,19 @@ namespace alloy::file_tail {
 // The time range in which files may have been created that were under the path after the last one
 // without being noticed.
 Window window_after(const KnownFile& last, int64_t before_ns, Folder& folder);
-// The same if the last file is still under the path, as `now`, but has lost its content.
+// Works like window_after() for a last file that is still under the path, but was truncated.
 Window window_after_truncation(const KnownFile& last, const FileInfo& now, int64_t before_ns,
                                Folder& folder);
 // Returns the new value for the mark's seen_ns if the file is found whole under its path now, or
 // nothing if the old one is as good.
 std::optional<int64_t> later_seen_time(int64_t seen_ns, Folder& folder);
 
-// Tells whether nobody has read, is reading or will read the file.
+// Tells whether no target has read, is reading or will read the file.
 bool is_unread(const ReadHistory& history, const FoundFile& found, Folder& folder);
 // Tells whether the log has been written again with as much text as a rotated file has. A job that
 // prints no times does so.
 bool is_written_again(const FoundFile& rotated, const FoundFile& later);
-// Returns how much of a file, or of an archive's content, the log has in another file.
+// Returns how many leading bytes of a file or archive are already known from the log's other files.
 int64_t known_part(const ReadHistory& history, const FoundFile& found);
 
 // Returns the unread rotated files of a time range, older ones first. `at_path` may be null; a copy

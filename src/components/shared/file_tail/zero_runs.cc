@@ -29,7 +29,7 @@ Result<std::optional<int64_t>> find_end_of_zeros(ByteSource& source, int descrip
     }
     TRY(const size_t size, source.read(position, buffer));
     const std::string_view text(buffer.data(), size);
-    // Bytes that equal their successors are all the same, and memcmp() finds that out fastest.
+    // Comparing the buffer with itself shifted by one byte is the fastest test for all zeros.
     const bool is_all_zeros =
         size == 0 || (text[0] == 0 && std::memcmp(text.data(), text.data() + 1, size - 1) == 0);
     if (!is_all_zeros) return position + static_cast<int64_t>(text.find_first_not_of('\0'));

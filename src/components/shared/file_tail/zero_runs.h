@@ -13,13 +13,13 @@
 
 namespace alloy::file_tail {
 
-// Shorter runs are text, such as the halves of characters in UTF-16.
+// Shorter runs of zeros count as text, such as the halves of characters in UTF-16.
 inline constexpr size_t zero_run_min = 4;
 
-// Returns the size of the text before its first run. The text begins with a character, and
+// Returns the size of the text before its first run of zeros. The text begins with a character, and
 // characters consist of units of `unit` bytes.
 size_t size_before_zeros(std::string_view text, size_t unit);
-// Returns the size of the run with which the text begins, or 0.
+// Returns the size of the run of zeros with which the text begins, or 0.
 size_t size_of_first_zeros(std::string_view text, size_t unit);
 
 // Returns the position of the first byte from `position` on that isn't zero, or nothing if there is

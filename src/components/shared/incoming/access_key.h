@@ -7,7 +7,7 @@
 
 namespace alloy::incoming {
 
-// A key that is written but empty fits nothing: most likely its file or variable is missing.
+// An empty configured key matches nothing, since most likely its file or variable is missing.
 inline bool is_right_key(std::string_view presented, std::string_view key) {
   return !key.empty() && equal_in_constant_time(presented, key);
 }

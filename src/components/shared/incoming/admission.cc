@@ -5,7 +5,7 @@
 namespace alloy::incoming {
 namespace {
 
-// Health doesn't flicker while some requests are taken and others aren't.
+// The component stays unhealthy this long after a refusal, so that its health doesn't flap.
 constexpr Duration unhealthy_time = 30s;
 constexpr Duration memory_look_interval = 100ms;
 
@@ -27,7 +27,7 @@ Admission::Admission(const Options& options)
 
 std::string_view Admission::Ticket::try_to_reserve(uint64_t request_bytes, uint64_t memory_bytes) {
   if (MemoryBudget* const memory = admission_.memory_) {
-    // A request that has begun may go on at any level, as far as there is room: that frees memory.
+    // A request that has begun may continue at any memory level, because finishing it frees memory.
     if (memory_bytes_ == 0 && memory->is_at_least(MemoryLevel::high)) return "memory";
     if (memory_bytes > memory->limit()) return "too_large";
     if (memory_bytes > memory_bytes_ && !memory->reserve(memory_bytes - memory_bytes_))

@@ -18,7 +18,7 @@
 
 namespace alloy::incoming {
 
-// It is used from any thread, and must outlive the component's servers.
+// An Admission is thread-safe, and must outlive the component's servers.
 class Admission {
  public:
   // The requests in progress of one component may have this size together, with or without a limit
@@ -30,7 +30,7 @@ class Admission {
 
   explicit Admission(const Options& options);
 
-  // The memory of one request, or of what a connection has begun to send.
+  // Holds the memory reserved for one request, or for a connection's incomplete message.
   class Ticket final : public net::RequestMemory {
    public:
     explicit Ticket(Admission& admission) : admission_(admission) {}
@@ -41,17 +41,18 @@ class Admission {
     Result<> reserve(uint64_t request_bytes) override {
       return reserve(request_bytes, request_bytes * copies);
     }
-    // Only what has arrived counts as in progress, so that mere claims don't keep others out.
+    // Only received bytes count as in progress, so that an announced size can't block other
+    // requests.
     Result<> expect(Progress progress) override {
       return reserve(progress.arrived_bytes, progress.announced_bytes * copies);
     }
-    // The same for a request that is known to need this much memory. A failure is counted, and
-    // leaves the ticket with what it had or less.
+    // Reserves an explicit amount of memory for a request. A failure is counted, and leaves the
+    // ticket with at most its previous reservation.
     Result<> reserve(uint64_t request_bytes, uint64_t memory_bytes);
     // Waits for the memory, at most for `timeout`. Only a final failure is counted.
     Task<Result<>> reserve_with_timeout(uint64_t request_bytes, Duration timeout, StopToken stop);
     bool has_refused() const override { return !refusal_.empty(); }
-    // Tells whether the last refusal was one that the sender should wait out.
+    // Tells whether the last refusal was temporary, so that the sender should retry.
     bool is_told_to_retry() const { return has_refused() && refusal_ != "too_large"; }
     void release();
 
@@ -62,10 +63,10 @@ class Admission {
     Admission& admission_;
     MemoryAllowance::Share share_;
     uint64_t memory_bytes_ = 0;
-    std::string_view refusal_;  // A literal: the reason, as the metric has it.
+    std::string_view refusal_;  // The reason of the last refusal, as the metric's label value.
   };
 
-  // Tells whether the senders of streams have to wait, and waits until they don't.
+  // Tells whether reading from streams must pause. wait_for_memory() waits until it can resume.
   bool holds_streams_back() { return is_at_least(MemoryLevel::full); }
   Task<> wait_for_memory(StopToken stop);
   // Senders of datagrams can't wait, so dropping those is the last resort. Returns true if they are
@@ -89,8 +90,10 @@ class Admission {
   Clock& clock_;
   MemoryAllowance in_progress_{in_progress_bytes_max};
   Mutex mutex_;
-  std::optional<SteadyTime> refused_at_ GUARDED_BY(mutex_);  // Set while it is unhealthy.
-  std::shared_ptr<void> recovering_;                         // Last, because it calls recover().
+  // It is set while the component is unhealthy.
+  std::optional<SteadyTime> refused_at_ GUARDED_BY(mutex_);
+  // It is the last member, because its callback calls recover().
+  std::shared_ptr<void> recovering_;
 };
 
 }  // namespace alloy::incoming

@@ -47,7 +47,7 @@ class AdmittedBody final : public net::BodyReader {
   uint64_t read_bytes() const { return read_bytes_; }
 
  private:
-  // Many clients read the answer only when they have sent everything, so the rest is thrown away.
+  // Discards the rest of the body, because many clients only read the response after sending all.
   Task<Result<std::string>> refuse(Error error) {
     ticket_->release();
     for (bool has_more = !waits_for_permission_; has_more;) {
@@ -92,7 +92,7 @@ Task<net::ServerResponse> answer_admitted(Admission* admission,
   if (!ticket->is_told_to_retry()) co_return response;
   if (response.status != 503) {
     net::ServerResponse refusal = net::text_response(503, "short of memory, try again later");
-    // Pages of other origins must be able to see the status.
+    // The CORS headers are kept, so that pages of other origins can see the status.
     for (const net::Header& header : response.headers)
       if (header.name.starts_with("Access-Control-"))
         refusal.headers.add(header.name, header.value);

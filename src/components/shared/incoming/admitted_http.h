@@ -1,5 +1,5 @@
-// Lets the requests of an HTTP server pass through an Admission. Reading a body reserves its memory
-// first, so a handler that checks credentials before it reads gives nothing to strangers.
+// Passes the requests of an HTTP server through an Admission. Memory is only reserved when a body
+// is read, so a handler that checks credentials first reserves none for unauthorized clients.
 #pragma once
 
 #include <string>
@@ -10,10 +10,10 @@
 
 namespace alloy::incoming {
 
-// If memory was short for a request, the answer is 503 with Retry-After, whatever the handler makes
-// of the error. An error of the kind `full` means that the request is too large for good.
+// If memory was short for a request, the response is 503 with Retry-After, whatever the handler
+// returns. An error of the kind `full` means that the request is too large and must not be retried.
 net::Handler admitted(Admission& admission, net::Handler handler);
-// Has the server's own refusals counted.
+// Makes the Admission count the connections that the HTTP server itself rejects.
 void count_rejections(Admission& admission, net::HttpServerOptions& options);
 
 // Tells whether a request has failed only because memory is short right now.

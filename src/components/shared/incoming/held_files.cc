@@ -10,12 +10,13 @@
 namespace alloy::incoming {
 namespace {
 
-// The smallest piece that a disk gives a file.
+// A file takes at least one disk block of this size.
 constexpr uint64_t block_bytes = 4096;
 // A file has this suffix while it is being written. It can be deleted after a crash, because its
 // source was not told that the data is safe.
 constexpr std::string_view unfinished = ".new";
-// A file begins with this, the owner and a zero. Those of earlier releases begin with a checksum.
+// A file begins with this mark, the owner and a zero byte. Files of earlier releases begin with a
+// checksum.
 constexpr std::string_view owner_mark = "held for ";
 
 }  // namespace
@@ -46,7 +47,7 @@ std::set<uint64_t> HeldFiles::open() {
 
 std::set<uint64_t> HeldFiles::take_back() {
   std::set<uint64_t> numbers;
-  std::error_code error;  // Mostly there is no such folder.
+  std::error_code error;  // The folder usually doesn't exist.
   for (const auto& file : std::filesystem::directory_iterator(place_without_owner().own(), error)) {
     const std::filesystem::path own = folder_ / file.path().filename();
     if (make_private_folder(folder_) && ::rename(file.path().c_str(), own.c_str()) == 0)

@@ -18,10 +18,10 @@ namespace alloy::incoming {
 // Marks held batches among the refused requests.
 inline constexpr std::string_view held_items_name = "batches of held lines";
 
-// Everything blocks; remove() only while a file is deleted, so that any thread may call it.
+// All methods block on disk I/O. remove() only waits for one deletion, so any thread may call it.
 class HeldFiles {
  public:
-  // `stored` says when the files have to survive a loss of power; it may be null.
+  // `stored` tells whether the files must be synced to disk; it may be null.
   HeldFiles(std::string folder, uint64_t bytes_max, outgoing::StoredData* stored);
   ~HeldFiles() { claim_->end(); }
   HeldFiles(const HeldFiles&) = delete;
@@ -32,16 +32,16 @@ class HeldFiles {
     std::string bytes;
   };
 
-  // Returns the batches of an earlier process in order. Must be called first. Those that it has
-  // set aside are among them, because their destination may be back.
+  // Returns the numbers of the batches that an earlier process has left, and must be called first.
+  // Batches that were set aside are included, because their destination may be back.
   std::set<uint64_t> open();
-  // Gives it a number. Fails also when there are as many as there may be.
+  // Stores a batch and returns its number. It also fails if the size limit is reached.
   Result<uint64_t> add(const Batch& batch);
   Result<Batch> read(uint64_t number) const;
   void remove(uint64_t number);
-  // Moves a batch to a folder without an owner, and returns the name of that.
+  // Moves a batch to a folder without an owner, and returns the folder's name.
   Result<std::string> set_aside(uint64_t number);
-  // Moves all of those back, and returns them.
+  // Moves all batches that were set aside back, and returns their numbers.
   std::set<uint64_t> take_back();
 
  private:
@@ -51,7 +51,7 @@ class HeldFiles {
   Result<uint64_t> reserve(uint64_t bytes);
   Result<> sync();
 
-  const std::string folder_;  // Made when it is needed.
+  const std::string folder_;  // The folder is created on first use.
   const uint64_t bytes_max_;
   outgoing::StoredData* const stored_;
   const std::shared_ptr<outgoing::StoredData::Claim> claim_;

@@ -10,11 +10,11 @@ namespace alloy::incoming {
 namespace {
 
 constexpr size_t stream_piece_bytes = 64 << 10;
-// An unfinished record that is larger than a piece needs a reservation, in steps of this size. A
-// line fits into one step, so a connection that has got it never has to wait for another.
+// An unfinished record larger than the read buffer reserves memory in steps of this size. A line
+// fits into one step, so a connection never has to wait for a second step to finish a line.
 constexpr size_t reserved_step_bytes = 1 << 20;
-// A connection that has a reservation waits only this long for more, because others may be waiting
-// for what it holds.
+// A connection with a reservation waits only this long for more memory, because other connections
+// may be waiting for the memory that it holds.
 constexpr Duration growth_timeout = 5s;
 constexpr Duration unfinished_record_timeout = 1min;
 constexpr Duration answer_timeout = 30s;
@@ -33,7 +33,8 @@ Ends::End end_of(std::string_view address) {
   return {.ip = std::string(ip), .port = std::string(port), .names = nullptr};
 }
 
-// A connection must not outlive the rules that let it in. A new field doesn't compile here.
+// Lists the TLS options for comparison, since connections must not outlive a change of them. The
+// binding fails to compile if a field is added.
 auto fields_of(const net::TlsServerOptions& tls) {
   const auto& [a, b, c, d, e, f, g, h, i, j, k] = tls;
   return std::tie(a, b, c, d, e, f, g, h, i, j, k);
@@ -48,7 +49,7 @@ bool is_same_socket(const LineServerOptions& a, const LineServerOptions& b) {
          (a.tls && b.tls ? fields_of(*a.tls) == fields_of(*b.tls) : !a.tls && !b.tls);
 }
 
-// The part that streams and datagrams have in common.
+// This base class has the logic that TCP and UDP servers share.
 class SinkFeeder : public LineServer {
  public:
   SinkFeeder(LineServerOptions options, Admission& admission, Executor& executor, Logger logger)
@@ -146,7 +147,7 @@ class StreamFeeder final : public SinkFeeder {
   struct Connection {
     std::shared_ptr<net::Transport> transport;
     Admission::Ticket ticket;
-    OptionsPointer options;  // The sink was made with these.
+    OptionsPointer options;  // The sink was created with these options.
     bool has_reservation = false;
     std::unique_ptr<LineSink> sink = nullptr;
     // Only the pages that are read into take memory.
@@ -262,7 +263,7 @@ class DatagramFeeder final : public SinkFeeder {
       ticket.release();
       count_overflow();
     }
-    socket_.reset();  // The port is free now, however long this object lives.
+    socket_.reset();  // This frees the port now, however long this object lives.
   }
 
   void count_overflow() {

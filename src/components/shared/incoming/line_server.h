@@ -1,6 +1,6 @@
-// Takes records over TCP or UDP, for every protocol that is a sequence of lines, messages or
-// datagrams. The server does the reading, the waiting for memory and the ending; a LineSink knows
-// the protocol and the next component.
+// Receives records over TCP or UDP, for protocols that consist of lines, messages or datagrams. The
+// server handles reading, waiting for memory and shutdown; a LineSink knows the protocol and the
+// next component.
 #pragma once
 
 #include <functional>
@@ -20,7 +20,8 @@ struct Ends {
   struct End {
     std::string ip;
     std::string port;
-    // Null unless the options ask for names. The list is empty while they aren't known.
+    // The pointer is null unless the options ask for host names. The list is empty until they're
+    // known.
     std::shared_ptr<const net::HostNames::Names> names;
   };
   End peer;
@@ -39,20 +40,21 @@ class LineSink {
   virtual void finish(const Ends&, const Result<>&) {}
   // Takes over the unfinished record of a connection from the sink that served it until adapt().
   virtual void continue_from(LineSink& /*former*/, const Ends&) {}
-  // Passes on what was gathered, and tries again for `delivery_timeout` or until asked to stop. An
-  // error of the kind `invalid` means that it was refused for good.
+  // Passes on the gathered records, retrying for `delivery_timeout` or until asked to stop. An
+  // error of the kind `invalid` means that they were refused permanently.
   virtual Task<Result<>> pass_on(Duration delivery_timeout, StopToken stop) = 0;
-  // Counts what was gathered as lost, and forgets it. The reason is "full", "refused", "stopped" or
-  // "memory".
+  // Discards the gathered records and counts them as lost. The reason is "full", "refused",
+  // "stopped" or "memory".
   virtual void drop(std::string_view reason, const Error& error) = 0;
 
   // Returns the size of the record that has begun and not ended.
   virtual size_t unfinished_bytes() const { return 0; }
-  // Tells whether so much was gathered that no further datagram should join it.
+  // Tells whether the gathered batch is so large that no further datagram should be added.
   virtual bool is_full() const { return false; }
   // Tells whether the connection is to be closed.
   virtual bool is_broken() const { return false; }
-  // Returns what is to be sent back, after a datagram was added or a stream's piece was passed on.
+  // Returns the reply for the peer. It is called after a datagram was added or stream data passed
+  // on.
   virtual std::string take_answer() { return {}; }
 };
 
@@ -61,17 +63,18 @@ struct LineServerOptions {
   std::string listen_address;
   // The sink may reserve memory for what it unpacks, until its records are passed on.
   std::function<std::unique_ptr<LineSink>(net::RequestMemory& memory)> make_sink;
-  std::shared_ptr<const net::HostNames> names = nullptr;  // Looks up the name of each peer,
-  bool names_local_end = false;                           // and of this end.
+  // If set, it resolves the name of each peer.
+  std::shared_ptr<const net::HostNames> names = nullptr;
+  bool names_local_end = false;  // If true, the name of the local address is resolved too.
 
-  // These are for TCP.
+  // The following options only apply to TCP.
   std::string unix_socket = {};  // A path to listen on in place of the address.
   std::optional<net::TlsServerOptions> tls = std::nullopt;
   Duration idle_timeout{};  // Zero means no limit.
   std::function<void(std::string_view reason)> on_refused_connection = nullptr;
 
-  // These are for UDP.
-  size_t datagram_bytes_max = 64 << 10;  // The rest of a longer one is cut off.
+  // The following options only apply to UDP.
+  size_t datagram_bytes_max = 64 << 10;  // Longer datagrams are truncated.
   size_t datagrams_at_once = 64;
   int socket_buffer_bytes = 1 << 20;
 };
@@ -80,16 +83,16 @@ class LineServer {
  public:
   virtual ~LineServer() = default;
 
-  // Binds; senders wait until run().
+  // Binds the socket. Nothing is read from it until run().
   static Result<std::unique_ptr<LineServer>> create(LineServerOptions options, Admission& admission,
                                                     Executor& executor, Logger logger);
 
-  // "127.0.0.1:41234" or the path of the socket: where it really listens.
+  // Returns the bound address, such as "127.0.0.1:41234", or the path of the Unix socket.
   virtual std::string address() const = 0;
-  // Makes new sinks for what is read from now on, and keeps the socket and the connections. Returns
-  // false if the options are for another socket, or for other rules of TLS. From any thread.
+  // Applies new options: further data goes to new sinks, and the socket and connections are kept.
+  // Returns false if the options need another socket or other TLS settings. It is thread-safe.
   virtual bool adapt(LineServerOptions) { return false; }
-  // Takes records until asked to stop. Those that were read get another second to be passed on.
+  // Receives records until asked to stop. Records already read get one more second to be passed on.
   virtual Task<> run(StopToken stop) = 0;
 };
 

@@ -6,13 +6,13 @@
 namespace alloy::incoming {
 namespace {
 
-// Even if all of a shorter text is empty records, they take only a few megabytes.
+// Shorter texts aren't weighed: even if they consist of empty records, they take a few megabytes.
 constexpr size_t weighed_bytes_min = 64 << 10;
-// The memory of an object in a list, of a line, and of any other value.
+// These are the estimated bytes per parsed object in a list, per line, and per other value.
 constexpr uint64_t parsed_record_bytes = 128;
 constexpr uint64_t parsed_line_bytes = 64;
 constexpr uint64_t parsed_value_bytes = 24;
-// A reader may make a record of any element of a list, before it finds that it is no object.
+// A parser may allocate a record for any list element before it finds that it isn't an object.
 constexpr uint64_t parsed_element_bytes = 40;
 
 otlp::RequestBudget budget_for(uint64_t bytes, uint64_t sent_bytes) {
@@ -36,13 +36,13 @@ size_t count_line_ends(std::string_view text) {
   return count;
 }
 
-// Weighing costs as much time as parsing, so it spares the usual batches of metrics and logs.
+// Weighing takes as long as parsing, so batches of the usual size are not weighed.
 constexpr size_t weighed_protobuf_bytes_min = 2 << 20;
 constexpr uint64_t parsed_message_bytes = 96;
 constexpr int weighed_depth_max = 8;
 
-// Returns the number of messages, including this one. Bytes that can't be parsed are a text, but
-// a reader has made all that stands before the error.
+// Returns the number of messages, including this one. Unparsable bytes count as a string, but the
+// messages before the error still count, because a parser would have allocated them.
 size_t count_messages(std::string_view bytes, int depth) {
   size_t count = 0;
   ProtobufReader fields(bytes);

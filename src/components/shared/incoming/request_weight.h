@@ -14,9 +14,9 @@
 
 namespace alloy::incoming {
 
-// This one is for JSON and for lines.
+// Estimates the memory for a request in JSON or in lines of text.
 Result<uint64_t> weigh_text(std::string_view text, uint64_t sent_bytes = UINT32_MAX);
-// This one counts the messages inside a message, without knowing its schema.
+// Estimates the memory for a protobuf request by counting its nested messages without a schema.
 Result<uint64_t> weigh_protobuf(std::string_view message, uint64_t sent_bytes = UINT32_MAX);
 
 }  // namespace alloy::incoming

@@ -1,5 +1,5 @@
-// Lets the buffer of a connection give back what one long line has needed. A quiet source
-// would keep it for ever, and enough of them would leave no memory for any other.
+// Removes consumed bytes from a connection's buffer, and frees the capacity left by a long line.
+// Otherwise, many idle connections could keep all the memory.
 #pragma once
 
 #include <cstddef>

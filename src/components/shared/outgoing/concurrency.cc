@@ -7,13 +7,13 @@ namespace alloy::outgoing {
 namespace {
 
 constexpr size_t round_answers_min = 4;
-// What will have left within this time is no backlog. Requests side by side cost memory and CPU.
+// Requests that will be sent within this time are no backlog. Concurrency costs memory and CPU.
 constexpr Duration backlog_time_min = 250ms;
-// More requests have to raise the rate by this share of what they would at best.
+// A higher limit must raise the rate by at least this share of the ideal gain.
 constexpr double gain_share_min = 0.25;
 // Without a backlog, half the limit is enough if it would be in use for this share of the time.
 constexpr double load_max = 0.9;
-// The rounds between trials double while these change nothing.
+// The number of rounds between trials doubles while the trials don't change the limit.
 constexpr int rest_rounds_min = 2;
 constexpr int rest_rounds_max = 32;
 
@@ -64,7 +64,7 @@ void Concurrency::end_round(const Round& round, SteadyTime now, uint64_t waiting
   if (has_slowed) last_rest_ = 0;
   if (trial_) return judge(round);
   if (has_slowed) {
-    // Fewer are tried as soon as a round has measured the new rate from beginning to end.
+    // A lower limit is tried as soon as a whole round has measured the new rate.
     tries_more_ = false;
     rest_ = 0;
   } else if (rest_ > 0) {
@@ -109,7 +109,7 @@ void Concurrency::try_next(const Round& round) {
 
 void Concurrency::failed(const Attempt& attempt) {
   if (attempt.period != period_) return;
-  // If the endpoint fails without having got more, it is down, and its backlog should leave soon.
+  // A failure without a raised limit means an outage, so the next trial isn't delayed.
   const bool was_too_much = trial_ && tries_more_;
   if (!was_too_much) last_rest_ = 0;
   tries_more_ = true;

@@ -13,23 +13,23 @@
 
 namespace alloy::outgoing {
 
-// Not thread-safe, and without I/O.
+// The class is not thread-safe and does no I/O.
 class Concurrency {
  public:
-  // More requests than usual together have no more than about this size.
+  // Above the usual limit, the requests in flight total at most about this many bytes.
   static constexpr size_t bytes_max = size_t{8} << 20;
 
   // The situation in which an attempt begins.
   struct Attempt {
     SteadyTime begun_at;
-    size_t under_way = 1;  // This one included.
+    size_t under_way = 1;  // The count includes this attempt.
     size_t bytes = 0;
     uint64_t period = 0;
   };
 
   void set_range(ConcurrencyRange range);
   size_t limit() const { return limit_; }
-  // The recent average; nothing before the first delivery.
+  // Returns the recent average response time, or nothing before the first delivery.
   std::optional<Duration> answer_time() const { return answer_time_; }
 
   Attempt begin(SteadyTime now, size_t under_way, size_t bytes) const {
@@ -37,7 +37,7 @@ class Concurrency {
   }
   // `waiting` is the number of requests that haven't begun.
   void delivered(const Attempt& attempt, SteadyTime now, uint64_t waiting);
-  // The endpoint has failed in a way that may pass. A rate limit is left to the Schedule.
+  // Notes a temporary failure of the endpoint. The Schedule handles rate limits.
   void failed(const Attempt& attempt);
 
  private:
@@ -66,12 +66,12 @@ class Concurrency {
 
   std::optional<ConcurrencyRange> range_;
   size_t limit_ = 1;
-  uint64_t period_ = 0;  // Counts the changes. Earlier attempts say nothing about this limit.
-  size_t warm_up_ = 0;   // So many answers after a change may have waited for a new connection.
+  uint64_t period_ = 0;  // It counts changes of the limit, so that older attempts are ignored.
+  size_t warm_up_ = 0;   // This many answers are ignored, as they may include connection setup.
   Round round_;
   std::optional<Trial> trial_;
   bool tries_more_ = true;  // The direction of the next trial.
-  int rest_ = 0;            // The rounds until then.
+  int rest_ = 0;            // The number of rounds until the next trial.
   int last_rest_ = 0;
   std::optional<Duration> answer_time_;
 };

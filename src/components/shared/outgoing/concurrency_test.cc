@@ -10,11 +10,11 @@
 namespace alloy::outgoing {
 namespace {
 
-// An endpoint with some workers, at a distance that varies by a tenth.
+// Models an endpoint with a number of workers, and a network latency that varies by a tenth.
 struct EndpointModel {
   struct Period {
     double rate = 0;       // Deliveries per second.
-    double under_way = 0;  // On average, when a request begins.
+    double under_way = 0;  // The average number of requests in flight when a request begins.
     size_t most_under_way = 0;
     double failed_share = 0;
   };
@@ -55,9 +55,10 @@ struct EndpointModel {
 
   Duration distance = 80ms;
   Duration work = 1ms;
-  std::vector<SteadyTime> free_at = std::vector<SteadyTime>(100);  // For each worker.
-  size_t taken_max = SIZE_MAX;                                     // Further requests fail.
-  size_t demand = SIZE_MAX;  // The requests that the sender has at a time.
+  // The time when each worker is free.
+  std::vector<SteadyTime> free_at = std::vector<SteadyTime>(100);
+  size_t taken_max = SIZE_MAX;  // Further requests fail.
+  size_t demand = SIZE_MAX;     // The requests that the sender has at a time.
   uint64_t waiting = 1'000'000;
   size_t bytes = 100'000;
 

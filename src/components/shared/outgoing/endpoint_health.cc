@@ -10,8 +10,7 @@ namespace {
 constexpr Duration stall_time = 10s;
 // An endpoint that is only busy fails and recovers many times a second.
 constexpr Duration warning_interval = 10s;
-// If nothing else comes, a refusal is forgotten after this time. Few targets are scraped less
-// often.
+// A refusal is forgotten after this time without data. Most scrape intervals are shorter.
 constexpr Duration refusal_memory = 5min;
 
 }  // namespace

@@ -1,5 +1,5 @@
-// Tells whether an endpoint works. It goes by what has left: an endpoint is in trouble while data
-// waits or is refused and nothing is delivered. Attempts only supply the cause.
+// Tells whether an endpoint works. An endpoint is in trouble while data waits or is refused and
+// nothing is delivered. Failed attempts only supply the error message.
 #pragma once
 
 #include <map>
@@ -15,7 +15,7 @@
 
 namespace alloy::outgoing {
 
-// From any thread.
+// The class is thread-safe.
 class EndpointHealth {
  public:
   static constexpr Duration look_interval = 5s;
@@ -25,7 +25,8 @@ class EndpointHealth {
 
   // Takes the result of an attempt; `try_again` means that there will be another.
   void note(const Answer& answer, const Transport& transport);
-  // Is called at intervals, with the number of items that wait, or nothing if no request does.
+  // The sender calls this periodically with the number of waiting items, or with nothing if no
+  // request waits.
   void look(std::optional<uint64_t> waiting, const Transport& transport);
   // Tells whether a warning about this tenant is due.
   bool may_name(const std::string& tenant);
@@ -42,7 +43,7 @@ class EndpointHealth {
   std::optional<SteadyTime> trouble_since_ GUARDED_BY(mutex_);
   std::optional<SteadyTime> refused_at_ GUARDED_BY(mutex_);
   std::string cause_ GUARDED_BY(mutex_);
-  bool has_warned_ GUARDED_BY(mutex_) = false;  // About the present failures.
+  bool has_warned_ GUARDED_BY(mutex_) = false;  // The current failures have been logged.
   SteadyTime quiet_until_ GUARDED_BY(mutex_) = SteadyTime::min();
   std::map<std::string, SteadyTime> named_at_ GUARDED_BY(mutex_);  // The key is the tenant.
 };

@@ -17,7 +17,7 @@ struct EndpointIdentity {
 
   DestinationIdentity destination;
   std::string url;
-  size_t copy = 0;  // Counts the earlier endpoints with the same name and URL.
+  size_t copy = 0;  // The number of earlier endpoints with the same name and URL.
 
   std::string released_key() const { return released_reader_key(destination.name, url, copy); }
 };

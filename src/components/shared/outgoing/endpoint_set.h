@@ -35,7 +35,7 @@ struct RunningEndpoint {
   static constexpr bool takes_lines = std::same_as<Batch, LogBatch>;
 
   Plan plan;
-  std::string key;  // The name of its readers.
+  std::string key;  // The name of the endpoint's readers in the queue's logs.
   std::shared_ptr<Sender> sender;
   std::shared_ptr<Outbox> outbox;
 };
@@ -49,7 +49,7 @@ size_t count_copies(const std::vector<Plan>& plans, const EndpointIdentity& iden
   }));
 }
 
-// All of it is called in update() or run() of the set.
+// The EndpointSet calls these functions from its update() or run().
 template <class Endpoint>
 class EndpointSetOwner {
  public:
@@ -60,14 +60,13 @@ class EndpointSetOwner {
   virtual Logger logger_of(const Plan& plan) const = 0;
   virtual std::shared_ptr<Outbox> make_outbox(const Plan& plan,
                                               std::shared_ptr<queue::Log> log) = 0;
-  // The endpoint has a new plan and its outbox. It gets its metrics, and its destination an
-  // observer.
+  // Creates the metrics and the observer of an endpoint that has got a new plan and its outbox.
   virtual void observe(Endpoint& endpoint) = 0;
-  // These endpoints send what goes into the outbox. No batch is under way.
+  // Announces which endpoints send the data of the outbox. No batch is written during the call.
   virtual void share(Outbox&, const std::vector<Endpoint*>&) {}
-  // Every few seconds.
+  // The set calls this every few seconds.
   virtual void housekeep() {}
-  // Counts what waited for an endpoint that is gone. Unlike the others, it is called on any thread.
+  // Counts the backlog of a removed endpoint. Only this function may be called on any thread.
   virtual void count_abandoned(const queue::Counts& counts) = 0;
 };
 
@@ -100,7 +99,7 @@ class EndpointSet {
 
   const std::shared_ptr<QueueStore>& store() const { return queue_.store(); }
 
-  // These are the endpoints from now on.
+  // Replaces the endpoints with those that the plans describe.
   Result<> update(std::vector<Plan> plans) {
     TRY(DryRun::check_folder_of_original(component_, place_.inner));
     SerialLock lock(changing_);
@@ -112,7 +111,8 @@ class EndpointSet {
                          .released_keys = {plan.identity.released_key()},
                          .encoding = plan.settings.hash(),
                          .logger = owner_.logger_of(plan)});
-      // Endpoints that work aren't given up for a queue in memory. At first, that is all there is.
+      // A reload fails if the new log can't be created on disk. The first load falls back to
+      // memory.
       if (!is_first) TRY(store()->prepare(outputs.back().encoding));
     }
     lock.unlock();
@@ -127,8 +127,8 @@ class EndpointSet {
   }
   const Endpoints& endpoints() const { return endpoints_; }
 
-  // Runs senders and outboxes until asked to stop; sends then for at most drain_time what can be
-  // sent, and leaves the rest for the next run.
+  // Runs the senders and outboxes until asked to stop. It then keeps sending for at most
+  // drain_time, and leaves the remaining data for the next run.
   Task<> run(StopToken stop) {
     TaskGroup tasks(executor_);
     {
@@ -172,8 +172,8 @@ class EndpointSet {
     StopSource stop;
   };
 
-  // No batch is under way meanwhile, so each is stored for the former endpoints or for the new
-  // ones.
+  // No batch is written during this call, so each batch goes to either the old or the new
+  // endpoints.
   Outboxes replace(const Outboxes& present, const std::vector<DurableQueue::Output>& outputs,
                    std::vector<Plan>& plans) {
     for (const auto& outbox : present) outbox->seal();
@@ -242,7 +242,7 @@ class EndpointSet {
   Duration drain_time_ = Sender::drain_time_default;
   Event changed_;
   SerialMutex changing_;  // Is held while the outputs of the queue change.
-  DurableQueue queue_;    // It ends first, because it calls the others.
+  DurableQueue queue_;    // The queue is destroyed first, because it uses the other members.
 };
 
 }  // namespace alloy::outgoing

@@ -22,7 +22,7 @@ struct Fixture {
 
   Fixture() { log->add_reader("r"); }
 
-  // A request with this text, packed by that function.
+  // Adds a request with this text. `packing` is called while it is packed.
   void add(const std::string& text, const std::string& file, std::function<void()> packing = {}) {
     auto request = full.take_spare();
     if (!request) {
@@ -61,7 +61,7 @@ TEST_CASE("requests are packed side by side, and go into the log in the order th
   Fixture f;
   std::latch begun(1);
   std::latch end(1);
-  // Names sort the other way round than the requests.
+  // The file names sort in the opposite order to the requests.
   f.add("first", "9", [&] {
     begun.count_down();
     end.wait();

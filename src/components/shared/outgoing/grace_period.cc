@@ -5,8 +5,8 @@
 
 namespace alloy::outgoing {
 
-// A program that somebody starts by hand inside a pod inherits the first variable. With the host's
-// process ids, only the variable of the chart tells the container's own program.
+// A program started by hand inside a pod also inherits KUBERNETES_SERVICE_HOST. In a pod with the
+// host's process ids, only the Helm chart's variable identifies the container's main program.
 Duration GracePeriod::of_this_process() {
   const bool is_in_pod = std::getenv("KUBERNETES_SERVICE_HOST") != nullptr;
   const bool is_main_program = getpid() == 1 || std::getenv("ALLOY_DEPLOY_MODE") != nullptr;

@@ -10,16 +10,16 @@
 
 namespace alloy::outgoing {
 
-// A service. Thread-safe.
+// This is a thread-safe service.
 class GracePeriod {
  public:
-  // Kubernetes grants 30 s by default. The rest is for components that stop after the wait.
+  // Kubernetes grants 30 s by default. The other 10 s are for components that stop afterwards.
   static constexpr Duration in_pod = 20s;
 
   // Returns `in_pod` if the program is that of a pod's container, and otherwise zero.
   static Duration of_this_process();
 
-  // The program was asked to end, and should deliver until then.
+  // Notes that the program was asked to end, and should keep delivering until `end`.
   void last_until(SteadyTime end) { end_ = end; }
   // The result is in the past while the program isn't ending.
   SteadyTime end() const { return end_; }

@@ -10,8 +10,8 @@
 
 namespace alloy::outgoing {
 
-// A note that is lost or damaged only costs copies, since each step names the bytes of its part.
-// Everything blocks.
+// A lost or damaged note only causes duplicates, since each step has the checksum of its part. All
+// methods block on disk I/O.
 class HalvingNote {
  public:
   enum class Step : char { halved = 'h', done = 'd' };

@@ -54,7 +54,7 @@ struct HalvingFixture {
     log->add_reader("e");
     log->append({.unpacked_bytes = static_cast<uint32_t>(payload.size() << 10)}, payload);
   }
-  // Runs until a request fails or none is left, and returns those that were taken.
+  // Runs a sender until a request fails or none is left, and returns the accepted requests.
   std::string run(size_t letters_max, std::string failing, const std::string& queue = "q") const {
     Executor executor{1};
     const auto transport = std::make_shared<NarrowTransport>();

@@ -23,8 +23,8 @@ std::string first_line(std::string_view body) {
 Answer answer_for_status(int status) {
   const bool is_about_tenant = status == 401 || status == 403 || status == 404 || status == 429;
   const bool may_pass = is_about_tenant || status == 407 || status == 408 || status / 100 == 5;
-  // Firewalls answer 403 for what they find in a request. If it makes a server fail, that
-  // answers 500, and a proxy in front of it 502, 503 or 504.
+  // Firewalls answer 403 because of a request's content. A request that crashes a server gets 500,
+  // or 502, 503 or 504 from a proxy.
   return {.verdict = may_pass ? Verdict::try_again : Verdict::refused,
           .is_limited = status == 429,
           .status = status,

@@ -13,25 +13,25 @@
 
 namespace alloy::outgoing {
 
-// Returns an error that may pass if the request has lost its body to a redirect, as to the login
-// page of a proxy. Whatever the status is then, the endpoint hasn't seen the data.
+// Returns a retryable error if a redirect (to a proxy's login page, for example) has dropped the
+// request's body. The endpoint then hasn't seen the data, whatever the status is.
 Result<> check_not_diverted(const net::Response& response);
 
-// Returns as much of the body of a response as belongs into an error.
+// Returns the first line of a response body, shortened for an error message.
 std::string first_line(std::string_view body);
 
-// Knows what is particular to a protocol over HTTP.
+// Implements the protocol-specific parts of sending over HTTP.
 class HttpObserver : public SendObserver {
  public:
   // Gives the request of an attempt its body, and may change its URL and headers.
   virtual void prepare(const Transport::Attempt& attempt, net::Request& request) const = 0;
-  // Returns what a response means, or nothing if its status says all. It may change the record, so
-  // that only what is left counts as sent or refused.
+  // Interprets a response, or returns nothing if the HTTP status decides. It may remove items from
+  // the record, so that only the remaining ones count as sent or refused.
   virtual std::optional<Answer> review(queue::Record&, const net::Response&) { return {}; }
 };
 
-// Changes a request right before it is sent: adds credentials, chooses an address. It is called
-// from any thread, several at a time. A failure counts as one that may pass.
+// Changes a request right before it is sent, for example to add credentials or choose an address.
+// It may be called concurrently from any thread. The request is retried after a failure.
 using RequestPreparation = std::function<Task<Result<>>(net::Request* request, StopToken stop)>;
 
 class Destination final : public Transport {
@@ -46,7 +46,7 @@ class Destination final : public Transport {
   bool retry_on_429 = true;
   bool announces_retries = true;  // Sends the header Retry-Attempt.
   std::shared_ptr<HttpObserver> observer;
-  std::vector<RequestPreparation> preparations;  // In this order.
+  std::vector<RequestPreparation> preparations;  // They are applied in this order.
 
  private:
   Answer judge(const net::Response& response) const;

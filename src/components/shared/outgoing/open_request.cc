@@ -13,14 +13,15 @@ void OpenRequest::commit() {
   batch_.commit(used, info_);
 }
 
-// Items of a batch with this delivery were written: it is settled once they survive the process.
+// Keeps the delivery of a written batch until its items would survive a crash of the process.
 void OpenRequest::keep(const DeliveryPointer& delivery) {
   const bool is_kept = !deliveries_.empty() && deliveries_.back() == delivery;
   if (delivery && !batch_.is_durable() && !is_kept) deliveries_.push_back(delivery);
 }
 
 void OpenRequest::move_to(FullRequest& full) {
-  // Committed first: should the process die before the log has it, the next one finds it here.
+  // Commit first, so that the next process finds the request here if this one dies before the
+  // append.
   commit();
   full.pack = finish();
   full.deliveries = std::exchange(deliveries_, {});

@@ -15,7 +15,7 @@ namespace alloy::outgoing {
 
 class OpenRequest;
 
-// A tenant and its open requests. The index is the lane; null means none.
+// A tenant and its open requests, indexed by lane. A lane without a request is null.
 struct Tenant {
   std::string name;
   std::vector<OpenRequest*> lanes = {};
@@ -36,9 +36,9 @@ class OpenRequest {
  protected:
   // Begins a request in an empty file.
   virtual void start() = 0;
-  // Sees to it that what is written so far makes a whole; returns how many bytes that is.
+  // Makes the bytes written so far a well-formed request, and returns their number.
   virtual size_t flush() = 0;
-  // Nothing more is written, and flush() was called: what makes a record of the bytes.
+  // Returns the function that packs the bytes into a record. It is called after the last flush().
   virtual Pack finish() = 0;
 
   queue::OpenBatch batch_;
@@ -49,13 +49,13 @@ class OpenRequest {
 
   void commit();
   void keep(const DeliveryPointer& delivery);
-  // Hands over what is written, and goes on with the other's file.
+  // Moves the written data to `full`, and continues with the empty file of `full`.
   void move_to(FullRequest& full);
 
   TenantPointer tenant_;
-  SteadyTime opened_at_;   // When the first item came.
-  bool is_dirty_ = false;  // Something is written and not committed.
-  bool is_idle_ = false;   // Nothing was written since it was last looked at.
+  SteadyTime opened_at_;   // The time when the first item was written.
+  bool is_dirty_ = false;  // The request has uncommitted data.
+  bool is_idle_ = false;   // The request was empty at the last sweep and still is.
   // The deliveries of batches that wouldn't survive the process.
   std::vector<DeliveryPointer> deliveries_;
 };

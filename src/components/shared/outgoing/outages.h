@@ -1,5 +1,5 @@
-// A writer that can't deliver is not healthy, though it loses nothing: which endpoints have taken
-// nothing for a while, as one sentence for the component's health.
+// Reports the endpoints that have accepted nothing for a while as one message for the component's
+// health. A writer that can't deliver is not healthy, although it loses no data.
 #pragma once
 
 #include <functional>
@@ -17,32 +17,32 @@ namespace alloy::outgoing {
 
 class Outages {
  public:
-  // Shorter ones are everyday life: restarts, a lost packet, a moment of too much.
+  // Shorter outages, such as restarts, packet loss or brief overload, are normal and not reported.
   static constexpr Duration report_delay = 1min;
 
   struct Report {
-    std::string problem;        // Empty once all endpoints take data again.
+    std::string problem;        // The text is empty once all endpoints accept data again.
     bool is_own_fault = false;  // The cause is inside the program, such as its disk.
   };
-  // `report` is called from any thread, never twice at a time.
+  // `report` is called from any thread, but never concurrently.
   explicit Outages(std::function<void(const Report&)> report, Logger logger = {})
       : report_(std::move(report)), logger_(std::move(logger)) {}
   // Reports to the health and the log of a component.
   static std::shared_ptr<Outages> of(const Options& component);
 
-  // The endpoint takes nothing. `endpoint` tells endpoints apart. `waiting` is the amount of data,
-  // if it is known: "12 spans".
+  // Notes that an endpoint accepts no data. The pointer only identifies the endpoint. `waiting` is
+  // the size of the backlog if it is known, such as "12 spans".
   void failed(const void* endpoint, std::string_view url, std::string_view error, SteadyTime now,
               std::string_view waiting = {});
   // Reports at once a problem that won't pass by itself, until ended() is called.
   void broken(const void* part, std::string problem);
-  // The endpoint answers, or is no concern any more.
+  // Ends the outage of an endpoint that has recovered or was removed.
   void ended(const void* endpoint);
 
  private:
   struct Outage {
     SteadyTime begin;
-    std::string problem;  // Empty while it is short.
+    std::string problem;  // The text is empty until the outage is reported.
     std::string waiting = {};
     bool is_own_fault = false;
   };

@@ -12,7 +12,7 @@ constexpr Duration sweep_interval = 10min;
 // The maximum number of open requests, each with a file. Beyond it, the oldest one is finished
 // early.
 constexpr size_t open_requests_max = 256;
-// Somebody may delete a file that waits for use, so one that waited longer is looked after again.
+// A spare file may be deleted from outside, so it is checked again after waiting this long.
 constexpr Duration spare_trusted = 1s;
 
 }  // namespace
@@ -47,7 +47,7 @@ OpenRequest& Outbox::open(const TenantPointer& tenant, size_t lane) {
   return request;
 }
 
-// Finishes the request that was begun first, and puts it last.
+// Seals the oldest open request, and moves it to the end of the list for reuse.
 OpenRequest& Outbox::take_oldest() {
   const auto oldest = std::ranges::min_element(
       open_, {}, [](const auto& request) { return request->opened_at_; });  // Unset if empty.
@@ -84,7 +84,7 @@ void Outbox::commit() {
   }
 }
 
-// The lock is mostly free again in less time than it takes to fall asleep and wake up.
+// Spins briefly, because the lock is usually released sooner than a thread can sleep and wake up.
 void Outbox::lock_soon() {
   constexpr int tries = 20;
   for (int i = 0; i < tries; ++i) {
@@ -107,7 +107,7 @@ void Outbox::prepare_spare() {
   spare_checked_at_ = options_.clock.steady();
 }
 
-// Null: there is none.
+// Returns null if there is no spare file.
 std::unique_ptr<FullRequest> Outbox::take_spare() {
   std::unique_ptr<FullRequest> spare;
   SteadyTime checked_at;
@@ -129,8 +129,8 @@ void Outbox::seal(OpenRequest& request) {
     request.move_to(*full);
     full_.add(std::move(full));
     if (!request.batch_.is_durable()) {
-      // The disk has no room for another file. The one that the request had is free again as soon
-      // as the log has taken what was in it.
+      // The disk has no room for another file. The request's previous file can be reused as soon as
+      // its content is in the log.
       full_.finish();
       if (auto before = full_.take_spare()) {
         std::swap(before->batch, request.batch_);
@@ -176,7 +176,7 @@ void Outbox::set_lanes(size_t lanes) {
 
 bool Outbox::has_room_for_lanes() const { return 2 * open_.size() <= open_requests_max; }
 
-// Tenants come and go: requests that stay empty give back their file.
+// Requests that stay empty release their file, because their tenant may be gone.
 void Outbox::sweep_all() {
   sweep();
   std::erase_if(open_, [&](const auto& request) {

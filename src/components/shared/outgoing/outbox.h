@@ -29,7 +29,7 @@ class Outbox {
   void seal();
   // Deletes state that hasn't been used for a while, and the files of unused requests.
   void give_back();
-  // Finishes open requests when their time has come, until asked to stop.
+  // Seals open requests when their deadline has passed, until asked to stop.
   static Task<> run(std::shared_ptr<Outbox> self, StopToken stop);
 
   const std::shared_ptr<queue::Log>& log() const { return options_.log; }
@@ -60,22 +60,22 @@ class Outbox {
     }
     full_.work();
     prepare_spare();
-    // The file of an open request may be anything after a loss of power, but a log isn't.
+    // A power loss may corrupt the file of an open request, so the data must go to the synced log.
     if (options_.log->is_synced()) seal();
   }
 
-  // The open request for items of this hash. Valid until the next call.
+  // Returns the open request for items with this hash. The reference is valid until the next call.
   OpenRequest& find(const TenantPointer& tenant, uint64_t hash) REQUIRES(mutex_) {
     const size_t lane = lane_count_ == 1 ? 0 : hash % lane_count_;
     if (lane < tenant->lanes.size() && tenant->lanes[lane] != nullptr) [[likely]]
       return *tenant->lanes[lane];
     return open(tenant, lane);
   }
-  // An item was written into the request, and is counted in its info.
+  // Call this after writing an item into the request and counting it in the request's info.
   void note(OpenRequest& request) REQUIRES(mutex_) {
     if (!request.is_dirty_) begin_to_write(request);
   }
-  // Takes what the request has for full, if anything, and starts anew.
+  // Hands the request's data, if any, over for packing, and starts an empty request.
   void seal(OpenRequest& request) REQUIRES(mutex_);
   // Called if the request is empty and its file is too small for an item: enlarges the file.
   void enlarge(OpenRequest& request, size_t bytes) REQUIRES(mutex_);
@@ -86,13 +86,13 @@ class Outbox {
   void set_lanes(size_t lanes) REQUIRES(mutex_);
   // Requests that begin from now on wait for all earlier ones, whatever their lanes.
   void begin_generation() REQUIRES(mutex_) { ++generation_; }
-  // Tells whether the tenants could have twice as many open requests.
+  // Tells whether the number of open requests could double without exceeding the limit.
   bool has_room_for_lanes() const REQUIRES(mutex_);
 
   Clock& clock() const { return options_.clock; }
   const Logger& logger() const { return options_.logger; }
 
-  mutable Mutex mutex_;  // Derived classes use it too.
+  mutable Mutex mutex_;  // Derived classes also guard their state with this mutex.
 
  private:
   virtual std::unique_ptr<OpenRequest> make_request(queue::OpenBatch::Options options) = 0;
@@ -110,25 +110,26 @@ class Outbox {
   void commit() REQUIRES(mutex_);
   void close(OpenRequest& request) REQUIRES(mutex_);
   void sweep_all() REQUIRES(mutex_);
-  // Seals what is due; returns when to look again.
+  // Seals the requests whose deadline has passed, and returns the next deadline.
   SteadyTime seal_due();
 
   const Options options_;
   FullRequests full_;
-  Event opened_;       // A request got its first item.
-  Mutex spare_mutex_;  // It may be locked after the other mutex.
-  // The file for the next request. Looking after a file takes as long as filling half of it, so it
-  // is done before it is needed.
+  Event opened_;       // It is notified when a request gets its first item.
+  Mutex spare_mutex_;  // It may be locked while mutex_ is held.
+  // The file for the next request is prepared in advance, because that takes as long as filling
+  // half of the file.
   std::unique_ptr<FullRequest> spare_ GUARDED_BY(spare_mutex_);
   SteadyTime spare_checked_at_ GUARDED_BY(spare_mutex_);
   // The delivery of the current batch.
   const DeliveryPointer* delivery_ GUARDED_BY(mutex_) = nullptr;
   size_t lane_count_ GUARDED_BY(mutex_);
-  // Lanes of different generations are not in step with each other.
+  // Requests of different generations may have the same series in different lanes.
   uint32_t generation_ GUARDED_BY(mutex_) = 0;
   std::vector<std::unique_ptr<OpenRequest>> open_ GUARDED_BY(mutex_);
   size_t next_file_ GUARDED_BY(mutex_) = 0;
-  uint64_t begun_ GUARDED_BY(mutex_) = 0;  // So many requests, as their files say.
+  // The number of requests begun; each file records its own number.
+  uint64_t begun_ GUARDED_BY(mutex_) = 0;
   SteadyTime swept_at_ GUARDED_BY(mutex_);
 };
 

@@ -14,18 +14,18 @@ class CrashNote;
 
 namespace alloy::outgoing {
 
-// One of the logs that a sender reads. Guarded by the sender's mutex.
+// One of the logs that a sender reads. The sender's mutex guards the fields.
 struct SentQueue {
   std::shared_ptr<queue::Log> log;
-  std::shared_ptr<queue::Reader> reader;  // Null until it is read.
-  size_t requests = 0;                    // Those that aren't settled.
+  std::shared_ptr<queue::Reader> reader;  // The reader is null until the sender opens it.
+  size_t requests = 0;  // The number of requests read from this log that aren't settled.
   std::array<queue::Counts, queue::drop_reasons> counted_drops = {};
 };
 
-// While it waits, it belongs to the Schedule; during an attempt, to the task that makes it.
+// The Schedule owns a waiting request. During an attempt, only the sending task uses the request.
 class Request {
  public:
-  // Frees the payload, unless the log doesn't have it in this form. It is read again.
+  // Frees the payload if it can be read from the log again unchanged.
   void unload() {
     if (!source || is_changed) return;
     std::string().swap(record.payload);  // An assignment would keep the buffer.
@@ -34,34 +34,36 @@ class Request {
     is_loaded = false;
   }
 
-  uint64_t number = 0;                // Older requests have lower ones.
-  std::shared_ptr<SentQueue> source;  // Null if it is in no log.
+  uint64_t number = 0;                // Older requests have lower numbers.
+  std::shared_ptr<SentQueue> source;  // The source is null if the request is in no log.
   std::shared_ptr<queue::Reader> reader;
-  queue::Record record;                    // The part that is sent next, if it was halved.
-  std::vector<queue::Record> later_parts;  // The next one is the last.
-  bool is_changed = false;                 // It was halved, or the transport has rewritten it.
+  queue::Record record;  // If the request was halved, this is the part to send next.
+  std::vector<queue::Record> later_parts;  // The parts are stored in reverse order of sending.
+  bool is_changed = false;  // The record was halved, or the transport has rewritten it.
   bool is_loaded = true;
-  queue::Counts counts = {};              // Those of the whole.
-  std::shared_ptr<const CrashNote> note;  // Null if it isn't watched.
+  queue::Counts counts = {};  // The item counts of the whole request, before any halving.
+  // The note is null if crashes aren't tracked for this request.
+  std::shared_ptr<const CrashNote> note;
   std::string tenant;
   bool is_ordered = false;
   std::vector<uint64_t> order_keys;  // See SendObserver::order_keys().
-  bool is_in_order = false;          // Later requests may have to wait for it.
+  bool is_in_order = false;          // Later requests may have to wait for this request.
 
-  // The following are about the present part.
+  // The following fields describe the part that is being sent.
   Retries retries;
   uint64_t attempts = 0;
-  int limits = 0;                  // The answers in a row that named a rate limit.
-  bool is_endpoint_up = false;     // It has answered an empty request just before the last attempt.
+  int limits = 0;  // The number of consecutive rate-limit responses.
+  // The endpoint answered an empty request just before the last attempt.
+  bool is_endpoint_up = false;
   std::shared_ptr<void> progress;  // See Transport::Attempt.
 
  private:
   friend class RequestOrder;
   friend class Schedule;
-  size_t awaited_ = 0;               // The number of things that it waits for in the order.
-  std::vector<Request*> followers_;  // Those that wait for it; the order owns them.
+  size_t awaited_ = 0;  // The number of requests or groups that must finish before this request.
+  std::vector<Request*> followers_;  // These requests wait for this one. RequestOrder owns them.
   SteadyTime retry_at_;
-  uint64_t deliveries_seen_ = 0;  // Those of its tenant, when it failed the last time.
+  uint64_t deliveries_seen_ = 0;  // The tenant's delivery count at this request's last failure.
   bool is_pause_binding_ = false;
   bool is_probe_ = false;
   bool may_be_at_fault_ = false;  // See Answer::may_be_about_request.

@@ -16,7 +16,7 @@ bool RequestOrder::add(const RequestPointer& request) {
   decltype(Group::name) name = {nullptr, info.format, 0};
   if (request->order_keys.empty()) {
     request->order_keys = {info.lane};
-    name = {nullptr, 0, 1};  // A single lane follows any other such lane.
+    name = {nullptr, 0, 1};  // All single-lane requests share a group, whatever their log.
     if (info.lanes > 1) name = {request->source.get(), info.kind, info.lanes};
   }
   if (groups_.empty() || groups_.back().name != name) groups_.emplace_back().name = name;

@@ -1,10 +1,9 @@
-// Decides which requests of a tenant may be under way together, so that each series and stream
+// Decides which requests of a tenant may be in flight together, so that each series and stream
 // stays in order.
 //
-// A request waits for the earlier ones that have one of its keys. These are the hashes of its
-// series if the sender has looked into it, and otherwise the number of its lane. Keys of different
-// kinds can't be compared, so neighbours with the same kind make a group, and the next group waits
-// for all of them.
+// A request waits for earlier requests that share a key with it. The keys are the hashes of its
+// series if the sender has decoded it, and otherwise its lane. Keys of different kinds can't be
+// compared, so consecutive requests of one kind form a group, and each group waits for the last.
 #pragma once
 
 #include <deque>
@@ -16,12 +15,12 @@
 
 namespace alloy::outgoing {
 
-// Not thread-safe, and without I/O.
+// The class is not thread-safe and does no I/O.
 class RequestOrder {
  public:
-  // Takes requests in the order of their queue. Returns true if this one needn't wait.
+  // Adds a request, in queue order. Returns true if the request can be sent at once.
   bool add(const RequestPointer& request);
-  // Later requests needn't wait for this one any longer. Returns those whose turn it is now.
+  // Stops later requests from waiting for this one. Returns the requests that can now be sent.
   std::vector<RequestPointer> let_pass(Request& request);
   // The number of requests that wait for others.
   size_t waiting() const { return waiting_; }
@@ -31,7 +30,7 @@ class RequestOrder {
   struct Group {
     std::tuple<const SentQueue*, uint32_t, uint16_t> name;  // The log, kind and lanes.
     std::map<const Request*, RequestPointer> members;
-    std::vector<Request*> first_ones;  // These only wait for the group before.
+    std::vector<Request*> first_ones;  // These requests only wait for the previous group.
     std::unordered_map<uint64_t, Request*> last_with_key;
   };
 

@@ -8,7 +8,8 @@
 namespace alloy::outgoing {
 namespace {
 
-// An endpoint that fails at random must be this unlikely to have caused the failures of a request.
+// A request is only given up if random failures of the endpoint explain its failures with less than
+// this probability.
 constexpr double bad_luck_max = 1e-6;
 constexpr uint64_t lone_failures_min = 3;
 

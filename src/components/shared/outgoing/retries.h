@@ -1,5 +1,4 @@
-// The failures of one request: how long to wait after each, and when the request itself is to
-// blame.
+// Tracks the failures of one request: it computes the backoff, and decides when to give up.
 #pragma once
 
 #include <optional>
@@ -10,23 +9,22 @@ namespace alloy::outgoing {
 
 class Retries {
  public:
-  // An endpoint that asks for a longer pause is tried again after this one.
+  // A longer delay that the endpoint asks for is cut to this maximum.
   static constexpr Duration asked_pause_max = 5min;
 
-  // Tells how other requests have fared.
+  // Describes the results of the other requests to the same endpoint.
   struct Others {
-    bool were_taken = false;   // Since the previous failure of this one.
+    bool were_taken = false;   // Other requests were accepted since this one last failed.
     double failure_share = 0;  // The share of recent first attempts that have failed.
   };
-  // Notes a failure that may pass. Returns the pause before the next attempt, or nothing if the
-  // request is given up.
+  // Notes a temporary failure. Returns the pause before the next attempt, or nothing if the request
+  // is given up.
   std::optional<Duration> next(const Answer& answer, const RetryPolicy& policy, SteadyTime now,
                                Others others);
 
   uint64_t failures() const { return failures_; }
   Duration failing_for() const { return failed_at_ - first_failed_at_; }
-  // Tells whether it has failed although others were taken, so that it says nothing of the
-  // endpoint.
+  // Tells whether the request failed while others succeeded, so that the endpoint isn't to blame.
   bool is_suspect() const { return lone_failures_ > 0; }
   void clear_suspicion() {
     lone_failures_ = 0;
@@ -37,8 +35,8 @@ class Retries {
   SteadyTime first_failed_at_;
   SteadyTime failed_at_;
   uint64_t failures_ = 0;
-  uint64_t lone_failures_ = 0;  // Those while others were taken.
-  Duration trial_ = 0s;         // The time that counts towards the limit.
+  uint64_t lone_failures_ = 0;  // The number of failures while other requests succeeded.
+  Duration trial_ = 0s;         // The time that counts towards RetryPolicy::trial_max.
   Duration backoff_ = 0s;
 };
 

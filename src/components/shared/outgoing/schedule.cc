@@ -9,27 +9,28 @@ namespace {
 
 // Fewer failures in a row may well be about a single request.
 constexpr size_t outage_failures_min = 3;
-// While the whole endpoint seems to be down, only so many requests are read to find other tenants.
+// While the whole endpoint seems down, at most this many requests are read to find other tenants.
 constexpr size_t parked_in_outage_max = 64;
 constexpr size_t failed_max = 256;
 constexpr double share_of_newest_attempt = 0.125;
 
 constexpr Duration witness_after = 30s;
-// A witness only shows something if it follows the probe at once.
+// A second request (the witness) only proves the endpoint is up if it follows a failed probe at
+// once.
 constexpr Duration witness_delay_max = 100ms;
-// A witness with a series of the probe breaks the order if the outage ends between the two. So that
-// is seldom tried.
+// A request that overtakes a failing one reorders their common series if the outage ends between
+// the two. Overtaking is therefore tried rarely.
 constexpr Duration overtaking_after = 1min;
 constexpr uint64_t failures_per_overtaking = 20;
 
 // With these factors, a rate limit refuses about one request in six.
 constexpr double spacing_growth = 1.25;
 constexpr double spacing_decline = 0.955;
-// After so many deliveries in a row, the limit has probably been lifted.
+// After this many deliveries in a row, the rate limit has probably been lifted.
 constexpr size_t lifted_streak = 16;
 constexpr double lifted_decline = 0.8;
 constexpr Duration spacing_min = 2ms;
-// Slowing down doesn't help if others use up a shared limit, so it must end somewhere.
+// The spacing is capped, because slowing down doesn't help if other clients use up a shared limit.
 constexpr Duration spacing_max = 250ms;
 constexpr Duration limited_pause_min = 100ms;
 // A program that is ending has no time for longer pauses.
@@ -39,7 +40,7 @@ Duration scaled(Duration time, double factor) {
   return std::chrono::duration_cast<Duration>(time * factor);
 }
 
-// Some requests wait for their turn, so more have to be at hand than may be under way.
+// Some requests wait for earlier ones, so more are read ahead than may be in flight.
 size_t look_ahead(size_t at_once) { return 2 * at_once - 1; }
 
 }  // namespace
@@ -48,7 +49,7 @@ bool Schedule::Line::is_down() const {
   return failures >= (is_about_tenant ? 1 : outage_failures_min);
 }
 
-// A request that has let others pass and failed afterwards also goes alone, to restore the order.
+// A request that was overtaken and then failed is also retried alone, to restore the order.
 RequestPointer Schedule::Line::probe() const {
   for (const RequestPointer& request : failed | std::views::values) {
     if (request->retries.is_suspect()) continue;
@@ -118,7 +119,7 @@ Schedule::Next Schedule::earliest_failed(const Line& line, const Request* except
   return next;
 }
 
-// The request of the result may be due in the future.
+// The returned request may not be due yet.
 Schedule::Next Schedule::next_of(const Line& line, SteadyTime now) const {
   if (line.is_probing || (retry_until_ && now >= *retry_until_ && line.failures > 0)) return {};
   const RequestPointer fresh = line.ready.empty() ? nullptr : line.ready.begin()->second;
@@ -178,7 +179,8 @@ bool Schedule::retry(const RequestPointer& request, const Answer& answer, const 
     line.not_before = std::max(line.not_before, now + *pause);
   request->retry_at_ = now + *pause;
   request->may_be_at_fault_ = answer.may_be_about_request;
-  // The end of an outage ends a pause, unless the endpoint wants it or attempts are scarce.
+  // The end of an outage cuts the backoff short, unless the endpoint set it or attempts are
+  // limited.
   request->is_pause_binding_ = answer.wait > 0s || policy.attempts_max > 0;
   request->unload();
   line.failed.emplace(request->number, request);
@@ -189,7 +191,8 @@ bool Schedule::retry(const RequestPointer& request, const Answer& answer, const 
   return true;
 }
 
-// An endpoint that takes some requests only wants fewer, so the usual pause would waste its limit.
+// An endpoint that accepts some requests only wants a lower rate; the full backoff would be too
+// slow.
 Duration Schedule::slow_down(Line& line, const Request& request, const Answer& answer,
                              Duration pause) const {
   if (line.deliveries == 0) return pause;
@@ -203,7 +206,7 @@ Duration Schedule::slow_down(Line& line, const Request& request, const Answer& a
 void Schedule::count_failure(Line& line, const Request& request, const Answer& answer) {
   if (request.retries.is_suspect() && !answer.is_limited) return;
   const bool was_down = line.is_down();
-  // Without tenants, a rate limit is about everything.
+  // Without tenants, a rate limit applies to the whole endpoint.
   line.is_about_tenant = answer.is_about_tenant && !(answer.is_limited && request.tenant.empty());
   line.failures += answer.is_limited ? outage_failures_min : 1;
   if (was_down || !line.is_down()) return;

@@ -15,32 +15,33 @@
 
 namespace alloy::outgoing {
 
-// Not thread-safe, and without I/O.
+// The class is not thread-safe and does no I/O.
 class Schedule {
  public:
   // Beyond these limits, tenants that are down hold up the others.
   static constexpr size_t tenants_down_max = 256;
   static constexpr size_t parked_max = 20'000;
 
-  // Tells whether reading further may find one of `at_once` requests that can go.
+  // Tells whether reading more records could help to keep `at_once` requests in flight.
   bool wants_more(size_t at_once) const;
   // Takes requests in the order of their queue. They are parked until place() is called.
   void add(RequestPointer request);
-  // Order keys take memory, so a request only needs them when this returns it. Null means none.
+  // Returns the next request for place(), or null. Order keys take memory, so they are only
+  // computed at this point.
   RequestPointer next_to_place(size_t at_once) const;
   void place(Request& request);
 
   struct Next {
-    RequestPointer request;              // Null if none may go now.
-    SteadyTime due = SteadyTime::max();  // When one may go, if nothing else happens.
+    RequestPointer request;              // The request is null if none may be sent now.
+    SteadyTime due = SteadyTime::max();  // The time when the next request may be sent.
   };
-  // Requests that are in no log go whatever the number of others is, so they are asked for apart.
+  // Requests that are in no log ignore the concurrency limit, so they have their own function.
   Next next_queued(SteadyTime now) const;
   Next next_unqueued(SteadyTime now) const;
-  // One of these follows for each request that has begun.
+  // Starts an attempt. The caller must later call either retry() or finish() for the request.
   void begin(Request& request, SteadyTime now);
-  // Tells whether a witness may overtake the request if its next attempt fails. The sender then has
-  // to find out first whether the endpoint is up, because a witness in an outage proves nothing.
+  // Tells whether a later request may overtake this one if its next attempt fails. The sender must
+  // then check first that the endpoint is up, because overtaking in an outage proves nothing.
   static bool may_be_overtaken(const Request& request, const RetryPolicy& policy);
   // Returns false if the request is given up. Otherwise, it waits here for its next attempt.
   bool retry(const RequestPointer& request, const Answer& answer, const RetryPolicy& policy,
@@ -48,39 +49,39 @@ class Schedule {
   void finish(Request& request);
   // The endpoint has taken the request, or a part of it.
   void note_delivery(const Request& request, SteadyTime now);
-  // The requests behind this one may go, although it has no answer yet.
+  // Lets later requests be sent, although this request has no response yet.
   void let_pass(Request& request);
 
-  // Lets every failed request go at once, because another transport may have more luck.
+  // Makes every failed request due at once, because a new transport may succeed.
   void end_pauses(SteadyTime now);
-  // The program is ending: pauses are short, and from this time on no attempt follows a failure.
+  // Shortens the backoff for shutdown. After `retry_until`, failed requests aren't retried.
   void hurry(SteadyTime now, SteadyTime retry_until);
-  // Tells whether nothing that it has will begin any more.
+  // Tells whether no further request of the schedule will be started before shutdown.
   bool has_given_up(SteadyTime now) const;
   bool is_down(const std::string& tenant) const;
-  // Returns what waits for the tenants that are down, or nothing if this one is among them.
+  // Returns the backlog of the tenants that are down or rate-limited, or zero if `tenant` is one.
   queue::ReaderStats held_up_beside(const std::string& tenant) const;
   bool has_failed_request() const;
   // Returns the waiting requests that are in no log.
   std::vector<RequestPointer> unqueued() const;
 
  private:
-  using Requests = std::map<uint64_t, RequestPointer>;  // The key is the number.
+  using Requests = std::map<uint64_t, RequestPointer>;  // The key is Request::number.
   struct Line {
-    size_t size = 0;            // Also counts the requests under way.
-    queue::Counts counts = {};  // Those of the same requests.
+    size_t size = 0;            // The number of the tenant's requests, including those in flight.
+    queue::Counts counts = {};  // The number of items in the tenant's requests.
     std::deque<RequestPointer> parked;
     RequestOrder order;
-    Requests ready;   // It is their turn, and they haven't been tried.
-    Requests failed;  // They wait for their next attempt.
+    Requests ready;   // These requests may be sent and haven't been tried yet.
+    Requests failed;  // These requests wait for a retry.
     uint64_t deliveries = 0;
-    size_t failures = 0;           // In a row.
+    size_t failures = 0;           // The number of consecutive failures.
     bool is_about_tenant = false;  // The last failure says nothing about other tenants.
     bool is_probing = false;       // A probe or a witness is under way.
     uint64_t all_deliveries_at_failure = 0;
     SteadyTime witness_until = SteadyTime::min();
     SteadyTime not_before = SteadyTime::min();
-    Duration spacing = 0s;  // Between the beginnings of two requests.
+    Duration spacing = 0s;  // The minimum time between the starts of two requests.
     size_t streak = 0;      // The deliveries since the last rate limit.
 
     bool is_down() const;
@@ -98,7 +99,7 @@ class Schedule {
                     const RetryPolicy& policy, SteadyTime now);
 
   std::map<std::string, Line> lines_;  // The key is the tenant.
-  Line unqueued_;                      // It is never down, because clients wait for its requests.
+  Line unqueued_;  // This line never counts as down, because clients wait for its requests.
   uint64_t last_number_ = 0;
   uint64_t deliveries_ = 0;
   double failure_share_ = 0;  // See Retries::Others.

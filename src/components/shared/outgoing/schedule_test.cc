@@ -1,4 +1,4 @@
-// Plays the sender and the endpoint for a schedule, in a time of its own.
+// Simulates the sender and the endpoint for a schedule, with a simulated clock.
 #include "components/shared/outgoing/schedule.h"
 
 #include <algorithm>

@@ -10,14 +10,15 @@ namespace {
 
 constexpr Duration unreadable_pause = 1s;
 constexpr Duration drain_poll = 20ms;
-// No request begins in this last part of a drain. One that is cut off may arrive all the same, and
-// the next run would send it again.
+// No request starts in this last part of a drain. A cancelled request may still arrive, and the
+// next run would send it again.
 constexpr Duration last_answers_time = 2s;
 // A sender that has nothing to do for this long gives its buffers back.
 constexpr Duration idle_time = 5s;
-// Reading past the records of a tenant that is down lets other tasks run after this many.
+// The sender yields to other tasks after this many reads, as when it skips a failing tenant's
+// records.
 constexpr int reads_in_a_row_max = 64;
-// So many records wait for a moment now and then, although one request at a time keeps up.
+// Up to this many waiting records are normal even when one request at a time keeps up.
 constexpr uint64_t everyday_records_max = 8;
 constexpr size_t bytes_under_way_max = size_t{64} << 20;
 
@@ -33,7 +34,7 @@ void Sender::set_destination(std::shared_ptr<const Transport> destination) {
   const MutexLock lock(mutex_);
   concurrency_.set_range(destination->concurrency);
   schedule_.end_pauses(options_.clock.steady());
-  // The former one goes outside the lock, because its metrics take the registry's.
+  // The old transport is destroyed outside the lock, because its metrics lock the registry.
   transport_.swap(destination);
   changed_->notify();
 }
@@ -156,7 +157,7 @@ Task<> Sender::dispatch(StopToken stop) {
   }
 }
 
-// An event can't wait for the clock of a test, so this task does.
+// An Event's timeout can't use the fake clock of a test, so this task sleeps and notifies it.
 Task<> Sender::wake_at(SteadyTime time, StopToken stop) {
   co_await options_.clock.sleep_until(time, std::move(stop));
   const MutexLock lock(mutex_);
@@ -186,8 +187,8 @@ SteadyTime Sender::start_ready(const StopToken& stop) {
   return SteadyTime::max();
 }
 
-// One request can always go, or a full memory would never empty. Further ones leave a quarter of
-// the memory to the rest of the program.
+// One request is always allowed, or full memory could never drain. Further requests must leave a
+// quarter of the memory to the rest of the program.
 std::optional<Sender::Room> Sender::find_room(const Request& request) {
   Room room{.bytes = request.record.header.payload_bytes};
   const bool is_alone = under_way_ == 0;
@@ -203,7 +204,7 @@ std::optional<Sender::Room> Sender::find_room(const Request& request) {
   return room.reserved == wanted || is_alone ? std::optional(room) : std::nullopt;
 }
 
-// Returns when to look again.
+// Returns the time of the next health check.
 SteadyTime Sender::look_after_health() {
   const SteadyTime now = options_.clock.steady();
   if (next_look_ && now < *next_look_) return *next_look_;
@@ -222,27 +223,27 @@ Result<bool> Sender::read_next() {
   for (size_t i = 0;; ++i) {
     MutexLock lock(mutex_);
     if (is_held_) return false;
-    // Each log has a reader at all times, or nobody would count what it drops.
+    // Every log needs an open reader, because dropped records are counted through it.
     for (const QueuePointer& each : queues_)
       if (!each->reader && each->log->has_reader(key_))
         each->reader = each->log->reader(key_, changed_);
     if (i >= queues_.size() || !schedule_.wants_more(concurrency_.limit())) return false;
     const QueuePointer source = queues_[i];
     const bool is_last = i + 1 == queues_.size();
-    // The reader has been renamed just now; the sender is about to hear of it.
+    // The reader was just renamed, and set_key() will follow.
     if (!source->reader) return false;
     lock.unlock();
     TRY(const bool has_read, read_from(source));
     if (has_read) return true;
     if (!is_last) finish_if_sent(source);
     lock.lock();
-    // The later logs have moved up, and none of them may be left out.
+    // A log was removed from the list, so the loop restarts in order not to skip the next.
     if (i >= queues_.size() || queues_[i] != source) return true;
   }
 }
 
 Result<bool> Sender::read_from(const QueuePointer& source) {
-  const std::shared_ptr<queue::Reader> reader = source->reader;  // Only this task sets it.
+  const std::shared_ptr<queue::Reader> reader = source->reader;  // Only this task sets the reader.
   std::optional<queue::Record> record;
   try {
     TRY(record, reader->next());
@@ -270,7 +271,7 @@ Result<bool> Sender::read_from(const QueuePointer& source) {
   schedule_.add(request);
   const bool is_parked = !request->is_loaded;
   lock.unlock();
-  if (is_parked) source->log->write_borrowed();  // Its source needn't wait for the outage.
+  if (is_parked) source->log->write_borrowed();  // The source needn't wait out the outage.
   return true;
 }
 
@@ -282,7 +283,7 @@ bool Sender::place_next() {
   const bool may_overlap =
       request->is_ordered && concurrency_.limit() > 1 && !schedule_.is_down(request->tenant);
   lock.unlock();
-  // Looking into a record costs CPU time, which only a backlog is worth.
+  // Decoding a record for its order keys costs CPU time, which only pays off with a backlog.
   if (may_overlap && records_pending() > everyday_records_max) find_order_keys(*request);
   const MutexLock again(mutex_);
   schedule_.place(*request);
@@ -316,11 +317,11 @@ void Sender::finish_if_sent(const QueuePointer& source) {
   const std::string key = key_;
   lock.unlock();
   if (options_.finish) options_.finish(source->log, key);
-  changed_->notify();  // The next log has moved up.
+  changed_->notify();  // The next log can be read now.
 }
 
-// A request under way may still arrive, and would be sent again by the next run. So none may begin
-// once this has returned true.
+// A request in flight may still arrive, and the next run would send it again. So no request may
+// start once this has returned true.
 bool Sender::is_drained() {
   const uint64_t open = records_pending();
   const SteadyTime now = options_.clock.steady();

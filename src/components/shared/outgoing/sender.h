@@ -20,57 +20,57 @@
 
 namespace alloy::outgoing {
 
-// From any thread.
+// The class is thread-safe.
 class Sender final {
  public:
   struct Options {
     Clock& clock;
     Logger logger;
     AnyExecutor executor;
-    // All the following may be null.
+    // The pointers and callbacks below may be null.
     std::shared_ptr<Outages> outages = nullptr;
     const GracePeriod* grace = nullptr;
     MemoryBudget* memory = nullptr;
     // Is called when the reader has sent all of a log that takes no more records.
     std::function<void(const std::shared_ptr<queue::Log>&, const std::string& key)> finish =
         nullptr;
-    // Gets each record of a log that is given up, before the log lets go of it.
+    // Receives each stored record that is given up, before the log deletes it.
     std::function<void(const queue::Record&, const Answer&, const Transport&,
                        const std::string& key)>
         set_aside = nullptr;
-    std::string crash_folder = {};  // See CrashNote. Without one, no record is watched.
+    std::string crash_folder = {};  // See CrashNote. If the path is empty, crashes aren't tracked.
     std::string component_id = {};
     cost::Meter* cost = nullptr;
   };
   static constexpr Duration drain_time_default = 5s;
 
-  // `key` is the name of its readers.
+  // `key` is the name of the sender's readers in the logs.
   Sender(Options options, std::string key);
 
-  // Sets how to reach the endpoint, before run(). Requests that pause go on with it at once.
+  // Sets the transport; the first call precedes run(). Requests in backoff are retried at once.
   void set_destination(std::shared_ptr<const Transport> destination);
   // Sets the logs to send, the oldest first. Only the last one still gets new records.
   void set_queues(const std::vector<std::shared_ptr<queue::Log>>& queues);
-  // Until the next set_queues(), no record of a log is sent, because it may be another's.
+  // Pauses sending from the logs until set_queues(), since their data may be for another endpoint.
   void hold();
-  // The name of its readers has become this.
+  // Tells the sender that its readers were renamed to `key`.
   void set_key(std::string key);
   // Sends a record that is in no log, at once. It is refused if the run ends first.
   void send_unqueued(queue::Record record);
 
   // Sends until asked to stop. What is left then stays in the logs.
   static Task<> run(std::shared_ptr<Sender> self, StopToken stop);
-  // Called before run() is asked to stop: waits for at most this time while the endpoint takes what
-  // is left, or throughout the grace period. Logs what stays behind.
+  // Waits while the endpoint accepts the remaining data, for at most `time` or the grace period,
+  // and logs how much is left. Call it before asking run() to stop.
   static Task<> drain(std::shared_ptr<Sender> self, Duration time);
 
   size_t requests_allowed() const;
   // See Concurrency::answer_time().
   std::optional<Duration> answer_time() const;
   size_t requests_under_way() const;
-  // Returns what waits in its logs, or is on its way from there.
+  // Returns the amount of data that waits in the sender's logs or is in flight from them.
   queue::ReaderStats queued() const;
-  // The same with the records that are in no log.
+  // Returns queued() plus the records that are in no log.
   queue::ReaderStats stats() const;
   // See Schedule::held_up_beside().
   queue::ReaderStats held_up_beside(const std::string& tenant) const;
@@ -82,7 +82,7 @@ class Sender final {
 
  private:
   using QueuePointer = std::shared_ptr<SentQueue>;
-  // The bytes of a request that count towards the limit for all, and towards the program's memory.
+  // The bytes that a request counts towards the in-flight limit, and reserves in the memory budget.
   struct Room {
     size_t bytes = 0;
     size_t reserved = 0;
@@ -102,7 +102,7 @@ class Sender final {
   bool is_drained();
   void end_run();
 
-  // These are in sender_attempts.cc.
+  // The following functions are defined in sender_attempts.cc.
   enum class Outcome : unsigned char { settled, retried, stopped };
   void watch(Request& request);
   void find_order_keys(Request& request);
@@ -121,10 +121,11 @@ class Sender final {
   const Options options_;
   EndpointHealth health_;
   TaskGroup tasks_;
-  const std::shared_ptr<Event> changed_ = std::make_shared<Event>();  // There may be work.
+  // It is notified when there may be work.
+  const std::shared_ptr<Event> changed_ = std::make_shared<Event>();
   Event request_ended_;
-  std::atomic<uint64_t> own_requests_ = 0;  // Those that no earlier process has stored.
-  // Only the task that reads uses these two.
+  std::atomic<uint64_t> own_requests_ = 0;  // The number of requests that this process has created.
+  // Only the reading task uses scratch_ and next_look_.
   std::string scratch_;
   std::optional<SteadyTime> next_look_;
   mutable Mutex mutex_;
@@ -136,9 +137,10 @@ class Sender final {
   Concurrency concurrency_ GUARDED_BY(mutex_);
   size_t under_way_ GUARDED_BY(mutex_) = 0;
   size_t bytes_under_way_ GUARDED_BY(mutex_) = 0;
-  size_t in_schedule_ GUARDED_BY(mutex_) = 0;             // The requests that aren't settled.
-  queue::ReaderStats unqueued_stats_ GUARDED_BY(mutex_);  // Those that aren't settled.
-  std::set<SteadyTime> alarms_ GUARDED_BY(mutex_);        // See wake_at().
+  size_t in_schedule_ GUARDED_BY(mutex_) = 0;  // The number of unsettled requests.
+  // Counts the unsettled requests that are in no log.
+  queue::ReaderStats unqueued_stats_ GUARDED_BY(mutex_);
+  std::set<SteadyTime> alarms_ GUARDED_BY(mutex_);  // See wake_at().
   SteadyTime attempts_until_ GUARDED_BY(mutex_) = SteadyTime::max();
 };
 

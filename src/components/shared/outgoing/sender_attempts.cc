@@ -19,21 +19,22 @@
 namespace alloy::outgoing {
 namespace {
 
-// No server has a lower limit, so it must mean something else if it calls less too large.
+// No server has a size limit below this, so "too large" for a smaller request has another cause.
 constexpr size_t too_large_bytes_min = 1 << 10;
-// A rate limit has a size for bursts, and never lets a larger request through. Halves do no harm if
-// the request would have passed in the end.
+// A rate limiter never accepts a request above its burst size, so repeatedly limited requests are
+// halved. Halving does no harm if the request would have passed in the end.
 constexpr int limits_before_halving = 3;
 constexpr size_t burst_bytes_min = 64 << 10;
-// A record that has ended the program so often isn't touched again.
+// A record that has crashed the program this many times is refused without being decoded.
 constexpr uint64_t crashes_max = 2;
-// Whatever has ended the last process comes again soon after the start, also if a queue further up
-// or a file has it. Later requests aren't watched, and cost nothing.
+// A record that crashed the last process returns soon after the start, even from an upstream queue
+// or a file. So crashes are only tracked for this many new requests.
 constexpr uint64_t watched_requests_max = 128;
-// The work on a record runs away if it takes more than this and a multiple of its size.
+// Processing a record counts as runaway if it takes more memory than this plus a multiple of its
+// size.
 constexpr uint64_t growth_bytes_min = 32 << 20;
 constexpr uint64_t growth_per_byte = 8;
-// In this time, the source of a record hears that it is stored.
+// This delay gives the source of a record time to learn that the record is stored.
 constexpr Duration handover_time = 20ms;
 constexpr Duration held_poll = 20ms;
 
@@ -45,7 +46,7 @@ Answer harmful(std::string why) {
   return {.verdict = Answer::Verdict::refused, .error = std::move(why), .is_harmful = true};
 }
 
-// The name of a user may be a token. This tells two apart, but is too short to give one away.
+// A user name may be a token. The short hash tells names apart without revealing them.
 std::string masked(std::string_view text) { return "#" + sha256_hex(text).substr(0, 4); }
 
 bool take_next_part(Request& request) {
@@ -58,7 +59,7 @@ bool take_next_part(Request& request) {
   return true;
 }
 
-// The first of the parts becomes the present one.
+// Splits the request into `parts`, and makes the first part the one to send next.
 void replace_by_parts(Request& request, std::vector<queue::Record> parts) {
   for (; !parts.empty(); parts.pop_back()) {
     parts.back().header.sequence = request.record.header.sequence;
@@ -82,7 +83,7 @@ std::optional<HalvingNote> halving_note_of(const Request& request, const Transpo
                      queue::checksum(name));
 }
 
-// Takes the steps of an earlier run again, without sending anything.
+// Replays the halving steps that an earlier run has noted, without sending anything.
 void follow_note(const HalvingNote& note, Request& request, const Transport& transport) {
   for (const HalvingNote::Entry& entry : note.read()) {
     if (!entry.is_about(request.record)) return;
@@ -96,7 +97,8 @@ void follow_note(const HalvingNote& note, Request& request, const Transport& tra
 
 }  // namespace
 
-// The note is named after the content, because a record that was only borrowed has no place yet.
+// The crash note is named after the content, because an unwritten record has no position in the
+// log.
 void Sender::watch(Request& request) {
   const queue::Record& record = request.record;
   const bool is_old =
@@ -112,7 +114,7 @@ void Sender::watch(Request& request) {
   request.note = std::make_shared<CrashNote>(options_.crash_folder, queue::checksum(parts), growth);
 }
 
-// If this fails, the request's lane decides, and its attempt will find out why.
+// If decoding fails, the request is ordered by its lane, and the attempt to send reports the error.
 void Sender::find_order_keys(Request& request) {
   if (has_crashed_too_often(request) || !load(request).value_or(false)) return;
   const auto find = [&] {
@@ -128,7 +130,7 @@ void Sender::find_order_keys(Request& request) {
 Task<> Sender::deliver(RequestPointer request, Room room, StopToken stop) {
   Task<Outcome> sending = send_parts(request, stop);
   if (request->note) {
-    // A processor may make other bytes at each start, so after a crash they are stored first.
+    // A processor's output may differ at each start, so after a crash the record is stored first.
     if (request->source && request->record.memory &&
         !queue::real_file_system().is_missing(options_.crash_folder)) {
       request->source->log->write_borrowed();
@@ -164,7 +166,7 @@ Task<Sender::Outcome> Sender::send_parts(RequestPointer request, StopToken stop)
   using enum Answer::Verdict;
   while (!stop.stop_requested()) {
     const std::shared_ptr<const Transport> way = transport();
-    // These two are asked after that, so that no record meets the transport of another destination.
+    // These checks follow transport(), so that no record is sent to another destination.
     if (request->source && is_held_) {
       co_await sleep_for(held_poll, stop);
       continue;
@@ -224,7 +226,7 @@ Task<std::optional<Answer>> Sender::try_part(Request* request, const Transport* 
       request->is_endpoint_up = sign.verdict == delivered || sign.verdict == refused;
     }
     Answer answer = co_await attempt(request, way, stop);
-    // Nothing would take up a record again that a client of the former arguments has cancelled.
+    // The record is retried if the client of a previous configuration has cancelled it.
     if (answer.verdict == stopped && request->source && !stop.stop_requested())
       answer = {.error = "the request was cancelled"};
     request->is_changed |= request->record.header.info != before;
@@ -300,7 +302,7 @@ bool Sender::halve(Request& request, const Answer& answer, const Transport& tran
   lock.unlock();
   if (note && !request.is_changed) note->clear();
   if (note) note->add(HalvingNote::Step::halved, request.record);
-  // The halves go on with the pauses of the whole.
+  // The halves inherit the backoff of the whole request.
   const Retries so_far = request.retries;
   replace_by_parts(request, std::move(parts));
   if (!is_too_large) request.retries = so_far;
@@ -311,7 +313,7 @@ bool Sender::halve(Request& request, const Answer& answer, const Transport& tran
 bool Sender::retry(const RequestPointer& request, const Answer& answer,
                    const Transport& transport) {
   if (request->is_loaded) transport.listener().on_retry(request->record);
-  // Whoever waits for the record needn't wait for the outage.
+  // The record is written to disk, so that its source needn't wait for the end of the outage.
   if (request->source) request->source->log->write_borrowed();
   const std::string tenant = request->tenant;
   const RetryPolicy policy = transport.policy_for(request->record);
@@ -380,7 +382,7 @@ void Sender::count_cost(const queue::Record& record, const Transport& transport)
 }
 
 void Sender::settle(Request& request) {
-  // The source of a shared payload looks whether it can use the memory again when it is told.
+  // The shared payload is released first, so that its source can reuse the memory when it is told.
   request.record.memory.reset();
   request.progress.reset();
   if (request.source) {

@@ -1,4 +1,4 @@
-// Each start of a sender is a process of its own here, which a record or a stranger may end.
+// Runs each start of a sender in its own process, which a record or an outside signal may kill.
 #include <csignal>
 #include <filesystem>
 #include <fstream>
@@ -15,13 +15,13 @@
 namespace alloy::outgoing {
 namespace {
 
-// It does its harm after a wait, as a transport does that sends a request in pieces.
+// This transport does its harm after a wait, like one that sends a request in pieces.
 class HarmedTransport final : public Transport, private SendObserver {
  public:
   Task<Answer> send(Attempt attempt, StopToken stop) const override {
     co_await sleep_for(1ms, stop);
     if (attempt.record->payload == "bad") harm();
-    // The neighbours are under way for as long as the bad one is.
+    // The other records stay in flight until the harmful record is settled.
     while (attempt.record->payload != "bad" && !is_bad_settled_) co_await sleep_for(1ms, stop);
     co_return Answer{.verdict = Answer::Verdict::delivered};
   }

@@ -58,7 +58,7 @@ struct SenderFixture {
     sender->set_queues({log});
     tasks.spawn(Sender::run(sender, stop.get_token()));
   }
-  // Lets this much time pass again and again, but never as much as a day.
+  // Advances the clock by `step` until the condition holds, but by less than a day in total.
   bool eventually(Duration step, const std::function<bool()>& condition) {
     for (int i = 0; i < 50'000; ++i) {
       if (condition()) return true;

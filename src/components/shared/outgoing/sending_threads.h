@@ -1,9 +1,8 @@
-// Threads for what leaves the program.
+// Provides dedicated threads for sending.
 //
-// With more to take in than the processors can do, the usual threads have always something to do,
-// and what is to be sent would wait behind all of it: taken in, but not delivered. On threads of
-// its own sending gets its share of the processors from the operating system, and takes it from
-// what is taken in.
+// Under overload the common threads are always busy with incoming data, and sending would wait
+// behind all of it. With its own threads, sending gets its share of the CPU from the operating
+// system, at the expense of intake.
 #pragma once
 
 #include <memory>
@@ -17,7 +16,7 @@ namespace alloy::outgoing {
 
 class SendingThreads {
  public:
-  // `usual` does it if the system has no more threads.
+  // `usual` is the fallback if no thread can be created.
   explicit SendingThreads(Executor& usual) : usual_(usual) {}
 
   // Returns a single thread for a writer, a new one until there is one per core. A pool would wake
@@ -31,7 +30,7 @@ class SendingThreads {
   size_t given_ GUARDED_BY(mutex_) = 0;  // The number of times that a thread has been handed out.
 };
 
-// One of those of the program; `usual` where there are none.
+// Returns one of the program's sending threads, or `usual` if that service is missing.
 Executor& sending_executor(const Services& services, Executor& usual);
 
 }  // namespace alloy::outgoing

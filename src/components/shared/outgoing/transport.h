@@ -1,4 +1,4 @@
-// The way of a record to its endpoint: what a sender knows of the protocol.
+// Defines the interface between a sender and the protocol that carries records to an endpoint.
 #pragma once
 
 #include <functional>
@@ -24,8 +24,8 @@ namespace alloy::outgoing {
 struct Answer {
   enum class Verdict : unsigned char {
     delivered,
-    refused,        // For good.
-    try_again,      // After a while.
+    refused,        // The refusal is permanent.
+    try_again,      // The record is retried after a backoff.
     again_at_once,  // The transport has changed the record.
     stopped,
   };
@@ -34,12 +34,12 @@ struct Answer {
   int status = -1;          // As in SendObserver::on_attempt().
   Duration wait = 0s;       // The delay that the endpoint requests; 0 means none.
   std::string error;
-  bool is_too_large = false;                 // It was refused, but its halves may be taken.
+  bool is_too_large = false;  // The record was refused, but its halves may be accepted.
   std::shared_ptr<void> progress = nullptr;  // For on_refused(); see Transport::Attempt.
-  // These two say more about a failure that may pass.
+  // The next two flags give details of a temporary failure.
   bool is_about_tenant = false;       // Records of other tenants may well be taken.
   bool may_be_about_request = false;  // Later records of the same tenant may be taken, too.
-  // The record is refused for what it does to this program, so nobody may look into it.
+  // The record is refused because processing it harms this program, so it must not be decoded.
   bool is_harmful = false;
 };
 
@@ -47,8 +47,8 @@ struct Answer {
 // or its limits say nothing about the data, which waits. Every other status refuses the data.
 Answer answer_for_status(int status);
 
-// Follows the records of one endpoint: its metrics and logs, and what may happen to records before
-// they are sent. Called from any thread, several at a time.
+// Observes the records of one endpoint: it keeps metrics, logs, and may change records before they
+// are sent. It is called concurrently from any thread.
 class SendObserver {
  public:
   virtual ~SendObserver() = default;
@@ -64,8 +64,8 @@ class SendObserver {
   virtual std::vector<uint64_t> order_keys(const queue::Record&, std::string& /*scratch*/) const {
     return {};
   }
-  // Before each attempt: takes out (and counts) what has become too old, and changes what the
-  // endpoint would not take. True: nothing is left.
+  // Runs before each attempt. It removes and counts items that have become too old, and fixes those
+  // that the endpoint would refuse. Returns true if no item is left.
   virtual bool drop_outdated(queue::Record&) { return false; }
   // Cuts a record into smaller ones with the same lane, in order. Returns none if it can't.
   virtual std::vector<queue::Record> halve(const queue::Record&,
@@ -76,11 +76,11 @@ class SendObserver {
   // An attempt was answered, with a status of the protocol, or failed (-1).
   virtual void on_attempt(const queue::Record& record, int status, double seconds) = 0;
   virtual void on_sent(const queue::Record& record) = 0;
-  // The endpoint refused it, or it was given up: it won't arrive. To be logged.
+  // Logs a record that the endpoint has refused or that was given up, and that won't arrive.
   virtual void on_refused(const queue::Record& record, const Answer& answer) = 0;
-  // It failed in a way that may pass.
+  // The record has failed temporarily and will be retried.
   virtual void on_retry(const queue::Record& record) = 0;
-  // The queue had to let go of these before they could be sent.
+  // The queue had to drop these items before they could be sent.
   virtual void on_dropped(queue::DropReason reason, const queue::Counts& counts) = 0;
   // All parts of the record are sent or lost, and the queue has let go of it. Only its header
   // and its log are still valid.
@@ -89,55 +89,55 @@ class SendObserver {
 
 // Limits for retrying a failed record.
 struct RetryPolicy {
-  // The pauses between attempts, where the endpoint asks for none: the first one, the longest, how
-  // much each is longer than the one before, and how much of it is left to chance.
+  // The backoff applies if the endpoint asks for no delay. These are its first and longest pause,
+  // its growth factor, and its random share.
   Duration backoff_min = 30ms;
   Duration backoff_max = 5s;
   double backoff_growth = 2;
   double backoff_jitter = 0;
-  // From this length on, pauses grow slowly, so that they stay short beside the outage so far.
+  // From this length on, pauses grow slowly, so that they stay short compared with the outage.
   Duration backoff_slows_at = Duration::max();
-  uint64_t attempts_max = 0;  // A record that failed so often is given up; 0: never.
+  uint64_t attempts_max = 0;  // A record is given up after this many failures; 0 means never.
   // A record that fails for this long while the endpoint takes others is given up; 0: never.
   Duration trial_max = 1min;
-  // A client can't wait for the end of an outage, so all time counts towards that limit.
+  // A waiting client can't outlast an outage, so all time counts towards trial_max.
   bool has_waiting_client = false;
   bool keeps_backoff = false;  // The endpoint can ask for a longer pause, but not a shorter one.
 };
 
 // The number of requests that may be under way at a time; see Concurrency.
 struct ConcurrencyRange {
-  size_t usual = 1;  // At the start, and without a backlog.
+  size_t usual = 1;  // This limit applies at the start and without a backlog.
   size_t max = 50;
 
   bool operator==(const ConcurrencyRange&) const = default;
 };
 
-// Reaches one endpoint; from any thread, several records at a time.
+// Sends records to one endpoint. It is called concurrently from any thread.
 class Transport : public RetryPolicy {
  public:
   struct Attempt {
     queue::Record* record = nullptr;
     uint64_t number = 0;  // The number of previous attempts for this record.
     Clock* clock = nullptr;
-    // Is kept from one attempt to the next, also if another transport has replaced this one.
+    // This state is kept between attempts, even if the transport is replaced.
     std::shared_ptr<void>* progress = nullptr;
-    // May be called, if it is set, once the next record can't overtake this one any more.
+    // If this is set, the transport may call it once the next record can't overtake this one.
     std::function<void()> taken = nullptr;
-    // A transport that keeps order then sends a request without data for the record's tenant.
+    // If true, a transport that keeps order sends a request without data for the record's tenant.
     bool is_empty = false;
   };
 
   virtual ~Transport() = default;
-  // One attempt. Tells the observer when it has been answered.
+  // Makes one attempt, and tells the observer about the response.
   virtual Task<Answer> send(Attempt attempt, StopToken stop) const = 0;
   virtual SendObserver& listener() const = 0;
   virtual RetryPolicy policy_for(const queue::Record&) const { return *this; }
 
-  std::string shown_url;  // Without a password.
+  std::string shown_url;  // The URL contains no password.
   ConcurrencyRange concurrency;
-  bool keeps_order = true;  // Otherwise, the lanes of records are ignored.
-  // These are literals for messages. The name is that of the first count in a record.
+  bool keeps_order = true;  // If false, the lanes of records are ignored.
+  // These literals are used in messages. items_name names the first count of a record.
   std::string_view items_name = "items";
   std::string_view retry_message = "Failed to send batch, retrying";
 };

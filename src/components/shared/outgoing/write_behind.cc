@@ -9,14 +9,14 @@ namespace {
 
 constexpr Duration brief_wait = 20ms;
 constexpr Duration longer_wait = 1s;
-// Looking more often would cost more than the requests do, if the endpoints answer quickly.
+// Checking for slow records more often would cost more than the requests to a fast endpoint.
 constexpr Duration direct_look_interval = 50ms;
-// After this long without direct records, nobody looks for slow ones.
+// The checks for slow records stop after this long without an unwritten record.
 constexpr Duration direct_quiet_time = 1s;
-// Clients of a slow endpoint would wait in vain. So the next ones don't, for this long at first.
+// After a slow response, clients don't wait for the endpoint for at least this long.
 constexpr Duration client_pause_min = 1s;
 constexpr Duration client_pause_max = 1min;
-// Fresh pages cost more than copying into them, so a few buffers are used again.
+// Faulting in new pages costs more than the copy itself, so a few buffers are reused.
 constexpr size_t direct_spares_max = 4;
 constexpr size_t copied_bytes_max = 4 << 20;
 
@@ -79,7 +79,7 @@ bool WriteBehind::watch(uint64_t sequence, Wait wait) {
   return true;
 }
 
-// No coroutine, so that records are sent directly from the call on.
+// This is not a coroutine, so that direct sending starts with the call and not the first resume.
 Task<> WriteBehind::run(std::shared_ptr<WriteBehind> self, StopToken stop) {
   {
     const MutexLock lock(self->mutex_);
@@ -103,7 +103,7 @@ Task<> WriteBehind::write_slow_ones(std::shared_ptr<WriteBehind> self, StopToken
   self->log_->write_borrowed();
 }
 
-// Returns when to look again; nothing means when the next record comes.
+// Returns the time of the next check, or nothing if the task can wait for the next record.
 std::optional<SteadyTime> WriteBehind::look() {
   const SteadyTime now = clock_.steady();
   SteadyTime next = now + direct_look_interval;
@@ -126,7 +126,7 @@ std::optional<SteadyTime> WriteBehind::look() {
     }
     return has_slow_one = true;
   });
-  // Records come and go faster than this task could sleep and wake up with them.
+  // The task keeps polling, because waking it up for each record would be too slow.
   const bool is_watched = is_watched_ = now <= busy_at_ + direct_quiet_time;
   lock.unlock();
   if (has_slow_one) log_->write_borrowed();

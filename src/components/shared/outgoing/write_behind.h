@@ -30,7 +30,7 @@ class KeptDelivery : public queue::RecordOwner {
   DeliveryPointer delivery_;
 };
 
-// From any thread.
+// The class is thread-safe.
 class WriteBehind {
  public:
   // How long the source of a record can wait for the endpoints.
@@ -41,10 +41,10 @@ class WriteBehind {
   };
   struct Entry {
     queue::RecordInfo info;
-    std::string head;                        // The payload is this, and then the body.
-    std::span<const std::string_view> body;  // Borrowed for the call.
-    std::shared_ptr<std::string> memory;     // If set, the body is one part that this keeps alive.
-    DeliveryPointer delivery;                // Is kept until the record is written or sent.
+    std::string head;  // The payload consists of the head followed by the body.
+    std::span<const std::string_view> body;  // The body is only borrowed for the call.
+    std::shared_ptr<std::string> memory;     // If set, it owns the body, which then has one part.
+    DeliveryPointer delivery;  // The delivery is kept until the record is written or sent.
     Wait wait = Wait::not_at_all;
   };
 
@@ -55,8 +55,8 @@ class WriteBehind {
   void set_limit(size_t records) { limit_ = records; }
   // Returns the record's sequence.
   uint64_t add(Entry entry);
-  // Writes the records that take too long. Records are only sent directly from this call until it
-  // is asked to stop.
+  // Writes records to disk whose delivery takes too long. Records only bypass the disk between this
+  // call and the request to stop.
   static Task<> run(std::shared_ptr<WriteBehind> self, StopToken stop);
 
  private:
@@ -79,14 +79,14 @@ class WriteBehind {
   const std::shared_ptr<queue::Log> log_;
   Clock& clock_;
   std::atomic<size_t> limit_ = 1;
-  Event begun_;  // Notified if nobody looks at the records.
+  Event begun_;  // It wakes the idle task when a record is added.
   const std::shared_ptr<Spares> spares_ = std::make_shared<Spares>();
   Mutex mutex_;
   std::deque<Unwritten> unwritten_ GUARDED_BY(mutex_);
   bool is_running_ GUARDED_BY(mutex_) = false;
   bool is_watched_ GUARDED_BY(mutex_) = false;
   SteadyTime busy_at_ GUARDED_BY(mutex_) = SteadyTime::min();
-  // After a slow answer, clients get theirs from the queue for this long.
+  // After a slow response, clients are answered as soon as their data is stored, for this long.
   Duration client_pause_ GUARDED_BY(mutex_) = 0s;
   SteadyTime clients_wait_from_ GUARDED_BY(mutex_) = SteadyTime::min();
 };

@@ -1,4 +1,4 @@
-// The receiver that a writer exports: hands what comes to its outboxes, if its queue admits it.
+// The receiver that a writer exports. It passes batches to the outboxes if the queue admits them.
 #pragma once
 
 #include <functional>
@@ -46,7 +46,7 @@ class WriterInput : public ExportedReceiver<Batch> {
 
  private:
   DurableQueue* queue_ = nullptr;
-  mutable SharedMutex outboxes_mutex_;  // Is held for reading while they are used.
+  mutable SharedMutex outboxes_mutex_;  // It is held for reading while the outboxes are used.
   Outboxes outboxes_ GUARDED_BY(outboxes_mutex_);
 };
 

@@ -23,15 +23,14 @@ bool has_name(const Listing& listing, std::string_view name) {
   return std::ranges::binary_search(listing, name, {}, &DirectoryEntry::name);
 }
 
-// The name without what tells how the file is compressed.
+// Splits a file name into the name without the compression suffix, and the format.
 std::pair<std::string_view, Compression> split_ending(std::string_view name) {
   for (const auto& [ending, compression] : endings)
     if (name.ends_with(ending)) return {name.substr(0, name.size() - ending.size()), compression};
   return {name, Compression::none};
 }
 
-// Tells whether rotated files are in this folder. logrotate's copies are beside the original
-// anyway.
+// Tells whether a folder has rotated files of the log. logrotate's .backup files don't count.
 bool has_rotated(const RotationContext& around, const Listing& listing, std::string_view original) {
   const auto is_rotated = [&](std::string_view name) {
     return around.fits(original, split_ending(name).first) && !name.ends_with(".backup");
@@ -44,7 +43,7 @@ bool is_named_for_rotated(std::string_view folder) {
                              [&](const char* word) { return folder.starts_with(word); });
 }
 
-// A look at a network mount may never return, and would hold up the log itself.
+// Links to network mounts are ignored, because an access there may hang and block the log itself.
 bool is_linked_olddir(const std::string& folder, const DirectoryEntry& entry) {
   return entry.is_link && is_named_for_rotated(entry.name) && !entry.name.contains('.') &&
          !HangingMounts(MountWatch::real_system().list()).concern(folder + entry.name);
@@ -67,7 +66,8 @@ int64_t latest_change(const FileInfo& info) {
   return time;
 }
 
-// A plain file with that name may also be left over from the time before logs were compressed.
+// Tells whether the archive's original still exists. The content is compared, because a plain file
+// with that name may be left over from before compression was enabled.
 bool is_beside_its_original(const FoundFile& archive) {
   const auto plain = open_file(std::string(split_ending(archive.path).first));
   if (!plain) return false;
@@ -90,7 +90,7 @@ Result<> write_at(int descriptor, std::string_view text, int64_t position) {
   return {};
 }
 
-// A file that goes away with its descriptor.
+// Creates an unnamed file, which is deleted when its descriptor is closed.
 Result<Descriptor> make_nameless(const std::string& folder) {
   Descriptor file(open_nameless_file(folder));
   if (file) return file;
@@ -164,7 +164,7 @@ RotationContext find_context(Directories& directories, const std::string& path) 
   RotationContext around{directories, {path}};
   if (const std::string target = behind_links(path); target != path) {
     around.paths.push_back(target);
-    // A link that is turned from one dated file to the next stands for the name without a date.
+    // For a link that moves from one dated file to the next, the name without the date is added.
     for (const std::string& name : original_names(name_in(target))) {
       if (!adds_only_date(name, name_in(target)) || inspect(folder_of(target) + name)) continue;
       around.paths.push_back(folder_of(target) + name);
@@ -252,7 +252,7 @@ std::string ArchiveReader::inflate(int64_t position, size_t size) {
 bool ArchiveReader::has_content_of(const Identity& content) {
   const auto size = static_cast<size_t>(content.head.size());
   const Print print = content.print;
-  // If a hole has been punched into the beginning, the last bytes have to do.
+  // If a hole has been punched into the beginning, only the last bytes are compared.
   const bool has_hole =
       print.bits() != 0 && beginning_.starts_with(std::string(zero_run_min, '\0'));
   if (content.head.empty() || (Head::of(beginning_.substr(0, size)) != content.head && !has_hole))
@@ -263,7 +263,7 @@ bool ArchiveReader::has_content_of(const Identity& content) {
          print;
 }
 
-// gzip writes the size behind everything, as 32 bits.
+// gzip stores the uncompressed size in the last 32 bits of the file.
 std::optional<uint32_t> ArchiveReader::size_written() const {
   std::array<unsigned char, 4> bytes = {};
   if (archive_.compression != Compression::gz ||
@@ -288,7 +288,7 @@ Result<size_t> ArchiveReader::read(int64_t position, std::span<char> into) {
 FoundFile ArchiveReader::content(const std::function<bool()>& is_stopped) {
   constexpr size_t step = size_t{64} << 10;
   int64_t end = 0;
-  // The pieces overlap, so that one of them has all of the ending.
+  // The pieces overlap, so that one of them contains the whole ending of the text.
   for (int64_t at = 0; !size_; at += int64_t{step - Head::size_max}) {
     const std::string piece = inflate(at, step);
     const int64_t text = size_of_text(Bytes(piece), std::ssize(piece));
@@ -317,7 +317,7 @@ Result<FoundFile> ArchiveReader::unpack(int64_t position, const std::string& fol
   TRY(Descriptor out, make_nameless(folder));
   TRY(write_at(out.get(), beginning_, 0));
   const int64_t begin = std::max<int64_t>(position - int64_t{Print::size_max}, 0);
-  // A full disk is to be noticed before all the work.
+  // Allocating the space first detects a full disk before the work is done.
   const int64_t size_min = size_written().value_or(0);
   if (size_min > begin && ::posix_fallocate(out.get(), begin, size_min - begin) != 0)
     return fail("no room to unpack " + archive_.file.path, ErrorKind::full);
@@ -335,13 +335,13 @@ Result<FoundFile> ArchiveReader::unpack(int64_t position, const std::string& fol
       break;
     }
   }
-  // The marks get the inode and the birth of the original file; no other file has both.
+  // The unpacked file gets the archive's modification time, which also counts as its birth time.
   const int64_t written = archive_.file.info.modified_ns;
   const timespec time{.tv_sec = written / second_ns, .tv_nsec = written % second_ns};
   const std::array times = {time, time};
   if (::futimens(out.get(), times.data()) != 0)
     return std::unexpected(Error::from_errno("set the time of a file"));
-  // A file is kept open as long as anybody may write to it.
+  // The file is reopened read-only, because the reader waits as long as any writer has it open.
   if (auto reading = open_file("/proc/self/fd/" + std::to_string(out.get())))
     out = *std::move(reading);
   TRY(FileInfo info, inspect(out.get()));

@@ -1,5 +1,5 @@
-// Log files that were compressed after their rotation, perhaps before anybody had read them.
-// Everything blocks.
+// Finds and reads log files that were compressed after their rotation, perhaps before they were
+// read. All functions block.
 #pragma once
 
 #include <functional>
@@ -13,7 +13,7 @@
 namespace alloy::file_tail {
 
 struct Archive {
-  FoundFile file;  // Compressing keeps the time of the last change.
+  FoundFile file;  // Compression keeps the original's modification time.
   Compression compression = Compression::none;
 };
 
@@ -24,12 +24,12 @@ std::vector<Archive> find_archives(const RotationContext& around, int64_t writte
 
 // Returns the path that a link leads to, even if no file is there, as in the middle of a rotation.
 std::string behind_links(std::string path);
-// Searches the folder of the path, and the one that a link leads to, and the folders inside that
-// one which have rotated files but no such log.
+// Returns the places to search for rotated files: the path's folder, the folder of a link's target,
+// and subfolders of that which have rotated files but no log of this name.
 RotationContext find_context(Directories& directories, const std::string& path);
-// Tells whether a file is in one of those inner folders.
+// Tells whether a file is in one of the subfolders that find_context() has added.
 bool is_in_inner_folder(const std::string& path, const RotationContext& around);
-// The same, if the name of that folder doesn't say what it is for.
+// Tells whether a file is in a searched subfolder whose name doesn't suggest rotated files.
 bool is_in_unproven_folder(const std::string& path, const RotationContext& around);
 
 // Returns the paths that a file may have been rotated away from, in its folder or the one above.
@@ -47,21 +47,21 @@ bool is_archive(int descriptor);
 class ArchiveReader final : private ByteSource {
  public:
   explicit ArchiveReader(Archive archive);
-  // This one leaves the file to the caller, and takes the format from its name.
+  // This constructor duplicates the descriptor, and takes the format from the file's name.
   explicit ArchiveReader(const FoundFile& file);
 
-  // Returns the bytes that a Head describes.
+  // Returns the first decompressed bytes, as many as a Head covers.
   const std::string& beginning() const { return beginning_; }
-  // Tells whether it contains everything that was read from another file.
+  // Tells whether the archive contains everything that was read from another file.
   bool has_content_of(const Identity& content);
-  // Returns the text as a file, to which the rules for plain files apply. It counts as made when it
-  // was last changed. The first call reads the whole archive, and asks `is_stopped` now and then.
+  // Presents the decompressed text as a plain file whose birth time is its modification time. The
+  // first call reads the whole archive, and polls `is_stopped` meanwhile.
   FoundFile content(const std::function<bool()>& is_stopped = [] { return false; });
-  // Tells whether one of these has met damage, or the end of an unfinished archive.
+  // Tells whether a read has met damaged data, or the end of an unfinished archive.
   bool has_failed() const { return has_failed_; }
 
-  // The content from `position` on as a file without a name, in a folder with room for it. Before
-  // that, it has only what tells it from other files. `is_stopped` is asked now and then.
+  // Unpacks the content from `position` on into an unnamed file in `folder`. Before that offset,
+  // the file only has the bytes that identify it. `is_stopped` is polled meanwhile.
   Result<FoundFile> unpack(int64_t position, const std::string& folder,
                            const std::function<bool()>& is_stopped);
 

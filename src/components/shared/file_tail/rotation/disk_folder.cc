@@ -12,7 +12,7 @@ constexpr std::string_view unproven_reason =
     "nothing shows whether it is this log's or another one's";
 constexpr std::string_view unknown_endings[] = {".xz", ".zip", ".lz4", ".lzma", ".lzo", ".Z"};
 
-// logrotate, Logback and log4j make app.1.log, while workers are rather called app-1.log.
+// logrotate, Logback and log4j rotate to app.1.log, while worker logs are usually called app-1.log.
 bool has_counter_between_dots(std::string_view name, const Folder& folder) {
   const std::string_view stem = name.substr(0, name.rfind('.'));
   return has_small_counter(name, folder) &&
@@ -23,7 +23,7 @@ bool is_packed(const FoundFile& file) {
   return compression_by_name(file.path) != Compression::none;
 }
 
-// The draft of an archive may be named like a file that waits for its compression.
+// Removes unfinished archives, whose .tmp name may look like a plain file awaiting compression.
 std::vector<FoundFile> without_archives(std::vector<FoundFile> files) {
   std::erase_if(files, [](const FoundFile& file) {
     return file.path.ends_with(".tmp") && is_archive(file.file.get());
@@ -41,7 +41,7 @@ std::vector<Archive> archives_since(const KnownFile& file, const RotationContext
 
 }  // namespace
 
-// The files of a folder that has been moved aren't gone, so their marks have to stay as they are.
+// A search is invalid while the folder is missing: it may only have moved, so the marks must stay.
 bool DiskFolder::is_cut_short() const {
   const auto folder = inspect(folder_of(behind_links(turn_.key.path)));
   turn_.has_lost_folder = !folder && folder.error().kind() == ErrorKind::not_found;
@@ -50,7 +50,7 @@ bool DiskFolder::is_cut_short() const {
 
 bool DiskFolder::prepare_search() {
   if (is_cut_short() && turn_.has_lost_folder) return false;
-  constexpr size_t needed = 48;  // As many rotated files as there may be beside one.
+  constexpr size_t needed = 48;  // A search may have to open this many rotated files.
   std::vector<Descriptor> probes;
   while (probes.size() < needed) {
     auto probe = open_file("/dev/null");
@@ -75,13 +75,13 @@ void DiskFolder::find_paths() {
   if (turn_.is_compressed()) return;
   const std::vector<ReadMark> marks = turn_.marks().find(turn_.key);
   if (marks.empty()) return;
-  // Any file may give the first name, but only the last one can show that the names have changed.
+  // Any file may prove the first rotated name, but only the newest can show that names changed.
   if (proven_name().empty()) learn_proven_name(marks);
   if (!proven_name().empty()) learn_proven_name({marks.back()});
 }
 
-// A name may be that of another log, until such a file turns out to be this one's, or to have its
-// text. Its form is then the form of this log's rotated files.
+// Learns the form of this log's rotated names from a file that has the log's inode or text. Without
+// such proof, a similar name may belong to another log.
 void DiskFolder::learn_proven_name(const std::vector<ReadMark>& marks) {
   std::vector<uint64_t> moved;
   for (const ReadMark mark : marks)
@@ -113,7 +113,7 @@ void DiskFolder::learn_proven_name(const std::vector<ReadMark>& marks) {
   }
 }
 
-// app-2.log.1 is the past of app-2.log, though its name is similar to app.log too.
+// app-2.log.1 is a rotated file of app-2.log, although its name is similar to app.log too.
 bool DiskFolder::is_named_after_other(const std::string& path) const {
   const std::string_view name = name_before_compression(path);
   size_t own_size = 0;
@@ -146,7 +146,7 @@ bool DiskFolder::has_content_of_log(const FoundFile& found, const std::vector<Re
   };
   for (ReadMark mark : marks) {
     const Identity read = mark.identity();
-    // This was the beginning of the last file, so it is a copy if that file has lost it since.
+    // A file that began like the current log is a copy if the log has since lost that text.
     const bool is_noted = mark.is_possible_copy() && mark.seen_ns() >= marks.back().begun_ns();
     if (mark.is_only_known() && !is_noted) continue;
     if (!is_noted && is_same_file(found, read)) return !turn_.state.is_at_path(found.info.inode);
@@ -164,8 +164,8 @@ bool DiskFolder::has_content_of_log(const FoundFile& found, const std::vector<Re
   return false;
 }
 
-// The logs of two instances of a program begin with the same lines. So unless more than that is
-// compared, a copy needs a name that fits, and a plain one must have been written all at once.
+// The logs of two instances of a program begin with the same lines. So unless more than a header
+// matches, a copy needs a fitting name, and a plain copy must have been written all at once.
 bool DiskFolder::may_be_copy(const FoundFile& file, const Identity& text) {
   return text.print.end() >= header_bytes_max ||
          is_clearly_rotated(name_before_compression(file.path), *this) ||
@@ -191,8 +191,8 @@ bool DiskFolder::looks_like_copy(const FoundFile& file) {
           file.info.modified_ns <= file.info.born_ns + second_ns);
 }
 
-// A text that another file has too doesn't say whose log this one is. Since no live log is
-// compressed, an archive only yields to files that have clearly been rotated since the text began.
+// Tells whether another file has the same text, which then can't identify the log. A live log is
+// never compressed, so for an archive only files clearly rotated since the text began count.
 bool DiskFolder::is_banner(const Identity& text, const FoundFile& file) {
   const auto is_rival = [&](const FoundFile& other) {
     return other.info.inode != file.info.inode &&
@@ -237,7 +237,7 @@ std::vector<FoundFile> DiskFolder::find_similar(int64_t after_ns, int64_t before
 }
 
 bool DiskFolder::is_read_elsewhere(const FoundFile& found) {
-  // A log reads its own past. With the same labels, the target of a rotated name waits for that.
+  // A log's target reads its own rotated files. Their targets wait for it if the labels are equal.
   const auto waits = [&] {
     const bool was_renamed = found.info.changed_ns > found.info.modified_ns;
     const std::string_view name = name_before_compression(found.path);
@@ -250,7 +250,7 @@ bool DiskFolder::is_read_elsewhere(const FoundFile& found) {
 }
 
 bool DiskFolder::is_excluded(const FoundFile& found) {
-  // A pattern that matches the log itself belongs to another target.
+  // An exclusion pattern that matches the log itself must belong to another target.
   const auto excludes = [&](const Glob& pattern) {
     return pattern.matches(found.path) && !pattern.matches(turn_.key.path);
   };
@@ -270,7 +270,7 @@ bool DiskFolder::is_of_other_log(const FoundFile& found) {
   }
   const FileTable* table = turn_.environment.table;
   if (table == nullptr) return false;
-  // app.log.1 stays the past of app.log, even if another component collects the rotated files.
+  // app.log.1 still belongs to app.log, even if another component collects the rotated files.
   const std::string_view name = name_before_compression(found.path);
   const auto is_past_of = [&](const std::string& own) {
     return name.starts_with(own) ? is_clearly_rotated_name(own, name)
@@ -343,7 +343,7 @@ std::vector<Unread> DiskFolder::unpack_unread(const Window& window, const Unread
     const FoundFile& file = archive.file;
     const int64_t packed_size = file.info.size;
     if (file.info.is_birth_known && file.info.born_ns < window.after_ns) continue;
-    // Under the log's own name, only known content counts.
+    // An archive under the log's own name only counts if its content is known.
     if (std::ranges::count(own_names(), name_before_compression(file.path)) > 0) continue;
     const auto& is_target = turn_.settings->is_compressed_target;
     if (is_target && is_target(file.path) &&
@@ -396,7 +396,7 @@ void DiskFolder::count_unattributed(const KnownFile& last, const Window& window,
   note_unreadable(window);
   const auto moved =
       turn_.state.is_at_path(last.identity.inode) ? std::nullopt : find_renamed(last.identity);
-  // A name without the log's own or without a number proves no form, but gives a hint.
+  // The last file's new name is a hint, even if it lacks the log's name or a number as proof.
   const std::string_view hint = moved ? name_in(moved->path) : std::string_view();
   const bool has_hint = moved && !is_clearly_rotated(hint, *this);
   const RotationContext similar = around().with_similar_names();
@@ -422,14 +422,14 @@ void DiskFolder::count_unattributed(const KnownFile& last, const Window& window,
       const FileInfo& info = file.info;
       if (info.born_ns < window.after_ns || is_named_after_other(file.path)) return false;
       if (is_packed(file)) return info.modified_ns > window.written_ns;
-      // Drafts of archives lose nothing, and count_unknown_archives() knows app.log.1.xz.
+      // Unfinished archives are no loss, and count_unknown_archives() counts app.log.1.xz.
       const std::string_view name = name_in(file.path);
       if (is_archive(file.file.get()))
         return !name.ends_with(".tmp") &&
                !is_clearly_rotated(name.substr(0, name.rfind('.')), *this);
       if (info.born_ns > window.before_ns) return false;
       if (info.changed_ns > info.modified_ns || have_same_scheme(name, hint)) return true;
-      // Workers have names such as app.2.log, so their text has to suggest a copy too.
+      // Worker logs have names such as app.2.log, so the content must suggest a copy too.
       return (is_unusual(file.path) || has_content_of(file, last.identity)) &&
              looks_like_copy(file);
     };
@@ -457,7 +457,7 @@ void DiskFolder::count_lost(const FoundFile& file, int64_t bytes, std::string_vi
                       {{"path", turn_.key.path}, {"other", file.path}, {"reason", why}});
 }
 
-// It counts as changed when the folder with the rotated files has.
+// Returns the latest change time of the log's folder and the folders with its rotated files.
 std::optional<int64_t> DiskFolder::changed_ns() {
   const auto folder = inspect(folder_of(turn_.key.path));
   if (!folder) return std::nullopt;

@@ -1,5 +1,5 @@
-// The folder of a target's path on disk, with those below it that have its rotated files.
-// Everything blocks.
+// Implements Folder for a target's folder on disk, and the subfolders that have its rotated files.
+// All methods block.
 #pragma once
 
 #include <map>
@@ -15,13 +15,13 @@ namespace alloy::file_tail {
 
 class DiskFolder final : public Folder {
  public:
-  // `turn` outlives it.
+  // `turn` must outlive this object.
   explicit DiskFolder(Turn& turn) : turn_(turn), paths_{turn.key.path} {}
 
   // Tells whether files can be opened and marked for a search. Otherwise, missing files would count
   // as gone, so the search has to wait.
   bool prepare_search();
-  // Looks again where rotated files go and what they are called: only a rotation shows it.
+  // Updates the folders and names of rotated files, which only become known through a rotation.
   void find_paths();
   RotationContext around() const { return {turn_.environment.directories, paths_, proven_name()}; }
   // Works like find_between(), but for all similar names.
@@ -30,12 +30,12 @@ class DiskFolder final : public Folder {
   bool is_unusual(const std::string& path) const;
   // Counts the archives of unknown formats that were written after a file was last read.
   void count_unknown_archives(const KnownFile& last);
-  // Between these two calls, find_renamed() needs no new listing for files that are still there.
+  // Between keep_listing() and drop_listing(), find_renamed() reuses one listing of the folder.
   void keep_listing() { neighbours_ = std::make_unique<Neighbours>(around()); }
   void drop_listing() { neighbours_.reset(); }
   // Tells whether searches have met files that they weren't allowed to open.
   bool has_unreadable() const { return !unreadable_.empty(); }
-  // Returns the window of such a search once its file can be opened.
+  // Returns the time window of a search that met an unreadable file, once that file can be opened.
   std::optional<Window> take_readable();
 
   std::vector<std::string> own_names() const override;
@@ -74,12 +74,13 @@ class DiskFolder final : public Folder {
   void note_unreadable(const Window& window);
 
   Turn& turn_;
-  std::vector<std::string> paths_;  // As in RotationContext.
+  std::vector<std::string> paths_;  // See RotationContext::paths.
   std::unique_ptr<Neighbours> neighbours_;
   std::string reported_neighbour_;
-  std::set<std::pair<int64_t, std::string>> other_logs_;  // Each has its birth and its path.
+  std::set<std::pair<int64_t, std::string>> other_logs_;  // Each has a birth time and a path.
   std::map<uint64_t, Window> unreadable_;                 // The key is the inode.
-  // The time and the unread size of each lost file, which renaming and compression leave alone.
+  // Each lost file is counted once, by its mtime and unread size, which survive rename and
+  // compression.
   std::set<std::pair<int64_t, int64_t>> counted_;
 };
 

@@ -1,5 +1,5 @@
-// This part of DiskFolder deals with rotated files that can't simply be read: those in a folder
-// below, which may be another log's, and those that can't be opened.
+// This part of DiskFolder deals with rotated files that can't simply be read: files in a subfolder,
+// which may belong to another log, and files that can't be opened.
 #include <algorithm>
 
 #include "components/shared/file_tail/rotation/archives.h"
@@ -43,8 +43,8 @@ std::vector<FoundFile> DiskFolder::list_rotated() const {
   return files;
 }
 
-// A folder below may hold the logs of another host or tenant. It counts if the log's last file has
-// gone there. Its name only has to do as long as no rotation has put a file beside the log.
+// A subfolder may hold the logs of another host or tenant. It is trusted if the log's last file was
+// rotated into it. Its name is enough only while no rotation has put a file beside the log.
 bool DiskFolder::is_in_foreign_folder(const std::string& path) const {
   const RotationContext context = around();
   if (!is_in_inner_folder(path, context)) return false;
@@ -64,8 +64,8 @@ bool DiskFolder::is_in_foreign_folder(const std::string& path) const {
   return !last || !has_gone_to({context.directories, {own}, context.proven_name}, *last);
 }
 
-// A log of the same name in another folder below may be rotated to this one too, if it has been
-// made anew lately and has no rotated files. Only their content then tells the two logs apart.
+// A log of the same name in another subfolder may rotate into this folder too, if it was recreated
+// recently and has no rotated files. Only the content then tells the two logs apart.
 bool DiskFolder::is_in_shared_folder(const std::string& path) const {
   if (!is_in_inner_folder(path, around())) return false;
   Directories& directories = turn_.environment.directories;
@@ -81,7 +81,7 @@ bool DiskFolder::is_in_shared_folder(const std::string& path) const {
   });
 }
 
-// The log goes on without such files, since they may stay as they are.
+// Notes rotated files that can't be opened. Reading continues, since they may stay unreadable.
 void DiskFolder::note_unreadable(const Window& window) {
   for (const FoundFile& file : list_rotated()) {
     const FileInfo& info = file.info;

@@ -11,7 +11,7 @@
 namespace alloy::file_tail {
 namespace {
 
-// So many finished files are remembered, and one more for each rotated file that exists.
+// This many finished files are remembered, plus one for each rotated file that exists.
 constexpr size_t finished_max = 16;
 
 }  // namespace
@@ -95,7 +95,7 @@ bool FileChain::open(LogFile& file, FoundFile found) {
     return false;
   }
   turn_.environment.open_files.set_open(file.mark(), true);
-  // Nothing reports changes of the path before the file was watched.
+  // No notification reports a rotation that happened before the file was watched.
   if (found.path == turn_.key.path && !note_place(found.info.inode)) turn_.has_news = true;
   turn_.logger().debug("start tailing file", {{"path", turn_.key.path},
                                               {"found_at", found.path},
@@ -114,7 +114,7 @@ bool FileChain::note_place(Inode at_path) {
 
 bool FileChain::add(FoundFile found, int64_t offset, int64_t begun_ns, const Identity& content) {
   if (offset == 0 && turn_.is_compressed()) offset = known_text_size(found);
-  // positions.yml still says of the target what it said of the file before.
+  // positions.yml still has the position of the target's previous file.
   const std::optional<ReadMark> current = turn_.state.current();
   const int64_t published =
       current ? current->published() : published_position(turn_.environment.positions, turn_.key);
@@ -147,9 +147,9 @@ void FileChain::add_all(std::vector<Unread> unread) {
   OpenFiles& open_files = turn_.environment.open_files;
   for (auto& [file, offset] : unread) {
     const auto taking = open_files.lock_taking(turn_.settings->read.compression);
-    // It has become a target since. Its path tells nothing: that of an archive may be a target,
-    // too, which leaves it alone, and another file may be there by now.
-    // An unpacked file has no name, and its inode may be one that an old mark still has.
+    // Skip a file that another target has begun meanwhile. The path can't tell: an archive's target
+    // may ignore it, or another file may be there by now. An unpacked file has no links and isn't
+    // checked, since an old mark may have its inode number.
     if (file.info.links > 0 && open_files.find_other(file, turn_.tail) != nullptr) continue;
     const int64_t born = file.info.born_ns;
     // The file has to be recognised later, whatever happens to it.
@@ -158,7 +158,7 @@ void FileChain::add_all(std::vector<Unread> unread) {
   }
 }
 
-// The last file gets a new mark, because it has to come after them in the order of the marks too.
+// The last file gets a new mark, because its mark must also sort after those of the inserted files.
 void FileChain::insert_before_last(std::vector<Unread> unread, FoundFile at_path) {
   ASSERT(!unread.empty());
   const std::unique_ptr<LogFile> before = std::move(files_.back());
@@ -243,7 +243,7 @@ void FileChain::remember(ReadMark finished) {
   finished_.erase(finished_.begin());
 }
 
-// The times of files can be ahead of the clock's last tick, and the log's beginning is one of them.
+// File times can be ahead of the coarse clock, so the noted time is at least the log's start time.
 void FileChain::mark_as_possible_copy(const FoundFile& file) {
   mark_finished(file, 0, std::max(file_time_now(), last().mark().begun_ns()));
 }
@@ -271,7 +271,7 @@ void FileChain::mark_finished(const FoundFile& copy, int64_t offset, int64_t see
 
 void FileChain::mark_text(LogFile& file) {
   const Print print = file.take_text_print();
-  // A shorter text may well be written again.
+  // A short text isn't remembered, because a new archive may well contain the same text.
   if (print.end() < int64_t{Head::size_max}) return;
   const ArchiveReader archive(
       {{.file = Descriptor(::dup(file.descriptor()))}, turn_.settings->read.compression});
@@ -289,7 +289,7 @@ int64_t FileChain::known_text_size(const FoundFile& archive) const {
   int64_t known = 0;
   for (const ReadMark text : finished_) {
     const int64_t end = text.print().end();
-    // A kill may have come before its lines were delivered.
+    // The text only counts as read if no kill can have come before its lines were delivered.
     const bool is_safe = (!empty() && last().is_open()) || (before && before->offset() >= end);
     if (!text.is_only_known() || end <= known || !is_safe) continue;
     ArchiveReader reader({{.file = Descriptor(::dup(archive.file.get())), .info = archive.info},
@@ -311,7 +311,7 @@ void FileChain::count_lost(const LogFile& file, int64_t bytes, std::string_view 
 void FileChain::leave() {
   const bool begins_anew = turn_.state.begins_anew() && !turn_.is_compressed();
   const bool keeps_position = turn_.is_compressed() || (!begins_anew && !turn_.is_missing);
-  // The target goes on as after a restart, also if the file is rotated until then.
+  // A target that returns resumes as after a restart, even if the file is rotated until then.
   if (auto last = turn_.state.current(); last && keeps_position && !turn_.is_compressed())
     last->set_unfinished();
   turn_.state.forget(keeps_position ? TargetState::Position::stays : TargetState::Position::goes);
@@ -326,7 +326,7 @@ void FileChain::leave() {
 }
 
 void FileChain::show() {
-  // Only its position tells the next run of a log without a file, which has to finish or count it.
+  // A missing log keeps its position until all is delivered, so that the next run knows about it.
   const bool is_gone = turn_.is_missing && std::ranges::none_of(files_, [](const auto& file) {
                          const bool is_read = !file->is_open() || file->has_ended() ||
                                               file->position() >= file->text_size();

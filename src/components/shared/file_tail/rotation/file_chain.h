@@ -1,5 +1,5 @@
-// The files of a target in the order in which they are read, with their marks: the one under its
-// path, and those that were there before and aren't finished yet.
+// Holds a target's files and their marks in reading order: the unfinished files that were under its
+// path earlier, and then the current file.
 #pragma once
 
 #include <deque>
@@ -11,10 +11,10 @@
 
 namespace alloy::file_tail {
 
-// Everything blocks.
+// All methods block on disk I/O.
 class FileChain {
  public:
-  // `turn` outlives it.
+  // `turn` must outlive this object.
   explicit FileChain(Turn& turn) : turn_(turn) {}
   ~FileChain();
   FileChain(const FileChain&) = delete;
@@ -23,34 +23,35 @@ class FileChain {
   bool empty() const { return files_.empty(); }
   size_t size() const { return files_.size(); }
   LogFile& operator[](size_t index) const { return *files_[index]; }
-  // The one that is under the path, or was there last.
+  // Returns the file that is under the path, or was there last.
   LogFile& last() const { return *files_.back(); }
   bool has_finished_files() const { return !finished_.empty(); }
   bool has(ReadMark mark) const;
   ReadHistory history() const;
-  // Returns a function that gives the target a turn, from any thread.
+  // Returns a function that schedules the target for reading. It may be called from any thread.
   std::function<void()> waker() const;
 
   // Takes the marks of earlier runs, and returns whether there are any. The files aren't open yet.
   bool load();
-  // The same with those of a target that had this path and other labels.
+  // Works like load(), but takes the marks of a former target with this path and other labels.
   bool load_from_other_labels();
   // Gives the marks to another key.
   void move_to(const PositionKey& key);
 
   // Opens the file that a mark refers to.
   bool open(LogFile& file, FoundFile found);
-  // Stores where the log really lies. Returns false if this file has left the path.
+  // Stores the log's physical location (see place_of()). Returns false if the file has left the
+  // path.
   bool note_place(Inode at_path);
   // Appends a file. `content` is what is known of it up to the offset, in case it changes before it
   // is opened.
   bool add(FoundFile found, int64_t offset, int64_t begun_ns, const Identity& content = {});
-  // Appends those that no other target has begun meanwhile.
+  // Appends the files that no other target has begun meanwhile.
   void add_all(std::vector<Unread> unread);
-  // Puts files in front of the last one, of which nothing has been read and which is `at_path`.
+  // Inserts files before the last file, which must be unread and is given as `at_path`.
   void insert_before_last(std::vector<Unread> unread, FoundFile at_path);
   void make_last(size_t index);
-  // Goes on in a copy, at the same position. The mark names the original until set_inode().
+  // Continues in a copy at the same offset. The mark names the original until set_inode().
   void continue_in(LogFile& file, FoundFile copy);
   void set_inode(LogFile& file, const FileInfo& info);
 
@@ -60,21 +61,21 @@ class FileChain {
   void close_last();
   // Takes a file out of the chain. Its mark stays for a while, to recognise it.
   void finish(LogFile& file);
-  // The same for a file that can't be found.
+  // Removes a file that can't be found from the chain, and counts its undelivered bytes as lost.
   void drop(LogFile& file, std::string_view why);
   // Marks a copy as read, since a target of its own may be found for it.
   void mark_as_read(const FoundFile& copy) { mark_finished(copy, copy.text_size()); }
   // Remembers the content of a file that this target leaves out. A target of its own still reads
   // it.
   void mark_as_left_out(const FoundFile& file) { mark_finished(file, 0); }
-  // The same for a file that has the beginning of the last one. It may be the log of a worker with
-  // the same banner, so it only counts as read once the last one has been truncated.
+  // Remembers a file that begins like the last file. It may be the log of a worker with the same
+  // banner, so it only counts as read once the last file has been truncated.
   void mark_as_possible_copy(const FoundFile& file);
   // Remembers the text of a compressed file, since its own mark only knows the packed bytes.
   void mark_text(LogFile& file);
-  // Says and counts that bytes of a file were never read.
+  // Logs and counts bytes of a file that were never read.
   void count_lost(const LogFile& file, int64_t bytes, std::string_view why);
-  // The target is gone. Its marks stay, in case it comes back.
+  // Cleans up after the target was removed. Its marks stay, in case it comes back.
   void leave();
   // Lets other threads see how far the last file has been read.
   void show();

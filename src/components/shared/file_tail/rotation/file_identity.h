@@ -15,7 +15,7 @@
 
 namespace alloy::file_tail {
 
-// A descriptor that is closed with its owner.
+// Owns a file descriptor, and closes it on destruction.
 class Descriptor {
  public:
   Descriptor() = default;
@@ -35,7 +35,7 @@ class Descriptor {
 
 class ByteSource;
 
-// The content of an open file, of an archive, or in memory. It owns none of them.
+// A non-owning view of the content of an open file, an archive or a string.
 class Bytes {
  public:
   Bytes() = default;
@@ -56,11 +56,11 @@ class Bytes {
 // Returns the size without the run of zeros at the end, if there is one.
 int64_t size_of_text(Bytes file, int64_t size);
 
-// Up to so many bytes may be a header or a banner, with which other files begin too.
+// Up to this many bytes may be a header or a banner with which other files begin too.
 inline constexpr int64_t header_bytes_max = int64_t{64} << 10;
 
-// The beginning of a file: how many bytes, and their hash; together in 64 bits, so that it can be
-// stored at once. Zero: nothing is known.
+// A Head identifies the beginning of a file by its length and hash. Both are packed into 64 bits,
+// so that they can be stored atomically. Zero means unknown.
 class Head {
  public:
   static constexpr size_t size_max = 1024;
@@ -76,8 +76,7 @@ class Head {
   bool empty() const { return bits_ == 0; }
   // Tells whether the file has this beginning.
   bool matches(Bytes file) const;
-  // The head of the first `size` bytes of a file that still begins like this; nothing if it
-  // doesn't.
+  // Returns the Head of the file's first `size` bytes, or nothing if the file no longer matches.
   std::optional<Head> grown(Bytes file, int64_t size) const;
 
   friend bool operator==(const Head&, const Head&) = default;
@@ -87,8 +86,8 @@ class Head {
   uint64_t bits_ = 0;
 };
 
-// The bytes before a position in a file. They distinguish it from another file with the same
-// beginning, and from a new version of itself.
+// A Print is a fingerprint of the bytes before an offset. It tells a file from another one with the
+// same beginning, and from a rewritten version of itself.
 class Print {
  public:
   static constexpr size_t size_max = 256;
@@ -109,20 +108,20 @@ class Print {
 
  private:
   int64_t end_ = 0;
-  uint64_t bits_ = 0;  // The size and hash of the bytes, as those of Head; 0: nothing is known.
+  uint64_t bits_ = 0;  // The size and hash are packed as in Head; 0 means unknown.
 };
 
 // The identity of a file that may have any name by now.
 struct Identity {
   Inode inode;
   Head head = {};
-  // Without a head and a time of birth, the inode must not be younger: numbers are used again.
+  // Inodes are reused, so without a head and a birth time the file must not be newer than this.
   int64_t born_max_ns = 0;
-  int64_t born_ns = 0;  // 0: not known.
+  int64_t born_ns = 0;  // The birth time of the inode, or 0 if it is unknown.
   Print print = {};
 
-  // Tells whether the file has the beginning and the last bytes that were read. Zeros aren't text,
-  // so the last bytes have to do if a hole has been punched into the beginning.
+  // Tells whether the file has the first and the last bytes that were read. If a hole has been
+  // punched into the beginning, only the last bytes are compared.
   bool describes(Bytes file) const;
 };
 

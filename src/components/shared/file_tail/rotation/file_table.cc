@@ -21,7 +21,7 @@ std::vector<ReadMark> marks_of(const FoundFile& file, ReadMarks& marks) {
   ArchiveReader archive(file);
   std::vector<ReadMark> found = marks.find_beginning(archive.beginning());
   std::erase_if(found, [&](ReadMark mark) {
-    // Logs may begin alike, so a part of the content only counts together with the name.
+    // Logs may begin alike, so a partial match of the content only counts if the name matches too.
     return !archive.has_content_of(mark.identity()) ||
            (archive.content().info.size > mark.print().end() &&
             !marks.has_path(mark, path_before_compression(file.path)));
@@ -78,7 +78,7 @@ bool FileTable::is_of_other_log(const FoundFile& file, const Log& log) const {
     const std::vector<ReadMark> own = marks.find_inode(log.last);
     std::vector<ReadMark> readers = marks_of(file, marks);
     std::erase_if(readers, std::mem_fn(&ReadMark::is_only_known));
-    // The target of a rotated name also has marks for the files that it got from the log.
+    // The target of a rotated name also has marks for files that were rotated from this log.
     const auto is_of_log = [&](ReadMark mark) { return marks.has_path(mark, log.paths.front()); };
     return std::ranges::none_of(readers, is_of_log) &&
            std::ranges::any_of(readers, [&](ReadMark mark) {

@@ -1,9 +1,9 @@
-// The table of the files that all components of the program read or ask for. A target consults it
-// before it takes a file for its own past, so that it sends no other log under its labels.
+// Lists the files that all components of the program read or ask for. A target consults it before
+// it treats a file as rotated from its log, so that it sends no other log under its labels.
 //
-// Two targets may send one file to different places, so each has marks of its own. A new target
-// goes on from the marks of its log if their reader has left it, whatever that reader's component,
-// path and labels were. log_traces.h says which marks those are.
+// Two targets may send one file to different places, so each has its own marks. A new target
+// resumes from the marks of its log if their reader has left it, whatever that reader's component,
+// path and labels were. log_traces.h finds these marks.
 #pragma once
 
 #include <atomic>
@@ -23,7 +23,7 @@
 
 namespace alloy::file_tail {
 
-// Thread-safe.
+// The class is thread-safe.
 class FileTable {
  public:
   // The components have their folders below `storage`.
@@ -33,22 +33,23 @@ class FileTable {
   // A component's part of the table.
   struct Section {
     std::shared_ptr<ReadMarks> marks;
-    // Tells whether its targets name the path. It may be called after the component has ended.
+    // Tells whether the component's targets name the path. It may be called after the component
+    // ends.
     std::function<bool(const std::string& path)> asks_for;
     std::shared_ptr<PositionsFile> positions = nullptr;
     std::string folder = {};
     // Tells whether a target still reads the path. It is only called until leave().
     std::function<bool(const std::string& path)> reads = {};
-    // Returns the paths of its targets, including those that have been removed lately.
+    // Returns the paths of the component's targets, including recently removed ones.
     std::function<std::set<std::string>()> paths = {};
     // Ends the removed targets of the path as a stop would, and tells whether there were any.
     std::function<bool(const std::string& path)> gives_up = {};
-    int64_t begun_ns = 0;      // The component was made at this time,
-    int64_t announced_ns = 0;  // and got these targets at that one.
+    int64_t begun_ns = 0;      // The time when the component was created.
+    int64_t announced_ns = 0;  // The time when the component got its current targets.
   };
   // The section stays in the table as long as the result lives.
   [[nodiscard]] std::shared_ptr<const Section> add(Section section);
-  // The component has stopped. Others may go on from what it has left in its folder.
+  // Notes that a component has stopped. Other components may resume from the marks in its folder.
   void leave(const Section& section);
 
   // A path that a component is about to read, with the outcome of hand_over().
@@ -56,15 +57,15 @@ class FileTable {
     PositionKey key;
     std::optional<FileInfo> file;
     Duration waited = Duration::zero();
-    bool is_repeated = false;  // The last search has found no marks for it.
+    bool is_repeated = false;  // The last search found no marks for this path.
     bool has_to_wait = false;
-    std::string awaited = {};  // The heir's own target of this path has to end first.
-    std::string from = {};     // It names the folder whose marks were taken.
+    std::string awaited = {};  // The claiming component's own target of this path must end first.
+    std::string from = {};     // The folder whose marks were taken over.
   };
-  // Finds what earlier runs have left, before the first hand_over(). Returns the targets among it
-  // that have no file any more, since no search finds these. Blocks.
+  // Finds the marks that earlier runs have left, before the first hand_over(). Returns their
+  // targets that have no file any more, since no search finds these. The call blocks.
   std::vector<PositionKey> find_left(const Section& heir, const HangingMounts& hanging);
-  // The component that makes claims.
+  // Describes the component that claims paths and inherits their marks.
   struct Heir {
     const Section& section;
     Directories& directories;
@@ -75,15 +76,16 @@ class FileTable {
   // Gives `heir` the marks of the targets that have read these logs and have left them. Blocks.
   void hand_over(const Heir& heir, std::vector<Claim>& claims);
 
-  // Like add(), for the patterns of a local.file_match, whose targets only name files that exist.
+  // Registers the patterns of a local.file_match while the result lives, because its targets only
+  // name files that exist.
   [[nodiscard]] std::shared_ptr<const TargetList> add_patterns(TargetList patterns);
   std::vector<TargetList> patterns() const;
 
-  // The target that asks.
+  // Describes the log of the target that calls is_of_other_log().
   struct Log {
     const ReadMarks& marks;
-    const std::vector<std::string>& paths;  // As in RotationContext.
-    Inode last;                             // It has read this file last.
+    const std::vector<std::string>& paths;  // See RotationContext::paths.
+    Inode last;                             // The file that the target has read last.
   };
   // Tells whether the file, which may be compressed, is known as that of another log. Blocks.
   bool is_of_other_log(const FoundFile& file, const Log& log) const;
@@ -109,15 +111,15 @@ class FileTable {
   const outgoing::StoredData* const stored_;
   SerialMutex huge_batch_turn_;
   std::atomic<uint64_t> lost_bytes_ = 0;
-  Mutex handover_mutex_;  // It is taken first.
+  Mutex handover_mutex_;  // It is locked before mutex_.
   std::set<std::string> searched_ GUARDED_BY(handover_mutex_);
-  // Folders without a component stay closed until one of their ReadMarks::keys() is claimed.
+  // The folder of a former component stays closed until one of its ReadMarks::keys() is claimed.
   struct Left {
     std::string folder;
-    std::vector<uint64_t> keys;  // They are sorted.
+    std::vector<uint64_t> keys;  // The keys are sorted.
     std::vector<PositionKey> vanished = {};
   };
-  std::vector<Left> left_ GUARDED_BY(handover_mutex_);  // Older ones come first.
+  std::vector<Left> left_ GUARDED_BY(handover_mutex_);  // Older folders come first.
   mutable Mutex mutex_;
   std::vector<std::weak_ptr<const Section>> sections_ GUARDED_BY(mutex_);
   std::vector<std::weak_ptr<const TargetList>> patterns_ GUARDED_BY(mutex_);

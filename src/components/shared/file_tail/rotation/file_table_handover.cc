@@ -1,4 +1,4 @@
-// This part of FileTable lets a target go on with a log where another one has stopped.
+// This part of FileTable lets a target resume a log where another target has stopped.
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
@@ -12,15 +12,14 @@ namespace alloy::file_tail {
 namespace {
 
 constexpr size_t left_folders_max = 1000;
-// After this time, the former reader is stopped, and the lines that it has under way are read
-// again.
+// After this time, the former reader is stopped, and its lines in flight are read again.
 constexpr Duration handover_wait_max = 30s;
 // Two components learn of one change of their targets within this time.
 constexpr Duration targets_skew_max = 250ms;
 // A component has its first targets within this time.
 constexpr int64_t first_targets_ns = 3 * second_ns;
 
-// What one target knows of a log. Grafana Alloy leaves no marks.
+// Holds one target's progress in a log. Positions from Grafana Alloy come without marks.
 struct Reading {
   const FileTable::Section* section;
   PositionKey key;  // It is empty if positions.yml has no entry.
@@ -58,7 +57,7 @@ std::vector<Reading> readings_of(const FormerPath& path, const std::string& labe
   };
   for (const auto& [each, text] : section.positions->all_of(path.text))
     add(each, marks.find(each), each.labels == labels);
-  // A kill may have come before positions.yml named them, or their path has no file any more.
+  // Marks may lack an entry in positions.yml after a kill, or if their path has no file any more.
   for (const uint64_t wanted :
        {ReadMarks::key_of(labels), unlisted.empty() ? 0 : unlisted.back().labels_key()}) {
     std::vector<ReadMark> found = unlisted;
@@ -87,7 +86,7 @@ bool is_still_searched(const FormerPath& path, const FileTable::Claim& claim,
   return false;
 }
 
-// What the heir knew of the path before it gave it away must not come back with former labels.
+// Removes marks that were handed to another component, so that former labels can't revive them.
 void forget_handed_on(const FileTable::Section& heir, const PositionKey& kept) {
   for (const auto& [key, position] : heir.positions->all_of(kept.path)) {
     const std::vector<ReadMark> marks = heir.marks->find(key);
@@ -106,8 +105,8 @@ bool has_lost_its_file(const Reading& reading, const FileTable::Claim& claim) {
          readers.back().has_path_of(last);
 }
 
-// If the file had several readers, the heir can't know whose place it takes. It loses nothing by
-// following the slowest of those that have looked at the file last. Returns those.
+// If the file had several readers, the new target can't know which one it replaces. It follows the
+// slowest of the most recent readers, which loses nothing. Returns these recent readers.
 std::vector<Reading> follow_slowest(std::vector<Reading> readings, const FileTable::Section& heir,
                                     FileTable::Claim& claim) {
   if (!std::ranges::all_of(readings, &Reading::handed_on_ns))
@@ -119,7 +118,7 @@ std::vector<Reading> follow_slowest(std::vector<Reading> readings, const FileTab
                 [&](const Reading& each) { return each.looked_ns() < latest - 60 * second_ns; });
   const Reading& slowest = *std::ranges::min_element(readings, {}, &Reading::progress);
   heir.marks->succeed(*slowest.section->marks);
-  // Only its time says which file a bare position belongs to.
+  // A position without marks can only be matched to a file by the time when it was saved.
   const int64_t saved = slowest.section->marks->inherited_ns();
   const bool has_file =
       saved == heir.marks->inherited_ns() || (claim.file && claim.file->born_ns <= saved);
@@ -129,7 +128,7 @@ std::vector<Reading> follow_slowest(std::vector<Reading> readings, const FileTab
   forget_handed_on(heir, claim.key);
   std::vector<ReadMark> copied = heir.marks->find(claim.key);
   if (goes_on_in_last) copied.back().set_unfinished();
-  // Until the next save, they have to agree with the heir's positions.yml as it is.
+  // Until the next save, the copied marks must agree with the new owner's current positions.yml.
   for (ReadMark mark : copied) mark.set_published(published_position(*heir.positions, claim.key));
   heir.positions->put(claim.key,
                       std::to_string(copied.empty() ? slowest.position : copied.back().offset()));
@@ -144,7 +143,7 @@ std::vector<Reading> follow_slowest(std::vector<Reading> readings, const FileTab
   return readings;
 }
 
-// Earlier releases and Grafana Alloy have stored no places.
+// Adds the physical locations of logs, which earlier releases and Grafana Alloy didn't store.
 void note_places(const StoredPositions& stored, const HangingMounts& hanging) {
   for (const auto& [key, position] : stored.positions->all())
     if (!hanging.concern(key.path) && stored.marks->place(ReadMarks::key_of(key.path)) == 0)
@@ -163,14 +162,14 @@ class Handover {
     std::erase_if(followed_, std::not_fn(std::cref(own_.reads)));
   }
 
-  // Tells whether the path has a rotated name, whose log knows best what has been read of it.
+  // Tells whether the path is a rotated name of a wanted log, whose target knows what was read.
   bool is_past_of_a_log(const std::string& path) const {
     return std::ranges::any_of(original_paths(path), [&](const std::string& log) {
       return heir_.wanted.contains(log) || followed_.contains(log);
     });
   }
 
-  // Adds the paths under which a component knows the log, unless the heir goes on with them.
+  // Adds the paths under which a component knows the log, unless the new owner keeps reading them.
   void find_paths(const FileTable::Section& section, const FileTable::Claim& claim, uint64_t place,
                   LogTraces* traces, std::vector<FormerPath>& paths) {
     const uint64_t own_key = ReadMarks::key_of(claim.key.path);
@@ -225,7 +224,7 @@ class Handover {
     }
   }
 
-  // The heir's marks under its former paths would count as those of other files that were read.
+  // Frees the marks under the component's former paths, which would count as other files' marks.
   void forget_replaced() {
     for (const PositionKey& key : replaced_keys_) own_.positions->remove(key);
     for (const auto& [sequence, mark] : replaced_) own_.marks->free(mark);
@@ -252,11 +251,11 @@ class Handover {
     return names;
   }
 
-  // Finds the paths whose files have come to the place of the claim.
+  // Finds the former paths of the files that have been moved to the claimed path.
   std::set<uint64_t> find_moved(const FileTable::Section& section, const FileTable::Claim& claim,
                                 LogTraces& traces) {
     const bool is_own = &section == &own_;
-    // The heir's own marks of these files are the later ones.
+    // The claiming component's own marks of these files are newer, so they take precedence.
     if (!is_own && !traces.find_readers(*own_.marks).empty()) return {};
     std::set<uint64_t> keys = traces.find_readers(*section.marks);
     if (!keys.empty() || (!is_own && section.reads)) return keys;
@@ -268,7 +267,8 @@ class Handover {
     return keys;
   }
 
-  // Tells whether the heir reads the log under its former path, or will when that has a file.
+  // Tells whether the claiming component reads the log under its former path, now or once it
+  // exists.
   bool is_kept(const FormerPath& path, const FileTable::Claim& claim) const {
     const PositionKey key{path.text, claim.key.labels};
     const bool is_wanted = heir_.wanted.contains(path.text);
@@ -282,7 +282,7 @@ class Handover {
 
   const FileTable::Heir& heir_;
   const FileTable::Section& own_;
-  std::set<std::string> followed_;  // The heir has targets for these that haven't ended.
+  std::set<std::string> followed_;  // The paths of the component's targets that haven't ended.
   const bool is_loading_;
   const std::vector<TargetList> searches_;
   std::map<const FileTable::Section*, Names> names_;
@@ -310,8 +310,8 @@ void FileTable::hand_over(const Heir& heir, std::vector<Claim>& claims) {
     std::erase_if(left_, [&](const Left& left) { return left.folder == section->folder; });
   std::map<std::string, Section> opened;
   Handover handover(heir, stored_ != nullptr && stored_->is_loading(), patterns());
-  // A log mostly keeps its place. Its files are only looked at when the places are settled, since
-  // a rotation gives them to other names.
+  // A log usually keeps its location, so all claims are matched by location first. Files are only
+  // compared in a second pass, since a rotation moves them to other names.
   for (const bool looks_at_files : {false, true}) {
     for (Claim& claim : claims) {
       const std::string& path = claim.key.path;
@@ -346,7 +346,7 @@ std::vector<const FileTable::Section*> FileTable::open_left(
     const auto has = [&](uint64_t key) { return std::ranges::binary_search(left.keys, key); };
     if (std::ranges::none_of(sought, has)) continue;
     if (!opened.contains(folder)) {
-      // Lines that are under way keep the marks of a stopped component open.
+      // Lines in flight keep the marks of a stopped component open.
       claim.has_to_wait |=
           claim.waited < handover_wait_max && ReadMarks::is_in_use(folder + "/read_marks");
       if (claim.has_to_wait || !inspect(folder)) continue;
@@ -408,7 +408,7 @@ void FileTable::find_left_folders(const std::string& root, const HangingMounts& 
     for (const auto& [key, position] : stored->positions->all()) {
       if (hanging.concern(key.path) || inspect(key.path)) continue;
       left.vanished.push_back(key);
-      left.keys.push_back(ReadMarks::key_of(name_in(key.path)));  // It may be on another disk now.
+      left.keys.push_back(ReadMarks::key_of(name_in(key.path)));  // The log may be on a new disk.
     }
     std::ranges::sort(left.keys);
   }

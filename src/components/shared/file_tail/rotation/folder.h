@@ -1,5 +1,5 @@
-// What lies around the path of a target, as far as it matters for finding out what has happened
-// there. The one on disk is in disk_folder.h; tests have one in memory.
+// Abstracts the folder around a target's path for the detection of rotations. disk_folder.h has the
+// real implementation; tests have one in memory.
 #pragma once
 
 #include <functional>
@@ -11,7 +11,7 @@
 
 namespace alloy::file_tail {
 
-// The time range in which files may have been created that nobody has read.
+// A Window is the time range in which unread rotated files may have been created.
 struct Window {
   int64_t begun_ns = 0;  // Files created between then and `after_ns` may continue another file.
   int64_t after_ns = 0;
@@ -32,12 +32,12 @@ class Folder {
  public:
   virtual ~Folder() = default;
 
-  // The name of the file under the path, and the name that it leads to if it is a link.
+  // Returns the log's file name, and the name of the link's target if it is a symbolic link.
   virtual std::vector<std::string> own_names() const = 0;
   // Returns a name under which the log's own text has turned up, and that nothing else shows to be
   // rotated, such as app.1.log or 20240131-app.log. It is empty if there is none.
   virtual std::string proven_name() const { return {}; }
-  // These three are as in rotated_files.h.
+  // The three find functions work like those of the same name in rotated_files.h.
   virtual std::optional<FoundFile> find_renamed(const Identity& identity) = 0;
   virtual std::optional<FoundFile> find_copy(
       const CopyWanted& wanted, const std::function<bool(const FoundFile&)>& is_alike) = 0;
@@ -52,23 +52,23 @@ class Folder {
   virtual void report_neighbour(const FoundFile& found) = 0;
   // Excludes a file from later searches, which may not know how the log is rotated.
   virtual void note_other_log(const FoundFile&) {}
-  // Warns of the files that may have been rotated since `last`, though nothing proves it, and
-  // counts the part of each that is left unread.
+  // Warns about files that may have been rotated since `last` without proof, and counts their
+  // unread bytes as lost.
   virtual void count_unattributed(const KnownFile& last, const Window& window,
                                   const UnreadPart& part) = 0;
 
   virtual bool has_archives(int64_t written_after_ns) = 0;
   // Returns the path of the archive that the file has become.
   virtual std::optional<std::string> find_archive_of(const KnownFile& file) = 0;
-  // These two ask about the content of archives, older ones first. The first returns the rest of a
-  // file that has been compressed since, the second the files that nobody has seen.
+  // These functions unpack archives, oldest first. unpack_rest() returns the rest of a file that
+  // has been compressed, and unpack_unread() the files that were never read.
   virtual std::optional<FoundFile> unpack_rest(const KnownFile& file, const FileFilter& is_it) = 0;
   virtual std::vector<Unread> unpack_unread(const Window& window, const UnreadPart& part) = 0;
 
-  // The time of its last change, if it can be looked at, and the time that files would get now.
+  // These functions return the folder's last change time, if known, and the current file time.
   virtual std::optional<int64_t> changed_ns() = 0;
   virtual int64_t now_ns() = 0;
-  // Tells whether a search couldn't be completed. Nothing follows from what it has found then.
+  // Tells whether a search couldn't be completed. Its results must then be ignored.
   virtual bool is_cut_short() const = 0;
 };
 

@@ -13,12 +13,12 @@ namespace {
 struct Inherited {
   int64_t offset = 0;
   int64_t saved_ns = 0;
-  bool is_replaced = false;  // The file that was under the path then has left it.
-  bool fits_log = false;     // The file under the path has the end of a line there.
+  bool is_replaced = false;  // The file has left the path since the position was saved.
+  bool fits_log = false;     // A line of the file under the path ends at the offset.
   bool takes_unusual_names = false;
 };
 
-// Only a number vouches for the file, so a name with another extension, as in app-2.json, won't do.
+// Only an offset identifies the file, so a name with another extension (app-2.json) isn't accepted.
 bool is_unusual_past(const FoundFile& file, const DiskFolder& folder) {
   const std::string_view name = name_before_compression(file.path);
   const auto is_within = [&](const std::string& own) { return name.contains(own); };
@@ -36,8 +36,8 @@ KnownFile read_up_to(const FoundFile& file, int64_t offset, int64_t modified_ns)
           .position = offset};
 }
 
-// It is the file itself under another name, or else the first copy or archive that fits.
-// `earlier` gets the content of the archives that come before a plain file.
+// Finds the file of an inherited position: the renamed log, or else the first copy or archive that
+// fits. `earlier` receives the identities of the archives that come before a plain file.
 std::optional<KnownFile> find_owner(const Inherited& position, Turn& turn, DiskFolder& folder,
                                     std::vector<Identity>& earlier) {
   const int64_t offset = position.offset;
@@ -83,7 +83,7 @@ std::optional<KnownFile> find_owner(const Inherited& position, Turn& turn, DiskF
   return std::nullopt;
 }
 
-// A log is also younger than its position if both were copied, as to a new disk.
+// A log may also be newer than its position because both were copied, for example to a new disk.
 bool is_same_log(const FoundFile& file, int64_t offset, int64_t saved_ns) {
   if (file.info.born_ns < saved_ns + second_ns) return true;
   const auto folder = inspect(folder_of(file.path));
@@ -108,7 +108,7 @@ bool mark_inherited_position(Turn& turn, const FoundFile* at_path, DiskFolder& f
   Inherited position{offset, saved, born > saved,
                      at_path != nullptr && ends_line_at(*at_path, offset)};
   auto owner = find_owner(position, turn, folder, earlier);
-  // A neighbour with an unusual name must not hide the owner, so such names come last.
+  // Unusual names are tried last, so that another log with such a name can't hide the right file.
   position.takes_unusual_names = true;
   if (!owner) owner = find_owner(position, turn, folder, earlier);
   turn.is_hindered = turn.environment.is_stopped();
@@ -128,7 +128,7 @@ bool mark_inherited_position(Turn& turn, const FoundFile* at_path, DiskFolder& f
   if (!mark) return false;
   mark->set_print(file.identity.print);
   mark->set_modified_ns(file.modified_ns);
-  // Their times may be later than that of the file, so only their content keeps them out.
+  // Earlier archives may have later times than the file, so they are marked by their content.
   for (const Identity& content : earlier) {
     auto known = turn.marks().add(turn.key, Inode(), content.head, 0);
     if (!known) break;

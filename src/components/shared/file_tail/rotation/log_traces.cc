@@ -17,7 +17,7 @@ uint64_t place_of(const std::string& path) {
   const std::string real = behind_links(path);
   const auto folder = inspect(folder_of(real));
   if (!folder) return 0;
-  // Inodes are reused, so without a time of birth the real path has to do.
+  // Inodes are reused, so without a birth time the canonical path identifies the folder.
   std::error_code ignored;
   const std::string identity =
       folder->is_birth_known
@@ -55,7 +55,7 @@ std::set<uint64_t> LogTraces::find_readers(ReadMarks& marks) const {
     });
     if (found.empty()) continue;
     const uint64_t path = found.back().path_key();
-    // An earlier file of a log doesn't go on with it, and a rotated file may have its own target.
+    // A log only moves with its newest file, and a rotated file may have its own target.
     const std::vector<ReadMark> log = marks.find_key(path);
     if (is_at_path(file) ? !log.empty() && log.back() == found.back()
                          : marks.place(path) != place_of(file.path))
@@ -64,7 +64,7 @@ std::set<uint64_t> LogTraces::find_readers(ReadMarks& marks) const {
   return paths;
 }
 
-// A job may write the same text again, so less than a header only counts with a kept time.
+// A job may write the same text again, so a short match only counts if the copy kept its mtime.
 bool LogTraces::are_copies_of(const std::vector<ReadMark>& marks) {
   if (!archives_) {
     archives_.emplace();

@@ -108,7 +108,7 @@ std::optional<FoundFile> PathFollower::open_at_path() {
   return FoundFile{path, *std::move(file), *info};
 }
 
-// Returns the last file as it is now, wherever it is.
+// Opens the last file again, even if it has been renamed or deleted.
 std::optional<FoundFile> PathFollower::reopen_last() const {
   Descriptor same(::dup(files_.last().descriptor()));
   const auto info = inspect(same.get());
@@ -116,7 +116,7 @@ std::optional<FoundFile> PathFollower::reopen_last() const {
   return FoundFile{turn_.key.path, std::move(same), *info};
 }
 
-// Returns whether another program's position has become a mark, to go on from.
+// Converts another program's position into a mark, and returns whether there was one.
 bool PathFollower::take_inherited(const std::optional<FoundFile>& found) {
   return !files_.has_finished_files() &&
          mark_inherited_position(turn_, found ? &*found : nullptr, folder_) && files_.load();
@@ -132,7 +132,7 @@ void PathFollower::begin_first(FoundFile found) {
   // Files that were rotated before now are ignored. The time comes from the folder, because file
   // times use its clock.
   int64_t begun = std::max(folder_.changed_ns().value_or(0), found.info.born_ns);
-  if (begun < folder_.now_ns()) ++begun;  // Nothing can be made with that time any more.
+  if (begun < folder_.now_ns()) ++begun;  // No new file can get that timestamp any more.
   if (!files_.add(std::move(found), start->offset, begun)) return;
   if (start->skips_lines && !is_archive(files_.last().descriptor())) {
     if (const auto skipped = files_.last().skip_lines(); !skipped)
@@ -142,7 +142,7 @@ void PathFollower::begin_first(FoundFile found) {
   if (turn_.is_compressed()) return;
   if (start->is_new) {
     const int64_t since = turn_.marks().new_since_ns() + 1;
-    // The first of them may have been made long before.
+    // The oldest recently rotated file may have been created long before.
     int64_t born = since;
     for (const FoundFile& file : folder_.find_between(0, since)) {
       if (!is_clearly_rotated(name_in(file.path), folder_)) continue;
@@ -150,7 +150,7 @@ void PathFollower::begin_first(FoundFile found) {
           file.info.modified_ns >= since && file.info.changed_ns > file.info.modified_ns;
       born = is_recent ? file.info.born_ns : since;
     }
-    // If the search is cut short, the next one begins as early.
+    // If this search is cut short, the next one starts from the same time.
     files_.last().mark().set_begun_ns(born);
     add_unseen({born, born, files_.last().modified_ns(), since});
     if (files_.size() == 1 && !turn_.is_hindered) files_.last().mark().set_begun_ns(begun);
@@ -158,10 +158,10 @@ void PathFollower::begin_first(FoundFile found) {
   note_left_out(begun);
 }
 
-// The files that were rotated before the first look aren't wanted. One may be compressed later,
-// into a file with new times, so their content has to be known.
+// Records the content of files rotated before the target began. They must not be read, even if they
+// are compressed later into files with new timestamps.
 void PathFollower::note_left_out(int64_t before_ns) {
-  constexpr size_t noted_max = 8;  // Older ones are compressed already, or never will be.
+  constexpr size_t noted_max = 8;  // Older files are compressed already, or never will be.
   if (files_.empty() || turn_.is_hindered) return;
   std::vector<FoundFile> rotated = folder_.find_similar(0, before_ns - 1);
   const ReadHistory history = files_.history();
@@ -190,7 +190,7 @@ void PathFollower::begin_next(FoundFile found, int64_t begun_ns) {
   if (!turn_.is_compressed()) add_unseen();
 }
 
-// Goes on with the file, or waits for it, if it has been read under this path or another one.
+// Resumes the file, or waits for its reader, if it has been read under this or another path.
 bool PathFollower::is_taken_over(FoundFile& found) {
   const Takeover takeover = take_over(found, turn_, files_, growth_);
   is_waiting_ = takeover.has_to_wait;
@@ -231,7 +231,7 @@ void PathFollower::add_passed(const FoundFile* at_path) {
       (at_path == nullptr && *changed == passed_until_ns_) || !folder_.prepare_search())
     return;
   if (*changed < folder_.now_ns()) passed_until_ns_ = *changed;
-  // A copy would be begun behind the lines of a deleted file, which a kill then loses.
+  // Deleted files switch to their copies first, or a kill would lose their undelivered lines.
   for (size_t i = 0; i < files_.size(); ++i) {
     LogFile& file = files_[i];
     if (!file.is_open() || file.committed() >= file.text_size()) continue;
@@ -248,7 +248,7 @@ void PathFollower::add_passed(const FoundFile* at_path) {
   const Window window =
       window_after(history.last(), at_path != nullptr ? at_path->info.born_ns : *changed, folder_);
   std::vector<Unread> unread = find_all_unread(history, window, at_path, {}, folder_);
-  // A log that has ended doesn't go on in a file that was made under a rotated name.
+  // Without a current log, only renamed files count, not files created under a rotated name.
   const auto is_moved = [](const Unread& each) {
     return each.file.info.changed_ns > each.file.info.modified_ns;
   };
@@ -256,8 +256,8 @@ void PathFollower::add_passed(const FoundFile* at_path) {
     files_.add_all(std::move(unread));
 }
 
-// Nothing has been read of the last file yet: it may have had other content before, which is now in
-// copies that were made since.
+// Searches for copies of earlier content of the last file. Nothing has been read from that file
+// yet, so a truncation would have gone unnoticed.
 void PathFollower::add_unseen() {
   folder_.find_paths();
   add_unseen(window_after(files_.last().known(), files_.last().modified_ns(), folder_));
@@ -268,7 +268,7 @@ void PathFollower::add_unseen(const Window& window) {
   if (!at_path) return;
   const ReadHistory history = files_.history();
   std::vector<Unread> unread = find_all_unread(history, window, &*at_path, {}, folder_);
-  // If the file has left the path, younger archives may come after it.
+  // If the file has left the path, newer archives may belong after it, so they are left out.
   if (!unread.empty() && !turn_.state.is_at_path(at_path->info.inode))
     std::erase_if(unread,
                   [&](const Unread& each) { return each.file.info.born_ns > window.before_ns; });
@@ -289,10 +289,10 @@ void PathFollower::check_content(WaitMode wait_mode) {
   const bool is_modified = last.modified_ns() != modified_before;
   if (turn_.is_compressed()) return;
   if (last.is_untouched()) {
-    // It may have had other content.
+    // An unread file may have been copied and truncated unnoticed.
     if (last.size() > last.position() || is_modified) add_unseen();
   } else if ((is_modified || was_doubtful) && last.position() < header_bytes_max) {
-    // The first rotation into a folder below doesn't change this one.
+    // The first rotation into a subfolder doesn't change this folder's time.
     if (last.position() >= usual_header_bytes &&
         folder_.changed_ns().value_or(0) < last.mark().seen_ns())
       return;
@@ -311,17 +311,17 @@ void PathFollower::check_content(WaitMode wait_mode) {
   }
 }
 
-// The file was truncated, and maybe written to since.
+// Handles a file that was truncated, and may have been written to since.
 void PathFollower::begin_content_anew(WaitMode wait_mode) {
   LogFile& last = files_.last();
-  last.doubt();  // Unless all of the following succeeds.
+  last.doubt();  // The check is repeated unless all of the following succeeds.
   if (!folder_.prepare_search()) return;
   auto found = reopen_last();
   if (!found) return;
   if (!last.is_being_rewritten()) wait_mode = WaitMode::none;
   Finding finding = after_truncation(files_.history(), *found, wait_mode, folder_);
   if (finding.kind == Finding::Kind::unknown) return;
-  // The next copy of a log may be written over the last one. It is then begun like a new file.
+  // Rotation may overwrite an old copy of a log. The new copy is then begun like a new file.
   if (!finding.rest && is_past_of_a_target(turn_)) {
     files_.count_lost(last, last.has_ended() ? 0 : last.unread_before(),
                       "a rotated file was overwritten");
@@ -341,7 +341,7 @@ void PathFollower::begin_content_anew(WaitMode wait_mode) {
   // After a kill before this, the mark still leads to the truncated file and to the copy.
   if (copy) files_.set_inode(last, *copy);
   if (is_begun) files_.last().mark().set_seen_ns(finding.seen_ns.value_or(0));
-  // Modified since it was looked at, it may have had other content meanwhile.
+  // If the file was modified since the check, it may have been copied and truncated again.
   if (is_begun && files_.last().modified_ns() != modified) add_unseen();
 }
 
@@ -351,7 +351,7 @@ void PathFollower::end_without_copy(LogFile& truncated, const Finding& finding) 
     files_.count_lost(truncated, truncated.unread_before(),
                       "a file was truncated before it was read to its end");
   } else if (!finding.has_copies) {
-    // Lines may have arrived just before the truncation, and nobody can tell.
+    // Lines may have arrived just before the truncation, which can't be detected.
     ++turn_.counters.uncopied;
     turn_.logger().warn(
         "a file was truncated, and there is no copy of it: lines that came just before that are "
@@ -367,12 +367,12 @@ void PathFollower::mark_copies_as_read(const LogFile& file, int64_t before_ns) {
     files_.mark_as_read(copy);
 }
 
-// Another file is under the path.
+// Handles a new file that has replaced the last one under the path.
 void PathFollower::rotate(FoundFile found) {
   if (go_back_to(found)) return;
   is_waiting_ = awaits_its_log(found, turn_, growth_);
   if (is_waiting_ || !folder_.prepare_search()) return;
-  // Only now it stays what it is: it may have been truncated and written to just before.
+  // The old file may have been truncated and written to just before it left the path.
   check_content(WaitMode::none);
   if (turn_.is_hindered || files_.empty()) return;
   LogFile& last = files_.last();
@@ -389,7 +389,7 @@ void PathFollower::rotate(FoundFile found) {
     finding = after_replacement(history, found, WaitMode::none, folder_);
   }
   if (finding.kind == Finding::Kind::copy) {
-    // A kill must not lose what is still on its way, so that comes first.
+    // The lines in flight must be delivered first, so that a kill can't lose them.
     is_waiting_ = !last.is_settled();
     if (!is_waiting_) go_on_in_successor(std::move(found));
   } else if (finding.kind == Finding::Kind::new_content) {
@@ -401,7 +401,7 @@ void PathFollower::rotate(FoundFile found) {
   }
 }
 
-// A file that has left the path during the wait may be where no search finds it.
+// Adds the awaited file if it has left the path, because a search may not find it any more.
 void PathFollower::take_awaited(Inode at_path) {
   std::optional<FoundFile> awaited = std::exchange(awaited_, std::nullopt);
   if (!awaited || awaited->info.inode == at_path || files_.empty()) return;
@@ -420,7 +420,7 @@ void PathFollower::go_on_in_successor(FoundFile found) {
     const int64_t common = common_end(last.descriptor(), found.file.get(), last.position());
     content.head = Head::of_file(last.descriptor(), common);
     content.print = Print::of_file(last.descriptor(), common);
-    // If it has been truncated since it was compared, even other lines may begin alike.
+    // The file may have been truncated since the comparison, so it is compared again.
     is_waiting_ = found.info.size >= last.position() && !is_continued_by(last.known(), found);
     if (is_waiting_) return;
     last.skip_to(common);
@@ -452,9 +452,9 @@ void PathFollower::find_continuations() {
   }
 }
 
-// While the last file is under the path, and whole, nothing else is read from there. So whatever
-// has been made beside it by now is a copy of it, or has never been under the path: an old log that
-// was unpacked, restored or edited.
+// Advances the mark's seen time while the last file is intact and under the path. Any file created
+// beside it until now is a copy of it, or was never under the path, such as an old log that was
+// unpacked, restored or edited.
 void PathFollower::note_folder() {
   if (files_.empty() || turn_.is_missing || is_waiting_ || turn_.is_hindered ||
       turn_.state.is_retired())
@@ -465,14 +465,14 @@ void PathFollower::note_folder() {
   if (!seen) return;
   const auto there = inspect(turn_.key.path);
   if (!there || there->inode != last.open_inode() || !last.is_whole(*there)) return;
-  // It may have been truncated and have got the same header again, or that may come next.
+  // A short file may have been truncated and have got the same header again, or may do so next.
   const bool has_more = turn_.is_behind || there->modified_ns != last.modified_ns();
   if (last.position() < header_bytes_max && has_more) return;
   last.mark().set_seen_ns(*seen);
   copied_at_ = unsearched;
 }
 
-// A copy that lacks the last lines can't be compared with the log once that is truncated.
+// Marks copies that the log has outgrown, as they can't be compared with it after a truncation.
 void PathFollower::note_outgrown_copies() {
   if (!copied_at_ || files_.empty() || files_.last().committed() == *copied_at_) return;
   if (files_.last().position() == 0) return;
@@ -487,7 +487,7 @@ void PathFollower::note_outgrown_copies() {
         copy.info.changed_ns + 10 * second_ns > folder_.now_ns() || folder_.is_being_written(copy);
     if (may_grow || size >= last.committed()) copied_at_ = last.committed();
     if (size >= last.committed() || !ends_line_at(copy, size)) continue;
-    if (turn_.state.is_at_path(copy.info.inode)) continue;  // The log is a hard link to it by now.
+    if (turn_.state.is_at_path(copy.info.inode)) continue;  // The log is a hard link to this file.
     if (is_clearly_rotated(name_in(copy.path), folder_))
       files_.mark_as_read(copy);
     else if (!folder_.is_being_written(copy))

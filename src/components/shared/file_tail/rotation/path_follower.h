@@ -1,6 +1,6 @@
-// Watches the path of a target, and keeps the chain of its files in step with it. It notices that
-// something has happened, asks rotation_detector.h what it was, and changes the files and marks in
-// an order that survives a kill at any point.
+// Watches the path of a target, and keeps the chain of its files up to date. It notices changes,
+// has rotation_detector.h classify them, and updates the files and marks in an order that survives
+// a kill at any point.
 #pragma once
 
 #include <optional>
@@ -13,15 +13,15 @@
 
 namespace alloy::file_tail {
 
-// Everything blocks.
+// All methods block on disk I/O.
 class PathFollower {
  public:
-  // Both outlive it.
+  // `turn` and `files` must outlive this object.
   PathFollower(Turn& turn, FileChain& files) : turn_(turn), files_(files), folder_(turn) {}
 
-  // Opens the files at the start, those of an earlier run too. False if it has to be tried again.
+  // Opens the files, including those of an earlier run. Returns false if it must be retried.
   bool start();
-  // These come before and after the files are read in a turn.
+  // follow() is called before the target's files are read, and look_back() afterwards.
   void follow();
   void look_back();
 
@@ -40,8 +40,9 @@ class PathFollower {
   bool is_locked_out() const { return is_locked_out_; }
 
  private:
-  static constexpr int64_t unsearched = -1;  // For copied_at_: a copy may have been made.
-  // Files of an earlier run with the copies in which they were opened.
+  // This value of copied_at_ requests a search for copies.
+  static constexpr int64_t unsearched = -1;
+  // Pairs the files of an earlier run with the copies in which they were opened.
   using Copies = std::vector<std::pair<LogFile*, FileInfo>>;
 
   std::optional<FoundFile> open_at_path();
@@ -79,11 +80,11 @@ class PathFollower {
   FileChain& files_;
   DiskFolder folder_;
   GrowthWatch growth_;
-  std::optional<FoundFile> awaited_;  // It may become a copy of the last file, or leave the path.
-  int64_t folder_changed_ns_ = 0;     // When continuations were last looked for.
+  std::optional<FoundFile> awaited_;  // This file may still be growing into a copy of the last.
+  int64_t folder_changed_ns_ = 0;     // The folder's time at the last find_continuations().
   int64_t passed_until_ns_ = 0;       // The folder had this time at the last add_passed().
-  std::optional<int64_t> copied_at_;  // A copy of the last file may be outgrown beyond this offset.
-  bool was_missing_ = false;          // As in ReadHistory.
+  std::optional<int64_t> copied_at_;  // Copies are checked again when delivery passes this offset.
+  bool was_missing_ = false;          // See ReadHistory::was_missing.
   bool is_waiting_ = false;
   bool is_skipped_ = false;
   bool is_link_ = false;

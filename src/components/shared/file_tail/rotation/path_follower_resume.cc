@@ -1,4 +1,4 @@
-// This part of PathFollower goes on where an earlier run, or an earlier search, has stopped.
+// This part of PathFollower resumes where an earlier run, or an earlier search, has stopped.
 #include <algorithm>
 
 #include "components/shared/file_tail/rotation/path_follower.h"
@@ -6,7 +6,7 @@
 namespace alloy::file_tail {
 
 void PathFollower::resume(std::optional<FoundFile> found) {
-  // A kill may have come while files were put in front of the one under the path.
+  // A kill may have interrupted the insertion of files before the current one.
   for (size_t i = 0; found && i + 1 < files_.size(); ++i) {
     if (!files_[i].is_untouched() || !files_[i].known().is(*found)) continue;
     if (files_.last().inode() == found->info.inode)
@@ -26,7 +26,7 @@ void PathFollower::resume(std::optional<FoundFile> found) {
   } else if (finding.kind == Finding::Kind::same_file) {
     LogFile& last = files_.last();
     const FileInfo info = found->info;
-    // If that fails, it will be tried again.
+    // If opening fails, it is retried later.
     const bool is_open = files_.open(last, *std::move(found));
     // A file of which nothing was read has no copy and may have been replaced.
     if (is_open && last.is_untouched())
@@ -35,12 +35,12 @@ void PathFollower::resume(std::optional<FoundFile> found) {
       copies.emplace_back(&last, info);
   }
   if (turn_.is_hindered) return;
-  // This comes last, when what the originals have now has marks of its own. Until then, after a
-  // kill, the marks still lead to the originals, and from them to the copies.
+  // Marks switch to the copies last, once the new content of the originals has its own marks. After
+  // an earlier kill, the marks still lead to the originals, and from them to the copies.
   for (const auto& [file, copy] : copies) {
     ReadMark mark = file->mark();
     if (mark.inode() == copy.inode && !is_other_file(copy, mark.identity())) continue;
-    // It is identified by the inode of the copy from now on, so it can't be older than that.
+    // The mark gets the copy's inode, so its start time must not precede the copy's birth.
     mark.set_begun_ns(std::max(mark.begun_ns(), copy.born_ns));
     files_.set_inode(*file, copy);
   }
@@ -65,7 +65,7 @@ void PathFollower::resume_rotated(std::vector<FoundFile>& rewritten, Copies& cop
 bool PathFollower::resume_in(LogFile& file, FoundFile found, Copies& copies) {
   const FileInfo info = found.info;
   if (!files_.open(file, std::move(found))) return false;
-  file.learn_beginning();  // It may be compressed before it is read.
+  file.learn_beginning();  // The file may be compressed before it is read.
   copies.emplace_back(&file, info);
   return true;
 }
@@ -80,7 +80,8 @@ void PathFollower::resume_new_content(Finding finding, std::optional<FoundFile> 
     files_.add(std::move(anew), 0, begun);
   }
   files_.add_all(std::move(finding.unread));
-  // Not before: until the others have marks, only this one leads to them.
+  // The missing file is dropped last, because only its mark leads to the others until they have
+  // marks.
   if (is_gone) {
     folder_.count_unknown_archives(last.known());
     mark_copies_as_read(last, finding.copies_read_until_ns);
@@ -93,7 +94,7 @@ void PathFollower::resume_new_content(Finding finding, std::optional<FoundFile> 
   if (is_begun && finding.seen_ns) files_.last().mark().set_seen_ns(*finding.seen_ns);
 }
 
-// Repeats a search that has met a file which it couldn't open then.
+// Repeats a search that met an unreadable file, once that file can be opened.
 void PathFollower::add_readable() {
   if (!folder_.has_unreadable() || files_.empty() || turn_.is_hindered || turn_.state.is_retired())
     return;

@@ -16,13 +16,14 @@
 namespace alloy::file_tail {
 namespace {
 
-// The first record of the file says what the file is.
+// The first record of the file has this magic number.
 constexpr uint64_t magic = 0x31736b72616d6c61;  // "almarks1"
-// A delivered range is a record with this path and the sequence 0, so earlier releases take it for
-// free. It goes from `offset` to `print_end`. `labels` is the sequence of its mark, and `device` is
-// the path of its mark.
+// A delivered range is a record with this value as `path` and the sequence 0, so earlier releases
+// treat it as free. It spans `offset` to `print_end`. `labels` holds the sequence of its mark, and
+// `device` the path key of its mark.
 constexpr uint64_t range_magic = 0x3165676e61726c61;  // "alrange1"
-// A place is such a record too. `device` is its path, and `inode` is the place.
+// A log's location is stored in a record that also looks free. `device` holds the path key, and
+// `inode` the location's hash.
 constexpr uint64_t place_magic = 0x316563616c706c61;  // "alplace1"
 
 uint64_t hash(std::string_view text) { return XXH3_64bits(text.data(), text.size()); }
@@ -80,14 +81,14 @@ Result<> ReadMarks::load(std::optional<uint64_t> positions_text, uint64_t boot) 
   opened_ns_ = file_time_now();
   // Earlier releases have left these fields of the header at 0.
   if (first.begun_ns == 0) {
-    // The finest clock is used, since no file has been given a later time by now.
+    // The precise clock is used, so that no existing file has a later timestamp.
     first.begun_ns = first.seen_ns =
         ReadMark::as_bits(std::chrono::system_clock::now().time_since_epoch() / 1ns);
   }
   first_run_ns_ = static_cast<int64_t>(first.begun_ns);
   last_run_ns_ = static_cast<int64_t>(first.seen_ns);
   is_unchanged_ = positions_text == first.published || positions_text == first.publishing;
-  // This field of the header names the boot, until the run ends in good order.
+  // The header's `device` field holds the boot id until a clean shutdown clears it.
   const uint64_t last_boot = std::exchange(first.device, boot);
   const bool may_have_lost_power = last_boot != 0 && last_boot != boot;
   for (size_t i = 0; i < blocks_.size(); ++i) {
@@ -100,8 +101,8 @@ Result<> ReadMarks::load(std::optional<uint64_t> positions_text, uint64_t boot) 
           free_.push_back(record);
         continue;
       }
-      // The system may have written a mark before the queue with its lines. A published position
-      // was written after them.
+      // After a power loss, a mark may be ahead of the queue on disk. The position in positions.yml
+      // is safe, because it was written after the lines.
       if (ReadMark mark(record); may_have_lost_power && !mark.is_finished())
         mark.set_offset(std::min(mark.offset(), std::max<int64_t>(mark.published(), 0)));
       next_sequence_ = std::max(next_sequence_, record->sequence + 1);
@@ -252,7 +253,7 @@ void ReadMarks::succeed(ReadMarks& other) {
     ReadMark::store(header().modified_ns, ReadMark::as_bits(other.inherited_ns()));
 }
 
-// Both have just been opened, so no other thread uses them.
+// Both sets of marks have just been opened, so no other thread uses them.
 Result<> ReadMarks::absorb(ReadMarks& other) {
   MutexLock lock(other.mutex_);
   const Index records = other.by_path_;
@@ -270,7 +271,7 @@ Result<> ReadMarks::add_block() {
   const auto begin = static_cast<off_t>(blocks_.size() * block_size);
   TRY(const FileInfo info, inspect(file_.get()));
   const auto end = begin + static_cast<off_t>(block_size);
-  // Allocated rather than left as a hole: a full disk is an error here, not a signal later.
+  // The block is allocated now, so that a full disk is an error here and not a SIGBUS later.
   if (info.size < end && ::posix_fallocate(file_.get(), begin, block_size) != 0)
     return fail("no room for read marks", ErrorKind::full);
   void* mapped =
@@ -317,8 +318,8 @@ Result<> ReadMarks::keep_file() {
   const auto size = static_cast<off_t>(blocks_.size() * block_size);
   if (::posix_fallocate(fresh.get(), 0, size) != 0)
     return fail("no room for read marks", ErrorKind::full);
-  // The new file takes the place of the old one in memory, so that marks stay where they are. What
-  // is stored in a mark just now may be lost; the next time says it again.
+  // The new file is mapped at the old addresses, so that marks stay valid. A concurrent store into
+  // a mark may be lost, and the next update repeats it.
   for (size_t i = 0; i < blocks_.size(); ++i) {
     const auto begin = static_cast<off_t>(i * block_size);
     if (::pwrite(fresh.get(), blocks_[i], block_size, begin) != ssize_t{block_size})
@@ -367,7 +368,7 @@ Result<ReadMark> ReadMarks::add_record(ReadMark::Record fresh) {
   const auto words = std::bit_cast<std::array<uint64_t, sizeof fresh / sizeof(uint64_t)>>(fresh);
   for (size_t i = 0; i < words.size(); ++i)
     ReadMark::store(reinterpret_cast<uint64_t*>(record)[i], words[i]);
-  // Last: until now a crash would have left the record free.
+  // The sequence is stored last, so that a crash before it leaves the record free.
   std::atomic_ref(record->sequence).store(next_sequence_++, std::memory_order_release);
   enter(record);
   return ReadMark(record);

@@ -22,7 +22,7 @@ namespace alloy::file_tail {
 // A new file is expected to become a target within this time.
 inline constexpr std::chrono::minutes discovery_time_max{10};
 
-// A stretch of a file.
+// A range of byte offsets in a file, excluding `end`.
 struct Range {
   int64_t begin = 0;
   int64_t end = 0;
@@ -32,20 +32,20 @@ struct Range {
 
 class ReadMarks;
 
-// The state of one file. Setting a field is a single store into the mapped file.
+// A ReadMark refers to the stored read state of one file. Each field is set with a single store
+// into the mapped file.
 class ReadMark {
  public:
-  // The value if positions.yml has no entry.
+  // This position means that positions.yml has no entry.
   static constexpr int64_t unpublished = -1;
 
   uint64_t sequence() const { return load(record_->sequence); }
   Inode inode() const { return {load(record_->device), load(record_->inode)}; }
   Head head() const { return Head(load(record_->head)); }
   int64_t offset() const { return static_cast<int64_t>(load(record_->offset)); }
-  // The earliest time at which its content can have been written: the file was made or truncated
-  // then.
+  // Returns when the file was created or truncated. None of its content is older.
   int64_t begun_ns() const { return static_cast<int64_t>(load(record_->begun_ns)); }
-  // The inode was made at this time. 0 means that it isn't known.
+  // Returns the birth time of the inode, or 0 if it is unknown.
   int64_t born_ns() const { return static_cast<int64_t>(load(record_->born_ns)); }
   // Describes the last bytes that were read, whether or not they were acknowledged.
   Print print() const {
@@ -58,19 +58,18 @@ class ReadMark {
             .born_ns = born_ns(),
             .print = print()};
   }
-  // Copies that were made before this time existed while the file was under its path and complete.
-  // Therefore, nothing else can have been read from the path meanwhile. 0 means unknown.
+  // Returns the last time at which the file was seen intact under its path, or 0 if it is unknown.
+  // Copies made before then can't contain unread data from that path.
   int64_t seen_ns() const { return static_cast<int64_t>(load(record_->seen_ns)); }
   // The time of the last change that was read completely. 0 means that it isn't known.
   int64_t modified_ns() const { return static_cast<int64_t>(load(record_->modified_ns)); }
   bool is_finished() const { return load(record_->finished) != 0; }
   // Tells whether the file is only known by its content. Nothing of it has been delivered.
   bool is_only_known() const { return is_finished() && offset() == 0; }
-  // Tells whether it had the beginning of the log at seen_ns(), as a copy or another worker's log
-  // has.
+  // Tells whether the file began like the log at seen_ns(), as a copy or another worker's log does.
   bool is_possible_copy() const { return is_only_known() && seen_ns() != 0; }
 
-  // These two are as ReadMarks::key_of() gives them.
+  // The keys are the hashes that ReadMarks::key_of() returns.
   uint64_t path_key() const { return load(record_->path); }
   uint64_t labels_key() const { return load(record_->labels); }
   bool has_path_of(ReadMark other) const {
@@ -85,7 +84,7 @@ class ReadMark {
   void set_born_ns(int64_t time) { store(record_->born_ns, as_bits(time)); }
   void set_seen_ns(int64_t time) { store(record_->seen_ns, as_bits(time)); }
   void set_modified_ns(int64_t time) { store(record_->modified_ns, as_bits(time)); }
-  // A process that dies within leaves none, rather than a wrong one.
+  // The stores are ordered so that a crash leaves no fingerprint rather than a wrong one.
   void set_print(Print print) {
     store(record_->print_bits, 0);
     store_behind(record_->print_end, as_bits(print.end()));
@@ -103,16 +102,16 @@ class ReadMark {
     return published() == position || publishing() == position;
   }
 
-  // Another component has gone on from this mark at that time, or 0. It is stored as a position
-  // that no file has, which earlier releases ignore.
+  // Returns when another component resumed from this mark, or 0. The time is stored as a negative
+  // position, which earlier releases ignore.
   int64_t handed_on_ns() const { return publishing() < unpublished ? ~publishing() : 0; }
   void set_handed_on_ns(int64_t time) { set_publishing(~time); }
 
  private:
   friend class ReadMarks;
   struct Record {
-    uint64_t sequence;  // Rises with each file; 0: the record is free.
-    uint64_t path;      // Hashes.
+    uint64_t sequence;  // It rises with each file; 0 marks a free record.
+    uint64_t path;      // The path and the labels are stored as hashes.
     uint64_t labels;
     uint64_t device;
     uint64_t inode;
@@ -125,7 +124,7 @@ class ReadMark {
     uint64_t born_ns;
     uint64_t print_end;
     uint64_t print_bits;
-    // 0 in files of earlier releases:
+    // The next two fields are 0 in files of earlier releases.
     uint64_t seen_ns;
     uint64_t modified_ns;
   };
@@ -139,7 +138,7 @@ class ReadMark {
   static void store(uint64_t& field, uint64_t value) {
     std::atomic_ref(field).store(value, std::memory_order_relaxed);
   }
-  // After what was stored before, also where the compiler would rather not.
+  // Stores with release order, so that the compiler can't move the store before earlier ones.
   static void store_behind(uint64_t& field, uint64_t value) {
     std::atomic_ref(field).store(value, std::memory_order_release);
   }
@@ -147,7 +146,7 @@ class ReadMark {
   Record* record_;
 };
 
-// All marks of a component; outlives them. Everything may be called from any thread.
+// Holds all read marks of a component, and must outlive them. The class is thread-safe.
 class ReadMarks {
  public:
   // Opens or creates the file. A damaged file is replaced. Blocks. `positions_text` is the hash of
@@ -155,7 +154,7 @@ class ReadMarks {
   static Result<std::unique_ptr<ReadMarks>> open(
       const std::string& path, std::optional<uint64_t> positions_text = std::nullopt,
       uint64_t boot = this_boot());
-  // Tells one start of the machine from another. 0 means that it isn't known.
+  // Returns an id of the machine's current boot, or 0 if it is unknown.
   static uint64_t this_boot();
   ~ReadMarks();
   ReadMarks(const ReadMarks&) = delete;
@@ -181,7 +180,7 @@ class ReadMarks {
   void set_newest(ReadMark mark);
   // Checks whether a few marks can be added; otherwise, the disk is full.
   Result<> make_room();
-  // Writes the marks again if somebody has removed or replaced the file. Blocks.
+  // Recreates the file of marks if it was removed or replaced from outside. The call blocks.
   Result<> keep_file();
 
   // Takes over the marks of another file. They replace those of the same paths.
@@ -190,7 +189,7 @@ class ReadMarks {
   // Replaces the marks of a target by copies of another component's. They count as handed on until
   // the caller publishes them, so that a copy which a kill has cut short is made again.
   Result<> copy(ReadMarks& other, const std::vector<ReadMark>& marks, const PositionKey& key);
-  // In its first run, a component counts files as new if the one that it replaces would have.
+  // In its first run, a component inherits the times that decide which files are new from `other`.
   void succeed(ReadMarks& other);
   // Tells whether this process or another one has the file open. Blocks.
   static bool is_in_use(const std::string& path);
@@ -198,9 +197,9 @@ class ReadMarks {
   std::vector<uint64_t> keys();
   static uint64_t key_of(std::string_view path);
 
-  // Notes where the file of a path really lies, as place_of() says, until its last mark is freed.
+  // Stores the location of a path's file (see place_of()) until the path's last mark is freed.
   void set_place(std::string_view path, uint64_t place);
-  // Returns 0 if it isn't known.
+  // Returns the stored location of a path, or 0 if it is unknown.
   uint64_t place(uint64_t path_key);
   std::vector<uint64_t> path_keys_at(uint64_t place);
 
@@ -208,9 +207,9 @@ class ReadMarks {
   // They are noted as far as there is room, so that a kill doesn't repeat them.
   static constexpr size_t delivered_max = 1024;
   void add_delivered(ReadMark mark, Range range);
-  // Forgets those that the offset has passed, and returns whether any are left.
+  // Forgets the delivered ranges that the offset has passed, and returns whether any are left.
   bool trim_delivered(ReadMark mark);
-  // Returns them from the last to the first.
+  // Returns the delivered ranges beyond the mark's offset, from the last to the first.
   std::vector<Range> delivered(ReadMark mark);
   // Returns how much of an unfinished file was read but not delivered.
   int64_t undelivered_bytes(ReadMark mark);
@@ -226,12 +225,12 @@ class ReadMarks {
   // Returns the marks of all files that begin like this text, older ones first.
   std::vector<ReadMark> find_beginning(std::string_view beginning);
 
-  // Files that were made after this time are new to the component: they appeared a short while ago,
-  // or while the program wasn't running. Older ones were there before anybody asked for them.
+  // Files created after this time are new to the component: they appeared recently, or while the
+  // program wasn't running. Older files existed before they became targets.
   int64_t new_since_ns();
-  // The component has last been running at about this time, or else has begun then.
+  // Returns about when the component last ran, or the start of this run if it is the first.
   int64_t last_run_ns() const { return last_run_ns_; }
-  // Another program wrote its positions at this time, or 0. This one's own saves don't change it.
+  // Returns when another program wrote positions.yml, or 0. This program's saves don't change it.
   int64_t inherited_ns() { return static_cast<int64_t>(ReadMark::load(header().modified_ns)); }
   void note_positions_time(int64_t time) {
     if (!is_unchanged_) ReadMark::store(header().modified_ns, ReadMark::as_bits(time));
@@ -269,7 +268,7 @@ class ReadMarks {
 
   const std::string path_;
   Descriptor file_ GUARDED_BY(mutex_);
-  bool is_unchanged_ = false;  // positions.yml, since it was written here.
+  bool is_unchanged_ = false;  // No other program has changed positions.yml.
   int64_t opened_ns_ = 0;
   ReadMark::Record* header_ = nullptr;  // The first record, which stays where it is mapped.
   std::atomic<int64_t> first_run_ns_ = 0;
@@ -280,7 +279,7 @@ class ReadMarks {
   uint64_t next_sequence_ GUARDED_BY(mutex_) = 1;
   Index by_path_ GUARDED_BY(mutex_);
   Index by_inode_ GUARDED_BY(mutex_);
-  // The key is that of the path.
+  // The key is the hash of the path.
   std::unordered_map<uint64_t, ReadMark::Record*> places_ GUARDED_BY(mutex_);
   Index by_place_ GUARDED_BY(mutex_);
   // The records of the delivered ranges of each mark, by their beginnings.

@@ -43,7 +43,7 @@ std::string_view word_behind_date(std::string_view text) {
   return has_word ? text.substr(begin) : std::string_view();
 }
 
-// Digits as in a number or a date, or what some call the last one.
+// Tells whether the text is a rotation suffix: a number, a date, "old" or "prev".
 bool is_rotation_mark(std::string_view text) {
   if (text == "old" || text == "prev") return true;
   // logrotate gives this suffix to a file that a writer has created under the new name meanwhile.
@@ -89,7 +89,7 @@ std::optional<std::pair<std::string_view, std::string_view>> additions_to(std::s
                                                                           std::string_view name) {
   // Editors number their backups too.
   if (original.empty() || name.ends_with('~')) return std::nullopt;
-  // The number of app.log.1 is no extension, and app.log.2 is not its past.
+  // The number in app.log.1 isn't an extension, so app.log.2 isn't a rotated file of it.
   const std::string_view stem = common_prefix(original);
   for (const auto part : {original, has_digit(original.substr(stem.size())) ? original : stem}) {
     for (size_t at = name.find(part); at != name.npos; at = name.find(part, at + 1)) {
@@ -104,7 +104,7 @@ std::optional<std::pair<std::string_view, std::string_view>> additions_to(std::s
   return std::nullopt;
 }
 
-// Every rotated file that `wanted` agrees to.
+// Returns all rotated files that `wanted` accepts, oldest first.
 template <class Wanted>
 std::vector<FoundFile> find_rotated(const RotationContext& around, Wanted wanted) {
   std::vector<FoundFile> found;
@@ -121,7 +121,7 @@ std::vector<FoundFile> find_rotated(const RotationContext& around, Wanted wanted
   std::ranges::sort(found, {}, [](const FoundFile& file) {
     return std::pair(file.info.born_ns, file.info.inode.number);
   });
-  // A file may be named after a link and after what the link leads to.
+  // A file may be found twice: under the name of a link, and under that of the link's target.
   const auto twice =
       std::ranges::unique(found, {}, [](const FoundFile& file) { return file.info.inode; });
   found.erase(twice.begin(), twice.end());
@@ -135,7 +135,7 @@ bool RotationContext::fits(std::string_view original, std::string_view name) con
          (takes_similar_names && is_similar_name(original, name));
 }
 
-// A folder may have thousands of logs, so each looks only at the names that begin as its own may.
+// A folder may have thousands of logs, so only names with a fitting prefix are examined.
 Listing RotationContext::pick(const Listing& listing, std::string_view original,
                               const std::function<bool(std::string_view name)>& is_wanted) const {
   Listing picked;
@@ -188,7 +188,7 @@ std::vector<FoundFile> open_all(Directories& directories, const std::string& fol
 
 bool is_rotated_name(std::string_view original, std::string_view name) {
   if (const std::string_view draft = without_draft_mark(name); !draft.empty()) {
-    // app.log.1 and the time are one number.
+    // In a temporary name for app.log.1, the counter and the time run together as one number.
     const bool is_number = is_separator(draft.back());
     return is_rotated_name(original, is_number ? name.substr(0, draft.size() + 1) : draft);
   }
@@ -252,7 +252,7 @@ bool have_same_scheme(std::string_view left, std::string_view right) {
   while (true) {
     const size_t left_digits = skip_digits(left);
     const size_t right_digits = skip_digits(right);
-    // A counter goes on from 9 to 10.
+    // The numbers may differ by one digit in length, as when a counter goes from 9 to 10.
     if ((left_digits == 0) != (right_digits == 0) ||
         std::max(left_digits, right_digits) > std::min(left_digits, right_digits) + 1)
       return false;
@@ -325,13 +325,13 @@ std::optional<FoundFile> Neighbours::find(const Identity& identity) const {
 bool is_same_file(const FoundFile& found, const Identity& identity) {
   const FileInfo& info = found.info;
   if (info.inode.number != identity.inode.number) return false;
-  // Numbers of devices change with a restart of the machine; then the beginning has to do.
+  // Device numbers may change at a reboot, so a matching beginning is then enough.
   const bool is_same_inode = info.inode == identity.inode;
   const bool is_birth_known = info.is_birth_known && identity.born_ns != 0;
   if (is_same_inode && is_birth_known && info.born_ns != identity.born_ns) return false;
   if (identity.head.empty())
     return is_same_inode && (is_birth_known || info.born_ns <= identity.born_max_ns);
-  // One that is shorter now was truncated.
+  // A file that is shorter than the part that was read has been truncated.
   if (info.size < identity.print.end()) return false;
   return identity.describes(found.bytes());
 }

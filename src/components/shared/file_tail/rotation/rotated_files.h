@@ -18,7 +18,7 @@ namespace alloy::file_tail {
 // The places in which to search for rotated files of a path.
 struct RotationContext {
   Directories& directories;
-  // The file's own, the one that it leads to if it is a link, and its name in each folder that has
+  // The list has the log's path, its target if it is a link, and its name in each folder that has
   // rotated files.
   std::vector<std::string> paths;
   std::string proven_name = {};  // The log's own text has turned up under this name.
@@ -27,7 +27,7 @@ struct RotationContext {
   RotationContext with_similar_names() const { return {directories, paths, proven_name, true}; }
   // Tells whether searches look at a file with this name.
   bool fits(std::string_view original, std::string_view name) const;
-  // Returns the entries that `is_wanted` agrees to. It is asked about all those that may fit.
+  // Returns the entries that `is_wanted` accepts. Only names that may fit are passed to it.
   Listing pick(const Listing& listing, std::string_view original,
                const std::function<bool(std::string_view name)>& is_wanted) const;
 };
@@ -38,10 +38,9 @@ struct FoundFile {
   FileInfo info;
   // The content of a file that exists only in memory, in place of `file`. Its folder owns it.
   std::optional<std::string_view> text = std::nullopt;
-  // The same for the content of an archive. Its ArchiveReader owns it.
+  // This replaces `file` for the content of an archive. Its ArchiveReader owns the source.
   ByteSource* packed = nullptr;
-  int64_t kept_time_ns =
-      0;  // An archive has kept this time of its original. 0 means that it hasn't.
+  int64_t kept_time_ns = 0;  // The original's mtime if the archive has kept it, or else 0.
 
   Bytes bytes() const {
     if (packed != nullptr) return Bytes(*packed);
@@ -68,16 +67,16 @@ bool has_form_of(std::string_view original, std::string_view proven, std::string
 bool is_similar_name(std::string_view original, std::string_view name);
 // Tells whether two names differ only as those of one rotation do: in their digits.
 bool have_same_scheme(std::string_view left, std::string_view right);
-// The names that a file may have been rotated away from.
+// Returns the names that a file may have had before its rotation.
 std::vector<std::string> original_names(std::string_view rotated);
-// Returns those names, and then the parts of the name to which it is similar, longer ones first.
+// Returns original_names(), and then the parts of the name to which it is similar, longest first.
 std::vector<std::string> possible_original_names(std::string_view rotated);
 
-// The file with this identity, under whatever name.
+// Finds the file with this identity under any name.
 std::optional<FoundFile> find_renamed(const RotationContext& around, const Identity& identity);
 
-// All files there at one moment, to look for many: while files come and go, each listing
-// is a new one.
+// A snapshot of the folders for many lookups by inode. Without it, each lookup in a changing folder
+// would list the folder again.
 class Neighbours {
  public:
   explicit Neighbours(RotationContext around);
@@ -91,38 +90,36 @@ class Neighbours {
 
 // Returns nothing unless there is a regular file that can be read.
 std::optional<FoundFile> open_found(const std::string& path);
-// Opens what `candidates` picks from a folder's listing, and keeps what `is_wanted`. A rotation
-// renames one file after another, and one that gets the next one's name meanwhile would be missed:
-// then all is looked at again.
+// Opens the files that `candidates` picks from a folder, and keeps those that `is_wanted` accepts.
+// It starts over if the listing has changed meanwhile, because a rotation that renames one file
+// after another could hide a file.
 std::vector<FoundFile> open_all(Directories& directories, const std::string& folder,
                                 const std::function<Listing(const Listing&)>& candidates,
                                 const std::function<bool(const FoundFile&)>& is_wanted);
 
-// Tells whether it is the file that an earlier run knew by this identity.
+// Tells whether `found` is the file that an earlier run knew by this identity.
 bool is_same_file(const FoundFile& found, const Identity& identity);
 
-// A copy that was made before the original was truncated.
+// Describes the copy to search for, which was made before the original was truncated.
 struct CopyWanted {
   int64_t size_min = 0;
-  Inode except = {};  // The original.
+  Inode except = {};  // The inode of the original, which is excluded.
   // If there are several, the oldest one since this time is returned, because the others contain
   // later data. Without a time, the newest one is returned.
   int64_t since_ns = std::numeric_limits<int64_t>::max();
 };
 
-// Picks the wanted one of copies that are sorted by their age, older ones first.
+// Picks the wanted copy from a list that is sorted oldest first.
 std::optional<FoundFile> choose_copy(std::vector<FoundFile> copies, const CopyWanted& wanted);
-// The rotated file that is wanted and that `is_alike` agrees to.
+// Returns the rotated file that matches `wanted` and that `is_alike` accepts.
 std::optional<FoundFile> find_copy(const RotationContext& around, const CopyWanted& wanted,
                                    const std::function<bool(const FoundFile&)>& is_alike);
 
-// The rotated files that were made between two moments, older ones first. Those whose
-// time of making equals one of the moments are among them.
+// Returns the rotated files created between the two times, inclusive, oldest first.
 std::vector<FoundFile> find_between(const RotationContext& around, int64_t after_ns,
                                     int64_t before_ns);
 
-// Returns the offset up to which both files are equal, from one where they are, and at most
-// `limit`.
+// Compares two files starting at `from`, and returns where they first differ, or at most `limit`.
 int64_t common_end(Bytes left, Bytes right, int64_t from,
                    int64_t limit = std::numeric_limits<int64_t>::max());
 // Tells whether the first `size` bytes of two files are equal. For large sizes, only the first
@@ -140,7 +137,7 @@ bool has_content_of(const FoundFile& found, const Identity& identity);
 // Tells whether a newline stands before the offset.
 bool ends_line_at(const FoundFile& file, int64_t offset);
 
-// The folder that a path leads to.
+// Returns the folder part of a path, with a trailing slash.
 std::string folder_of(const std::string& path);
 // The last part of a path.
 std::string_view name_in(std::string_view path);

@@ -17,7 +17,7 @@ bool is_rotated_away(const KnownFile& file, Folder& folder) {
   const auto there = folder.find_renamed(file.identity);
   if (!there) return folder.find_archive_of(file).has_value();
   const std::string name = there->path.substr(there->path.rfind('/') + 1);
-  // A backup may have any name, but only a header comes again in a new file.
+  // A backup may have any name, so a proven name form only counts if just a header was read.
   if (file.position < header_bytes_max && has_proven_form(name, folder)) return true;
   std::vector<std::string> originals = folder.own_names();
   for (const std::string& own : folder.own_names())
@@ -31,8 +31,8 @@ Kind compare_with_last(const ReadHistory& history, const FoundFile& found, WaitM
                        Folder& folder) {
   const KnownFile& last = history.last();
   if (last.has_ended || history.is_compressed) return Kind::new_content;
-  // A replacement leaves no moment without a file. Otherwise, a new file may begin with the same
-  // lines if there are only a few.
+  // An atomic replacement never leaves the path empty. In other cases, a few equal lines don't
+  // prove a copy, because a new file may begin with the same lines.
   const bool is_replaced = last.links == 0 && !history.was_missing;
   if (!is_replaced && !last.is_distinctive()) return Kind::new_content;
   if (is_rotated_away(last, folder)) return Kind::new_content;
@@ -48,7 +48,7 @@ Kind compare_with_last(const ReadHistory& history, const FoundFile& found, WaitM
   return last.bytes && size >= int64_t{Head::size_max} ? Kind::copy : Kind::new_content;
 }
 
-// The searches that follow must take the file as being read from there.
+// Updates the history, so that later searches treat the file as being read from `found`.
 void assume_open_in(KnownFile& file, const FoundFile& found) {
   file.bytes = found.bytes();
   file.open_inode = found.info.inode;
@@ -56,8 +56,8 @@ void assume_open_in(KnownFile& file, const FoundFile& found) {
   file.links = found.info.links;
 }
 
-// Finds the file itself with other content than what was read of it. Its number must not be that
-// of a younger one.
+// Finds the file if it has kept its inode but lost the content that was read. A newer file that
+// reuses the inode number doesn't count.
 std::optional<FoundFile> find_rewritten(const KnownFile& file, Folder& folder) {
   Identity identity = file.identity;
   identity.head = {};
@@ -66,7 +66,7 @@ std::optional<FoundFile> find_rewritten(const KnownFile& file, Folder& folder) {
   return found;
 }
 
-// Returns whether there is such a file, even if it is being read already.
+// Adds the file to `rewritten` if it has new, unread content. Returns whether it was rewritten.
 bool add_rewritten(const ReadHistory& history, const KnownFile& file,
                    std::vector<FoundFile>& rewritten, Folder& folder) {
   auto anew = find_rewritten(file, folder);
@@ -77,8 +77,8 @@ bool add_rewritten(const ReadHistory& history, const KnownFile& file,
   return true;
 }
 
-// Finds the copy or archive in which one of the history's files goes on. If only a header was read,
-// all files of the log fit. It is then the oldest one that is no other known file.
+// Finds the copy or archive that has the rest of a known file. If only a header was read, all files
+// of the log match, and the oldest one that isn't another known file is chosen.
 std::optional<FoundFile> find_rest(const ReadHistory& history, const KnownFile& file,
                                    CopyWanted wanted, Folder& folder,
                                    const FileFilter& is_wanted = {}) {
@@ -113,21 +113,20 @@ std::optional<FoundFile> find_rest(const ReadHistory& history, const KnownFile& 
   return unpacked ? std::move(unpacked) : std::move(copy);
 }
 
-// Tells whether it may be a copy of the file. A new file with the inode of a removed one may begin
-// in the same way, so a few lines prove nothing, unless it was renamed into its place, as editors
-// and rsync do it.
+// Tells whether `info` may be a copy of the file. A new file that reuses the inode may begin in the
+// same way, so a few lines only count if it was renamed into place, as editors and rsync do.
 bool may_be_copy(const FileInfo& info, const KnownFile& file) {
   if (info.inode.number != file.identity.inode.number) return true;
   return is_other_file(info, file.identity) &&
          (file.is_distinctive() || info.changed_ns > info.modified_ns);
 }
 
-// Tells whether the last file of an earlier run goes on in the one under the path.
+// Tells whether the file under the path continues the last file of an earlier run.
 bool is_still_at_path(const ReadHistory& history, const FoundFile& at_path, Folder& folder) {
   const KnownFile& last = history.last();
   if (!is_same_file(at_path, last.identity)) {
-    // It is truncated, or another file. That may be a copy that was put back, unless the file was
-    // moved away: then it is a new one.
+    // The file was truncated or replaced. The replacement may be a restored copy, but it is a new
+    // file if the original was rotated away.
     const bool is_moved = folder.find_renamed(last.identity).has_value();
     const bool is_copy = !last.is_untouched() && may_be_copy(at_path.info, last) &&
                          last.is_content_of(at_path) &&
@@ -152,16 +151,16 @@ Finding after_truncation(ReadHistory history, const FoundFile& at_path, WaitMode
   if (folder.is_cut_short()) return {};
   finding.has_copies = copy || !folder.find_between(window.begun_ns, no_time_limit).empty() ||
                        folder.has_archives(window.begun_ns);
-  // Further copies have what it had since. What came later is no copy of it; with the time of the
-  // folder's last change there may be a copy of what was read.
+  // Only later copies can have unread content. The window starts after the folder's last known
+  // change, because a file with exactly that time may be a copy of data already read.
   window.begun_ns = window.after_ns = copy ? copy->info.born_ns : window.after_ns + 1;
   window.written_ns = std::max(window.written_ns, window.after_ns);
   if (copy) assume_open_in(last, *copy);
   finding.unread = find_all_unread(history, window, &at_path, {}, folder);
   if (folder.is_cut_short()) return {};
   finding.begun_ns = copy ? now.modified_ns : std::max(now.modified_ns, window.after_ns);
-  // Copies since then have what the file has now. If it is truncated before that is read, they are
-  // all there is.
+  // Later copies have the file's current content. If the file is truncated again before it is read,
+  // only these copies have that data.
   finding.seen_ns = finding.copies_read_until_ns = window.after_ns;
   return finding;
 }
@@ -231,7 +230,7 @@ std::optional<FoundFile> find_rotated_file(const ReadHistory& history, const Kno
                                            std::vector<FoundFile>& rewritten, Folder& folder) {
   auto there = folder.find_renamed(file.identity);
   if (file.is_untouched()) return there;
-  // After a kill, its successor may have a mark already, and only the header is the same.
+  // After a kill, the file found may be the successor, which has its own mark and the same header.
   if (there && !history.last().is(*there)) return there;
   // If it was truncated since, the rest is in a copy.
   add_rewritten(history, file, rewritten, folder);
@@ -244,7 +243,7 @@ std::optional<FoundFile> find_continuation(const ReadHistory& history, const Kno
     return std::nullopt;
   return folder.find_copy(
       {.size_min = file.position, .except = at_path}, [&](const FoundFile& copy) {
-        // What hasn't been read yet must not be left behind.
+        // The copy must also contain the unread part of the deleted file.
         return !history.knows(copy) && is_continued_by(file, copy) &&
                (!file.bytes ||
                 begin_alike(*file.bytes, copy.bytes(), size_of_text(*file.bytes, file.size)));
@@ -262,8 +261,8 @@ std::vector<FoundFile> find_read_copies(const ReadHistory& history, const KnownF
       return true;
     const int64_t size = copy.text_size();
     if (size > file.position) return true;
-    // For a short one, the time has to decide: a file that was made before anything was read may be
-    // a copy of earlier content.
+    // A short copy is judged by its time: if it was created before the first read, it may be a copy
+    // of earlier content.
     return size >= head.size() ? !head.matches(copy.bytes()) : info.born_ns < file.first_read_ns;
   });
   return copies;

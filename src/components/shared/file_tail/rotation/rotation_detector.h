@@ -11,40 +11,39 @@
 namespace alloy::file_tail {
 
 struct Finding {
-  // What the file under the path is to the last one that was read.
+  // Says how the file under the path relates to the last file that was read.
   enum class Kind : unsigned char {
-    unknown,          // It can't be told yet, so the question has to be asked again.
-    same_file,        // It is that file, or a copy that has taken its place since the last run.
-    copy,             // It is a rewritten version, as editors and synchronisation make them.
-    unfinished_copy,  // It may become one if it keeps growing.
-    new_content,      // It has nothing of it, or there is no file.
+    unknown,          // The relation isn't clear yet, so the caller must ask again.
+    same_file,        // It is the same file, or a copy that has replaced it since the last run.
+    copy,             // The file is a rewritten version, as editors and sync tools make.
+    unfinished_copy,  // The file may become a full copy if it keeps growing.
+    new_content,      // The file has other content, or there is no file.
   };
   Kind kind = Kind::unknown;
 
-  // The following are for new content, in the order in which they are read.
-  std::optional<FoundFile> rest = std::nullopt;  // The last file goes on in this one.
-  std::vector<FoundFile> rewritten = {};         // They have other content than what was read.
+  // For new content, the following three fields list the files to read, in order.
+  std::optional<FoundFile> rest = std::nullopt;  // This file has the rest of the last file.
+  std::vector<FoundFile> rewritten = {};         // These files have lost the content that was read.
   std::vector<Unread> unread = {};
-  // These are for the mark of the new content.
+  // These times are for the mark of the new content.
   int64_t begun_ns = 0;
   std::optional<int64_t> seen_ns = std::nullopt;
-  // Without a rest: the copies that were made until then have been read with the last file.
+  // If `rest` is empty, copies made until this time only have data that was read already.
   int64_t copies_read_until_ns = 0;
   bool has_copies = false;  // The last file was copied at some time.
 };
 
-// Says whether to wait for something that may still come.
+// Says whether to wait for a copy that may still appear or grow.
 enum class WaitMode : unsigned char { wait, none };
 
-// The last file, which is `at_path` now, no longer has what was read of it. With WaitMode::wait,
-// the answer is `unknown` as long as there is no copy.
+// Examines the last file, given as `at_path`, after it has lost the content that was read. With
+// WaitMode::wait, the result is `unknown` as long as there is no copy.
 Finding after_truncation(ReadHistory history, const FoundFile& at_path, WaitMode wait_mode,
                          Folder& folder);
-// Another file than the last one is under the path. With WaitMode::none, no copy is unfinished.
+// Examines a new file under the path. With WaitMode::none, the result is never `unfinished_copy`.
 Finding after_replacement(ReadHistory history, const FoundFile& at_path, WaitMode wait_mode,
                           Folder& folder);
-// The program has started again. `at_path` may be null, and `rewritten` is from
-// find_rotated_file().
+// Examines the path after a restart. `at_path` may be null; find_rotated_file() fills `rewritten`.
 Finding after_restart(ReadHistory history, const FoundFile* at_path,
                       std::vector<FoundFile> rewritten, Folder& folder);
 
@@ -56,16 +55,16 @@ std::optional<FoundFile> find_rotated_file(const ReadHistory& history, const Kno
 // synchronised with another one.
 std::optional<FoundFile> find_continuation(const ReadHistory& history, const KnownFile& file,
                                            Inode at_path, Folder& folder);
-// Finds the copies that were made of a file before a moment, and have only what was read of it.
+// Finds the copies of a file that were made before `before_ns` and only have data already read.
 std::vector<FoundFile> find_read_copies(const ReadHistory& history, const KnownFile& file,
                                         int64_t before_ns, Folder& folder);
 
-// Tells whether all that was read is a header, with which the file under the path begins again. A
-// rotated file then has it as well, and goes on differently.
+// Tells whether only a header was read, and the file under the path is a new one with the same
+// header. The proof is a rotated file that has the header too, but continues differently.
 bool has_begun_alike(const ReadHistory& history, const FoundFile& at_path, Folder& folder);
 // Tells whether the found file continues where the other one stopped.
 bool is_continued_by(const KnownFile& file, const FoundFile& found);
-// Tells whether it is another file than that of the identity, because inodes are reused.
+// Tells whether `info` describes another file than the identity, even if the inode was reused.
 bool is_other_file(const FileInfo& info, const Identity& identity);
 
 }  // namespace alloy::file_tail

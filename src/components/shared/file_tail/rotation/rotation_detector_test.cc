@@ -108,7 +108,7 @@ class MemoryFolder final : public Folder {
 
  private:
   struct File {
-    std::string name;  // Empty once it is deleted.
+    std::string name;  // The name is empty once the file is deleted.
     std::string text;
     FileInfo info;
   };
@@ -135,7 +135,7 @@ class MemoryFolder final : public Folder {
     file->info.modified_ns = file->info.changed_ns = now_;
   }
 
-  std::list<File> files_;  // In the order of their birth.
+  std::list<File> files_;  // The files are in the order of their creation.
   int64_t now_ = 1000 * second_ns;
   int64_t changed_ = 0;
 };
@@ -156,7 +156,7 @@ struct Rotation {
   std::string_view name;
   std::string_view before;  // All of "log" is read after these steps.
   std::string_view then;
-  std::string_view while_running;  // What is found if the program has the file open.
+  std::string_view while_running;  // The expected finding if the program has the file open.
   std::string_view after_restart;
 };
 

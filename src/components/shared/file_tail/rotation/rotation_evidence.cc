@@ -8,7 +8,7 @@
 namespace alloy::file_tail {
 namespace {
 
-// A rename changes the inode, but not the content.
+// A rename updates a file's ctime, but not its mtime.
 bool shows_rename(const FileInfo& info) { return info.changed_ns > info.modified_ns; }
 
 // Rotation programs give these names to single files, whatever they call the others.
@@ -16,7 +16,7 @@ bool is_outside_of_scheme(std::string_view name) {
   return name.ends_with(".backup") || name.ends_with(".tmp");
 }
 
-// Tells whether the name says so by itself.
+// Tells whether the name is clearly a rotated one without relying on the proven name form.
 bool is_usually_rotated(std::string_view name, const Folder& folder) {
   return is_clearly_rotated(name, folder) && !has_proven_form(name, folder);
 }
@@ -56,9 +56,10 @@ bool RotationEvidence::leaves_open(const FoundFile& file) {
   return is_packed || (!is_alive(file) && !has_existed_beside(file, false));
 }
 
-// Two files are never under the path at once, and this one hasn't changed since the last one left.
-// Late lines change the last one too, but only programs like logrotate allow them. If nothing was
-// read of the last one, it may have been copied and truncated before it left.
+// Tells whether the file existed beside the last file, so that it can't have been under the path:
+// it hasn't changed since that one left. Late writes also change the last file's ctime, but only
+// programs like logrotate allow them. An unread last file proves nothing, since it may have been
+// copied and truncated before it left.
 bool RotationEvidence::has_existed_beside(const FoundFile& file, bool has_clear_name) {
   const std::optional<Place>& last = place();
   const bool shows_departure =
@@ -75,7 +76,7 @@ bool RotationEvidence::is_alive(const FoundFile& file) {
 
 bool RotationEvidence::has_scheme(std::string_view name) {
   if (place() && have_same_scheme(name, place()->name)) return true;
-  // A file that only begins with the same header doesn't outweigh the proof.
+  // The proven name form takes precedence over a file that only begins with the same header.
   return !(place() && place()->renamed) && has_proven_form(name, folder_);
 }
 
@@ -105,7 +106,7 @@ bool RotationEvidence::was_under_path(const FoundFile& file) {
 bool RotationEvidence::admits_archive(const FoundFile& archive) {
   const std::string_view name = name_before_compression(archive.path);
   if (is_usually_rotated(name, folder_) || has_scheme(name)) return true;
-  // Without the last file, a small counter has to do: a live log is not compressed under its name.
+  // If the last file isn't found, a small counter suffices, since live logs aren't compressed.
   if (!place() && folder_.proven_name().empty() && has_small_counter(name, folder_)) return true;
   folder_.report_neighbour(archive);
   return false;

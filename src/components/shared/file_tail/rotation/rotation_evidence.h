@@ -1,6 +1,6 @@
-// Decides whether a file that nobody has seen under a target's path has ever been there. Its name
-// and its time of birth are not enough: db-5433.log, made while db.log was read, is another log.
-// So it is compared with the last file, which its inode or its content identifies.
+// Decides whether a file that was never seen under a target's path has ever been there. Its name
+// and birth time are not enough: db-5433.log, created while db.log was read, is another log. So it
+// is compared with the last file, which is found by its inode or its content.
 #pragma once
 
 #include <optional>
@@ -13,18 +13,18 @@ namespace alloy::file_tail {
 
 // Applies is_clearly_rotated_name() to the names of the target.
 bool is_clearly_rotated(std::string_view name, const Folder& folder);
-// Applies has_form_of() to them.
+// Applies has_form_of() to the names of the target.
 bool has_proven_form(std::string_view name, const Folder& folder);
 // Tells whether a rotated name has at most two digits, unlike one with a port.
 bool has_small_counter(std::string_view name, const Folder& folder);
 
 class RotationEvidence {
  public:
-  // `last` and `folder` outlive it. The present content of the path began by `before_ns`.
+  // `last` and `folder` must outlive this object. The path's current content began by `before_ns`.
   RotationEvidence(const KnownFile& last, int64_t before_ns, Folder& folder)
       : last_(last), before_ns_(before_ns), folder_(folder) {}
 
-  // Both report the files that they refuse.
+  // These functions tell whether a file was rotated from this log, and report it if it wasn't.
   bool admits(const FoundFile& file);
   bool admits_archive(const FoundFile& archive);
   // Tells whether a file that isn't admitted may have been under the path all the same.

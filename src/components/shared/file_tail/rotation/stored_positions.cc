@@ -19,7 +19,7 @@ Result<StoredPositions> StoredPositions::open(const std::string& folder,
   return opened;
 }
 
-// After a kill, it is simply done again.
+// The merge is idempotent, so it is simply repeated after a kill.
 Result<> StoredPositions::absorb(const std::string& folder) const {
   if (!inspect(folder)) return {};
   TRY(const StoredPositions other, open(folder, nullptr));

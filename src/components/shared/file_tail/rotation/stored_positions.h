@@ -1,4 +1,4 @@
-// Opens what a component knows about its files from earlier runs.
+// Opens the positions and read marks that a component has stored in earlier runs.
 #pragma once
 
 #include <memory>
@@ -12,7 +12,8 @@ struct StoredPositions {
   // `legacy` names a file in Promtail's format, or is empty. Blocks.
   static Result<StoredPositions> open(const std::string& folder, outgoing::StoredData* stored,
                                       const std::string& legacy = {});
-  // Takes over those of another folder, if there is one, and removes it. Blocks.
+  // Merges the positions and marks of another folder, if it exists, and removes it. The call
+  // blocks.
   Result<> absorb(const std::string& folder) const;
 
   std::shared_ptr<PositionsFile> positions;

@@ -1,4 +1,4 @@
-// Rotated files that are compressed at once, by the programs that rotation uses.
+// Tests rotated files that the rotation program compresses at once.
 #include <doctest/doctest.h>
 
 #include "components/shared/testing/tail_fixture.h"
@@ -10,7 +10,7 @@ namespace fs = std::filesystem;
 
 void run_program(const std::string& command) { REQUIRE(std::system(command.c_str()) == 0); }
 
-// Takes nothing.
+// This receiver refuses every batch.
 class Refuser final : public LogsReceiver {
  public:
   Result<> receive(const LogBatch&) override { return fail("not now"); }

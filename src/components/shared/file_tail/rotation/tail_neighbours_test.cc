@@ -1,4 +1,4 @@
-// Tests which of the files beside a log are its past, and which of them are wanted.
+// Tests which of the files beside a log are rotated from it, and which of them are read.
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>

@@ -8,7 +8,7 @@
 namespace alloy::file_tail {
 namespace {
 
-// Runs each step so late that the times of files tell it from the one before.
+// Waits before each step, so that the steps leave different file times.
 void run_steps(const TestFolder& folder, std::initializer_list<std::string_view> steps) {
   for (const std::string_view step : steps) {
     folder.let_time_pass();

@@ -17,7 +17,7 @@ std::shared_ptr<Tail> find_log(const Turn& turn) {
   return nullptr;
 }
 
-// Tells whether the file is a copy of what the log still has, and may truncate next.
+// Tells whether the file is a copy of the log's current content, which may be truncated next.
 bool is_copy_of_log(const FoundFile& found, const Tail& log) {
   const auto file = open_file(log.key().path);
   if (!file) return false;
@@ -61,7 +61,7 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
     const bool is_of_log = log != nullptr && turn.marks().has_path(mark, log->key().path);
     const bool is_related = is_of_log || turn.marks().has_path(mark, plain_path);
     const int64_t end = mark.print().end();
-    // Logs may begin with the same header, and the name says that this one is another.
+    // Logs may share a header, so a file with an unrelated name needs a longer match.
     const int64_t part_min = log != nullptr ? header_bytes_max : int64_t{Head::size_max};
     if (!is_related && end < std::min(content.info.size, part_min)) continue;
     if (!has_content_of(content, mark.identity()) &&
@@ -118,18 +118,18 @@ bool is_past_of_a_target(const Turn& turn) {
 
 bool awaits_its_log(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
   const std::shared_ptr<Tail> log = find_log(turn);
-  // No search has named this file yet, and the one that does will name its log too.
+  // No search has reported this file yet, and the search that does will report its log too.
   const auto has_marks = [&](const std::string& path) {
     return !turn.marks().find({path, turn.key.labels}).empty();
   };
   if (log == nullptr)
     return turn.state.is_lingering() &&
            std::ranges::any_of(original_paths(turn.key.path), has_marks);
-  // db-5433.log has been truncated, which is no business of db.log.
+  // A known file such as db-5433.log that was truncated needn't wait for db.log.
   const auto is_it = [&](ReadMark own) { return !is_other_file(found.info, own.identity()); };
   if (std::ranges::any_of(turn.marks().find(turn.key), is_it) && !is_past_of_a_target(turn))
     return false;
-  // The log ignores an archive until the file that it is made of has gone.
+  // The log's target ignores an archive until the uncompressed original is gone.
   const bool is_unfinished =
       turn.is_compressed()
           ? inspect(folder_of(found.path) += name_before_compression(found.path)).has_value()
@@ -152,7 +152,7 @@ Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, Gro
   const Inode inode = found.info.inode;
   if (awaits_its_log(found, turn, growth)) return {.has_to_wait = true};
   if (const auto other = turn.environment.open_files.find_other(found, turn.tail)) {
-    // Links to a file are files of their own; but one that is renamed may have got there only now.
+    // Each link to a file is read separately. Both paths are checked, to rule out a recent rename.
     if (other->is_at_path(inode) && turn.state.is_at_path(inode)) return {};
     other->ask_for(inode);
     turn.environment.wake(other);
@@ -168,8 +168,8 @@ Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, Gro
   const bool may_be_read =
       turn.is_compressed() && (turn.settings->is_compressed_target || turn.state.current());
   if (marks.empty()) return may_be_read ? take_over_content(found, turn, growth) : Takeover();
-  // Unfinished ones are of targets that are gone since an earlier run. If they come back, they are
-  // not to read it again; so that comes first, in case of a kill.
+  // Unfinished marks belong to targets of an earlier run, which must not read the file again if
+  // they return. They are marked as finished first, in case of a kill.
   for (ReadMark& mark : marks)
     if (!mark.is_finished()) mark.set_finished();
   return {.read = marks.back()};

@@ -17,7 +17,7 @@ class GrowthWatch {
   bool is_growing(const FileInfo& file, Duration timeout, SteadyTime now);
   void reset() { watched_.reset(); }
 
-  // Tells whether the log has had a complete look since the file was first asked about.
+  // Tells whether the log's target has fully checked its path since the first call for this file.
   bool is_seen_by(const TargetState& log, const FileInfo& file);
   void forget_look() { asked_.reset(); }
 
@@ -42,8 +42,8 @@ class GrowthWatch {
 
 struct Takeover {
   bool has_to_wait = false;  // Another target has to finish the file first, and has been asked to.
-  std::optional<ReadMark> read = std::nullopt;  // It has been read up to this mark.
-  int64_t content_read = 0;  // So much of an archive was read before it was compressed.
+  std::optional<ReadMark> read = std::nullopt;  // The file has been read up to this mark.
+  int64_t content_read = 0;  // This many bytes of an archive were read before its compression.
 };
 
 // Tells whether the path is clearly a rotated name of another target with the same labels.

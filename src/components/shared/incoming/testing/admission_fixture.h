@@ -13,7 +13,7 @@ struct AdmissionFixture : ComponentHost {
   void set_exports(std::shared_ptr<const void>) override {}
   void set_health(HealthState state, std::string) override { health = state; }
 
-  // Of a limit of 100 MiB, 98 can be promised.
+  // Sets the memory in use. Of the limit of 100 MiB, 98 MiB can be reserved.
   void use(uint64_t bytes) {
     used = bytes;
     while (memory.used() != bytes) memory.level();

@@ -24,8 +24,8 @@ namespace {
 
 // A key is this mark with the number of the copy, and then a line for each destination.
 constexpr std::string_view key_mark = "destinations ";
-constexpr std::string_view released_digest_mark = " sha256:";  // No URL has a blank.
-// The digest of the token in a file follows the other secrets behind this.
+constexpr std::string_view released_digest_mark = " sha256:";  // No URL contains a space.
+// This character separates the digest of a token file from the digest of the other secrets.
 constexpr char token_file_mark = '/';
 constexpr std::string_view unknown_token = "?";
 constexpr std::string_view owner_to_come_mark = "<in ";
@@ -51,7 +51,7 @@ std::string without_credentials(net::Url url) {
 // Describes a destination in a stored key. Earlier releases didn't store its tenant and account.
 struct KnownDestination : DestinationIdentity {
   bool is_released = false;
-  std::string token_in_file = {};  // Empty without such a file.
+  std::string token_in_file = {};  // The digest is empty if there is no token file.
   auto operator<=>(const KnownDestination&) const = default;
 };
 
@@ -84,7 +84,7 @@ std::vector<KnownDestination> parse_reader_key(std::string_view key) {
   return destinations;
 }
 
-// The first release stored whole URLs.
+// Converts a key of the first release, which stored whole URLs, to the later released form.
 std::string as_last_released(const std::string& key) {
   const std::vector<std::string_view> lines = split(key, '\n');
   if (has_destinations(key) || lines.size() != 3 || key.contains(released_digest_mark)) return key;
@@ -92,7 +92,7 @@ std::string as_last_released(const std::string& key) {
   return first_copy.substr(0, first_copy.size() - 1) + std::string(lines[2]);
 }
 
-// The other fields of such a key are escaped, so they never have the mark.
+// Removes the digests of token files. Other fields are escaped, so they never contain the mark.
 std::string without_token_files(std::string key) {
   if (!has_destinations(key)) return key;
   for (size_t at = 0; (at = key.find(token_file_mark, at)) != std::string::npos;)
@@ -102,8 +102,8 @@ std::string without_token_files(std::string key) {
 
 using Rule = bool (*)(const KnownDestination& former, const KnownDestination& next);
 
-// Gateways have the name of the tenant among the words of an API: /api/metrics/team-a/receive.
-// What stands before the first such word is the route of a proxy.
+// Gateways put the tenant's name between API words, as in /api/metrics/team-a/receive. The path
+// before the first API word is the route of a proxy.
 std::set<std::string_view> names_in_path(std::string_view address) {
   static const std::vector<std::string_view> api_words = split(
       "api cortex insert logs loki metrics mimir opentelemetry org orgs otel otlp projects prom "
@@ -113,7 +113,7 @@ std::set<std::string_view> names_in_path(std::string_view address) {
   const std::vector<std::string_view> parts = split(address, '/');
   std::set<std::string_view> names;
   for (size_t i = parts_before_path + 1; i < parts.size(); ++i) {
-    // The last part is the verb, unless it follows one.
+    // The last path segment is only a name if it follows a word such as "push".
     const bool may_be_name = i + 1 < parts.size()
                                  ? contains(api_words, parts[i - 1])
                                  : has_any(parts[i - 1], {"push", "receive", "write", "tenant"});
@@ -126,7 +126,7 @@ bool has_same_owner(const KnownDestination& former, const KnownDestination& next
   if (former.is_released) return true;
   if (former.tenant != next.tenant || former.account != next.account) return false;
   if (!former.tenant.empty()) return true;
-  // A name that only comes or only goes is a prefix or a typing error.
+  // A name that is only added to or removed from the path is a prefix or a corrected typo.
   const auto before = names_in_path(former.address);
   const auto after = names_in_path(next.address);
   return std::ranges::includes(before, after) || std::ranges::includes(after, before);
@@ -134,7 +134,7 @@ bool has_same_owner(const KnownDestination& former, const KnownDestination& next
 bool has_same_address(const KnownDestination& former, const KnownDestination& next) {
   return !former.address.empty() && former.address == next.address;
 }
-// Without the name of an account, a token is all that tells one from another.
+// Without an account name, only the token tells two accounts apart.
 bool is_same_destination(const KnownDestination& former, const KnownDestination& next) {
   return !former.is_released && has_same_address(former, next) && has_same_owner(former, next) &&
          (former.secret == next.secret || !former.account.empty());
@@ -173,8 +173,8 @@ bool has_moved(const KnownDestination& former, const KnownDestination& next) {
   return former.name.empty() && next.name.empty() && has_same_owner(former, next) &&
          former.secret == next.secret && !has_other_token_in_file(former, next);
 }
-// Returns how many owners of the first list were still to come. It is nothing if the second list
-// differs in any other way.
+// Returns how many placeholder owners of the first list are resolved in the second, or nothing if
+// the lists differ in any other way.
 std::optional<size_t> count_learned(std::string_view before, std::string_view after) {
   const auto only_in = [](std::string_view list, std::string_view other) {
     std::set<std::string_view> owners;
@@ -264,7 +264,7 @@ void DestinationIdentity::add_header(std::string_view header, std::string_view v
     const auto pair = decode_base64(value.substr(basic.size()), Base64Alphabet::standard);
     if (pair && pair->contains(':')) add_account(pair->substr(0, pair->find(':')));
   }
-  // A name that is taken for a tenant's by mistake only keeps a backlog on the disk.
+  // Mistaking a header for a tenant header is safe: at worst a backlog stays on the disk.
   if (has_any(lower, {"tenant", "org", "account", "project", "team", "dataset", "customer"}) &&
       !has_any(lower, {"token", "key", "secret", "password"})) {
     return add_tenant(value);
@@ -383,7 +383,7 @@ bool changes_owner(const OutputIdentity& former, const OutputIdentity& next) {
   for (const DestinationIdentity& gone : former) {
     for (const DestinationIdentity& added : next) {
       if (contains(next, gone) || contains(former, added)) continue;
-      // A token that is only renewed stays with its name.
+      // A new token for an endpoint of the same name counts as a renewal, not as a new owner.
       const bool is_other_token =
           gone.account.empty() && gone.secret != added.secret && gone.name != added.name;
       if (is_other_token || has_other_server_and_token(gone, added) ||

@@ -12,13 +12,13 @@ namespace alloy::outgoing {
 
 // A backend, as far as the configuration tells it from others. It contains no secret.
 struct DestinationIdentity {
-  std::string name;     // That of the endpoint or the exporter; may be empty.
-  std::string address;  // Without credentials and query; empty if it isn't known.
+  std::string name;     // The name of the endpoint or exporter; it may be empty.
+  std::string address;  // The URL without credentials and query, or empty if it is unknown.
   std::string tenant;
   std::string account;
   std::string secret;  // A short digest of the other credentials, headers and parameters.
 
-  // Takes an address, and the credentials and parameters that it has. Some backends have several.
+  // Adds a URL with its credentials and parameters. Some backends have several URLs.
   void add_url(std::string_view url);
   // Takes a header or a parameter. Its name tells whether it chooses a tenant.
   void add_header(std::string_view header, std::string_view value);
@@ -34,13 +34,13 @@ using OutputIdentity = std::vector<DestinationIdentity>;
 
 // Returns the name of the reader for each output. Equal outputs get different names.
 std::vector<std::string> reader_keys_of(std::span<const OutputIdentity> outputs);
-// Returns the destinations of a reader for people to read.
+// Returns a human-readable description of a reader's destinations.
 std::string describe_reader(std::string_view key);
 
 // Releases up to format 3 named the reader of an endpoint like this. `copy` counts the earlier
 // endpoints with the same name and URL.
 std::string released_reader_key(std::string_view name, std::string_view url, size_t copy);
-// They gave this name to the only reader of an exporter.
+// Releases up to format 3 gave this name to the only reader of an exporter.
 inline constexpr const char* released_exporter_key = "exporter";
 
 struct NextOutput {
@@ -55,8 +55,8 @@ enum class Inheritance : unsigned char {
   // The user has said where the data is to go.
   by_command,
 };
-// Returns for each former reader the indices of the outputs that go on with its data. The place in
-// the list never counts, and neither does a match that is ambiguous.
+// Returns for each former reader the indices of the outputs that inherit its backlog. The position
+// in the list is ignored, and so are ambiguous matches.
 std::vector<std::vector<size_t>> find_heirs(std::span<const std::string> former_keys,
                                             std::span<const NextOutput> next, Inheritance rule);
 

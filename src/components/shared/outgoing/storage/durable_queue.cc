@@ -15,7 +15,7 @@
 namespace alloy::outgoing {
 namespace {
 
-// Texts in the store of refused requests are for people.
+// Texts stored with a refused request are only read by people, so they are cut to this size.
 constexpr size_t refused_text_bytes_max = 2 << 10;
 
 std::vector<NextOutput> next_outputs_of(const std::vector<DurableQueue::Output>& outputs) {
@@ -27,7 +27,7 @@ std::vector<NextOutput> next_outputs_of(const std::vector<DurableQueue::Output>&
   return next;
 }
 
-// While the file of a tenant or an account is missing, the owner stays, also across a restart.
+// Keeps the known tenant or account while the file that names it is missing, even across a restart.
 std::vector<NextOutput> with_known_owners(std::vector<NextOutput> next, const QueueStore& store) {
   for (const std::string& known : store.reader_keys()) {
     const auto fits = [&](const NextOutput& each) { return may_turn_into(each.key, known); };
@@ -54,7 +54,7 @@ std::map<std::string, std::vector<std::string>> former_keys_of(
   return keys;
 }
 
-// A new token is no renewal if another component has given it up, or is gone.
+// A token isn't a renewal if it belonged to another component that has dropped it or was removed.
 bool is_token_of_another(const QueueContext& context, const QueuePlace& place,
                          const std::string& former, const std::string& heir) {
   const DestinationIdentity next = destination_of_reader(heir);
@@ -70,7 +70,7 @@ bool is_token_of_another(const QueueContext& context, const QueuePlace& place,
   return is_found;
 }
 
-// A backlog that can't move would be overtaken by newer data, and never give its room back.
+// Frees reserved disk space, since an unmoved backlog would be overtaken and never be deleted.
 void make_room_for_move(const QueueContext& context) {
   constexpr uint64_t cursors_bytes = 64 << 10;
   if (context.stored == nullptr) return;
@@ -159,7 +159,7 @@ void DurableQueue::discard() {
   if (context_.outages) context_.outages->ended(this);
 }
 
-// Everything there is this component's own, whichever destination it is for.
+// All data in the former folders belongs to this component, whatever its destination is.
 void DurableQueue::take_over_former_folders() {
   for (const std::string& folder : place_.other_folders(*context_.files)) {
     const auto former = make_store(folder);
@@ -184,7 +184,7 @@ void DurableQueue::take_over_from_relatives() {
   if (context_.stored == nullptr || context_.stored->sends_by_command() || next.empty()) return;
   orphans_seen_ = context_.stored->orphans();
   std::vector<std::string> relatives = context_.stored->relatives_of(place_.component);
-  // What this queue has set aside itself is found even if the storage folder can't be listed.
+  // Backlogs that this queue has set aside are found even if the storage folder can't be listed.
   for (const NextOutput& output : next)
     if (std::string own = place_.for_removed(output.key).component; !contains(relatives, own))
       relatives.push_back(std::move(own));
@@ -346,7 +346,7 @@ std::vector<DurableQueue::RunningOutlet> DurableQueue::replace_outlets(
     std::vector<size_t> former;
     for (size_t each = 0; each < heirs.size(); ++each)
       if (contains(heirs[each], i)) former.push_back(each);
-    // A sender stays with its only heir, so that it still learns what becomes of its requests.
+    // An output that alone inherits a backlog keeps the sender, so requests in flight get settled.
     const bool is_only_heir = former.size() == 1 && heirs[former[0]].size() == 1;
     const auto same =
         std::ranges::find(gone, is_only_heir ? keys.former[former[0]] : key, &Outlet::key);

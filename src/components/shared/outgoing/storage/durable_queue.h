@@ -27,7 +27,7 @@
 
 namespace alloy::outgoing {
 
-// What a queue needs of the program. The pointers may be null.
+// The services that a queue needs from the program. The pointers may be null.
 struct QueueContext {
   // `outages` may be null; then the queue reports to the component by itself.
   static QueueContext of(const alloy::Options& component, AnyExecutor executor,
@@ -46,24 +46,25 @@ struct QueueContext {
   DryRun* dry_run = nullptr;
 };
 
-// From any thread, but only one at a time may change the outputs.
+// The class is thread-safe, but only one thread at a time may change the outputs.
 class DurableQueue {
  public:
   struct Options {
     QueueContext context;
     queue::FinishBatch finish;  // See QueueStore.
     queue::LogLimits limits = {};
-    // Syncs what the owner is still gathering, or makes records of it. It is null if the queue
-    // takes no lines, since only those come from sources with positions.
+    // Syncs the batch that the owner is gathering, or turns it into records. It is null unless the
+    // queue takes log lines, since only their sources store positions.
     std::function<void()> flush;
-    std::function<void(const queue::Counts&)> count_removed;  // Gets backlogs that have no heir.
-    // Calls settle() while nobody changes the outputs. It is called on any thread.
+    // Counts backlogs that no output inherits.
+    std::function<void(const queue::Counts&)> count_removed;
+    // Calls settle() while no other thread changes the outputs. It is called on any thread.
     std::function<void(Settling)> settle;
   };
   struct Output {
     OutputIdentity identity;
     std::vector<std::string> released_keys = {};  // See NextOutput.
-    uint64_t encoding = 0;                        // Outputs with the same one share a log.
+    uint64_t encoding = 0;                        // Outputs with the same encoding share a log.
     Logger logger = {};
   };
   struct Outlet {
@@ -77,9 +78,9 @@ class DurableQueue {
   DurableQueue(const DurableQueue&) = delete;
   DurableQueue& operator=(const DurableQueue&) = delete;
 
-  // Opens what earlier runs have left; it makes no folder. Only the first call counts.
+  // Opens the logs of earlier runs without creating a folder. Further calls do nothing.
   Result<> open(const QueuePlace& place);
-  // Null before that.
+  // Returns null before open().
   const std::shared_ptr<QueueStore>& store() const { return store_; }
 
   // Returns an outlet for each output. Its sender needs a destination before start_senders().
@@ -87,15 +88,16 @@ class DurableQueue {
   enum class Gathering : unsigned char { nothing, a_batch };
   std::vector<Outlet> set_outputs(const std::vector<Output>& outputs,
                                   Gathering gathering = Gathering::nothing);
-  // Lets stages pass on the lines that they hold, if another tenant or account is about to take
-  // the place of one. The owner must be able to take lines during this call.
+  // Makes stages flush the lines that they hold if a destination is about to be replaced by another
+  // tenant or account. The owner must be able to accept lines during this call.
   void announce_outputs(const std::vector<Output>& outputs) const;
   // Tells whether these outputs have all the present destinations.
   bool keeps_destinations(const std::vector<Output>& outputs) const;
   bool has_undecided_backlog() const { return !undecided_.empty(); }
-  // Tells whether it has taken over what other folders have for its outputs.
+  // Tells whether the queue has taken over its outputs' backlogs from other folders.
   bool is_settled() const { return is_settled_; }
-  // An owner that stops during a load takes the last step itself, before end_run().
+  // Takes a step at the end of a load. An owner that stops during the load must take the last step
+  // itself, before end_run().
   void settle(Settling step);
   // Moves the backlogs that a full disk has held up, and takes over those of components that have
   // ended. The owner calls it now and then, while nobody changes the outputs.
@@ -104,35 +106,38 @@ class DurableQueue {
   std::vector<std::shared_ptr<queue::Log>> open_logs();
   void start_senders();
 
-  // The following three make up a run. The first takes over the backlogs of renamed components.
+  // A run consists of begin_run(), tidy() calls and end_run(). begin_run() takes over the backlogs
+  // of renamed components.
   void begin_run();
   void tidy();
-  // Sends for at most this time what can be sent, and stops the senders.
+  // Keeps sending for at most `drain_time`, and then stops the senders.
   Task<> end_run(Duration drain_time);
   // From now on, another queue may take over what is left. The owner must not hold its lock.
   void release_folder();
-  // Deletes the queue with whatever is in it. Not while it runs.
+  // Deletes the queue and all its data. The queue must not be running.
   void discard();
 
   enum class Source : unsigned char { can_wait, cannot_wait };
-  // Is called before a batch is written. Fails (full) if the source has to offer it again.
+  // Call this before writing a batch. It fails with ErrorKind::full if the source must retry.
   Result<> admit(Delivery* delivery, Source source);
-  // Data that has waited for longer is dropped while its output is down. Nothing means never.
+  // Older data is dropped while its output is down. Without a value, data never expires.
   void set_age_max(std::optional<Duration> age_max);
-  // Makes this queue wait for the disk even if the others don't.
+  // Makes this queue sync its writes to disk even if the other queues don't.
   void set_synced(bool is_synced);
   bool is_synced() const { return is_synced_; }
 
  private:
   struct RunningOutlet : Outlet {
-    std::optional<StopSource> stop = {};  // Set while it runs.
+    std::optional<StopSource> stop = {};  // It is set while the sender runs.
     bool is_held = false;
   };
   struct Undecided {
     std::string key;
-    std::vector<std::string> heirs;  // They get it unless another component has its destinations.
-    std::vector<std::string> newcomers;  // In that case, these don't get the gathered batch.
-    bool has_records = false;  // Otherwise, it only has the batch that was being gathered.
+    // These outputs inherit the backlog unless another component now has its destinations.
+    std::vector<std::string> heirs;
+    // These outputs skip the gathered batch if the backlog goes to another component.
+    std::vector<std::string> newcomers;
+    bool has_records = false;  // If false, the backlog is only the batch that was being gathered.
   };
   using Heirs = std::vector<std::vector<size_t>>;
 
@@ -162,15 +167,17 @@ class DurableQueue {
   const QueueContext& context_ = options_.context;
   const WallTime opened_wall_;
   const SteadyTime opened_at_;
-  // Only open() sets these two.
+  // Only open() sets place_ and store_.
   QueuePlace place_;
   std::shared_ptr<QueueStore> store_;
-  // Only who may change the outputs uses these five.
+  // Only the thread that changes the outputs uses the next five members.
   std::vector<Undecided> undecided_;
   bool awaits_end_of_load_ = false;
   bool is_settled_ = false;
-  std::vector<std::string> unmoved_keys_;  // These backlogs have no heir, but are still here.
-  std::optional<uint64_t> orphans_seen_;   // See StoredData. It is empty while the disk is full.
+  // No output inherits these backlogs, and a full disk has kept them from being moved out.
+  std::vector<std::string> unmoved_keys_;
+  // The last seen StoredData::orphans(), or nothing while the disk is full.
+  std::optional<uint64_t> orphans_seen_;
   TaskGroup tasks_;
   const std::shared_ptr<std::atomic<bool>> is_stalled_ = std::make_shared<std::atomic<bool>>(false);
   std::atomic<bool> wants_sync_ = false;
@@ -182,9 +189,11 @@ class DurableQueue {
   std::optional<Duration> age_max_ GUARDED_BY(mutex_);
   uint64_t share_bytes_ GUARDED_BY(mutex_) = 0;  // See queue_bytes_max().
   std::optional<SteadyTime> share_measured_at_ GUARDED_BY(mutex_);
-  uint64_t share_measured_bytes_ GUARDED_BY(mutex_) = 0;  // The size of the queue at that time.
+  // The queue's size when its share was measured.
+  uint64_t share_measured_bytes_ GUARDED_BY(mutex_) = 0;
   SteadyTime compacts_from_ GUARDED_BY(mutex_) = SteadyTime::min();
-  // The size at which it first had to make room. It stays there, even if its share shrinks further.
+  // The size at which the queue first had to drop data. It keeps that size even if its share
+  // shrinks.
   std::optional<uint64_t> ceiling_bytes_ GUARDED_BY(mutex_);
 };
 

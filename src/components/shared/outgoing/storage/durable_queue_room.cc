@@ -1,4 +1,4 @@
-// Decides how much a queue may store, what it deletes, and when it waits for the disk.
+// Decides how much a queue may store, which data it deletes, and when it syncs to disk.
 #include <algorithm>
 #include <filesystem>
 #include <utility>
@@ -67,7 +67,7 @@ bool DurableQueue::is_beyond_share(uint64_t bytes) {
   return bytes > share_bytes_;
 }
 
-// Returns whether it has freed any room.
+// Returns whether compaction has freed any disk space.
 bool DurableQueue::compact() {
   if (context_.clock.steady() < compacts_from_) return false;
   for (const auto& log : store_->logs()) {
@@ -79,8 +79,8 @@ bool DurableQueue::compact() {
   return false;
 }
 
-// The oldest data goes only for a source that can't wait, or if its outputs are down and waiting
-// for them would stop one that works.
+// The oldest data is only dropped for a source that can't wait, or if its outputs are down and
+// waiting for them would block a working output.
 Result<> DurableQueue::make_room(const Delivery* delivery, Source source) {
   const uint64_t bytes = store_->bytes();
   MutexLock lock(mutex_);
@@ -88,7 +88,7 @@ Result<> DurableQueue::make_room(const Delivery* delivery, Source source) {
     ceiling_bytes_.reset();
     return {};
   }
-  // A tenant that is down keeps the delivered requests of others on disk, so these go first.
+  // A failing tenant keeps other tenants' delivered requests on disk, so compaction comes first.
   const bool has_failures =
       std::ranges::any_of(outlets_, [](const Outlet& each) { return each.sender->is_failing(); });
   if (has_failures && compact()) return {};
@@ -128,7 +128,7 @@ void DurableQueue::tidy() {
   note_stalled();
   const std::optional<Duration> age_max = age_max_;
   lock.unlock();
-  // A wall clock that jumps ahead makes nothing older.
+  // A forward jump of the wall clock must not make data expire.
   const WallTime now =
       std::min(context_.clock.wall(), opened_wall_ + (context_.clock.steady() - opened_at_));
   Result<> usable;

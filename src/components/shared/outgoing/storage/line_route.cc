@@ -28,8 +28,8 @@ OutputIdentity destinations_behind(const LineRoute::Next& next) {
   return {all.begin(), all.end()};
 }
 
-// The tenant of a stage takes the place of the writer's own. So it becomes a part of that, and a
-// stage that only comes or only goes is a replacement too.
+// A stage's tenant overrides the writer's, so it becomes part of the writer's identity. Adding or
+// removing such a stage therefore also replaces the destination.
 std::string route_key_of(const OutputIdentity& all) {
   OutputIdentity writers = all;
   std::erase_if(writers, is_stage);

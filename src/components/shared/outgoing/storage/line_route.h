@@ -13,30 +13,30 @@ namespace alloy::outgoing {
 
 class StoredData;
 
-// Writers are of this kind, and so are the receivers that pass lines on.
+// Writers implement this interface, and so do receivers that forward log lines.
 class LeadsLinesToDestinations {
  public:
   virtual ~LeadsLinesToDestinations() = default;
-  // The result may be empty. Thread-safe.
+  // The result may be empty. The function is thread-safe.
   virtual OutputIdentity line_destinations() const = 0;
 };
 
-// From any thread.
+// The class is thread-safe.
 class LineRoute {
  public:
   struct Next {
     std::vector<LogsReceiverPointer> receivers;
-    std::vector<std::string> tenants = {};  // The component may give lines one of these.
+    std::vector<std::string> tenants = {};  // The component may assign these tenants to lines.
   };
 
   // `stored` may be null.
   explicit LineRoute(StoredData* stored) : stored_(stored) {}
 
-  // Lets all stages pass on what they hold if this would replace a destination. The caller must be
-  // able to pass on lines meanwhile.
+  // Makes all stages flush their held lines if `next` would replace a destination. The caller must
+  // be able to forward lines during the call.
   void announce(const Next& next) const;
   void set(Next next);
-  // A tenant that is set on the way stands among them without an address.
+  // A tenant that a stage sets appears in the result as a destination without an address.
   OutputIdentity destinations() const;
   // Returns the destinations in the form in which they are stored; see has_replacement().
   std::string key() const;

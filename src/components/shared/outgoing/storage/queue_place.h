@@ -23,7 +23,8 @@ struct QueuePlace {
   std::string path() const { return stored.empty() ? own() : stored; }
   // Returns the folders besides path() that an earlier configuration has used for this queue.
   std::vector<std::string> other_folders(queue::FileSystem& files) const;
-  // Lets a file beside own() remember `stored`, which the next configuration may not name.
+  // Records `stored` in a file beside own(), because the next configuration may not name that
+  // folder.
   Result<> note_storage(queue::FileSystem& files) const;
   // Returns the place that keeps the backlog of a reader which is gone.
   QueuePlace for_removed(std::string_view key) const;

@@ -45,7 +45,7 @@ Result<> QueueStore::open() {
   queue::FileSystem& files = *options_.files;
   if (files.is_missing(options_.folder)) return {};
   TRY(const auto names, files.list(options_.folder));
-  (void)files.remove(options_.folder + "/endpoints");  // Format 3 stored their order.
+  (void)files.remove(options_.folder + "/endpoints");  // Format 3 kept the endpoints' order here.
   const MutexLock lock(mutex_);
   for (const LogName& name : find_logs(options_.folder, names)) {
     queue::Log::Options place = options_of(name.number, name.encoding);
@@ -159,8 +159,8 @@ Result<> QueueStore::move_reader(const std::string& key, QueueStore& target) {
   return {};
 }
 
-// The copy is older than its source, which may go on for other readers. Its name only depends on
-// what it is made of, so a copy that a crash has left unfinished is made again.
+// Copies a reader's backlog into a log that sorts before the source, which other readers may still
+// use. The name is deterministic, so a copy that a crash has interrupted is made again.
 Result<> QueueStore::receive(queue::Log& source, uint64_t number, const std::string& key) {
   number -= std::min<uint64_t>(number, 1);
   const uint64_t name = queue::checksum(

@@ -16,7 +16,7 @@
 
 namespace alloy::outgoing {
 
-// From any thread.
+// The class is thread-safe.
 class QueueStore {
  public:
   using LogPointer = std::shared_ptr<queue::Log>;
@@ -24,7 +24,8 @@ class QueueStore {
     std::string folder;
     Clock& clock;
     Logger logger = {};
-    queue::FinishBatch finish = nullptr;  // Makes a record of what a process that died left open.
+    // Makes a record of a batch that a crashed process left open.
+    queue::FinishBatch finish = nullptr;
     queue::LogLimits limits = {};
     queue::FileSystem* files = &queue::real_file_system();
   };
@@ -32,7 +33,7 @@ class QueueStore {
 
   // Opens the logs that are there, and seals what was left open in them.
   Result<> open();
-  // These two tell what open() would find, without touching anything.
+  // The peek functions tell what open() would find, without changing any file.
   static uint64_t peek_items(queue::FileSystem& files, const std::string& folder);
   static std::vector<std::string> peek_reader_keys(queue::FileSystem& files,
                                                    const std::string& folder);
@@ -41,7 +42,7 @@ class QueueStore {
   queue::ReaderStats waiting_for(const std::string& key) const;
   // Gives each new key the position of the slowest of its former keys, which are then forgotten.
   void pass_on(const std::map<std::string, std::vector<std::string>>& former_keys);
-  // Makes what a reader hasn't sent a part of another store, and forgets the reader here.
+  // Moves a reader's unsent records to another store, and removes the reader here.
   Result<> move_reader(const std::string& key, QueueStore& target);
 
   // Returns the log for readers with this encoding: the present one if it is theirs alone and the
@@ -54,7 +55,7 @@ class QueueStore {
   void set_current(std::vector<LogPointer> logs);
   // Returns the logs that a reader has to send, the oldest first.
   std::vector<LogPointer> queues_of(const std::string& key) const;
-  // The reader is through with a log that takes no more records.
+  // Removes a reader that has sent all of a log that takes no more records.
   void finish(const LogPointer& log, const std::string& key);
   // Deletes all logs with whatever is in them.
   void destroy();
@@ -80,7 +81,7 @@ class QueueStore {
 
   const Options options_;
   mutable Mutex mutex_;
-  std::vector<Entry> entries_ GUARDED_BY(mutex_);  // Sorted by number.
+  std::vector<Entry> entries_ GUARDED_BY(mutex_);  // The entries are sorted by number.
   std::vector<LogPointer> current_ GUARDED_BY(mutex_);
   bool is_synced_ GUARDED_BY(mutex_) = false;
 };

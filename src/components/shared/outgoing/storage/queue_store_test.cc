@@ -55,7 +55,7 @@ TEST_CASE("changed settings get a newer queue, and the old one is read first") {
   const auto fresh = f.assign(2, {"a"});
   f.store->set_current({fresh});
   CHECK(f.store->queues_of("a") == std::vector{old, fresh});
-  // Back again: what lies in the second queue must go before what comes now.
+  // The first encoding returns, and the second log's records must be sent before the new ones.
   StoreFixture::append(*fresh);
   const auto third = f.assign(1, {"a"});
   f.store->set_current({third});

@@ -73,7 +73,7 @@ void RefusedRequests::write_waiting() {
   const MutexLock lock(mutex_);
   for (; !waiting_.empty() && write(waiting_.front()); waiting_.pop_front())
     waiting_bytes_ -= waiting_.front().payload.size();
-  // One that never fits mustn't keep the others from the disk.
+  // The list is rotated, so that a request that never fits doesn't block the others.
   if (!waiting_.empty()) std::ranges::rotate(waiting_, waiting_.begin() + 1);
 }
 
@@ -81,7 +81,7 @@ Result<> RefusedRequests::write(const Encoded& request) {
   const auto& [component_id, info, payload] = request;
   const std::string storage = std::filesystem::path(folder_).parent_path();
   const uint64_t free = queue::real_file_system().free_bytes(storage).value_or(UINT64_MAX);
-  // Without the lower bound, a request would delete those that the reserve has just saved.
+  // Without the lower bound, a new request would evict those just saved with the reserved space.
   const uint64_t room =
       std::clamp(free / free_bytes_per_refused_byte, refused_reserve_bytes_max, bytes_max);
   if (payload.size() > room) return fail("it is larger than the room for refused requests");

@@ -20,19 +20,19 @@ inline constexpr std::string_view refused_folder = "refused";
 
 struct RefusedRequest {
   std::string queue;       // See QueuePlace::inner.
-  std::string reader_key;  // Names the destination.
-  std::string url;         // Without a password.
+  std::string reader_key;  // The key identifies the destination.
+  std::string url;         // The URL contains no password.
   std::string tenant;
-  int status = -1;  // That of HTTP, if there was one.
+  int status = -1;  // The HTTP status, or -1 if there was none.
   std::string answer;
-  std::string items_name;  // "samples"
+  std::string items_name;  // The name of the items, such as "samples".
   std::string example;     // See SendObserver::example().
   WallTime time;
   queue::RecordInfo info;
-  std::string payload;  // As it was in the queue.
+  std::string payload;  // The payload is stored as it was in the queue.
 };
 
-// From any thread. Everything blocks.
+// The class is thread-safe. All methods block on disk I/O.
 class RefusedRequests {
  public:
   // The limits for each component. Beyond them, its oldest requests are deleted.
@@ -45,7 +45,7 @@ class RefusedRequests {
   // While the disk is full, up to 8 MiB of requests wait in memory for write_waiting().
   Result<> add(const std::string& component_id, const RefusedRequest& request);
   void write_waiting();
-  // Returns when the requests of a component survive a loss of power.
+  // Blocks until the component's refused requests are synced to disk.
   Result<> sync(const std::string& component_id);
   // Deletes the requests of a component that are too old, and the folder if none is left.
   void expire(const std::string& component_id);
@@ -72,7 +72,8 @@ class RefusedRequests {
   size_t waiting_bytes_ GUARDED_BY(mutex_) = 0;
 };
 
-// The payload of a record in such a log. The time and the info are in the record's header.
+// These functions convert a refused request to and from a record's payload. The time and the info
+// are in the record's header.
 std::string encode_refused(const RefusedRequest& request);
 RefusedRequest decode_refused(std::string_view payload);
 

@@ -11,9 +11,9 @@ namespace alloy::outgoing {
 
 inline constexpr uint64_t refused_reserve_bytes_max = 8 << 20;
 
-// Makes the file, or fills it up again, as far as the disk can spare the room. It blocks.
+// Creates or refills the reserve file, as far as the disk can spare the space. The call blocks.
 void fill_refused_reserve(const std::string& storage_path);
-// Gives up the room that the disk lacks for a request of this size, if the file has that much.
+// Shrinks the reserve file so that a request of this size fits on the disk, or fails if it can't.
 Result<> make_room_from_reserve(const std::string& storage_path, uint64_t bytes);
 
 }  // namespace alloy::outgoing

@@ -11,7 +11,7 @@
 namespace alloy::outgoing {
 namespace {
 
-// Such a module may come long after the start, and its folders have to wait for it.
+// These modules may load long after the start, so their folders must be kept for them.
 bool is_late_module(std::string_view name) {
   return name == "remotecfg" || name.starts_with("foreach_");
 }
@@ -116,7 +116,7 @@ void StoredData::end_load() {
   if (loads_ > 1) return void(--loads_);
   settle(Settling::name_outputs);
   settle(Settling::give_up_backlogs);
-  loads_ = 0;  // No queue begins to wait for the last step after it has had its turn.
+  loads_ = 0;  // This keeps a queue from starting to wait for a last step that it has missed.
   settle(Settling::take_over_backlogs);
   const MutexLock lock(mutex_);
   for (const auto& [folder, claim] : claims_) claim->keys_before_load_.reset();
@@ -136,7 +136,7 @@ void StoredData::note_outputs(Claim& claim, const QueuePlace& place, Keys keys) 
   if (is_loading() && !claim.keys_before_load_) claim.keys_before_load_ = std::move(keys.former);
 }
 
-// A component that has had the destinations all along is only a neighbour.
+// A component that had the destinations before the load doesn't count as a new owner.
 bool StoredData::has_new_owner(const QueuePlace& place, const std::string& key) const {
   const std::string family = family_of(place.component);
   std::set<std::string> present;
@@ -185,7 +185,7 @@ void StoredData::send_held_lines() {
   MutexLock lock(mutex_);
   const auto holders = line_holders_;
   lock.unlock();
-  // What one passes on may be held by the next. Sources go on meanwhile, so this needs an end.
+  // Flushed lines may be held by the next stage. Sources keep running, so the rounds are limited.
   constexpr size_t rounds_max = 4;
   bool had_lines = true;
   for (size_t round = 0; had_lines && round < std::min(holders.size(), rounds_max); ++round) {

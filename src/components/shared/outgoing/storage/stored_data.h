@@ -1,5 +1,5 @@
-// What all queues of the program have in common: which folders are in use, who sends where, whether
-// writes wait for the disk, and the store of refused requests.
+// Holds the state that all queues share: the folders in use, the destinations of each queue, the
+// fsync setting, and the store of refused requests.
 #pragma once
 
 #include <atomic>
@@ -21,7 +21,7 @@ namespace alloy::outgoing {
 // When a load ends, all queues take each of these steps before any takes the next.
 enum class Settling : unsigned char { name_outputs, give_up_backlogs, take_over_backlogs };
 
-// A service. Thread-safe.
+// This is a thread-safe service.
 class StoredData final : public LoadObserver {
  public:
   struct Options {
@@ -36,18 +36,18 @@ class StoredData final : public LoadObserver {
 
   // Tells whether data only counts as taken once it survives a loss of power.
   bool is_synced() const { return options_.is_synced || sync_demands_ > 0; }
-  // Each component that asks for this adds itself once, and removes itself again.
+  // A component that needs fsync adds its demand once, and removes it when it no longer does.
   void add_sync_demand() { ++sync_demands_; }
   void remove_sync_demand() { --sync_demands_; }
-  // Returns when all that the queues have taken survives a loss of power. It blocks.
+  // Blocks until all data that the queues have accepted is synced to disk.
   void sync();
 
-  // A queue keeps one of these for as long as its folder is its own.
+  // A queue holds a Claim for as long as it owns its folder.
   class Claim {
    public:
     explicit Claim(std::function<void()> sync, std::function<void(Settling)> settle = nullptr)
         : sync_(std::move(sync)), settle_(std::move(settle)) {}
-    // Returns when the queue's functions are no longer called.
+    // Ends the claim. After the return, the queue's callbacks are no longer called.
     void end();
     // The queue has looked for backlogs of its destinations in other folders.
     void note_settled() { is_settled_ = true; }
@@ -56,7 +56,7 @@ class StoredData final : public LoadObserver {
     friend class StoredData;
     std::atomic<bool> has_ended_ = false;
     std::atomic<bool> is_settled_ = false;
-    SerialMutex mutex_;  // Is held during a call of a function.
+    SerialMutex mutex_;  // It is held while one of the callbacks runs.
     const std::function<void()> sync_;
     const std::function<void(Settling)> settle_;
     // The mutex of StoredData guards the following.
@@ -65,7 +65,7 @@ class StoredData final : public LoadObserver {
     std::optional<std::vector<std::string>> keys_before_load_;
   };
   void claim(const std::string& folder, const std::shared_ptr<Claim>& claim);
-  // Calls the function if no queue has claimed the folder. None can do so meanwhile.
+  // Calls `use` if no queue has claimed the folder. No queue can claim it during the call.
   void if_unclaimed(const std::string& folder, const std::function<void()>& use);
   // Tells whether a folder that has no owner now will stay without one.
   bool is_settled() const;
@@ -85,17 +85,18 @@ class StoredData final : public LoadObserver {
   void note_outputs(Claim& claim, const QueuePlace& place, Keys keys);
   // Tells whether the present load has given the destinations of a reader to another component.
   bool has_new_owner(const QueuePlace& place, const std::string& key) const;
-  // Tells whether the present load has taken them away from another component that stays.
+  // Tells whether the present load has taken a reader's destinations from another, remaining
+  // component.
   bool has_former_owner(const QueuePlace& place, const std::string& key) const;
   // Returns the names of the readers in a component's queues.
   std::set<std::string> reader_keys_in(std::string_view component_id) const;
-  // A queue calls this when it ends with a backlog, so that the running ones look for it.
+  // A queue calls this when it ends with a backlog, so that running queues try to take it over.
   void note_orphan() { ++orphans_; }
   uint64_t orphans() const { return orphans_; }
 
-  // Lines that a stage holds belong to the tenant for which they were taken. So `send` is called
-  // before a writer changes its tenant or account, as long as the result lives. It returns whether
-  // it had any lines.
+  // Registers `send`, which flushes a stage's held lines and returns whether there were any. While
+  // the result lives, it is called before a writer changes its tenant or account, because the lines
+  // belong to the former tenant.
   [[nodiscard]] std::shared_ptr<void> hold_lines(std::function<bool()> send);
   void send_held_lines();
   // Returns false if a component of this process has written to the path before.
@@ -106,7 +107,7 @@ class StoredData final : public LoadObserver {
   uint64_t destinations_version() const { return destinations_version_; }
 
   bool sends_by_command() const { return options_.sends_by_command; }
-  // Senders note there which requests have ended the program.
+  // Returns the folder in which senders note the requests that have crashed the program.
   std::string crash_folder() const { return options_.path + "/crashes"; }
   // Puts references back in place of their values, which a later run may no longer know.
   std::string masked(const std::string& text) const {
