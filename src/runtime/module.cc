@@ -161,6 +161,8 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Occas
   const UpdateOrder order = order_updates(this->structure().get(), *structure);
   for (size_t step = 0; step < order.places.size(); ++step) {
     if (step == order.stop_at) co_await stop_leaving_sources(&order);
+    if (const auto found = order.standstills.find(step); found != order.standstills.end())
+      co_await begin_standstill(&found->second);
     const uint32_t place = order.places[step];
     const uint32_t index = structure->order[place];
     const Member& member = structure->members[index];
@@ -179,6 +181,7 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Occas
     logger.info("finished node evaluation",
                 {{"node_id", member.node->id()},
                  {"duration", environment_.options.clock.steady() - node_began}});
+    if (order.standstill_ends.contains(step)) co_await end_standstill();
     // A graph that runs needs all its nodes until it has stopped.
     if ((environment_.preparation != nullptr || environment_.is_first_load_of_program) &&
         environment_.options.stop.stop_requested()) {

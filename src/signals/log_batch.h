@@ -33,6 +33,8 @@ struct LogBatch {
   // for it.
   DeliveryPointer delivery;
   int64_t read_at_ns = 0;  // When the source read them; 0: unknown.
+  // The source has kept them for certain destinations, and checks those before each attempt.
+  bool is_stored = false;
 
   bool empty() const { return entries.empty(); }
 };

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -17,6 +18,32 @@
 #include "values/capsule.h"
 
 namespace alloy {
+
+// The way into a receiver. A reload makes callers wait there while it changes several components
+// of a chain (runtime/reload/standstill.h).
+class ReceiverDoor {
+ public:
+  // Makes other threads wait until release(). Returns when those that were inside have left, or at
+  // the deadline.
+  void hold(std::chrono::steady_clock::time_point deadline);
+  // The thread that has called hold() calls this.
+  void release();
+
+ private:
+  template <class Batch>
+  friend class ExportedReceiver;
+
+  // The marks share a byte, so that a batch reads only one value.
+  static constexpr unsigned char closed = 1;
+  static constexpr unsigned char held = 2;
+
+  static bool is_holding_thread();
+  // After a second, it ends the hold for all callers.
+  void wait_for_release();
+
+  std::atomic<unsigned char> marks_ = 0;
+  SharedMutex inside_;  // Each call of take() holds it for reading.
+};
 
 // Takes batches. What a component exports as `receiver` and others list in `forward_to`. A batch is
 // borrowed for the length of the call, can be empty(), and may have a `delivery`.
@@ -41,6 +68,8 @@ class Receiver {
   // Returns the text that the API shows, such as "loki.relabel.r.receiver". Empty means
   // capsule("<type>").
   virtual std::string capsule_display() const { return {}; }
+  // A receiver that only stands for another one returns the door of that one.
+  virtual ReceiverDoor* door() { return nullptr; }
 };
 
 template <class Batch>
@@ -91,18 +120,18 @@ class ExportedReceiver : public Receiver<Batch> {
   // any more, so that the component's state can be deleted.
   void close();
   std::string capsule_display() const final { return name_; }
+  ReceiverDoor* door() final { return &door_; }
 
  protected:
   const std::string& name() const { return name_; }
-  bool is_closed() const { return is_closed_; }
+  bool is_closed() const { return (door_.marks_ & ReceiverDoor::closed) != 0; }
 
  private:
   // Implements receive() until the receiver is closed.
-  virtual Result<> take(const Batch& batch) REQUIRES_SHARED(inside_) = 0;
+  virtual Result<> take(const Batch& batch) REQUIRES_SHARED(door_.inside_) = 0;
 
   const std::string name_;
-  std::atomic<bool> is_closed_ = false;
-  SharedMutex inside_;
+  ReceiverDoor door_;
 };
 
 // For components that take batches, do something with them and pass them on. `Out` is where to: a
@@ -179,15 +208,26 @@ Result<> Fanout<Batch>::offer(const Batch& batch, const Receivers& receivers, De
 
 template <class Batch>
 Result<> ExportedReceiver<Batch>::receive(const Batch& batch) {
-  const ReadLock inside(inside_);
-  if (is_closed_) return fail(name_ + " has exited", ErrorKind::stopped);
-  return take(batch);
+  while (true) {
+    {
+      const ReadLock inside(door_.inside_);
+      const unsigned char marks = door_.marks_;
+      if ((marks & ReceiverDoor::closed) != 0)
+        return fail(name_ + " has exited", ErrorKind::stopped);
+      if (marks == 0 || ReceiverDoor::is_holding_thread()) return take(batch);
+    }
+    // Its source has checked where it goes, and has to check that again after the reload.
+    if constexpr (requires { batch.is_stored; }) {
+      if (batch.is_stored) return fail(name_ + " is being changed", ErrorKind::full);
+    }
+    door_.wait_for_release();
+  }
 }
 
 template <class Batch>
 void ExportedReceiver<Batch>::close() {
-  is_closed_ = true;  // First, no new calls are accepted.
-  const WriteLock everybody_left(inside_);
+  door_.marks_ |= ReceiverDoor::closed;  // First, no new calls are accepted.
+  const WriteLock everybody_left(door_.inside_);
 }
 
 }  // namespace alloy

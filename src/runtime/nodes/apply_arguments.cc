@@ -11,6 +11,7 @@
 #include "base/memory/memory_ceiling.h"
 #include "base/memory/memory_limit.h"
 #include "runtime/environment.h"
+#include "runtime/reload/standstill.h"
 
 namespace alloy::runtime {
 namespace {
@@ -67,14 +68,15 @@ Error component_ceiling_error() {
 }
 
 Task<Result<>> apply_arguments(Component* component, std::shared_ptr<const void> arguments,
-                               uint64_t ceiling_bytes) {
+                               uint64_t ceiling_bytes, AnyExecutor strand) {
   if (ceiling_bytes == 0) co_return std::unexpected(component_ceiling_error());
-  const AnyExecutor strand = co_await boost::asio::this_coro::executor;
+  const AnyExecutor own = co_await boost::asio::this_coro::executor;
   const auto application = std::make_shared<Application>();
   {
-    // On the caller's own strand, a coroutine runs during this call until it first waits.
+    // On a strand that the caller is in, a coroutine runs during this call until it first waits.
     const MemoryCeiling ceiling(ceiling_bytes);
-    boost::asio::co_spawn(strand, apply_into(component, std::move(arguments), application),
+    boost::asio::co_spawn(strand ? strand : own,
+                          apply_into(component, std::move(arguments), application),
                           boost::asio::detached);
   }
   if (!application->result) co_await application->ended.emplace().wait({});
@@ -82,7 +84,8 @@ Task<Result<>> apply_arguments(Component* component, std::shared_ptr<const void>
   // would scatter the heap, which also slows down every later reload.
   constexpr unsigned queued_max = 16;
   thread_local unsigned applied = 0;
-  if (++applied % queued_max == 0) co_await boost::asio::post(strand, boost::asio::use_awaitable);
+  if (++applied % queued_max == 0 && !is_in_standstill())
+    co_await boost::asio::post(own, boost::asio::use_awaitable);
   co_return *std::move(application->result);
 }
 

@@ -14,7 +14,8 @@ Error component_ceiling_error();
 
 // Applies the arguments and turns exceptions into errors. The memory ceiling ends when the
 // component first suspends, so it doesn't cover reading stored data on another thread.
+// The calling thread must be inside `strand`, which defaults to the coroutine's own.
 Task<Result<>> apply_arguments(Component* component, std::shared_ptr<const void> arguments,
-                               uint64_t ceiling_bytes);
+                               uint64_t ceiling_bytes, AnyExecutor strand = nullptr);
 
 }  // namespace alloy::runtime

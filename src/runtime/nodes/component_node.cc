@@ -7,6 +7,7 @@
 #include "net/socket/system_error.h"
 #include "runtime/nodes/apply_arguments.h"
 #include "runtime/reload/preparation.h"
+#include "runtime/reload/standstill.h"
 #include "schema/decode.h"
 #include "schema/encode.h"
 #include "schema/guards.h"
@@ -182,8 +183,10 @@ Task<> ComponentNode::build_copy(Environment* copies) const {
 
 Task<Result<>> ComponentNode::apply_to(Instance* instance, Arguments arguments) {
   Component* const component = instance->component.get();
-  auto applying =
-      apply_arguments(component, std::move(arguments), component_ceiling_bytes(environment_));
+  const uint64_t ceiling_bytes = component_ceiling_bytes(environment_);
+  if (is_running_ && is_in_standstill(strand_))
+    return apply_arguments(component, std::move(arguments), ceiling_bytes, strand_);
+  auto applying = apply_arguments(component, std::move(arguments), ceiling_bytes);
   if (!is_running_) return applying;
   // A running component is updated on its own strand, where its other work runs.
   return boost::asio::co_spawn(strand_, std::move(applying), boost::asio::use_awaitable);

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <numeric>
+#include <ranges>
 #include <set>
+#include <tuple>
 
 #include "component/role.h"
 #include "runtime/module.h"
@@ -12,6 +14,10 @@ namespace alloy::runtime {
 namespace {
 
 enum class Turn : unsigned char { values, pipelines, after_others_have_left };
+
+constexpr uint32_t no_chain = UINT32_MAX;
+
+bool is_built_in(const Node& node) { return dynamic_cast<const ComponentNode*>(&node) != nullptr; }
 
 // A custom component may have anything in it.
 bool may_take_telemetry(const Node& node) {
@@ -52,9 +58,13 @@ class Comparison {
 
  private:
   std::vector<uint32_t> find_changed_takers();
+  bool is_other_argument(const Node& node) const;
   bool moves_outputs(const Member& before, const Member& after) const;
   std::set<uint32_t> find_leaving(const Node& taker) const;
   void note_sources_to_stop(const std::set<uint32_t>& leaving, UpdateOrder& order) const;
+  std::vector<uint32_t> find_chains(const std::set<uint32_t>& changing) const;
+  void note_standstills(const std::set<uint32_t>& changing, const std::vector<uint32_t>& chains,
+                        UpdateOrder& order) const;
 
   const Structure& previous_;
   const Structure& next_;
@@ -72,8 +82,7 @@ std::vector<uint32_t> Comparison::find_changed_takers() {
     const bool is_edited = before != nullptr && previous_.members[*before].binding->text.text() !=
                                                     member.binding->text.text();
     if (is_edited && moves_outputs(previous_.members[*before], member)) moving_.insert(index);
-    if (before == nullptr || is_edited || kind_of(member.node->name()) == BlockKind::argument)
-      changes[index] = true;
+    if (before == nullptr || is_edited || is_other_argument(*member.node)) changes[index] = true;
     const bool takes = may_take_telemetry(*member.node);
     if (takes) turns_[index] = Turn::pipelines;
     if (takes && changes[index] && before != nullptr) takers.push_back(index);
@@ -84,6 +93,18 @@ std::vector<uint32_t> Comparison::find_changed_takers() {
     }
   }
   return takers;
+}
+
+// Tells whether the node is an argument of the module, and gets another value.
+bool Comparison::is_other_argument(const Node& node) const {
+  if (kind_of(node.name()) != BlockKind::argument) return false;
+  const auto given_in = [&](const Structure& structure) {
+    const ObjectPointer& all = structure.content.arguments;
+    return all != nullptr ? all->find(node.label()) : nullptr;
+  };
+  const Value* const before = given_in(previous_);
+  const Value* const after = given_in(next_);
+  return before != nullptr && after != nullptr ? !equal(*before, *after) : before != after;
 }
 
 // Tells whether an output that an edited node keeps may now get other data.
@@ -143,10 +164,71 @@ void Comparison::note_sources_to_stop(const std::set<uint32_t>& leaving, UpdateO
   }
 }
 
+// A chain begins at a changing node that leads to another one, and has all that this node needs in
+// its turn. Chains that meet are one. Returns the number of its chain for each node.
+std::vector<uint32_t> Comparison::find_chains(const std::set<uint32_t>& changing) const {
+  const Graph& graph = next_.graph;
+  std::vector<bool> leads_to_change(graph.size());
+  for (const uint32_t index : next_.order)
+    for (const uint32_t used : graph.dependencies(index))
+      if (turns_[used] == turns_[index] && (changing.contains(used) || leads_to_change[used]))
+        leads_to_change[index] = true;
+  std::vector<bool> is_in_chain(graph.size());
+  for (const uint32_t index : std::views::reverse(next_.order)) {
+    if (leads_to_change[index] && changing.contains(index)) is_in_chain[index] = true;
+    for (const uint32_t used : graph.dependencies(index))
+      if (is_in_chain[index] && turns_[used] == turns_[index]) is_in_chain[used] = true;
+  }
+  std::vector<uint32_t> chains(graph.size(), no_chain);
+  std::vector<uint32_t> open;
+  for (const uint32_t first : changing) {
+    open.push_back(first);
+    while (!open.empty()) {
+      const uint32_t at = open.back();
+      open.pop_back();
+      if (!is_in_chain[at] || chains[at] != no_chain || turns_[at] != turns_[first]) continue;
+      chains[at] = first;
+      std::ranges::copy(graph.dependencies(at), std::back_inserter(open));
+      std::ranges::copy(graph.dependants(at), std::back_inserter(open));
+    }
+  }
+  return chains;
+}
+
+void Comparison::note_standstills(const std::set<uint32_t>& changing,
+                                  const std::vector<uint32_t>& chains, UpdateOrder& order) const {
+  std::map<uint32_t, std::vector<size_t>> steps_by_chain;
+  for (size_t step = 0; step < order.places.size(); ++step) {
+    const uint32_t index = next_.order[order.places[step]];
+    if (chains[index] != no_chain && changing.contains(index))
+      steps_by_chain[chains[index]].push_back(step);
+  }
+  if (steps_by_chain.empty()) return;
+  const std::vector<uint32_t> heights = previous_.graph.heights(previous_.order);
+  for (const std::vector<size_t>& steps : std::views::values(steps_by_chain)) {
+    Standstill& standstill = order.standstills[steps.front()];
+    order.standstill_ends.insert(steps.back());
+    std::vector<uint32_t> before;
+    for (const size_t step : steps) {
+      standstill.changing.push_back(next_.members[next_.order[order.places[step]]].node);
+      before.push_back(*previous_.find(*standstill.changing.back()));
+    }
+    const std::set<uint32_t> users = users_of(previous_, std::move(before));
+    std::vector<uint32_t> in_front(users.begin(), users.end());
+    std::ranges::sort(in_front, {}, [&](uint32_t index) { return heights[index]; });
+    for (const uint32_t index : in_front) {
+      const NodePointer& node = previous_.members[index].node;
+      if (is_built_in(*node) && may_take_telemetry(*node)) standstill.in_front.push_back(node);
+    }
+  }
+}
+
 UpdateOrder Comparison::order_updates() {
+  std::set<uint32_t> changing;
   std::set<uint32_t> leaving;
   std::vector<uint32_t> left;
   for (const uint32_t taker : find_changed_takers()) {
+    if (is_built_in(*next_.members[taker].node)) changing.insert(taker);
     std::set<uint32_t> own = find_leaving(*next_.members[taker].node);
     if (!own.empty()) left.push_back(taker);
     leaving.merge(own);
@@ -155,10 +237,14 @@ UpdateOrder Comparison::order_updates() {
   for (const uint32_t index : users_of(next_, left)) turns_[index] = Turn::after_others_have_left;
 
   UpdateOrder order = runtime::order_updates(nullptr, next_);
-  std::ranges::sort(order.places, {},
-                    [&](uint32_t place) { return std::pair(turns_[next_.order[place]], place); });
+  const std::vector<uint32_t> chains = find_chains(changing);
+  std::ranges::sort(order.places, {}, [&](uint32_t place) {
+    const uint32_t index = next_.order[place];
+    return std::tuple(turns_[index], chains[index], place);
+  });
   order.stop_at = turns_.size() - std::ranges::count(turns_, Turn::after_others_have_left);
   note_sources_to_stop(leaving, order);
+  note_standstills(changing, chains, order);
   return order;
 }
 

@@ -1,6 +1,7 @@
 // A controller with a few components made for tests, and a log of what happens to them.
 #pragma once
 
+#include <span>
 #include <string>
 #include <vector>
 
@@ -119,12 +120,13 @@ inline constexpr std::string_view types_left_out[] = {"test.left_out"};
 class Program {
  public:
   explicit Program(Stability stability = Stability::generally_available, unsigned threads = 2,
-                   std::string id = "", bool keeps_on_failure = false)
+                   std::string id = "", bool keeps_on_failure = false,
+                   std::span<const ComponentType* const> components = types)
       : executor_(threads) {
     services_.add(journal);
     log_sink_->configure(LogLevel::error, LogFormat::logfmt);
     controller_ = Controller::create({.id = std::move(id),
-                                      .components = types,
+                                      .components = components,
                                       .components_left_out = types_left_out,
                                       .executor = executor_,
                                       .clock = clock,

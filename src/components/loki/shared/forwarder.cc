@@ -155,15 +155,14 @@ Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
   auto attempt = std::make_shared<Attempt>();
   DeliveryPointer delivery = make_delivery(self, attempt);
   Backoff backoff(offer_pause_min, offer_pause_max);
+  bool has_waited = false;
   const std::string owner = self->route_.key();
   for (std::string route = owner; !outgoing::has_replacement({owner}, {route});
        route = self->route_.key()) {
     attempt->owner = route;
-    Result<> result =
-        self->has_lines_set_aside(route)
-            ? fail("earlier lines wait for receivers", ErrorKind::full)
-            : self->fanout_.receive(
-                  {.entries = entries, .delivery = delivery, .read_at_ns = read_at_ns});
+    Result<> result = self->has_lines_set_aside(route)
+                          ? fail("earlier lines wait for receivers", ErrorKind::full)
+                          : self->fanout_.receive({entries, delivery, read_at_ns, has_waited});
     // A client that is refused would hold back its later data, and repeat this to working backends.
     if (!result && result.error().kind() == ErrorKind::full &&
         delivery->admit() == Admit::within_size && delivery->has_moving_queue()) {
@@ -195,6 +194,7 @@ Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
     const Duration pause = backoff.next();
     if (stop.stop_requested() || clock.steady() + pause >= deadline) co_return result;
     co_await clock.sleep(pause, stop);
+    has_waited = true;
   }
   if (has_client) co_return fail("the destination has changed meanwhile", ErrorKind::full);
   co_return co_await run_blocking(self->executor_.blocking(),
@@ -281,8 +281,9 @@ Task<> Forwarder::deliver_held(std::shared_ptr<Forwarder> self, uint64_t number,
   if (!co_await run_blocking(blocking, [&] { return self->read_held(number, *attempt, lines); }))
     co_return;
   attempt->set_number(number);
-  const LogBatch batch =
+  LogBatch batch =
       lines.batch(make_delivery(self, attempt), self->clock_.wall().time_since_epoch().count());
+  batch.is_stored = true;
   Backoff backoff(offer_pause_min, offer_pause_max);
   while (!outgoing::has_replacement({attempt->owner}, {self->route_.key()})) {
     if (attempt->watch([&] { return self->fanout_.receive(batch); })) co_return;

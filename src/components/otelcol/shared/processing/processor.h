@@ -147,6 +147,7 @@ class ProcessorInput final : public Consumer, public otlp::ReadsClient, public L
   }
   std::string_view capsule_type_name() const override { return processor_->capsule_type_name(); }
   std::string capsule_display() const override { return processor_->capsule_display(); }
+  ReceiverDoor* door() override { return processor_->door(); }
 
  private:
   const std::shared_ptr<ProcessorType> processor_;

@@ -1,0 +1,117 @@
+#include "runtime/reload/standstill.h"
+
+#include <algorithm>
+#include <functional>
+
+#include <boost/asio/dispatch.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/this_coro.hpp>
+
+#include "base/contains.h"
+#include "signals/logs_receiver.h"
+#include "signals/metrics_receiver.h"
+#include "signals/otlp/consumer.h"
+#include "signals/profiles_receiver.h"
+
+namespace alloy::runtime {
+namespace {
+
+constexpr int standstill_attempts_max = 50;
+constexpr size_t standstill_strands_max = 500;  // Each of them takes room on the stack.
+constexpr Duration leaving_time_max = 250ms;    // Batches that are under way get this long.
+
+using DoorPointer = std::shared_ptr<ReceiverDoor>;
+
+struct StandstillPlan {
+  AnyExecutor strand_of_load;
+  std::vector<AnyExecutor> strands;
+  std::vector<DoorPointer> doors;
+  std::move_only_function<void()> resume_load;
+  bool has_begun = false;
+};
+using StandstillPlanPointer = std::shared_ptr<StandstillPlan>;
+
+thread_local const StandstillPlan* entering_plan = nullptr;
+thread_local const StandstillPlan* standing_plan = nullptr;
+
+template <class Batch>
+void add_door(const Capsule& capsule, std::vector<DoorPointer>& doors) {
+  const auto* const handle = dynamic_cast<const Handle<Receiver<Batch>>*>(&capsule);
+  ReceiverDoor* const door = handle != nullptr ? handle->target()->door() : nullptr;
+  if (door != nullptr) doors.emplace_back(handle->target(), door);
+}
+
+void add_doors(const Node& node, std::vector<DoorPointer>& doors) {
+  const std::optional<Value> exports = node.value();
+  if (!exports || !exports->is_object()) return;
+  for (const Object::Member& member : exports->as_object()->members()) {
+    if (!member.value.is_capsule()) continue;
+    const Capsule& capsule = *member.value.as_capsule();
+    add_door<LogBatch>(capsule, doors);
+    add_door<MetricBatch>(capsule, doors);
+    add_door<otlp::Batch>(capsule, doors);
+    add_door<ProfileBatch>(capsule, doors);
+  }
+}
+
+// A strand that is free runs a dispatched function at once, so the thread gets into one after the
+// other. A busy one runs it later, when the thread has left the others. That attempt has failed.
+void enter_strands(const StandstillPlanPointer& plan, size_t entered) {
+  if (entering_plan != plan.get()) {
+    boost::asio::post(plan->strand_of_load, std::exchange(plan->resume_load, nullptr));
+  } else if (entered < plan->strands.size()) {
+    boost::asio::dispatch(plan->strands[entered],
+                          [plan, entered] { enter_strands(plan, entered + 1); });
+  } else {
+    const auto deadline = std::chrono::steady_clock::now() + leaving_time_max;
+    for (const DoorPointer& door : plan->doors) door->hold(deadline);
+    plan->has_begun = true;
+    standing_plan = plan.get();
+    std::exchange(plan->resume_load, nullptr)();  // It returns when the load suspends.
+    standing_plan = nullptr;
+    for (const DoorPointer& door : plan->doors) door->release();
+  }
+}
+
+Task<> attempt_standstill(const StandstillPlanPointer& plan) {
+  return boost::asio::async_initiate<const boost::asio::use_awaitable_t<>&, void()>(
+      [](auto resume, const StandstillPlanPointer& attempted) {
+        attempted->resume_load = std::move(resume);
+        boost::asio::post(attempted->strand_of_load, [attempted] {
+          entering_plan = attempted.get();
+          enter_strands(attempted, 0);
+          entering_plan = nullptr;
+        });
+      },
+      boost::asio::use_awaitable, plan);
+}
+
+}  // namespace
+
+Task<> begin_standstill(const Standstill* standstill) {
+  const auto plan = std::make_shared<StandstillPlan>();
+  plan->strand_of_load = co_await boost::asio::this_coro::executor;
+  for (const NodePointer& node : standstill->changing) plan->strands.push_back(node->strand());
+  // Their run() may pass on data too, with a lock that an update behind them needs.
+  for (const NodePointer& node : standstill->in_front) {
+    if (!contains(standstill->changing, node)) plan->strands.push_back(node->strand());
+    add_doors(*node, plan->doors);
+  }
+  if (plan->strands.size() > standstill_strands_max) co_return;
+  for (int attempt = 0; attempt < standstill_attempts_max && !plan->has_begun; ++attempt)
+    co_await attempt_standstill(plan);
+}
+
+Task<> end_standstill() {
+  const AnyExecutor strand = co_await boost::asio::this_coro::executor;
+  co_await boost::asio::post(strand, boost::asio::use_awaitable);
+}
+
+// A coroutine may go on in another thread, so no caller may keep the address of the variable.
+[[gnu::noinline]] bool is_in_standstill() { return standing_plan != nullptr; }
+
+[[gnu::noinline]] bool is_in_standstill(const AnyExecutor& strand) {
+  return standing_plan != nullptr && contains(standing_plan->strands, strand);
+}
+
+}  // namespace alloy::runtime

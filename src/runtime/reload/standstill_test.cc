@@ -1,0 +1,159 @@
+#include "runtime/reload/standstill.h"
+
+#include <atomic>
+#include <thread>
+
+#include <boost/asio/post.hpp>
+
+#include "runtime/testing/test_program.h"
+#include "signals/logs_receiver.h"
+
+namespace alloy::runtime {
+namespace {
+
+// A batch carries the tenant that its relay has chosen in the place of its time.
+struct ChainCounts {
+  std::atomic<size_t> sent = 0;
+  std::atomic<size_t> matching = 0;
+  std::atomic<size_t> crossed = 0;
+} chain_counts;
+
+void send_to_chain(LogsReceiver& receiver) {
+  const LogEntry entry{.line = "x"};
+  ++chain_counts.sent;
+  (void)receiver.receive({.entries = std::span(&entry, 1)});
+}
+
+struct LinkArguments {
+  int64_t tenant = 0;
+  std::vector<LogsReceiverPointer> forward_to;
+
+  static constexpr auto schema() {
+    return fields(optional<&LinkArguments::tenant>("tenant", "The tenant."),
+                  optional<&LinkArguments::forward_to>("forward_to", "The next links."));
+  }
+};
+
+struct LinkExports {
+  LogsReceiverPointer receiver;
+
+  static constexpr auto schema() {
+    return fields(required<&LinkExports::receiver>("receiver", "Takes batches."));
+  }
+};
+
+class LinkInput final : public LogsRelay {
+ public:
+  LinkInput() : LogsRelay("link") {}
+  using LogsRelay::fanout;
+
+  std::atomic<int64_t> tenant = 0;
+
+ private:
+  Result<> take(const LogBatch& batch) override {
+    if (fanout().has_receivers())
+      return fanout().receive({.entries = batch.entries, .read_at_ns = tenant});
+    ++(batch.read_at_ns == tenant ? chain_counts.matching : chain_counts.crossed);
+    return {};
+  }
+};
+
+// It is a relay if it has outputs, and a writer otherwise.
+class Link final : public ComponentWith<LinkArguments, LinkExports> {
+ public:
+  using ComponentWith::ComponentWith;
+
+  Result<> update(LinkArguments arguments) override {
+    input_->tenant = arguments.tenant;
+    input_->fanout().set_receivers(std::move(arguments.forward_to));
+    set_exports({.receiver = input_});
+    std::this_thread::sleep_for(2ms);  // Batches get the time to meet half of the reload.
+    return {};
+  }
+  Task<> run(StopToken stop) override { co_await clock().sleep(Duration::max(), std::move(stop)); }
+
+ private:
+  const std::shared_ptr<LinkInput> input_ = std::make_shared<LinkInput>();
+};
+
+// It sends from the pool and from a thread of its own.
+class ChainSource final : public ComponentWith<LinkArguments> {
+ public:
+  using ComponentWith::ComponentWith;
+
+  Result<> update(LinkArguments arguments) override {
+    next_ = arguments.forward_to.front();
+    return {};
+  }
+  Task<> run(StopToken stop) override {
+    std::thread other([stop, next = next_] {
+      for (; !stop.stop_requested(); std::this_thread::sleep_for(100us)) send_to_chain(*next);
+    });
+    while (!stop.stop_requested()) {
+      send_to_chain(*next_);
+      co_await boost::asio::post(options().strand, boost::asio::use_awaitable);
+    }
+    other.join();
+  }
+
+ private:
+  LogsReceiverPointer next_;
+};
+
+constexpr ComponentType link_type = {.name = "test.link",
+                                     .doc = "Chooses or checks a tenant.",
+                                     .arguments = &schema_of<LinkArguments>,
+                                     .exports = &schema_of<LinkExports>,
+                                     .create = create<Link>};
+constexpr ComponentType chain_source_type = {.name = "test.source",
+                                             .doc = "Sends batches.",
+                                             .arguments = &schema_of<LinkArguments>,
+                                             .create = create<ChainSource>};
+constexpr const ComponentType* chain_types[] = {&link_type, &chain_source_type};
+
+std::string chain_of(int tenant) {
+  return fmt::format(R"(
+    test.source "s" {{ forward_to = [test.link.unchanged.receiver] }}
+    test.link "unchanged" {{ forward_to = [test.link.relay.receiver] }}
+    test.link "relay" {{
+      tenant     = {0}
+      forward_to = [test.link.writer.receiver]
+    }}
+    test.link "writer" {{ tenant = {0} }}
+  )",
+                     tenant);
+}
+
+TEST_CASE("a batch passes a relay and its writer before a reload of both, or after it") {
+  for (const unsigned threads : {1U, 2U}) {
+    CAPTURE(threads);
+    test::Program program(Stability::generally_available, threads, "", false, chain_types);
+    for (int tenant = 1; tenant <= 10; ++tenant) {
+      REQUIRE(program.load(chain_of(tenant)) == "");
+      const size_t before = chain_counts.sent;
+      while (chain_counts.sent < before + 2) std::this_thread::sleep_for(1ms);
+    }
+    program.shutdown();
+    CHECK(chain_counts.crossed.load() == 0);
+    CHECK(chain_counts.matching.load() == chain_counts.sent.load());
+  }
+}
+
+TEST_CASE("a held door admits its holder, refuses stored batches, and lets others wait") {
+  LinkInput input;
+  const LogEntry entry{.line = "x"};
+  const LogBatch stored{.entries = std::span(&entry, 1), .is_stored = true};
+  input.door()->hold(std::chrono::steady_clock::now());
+  ++chain_counts.sent;
+  CHECK(input.receive(stored).has_value());
+  std::thread([&] {
+    const Result<> refused = input.receive(stored);
+    CHECK((!refused && refused.error().kind() == ErrorKind::full));
+    send_to_chain(input);  // It returns although nobody releases the door.
+  }).join();
+  input.door()->release();
+  CHECK(chain_counts.matching.load() == chain_counts.sent.load());
+}
+
+}  // namespace
+}  // namespace alloy::runtime

@@ -1,0 +1,38 @@
+#include "signals/receiver.h"
+
+#include <thread>
+
+namespace alloy {
+namespace {
+
+// Holds are rare and short. Polling spares each batch the check for someone to wake.
+constexpr std::chrono::microseconds door_poll_interval{100};
+constexpr std::chrono::seconds door_wait_max{1};
+
+thread_local size_t doors_held_by_thread = 0;
+
+}  // namespace
+
+void ReceiverDoor::hold(std::chrono::steady_clock::time_point deadline) {
+  ++doors_held_by_thread;
+  marks_ |= held;
+  while (!inside_.is_free() && std::chrono::steady_clock::now() < deadline)
+    std::this_thread::sleep_for(door_poll_interval);
+}
+
+void ReceiverDoor::release() {
+  marks_ &= closed;
+  --doors_held_by_thread;
+}
+
+bool ReceiverDoor::is_holding_thread() { return doors_held_by_thread > 0; }
+
+void ReceiverDoor::wait_for_release() {
+  const auto deadline = std::chrono::steady_clock::now() + door_wait_max;
+  while ((marks_ & held) != 0) {
+    std::this_thread::sleep_for(door_poll_interval);
+    if (std::chrono::steady_clock::now() >= deadline) marks_ &= closed;
+  }
+}
+
+}  // namespace alloy
