@@ -40,6 +40,12 @@ Error Error::too_large(std::string message) {
   return error;
 }
 
+Error Error::postponed(std::string message) {
+  Error error(std::move(message), ErrorKind::full);
+  error.is_postponed_ = true;
+  return error;
+}
+
 std::optional<size_t> Error::refused_items() const {
   if (refused_items_ == undecided) return std::nullopt;
   return refused_items_;
@@ -58,6 +64,7 @@ void Error::join(const Error& other) {
       (kind_ == ErrorKind::full && other.kind_ != ErrorKind::invalid))
     kind_ = other.kind_;
   is_too_large_ = kind_ == ErrorKind::invalid && (is_too_large_ || other.is_too_large_);
+  is_postponed_ = is_postponed_ || other.is_postponed_;
   if (other.refused_items_ != undecided) refused_items_ = other.refused_items_;
 }
 

@@ -38,10 +38,13 @@ class [[nodiscard]] Error {
 
   // Makes an `invalid` error for a batch whose items may be taken if fewer come at a time.
   static Error too_large(std::string message);
+  // Makes a `full` error for a batch that has met a reload. It says nothing about the backend.
+  static Error postponed(std::string message);
 
   const std::string& message() const { return message_; }
   ErrorKind kind() const { return kind_; }
   bool is_too_large() const { return is_too_large_; }
+  bool is_postponed() const { return is_postponed_; }
   // Returns how many items of a batch are lost, if that is decided. The other items were accepted.
   std::optional<size_t> refused_items() const;
 
@@ -60,6 +63,7 @@ class [[nodiscard]] Error {
   std::string message_;
   ErrorKind kind_;
   bool is_too_large_ = false;
+  bool is_postponed_ = false;
   uint32_t refused_items_ = undecided;
 };
 

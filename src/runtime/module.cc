@@ -162,7 +162,7 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Occas
   for (size_t step = 0; step < order.places.size(); ++step) {
     if (step == order.stop_at) co_await stop_leaving_sources(&order);
     if (const auto found = order.standstills.find(step); found != order.standstills.end())
-      co_await begin_standstill(&found->second);
+      co_await begin_standstill(&found->second, logger);
     const uint32_t place = order.places[step];
     const uint32_t index = structure->order[place];
     const Member& member = structure->members[index];

@@ -10,6 +10,7 @@ Refusal Refusal::of(const Error& error) {
   return {.code = is_permanent ? StatusCode::invalid_argument : StatusCode::unavailable,
           .message = error.message(),
           .is_permanent = is_permanent,
+          .is_postponed = error.is_postponed(),
           .refused_items = error.refused_items().value_or(0)};
 }
 

@@ -32,6 +32,7 @@ struct Refusal {
   std::optional<Duration> retry_after;  // How long the backend asks to wait.
   bool is_permanent = false;            // The same entries would be refused again.
   bool is_too_large = false;            // Fewer entries at a time may be taken.
+  bool is_postponed = false;            // A reload was in the way, and no backend was tried.
   size_t refused_items = 0;             // If it isn't 0, the other items have been taken.
 
   // Makes the refusal for the error of a receiver.

@@ -13,16 +13,19 @@ thread_local size_t doors_held_by_thread = 0;
 
 }  // namespace
 
-void ReceiverDoor::hold(std::chrono::steady_clock::time_point deadline) {
+bool ReceiverDoor::hold(std::chrono::steady_clock::time_point deadline) {
   ++doors_held_by_thread;
   marks_ |= held;
-  while (!inside_.is_free() && std::chrono::steady_clock::now() < deadline)
+  while (!inside_.is_free()) {
+    if (std::chrono::steady_clock::now() >= deadline) return false;
     std::this_thread::sleep_for(door_poll_interval);
+  }
+  return true;
 }
 
-void ReceiverDoor::release() {
-  marks_ &= closed;
+bool ReceiverDoor::release() {
   --doors_held_by_thread;
+  return (marks_.fetch_and(closed) & held) != 0;
 }
 
 bool ReceiverDoor::is_holding_thread() { return doors_held_by_thread > 0; }

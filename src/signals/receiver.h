@@ -23,11 +23,12 @@ namespace alloy {
 // of a chain (runtime/reload/standstill.h).
 class ReceiverDoor {
  public:
-  // Makes other threads wait until release(). Returns when those that were inside have left, or at
-  // the deadline.
-  void hold(std::chrono::steady_clock::time_point deadline);
-  // The thread that has called hold() calls this.
-  void release();
+  // Makes other threads wait until release(). Returns when those that were inside have left, or
+  // false at the deadline.
+  bool hold(std::chrono::steady_clock::time_point deadline);
+  // The thread that has called hold() calls this. Returns false if a waiting thread has run out of
+  // time and ended the hold before.
+  bool release();
 
  private:
   template <class Batch>
@@ -218,7 +219,7 @@ Result<> ExportedReceiver<Batch>::receive(const Batch& batch) {
     }
     // Its source has checked where it goes, and has to check that again after the reload.
     if constexpr (requires { batch.is_stored; }) {
-      if (batch.is_stored) return fail(name_ + " is being changed", ErrorKind::full);
+      if (batch.is_stored) return std::unexpected(Error::postponed(name_ + " is being changed"));
     }
     door_.wait_for_release();
   }

@@ -27,12 +27,14 @@ struct StandstillPlan {
   std::vector<AnyExecutor> strands;
   std::vector<DoorPointer> doors;
   std::move_only_function<void()> resume_load;
+  Logger logger;
   bool has_begun = false;
+  bool has_ended = false;  // The load has updated all nodes.
 };
 using StandstillPlanPointer = std::shared_ptr<StandstillPlan>;
 
 thread_local const StandstillPlan* entering_plan = nullptr;
-thread_local const StandstillPlan* standing_plan = nullptr;
+thread_local StandstillPlan* standing_plan = nullptr;
 
 template <class Batch>
 void add_door(const Capsule& capsule, std::vector<DoorPointer>& doors) {
@@ -54,6 +56,12 @@ void add_doors(const Node& node, std::vector<DoorPointer>& doors) {
   }
 }
 
+void warn_of_mix(const StandstillPlan& plan) {
+  plan.logger.warn(
+      "a chain of components could not be changed in one step, so some data may pass both former "
+      "and new settings");
+}
+
 // A strand that is free runs a dispatched function at once, so the thread gets into one after the
 // other. A busy one runs it later, when the thread has left the others. That attempt has failed.
 void enter_strands(const StandstillPlanPointer& plan, size_t entered) {
@@ -64,12 +72,14 @@ void enter_strands(const StandstillPlanPointer& plan, size_t entered) {
                           [plan, entered] { enter_strands(plan, entered + 1); });
   } else {
     const auto deadline = std::chrono::steady_clock::now() + leaving_time_max;
-    for (const DoorPointer& door : plan->doors) door->hold(deadline);
+    bool is_whole = true;
+    for (const DoorPointer& door : plan->doors) is_whole &= door->hold(deadline);
     plan->has_begun = true;
     standing_plan = plan.get();
     std::exchange(plan->resume_load, nullptr)();  // It returns when the load suspends.
     standing_plan = nullptr;
-    for (const DoorPointer& door : plan->doors) door->release();
+    for (const DoorPointer& door : plan->doors) is_whole &= door->release();
+    if (!is_whole || !plan->has_ended) warn_of_mix(*plan);
   }
 }
 
@@ -88,8 +98,9 @@ Task<> attempt_standstill(const StandstillPlanPointer& plan) {
 
 }  // namespace
 
-Task<> begin_standstill(const Standstill* standstill) {
-  const auto plan = std::make_shared<StandstillPlan>();
+Task<> begin_standstill(const Standstill* standstill, Logger logger) {
+  const auto plan = std::make_shared<StandstillPlan>(
+      StandstillPlan{.logger = logger.with({{"node", standstill->changing.back()->id()}})});
   plan->strand_of_load = co_await boost::asio::this_coro::executor;
   for (const NodePointer& node : standstill->changing) plan->strands.push_back(node->strand());
   // Their run() may pass on data too, with a lock that an update behind them needs.
@@ -97,12 +108,13 @@ Task<> begin_standstill(const Standstill* standstill) {
     if (!contains(standstill->changing, node)) plan->strands.push_back(node->strand());
     add_doors(*node, plan->doors);
   }
-  if (plan->strands.size() > standstill_strands_max) co_return;
-  for (int attempt = 0; attempt < standstill_attempts_max && !plan->has_begun; ++attempt)
-    co_await attempt_standstill(plan);
+  int attempts_left = plan->strands.size() > standstill_strands_max ? 0 : standstill_attempts_max;
+  while (!plan->has_begun && attempts_left-- > 0) co_await attempt_standstill(plan);
+  if (!plan->has_begun) warn_of_mix(*plan);
 }
 
 Task<> end_standstill() {
+  if (standing_plan != nullptr) standing_plan->has_ended = true;
   const AnyExecutor strand = co_await boost::asio::this_coro::executor;
   co_await boost::asio::post(strand, boost::asio::use_awaitable);
 }

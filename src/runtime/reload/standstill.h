@@ -8,6 +8,7 @@
 
 #include <vector>
 
+#include "base/log.h"
 #include "base/task.h"
 #include "runtime/nodes/node.h"
 
@@ -21,9 +22,9 @@ struct Standstill {
   std::vector<NodePointer> in_front;
 };
 
-// The caller goes on without a standstill if the strands are never free together. The argument has
-// to live until this returns.
-Task<> begin_standstill(const Standstill* standstill);
+// The caller goes on without a standstill if the strands are never free together. That logs a
+// warning, as does one that ends early. `standstill` has to live until this returns.
+Task<> begin_standstill(const Standstill* standstill, Logger logger);
 Task<> end_standstill();
 
 // Tells whether this thread is in a standstill.

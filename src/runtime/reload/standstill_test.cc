@@ -143,15 +143,15 @@ TEST_CASE("a held door admits its holder, refuses stored batches, and lets other
   LinkInput input;
   const LogEntry entry{.line = "x"};
   const LogBatch stored{.entries = std::span(&entry, 1), .is_stored = true};
-  input.door()->hold(std::chrono::steady_clock::now());
+  CHECK(input.door()->hold(std::chrono::steady_clock::now()));
   ++chain_counts.sent;
   CHECK(input.receive(stored).has_value());
   std::thread([&] {
     const Result<> refused = input.receive(stored);
-    CHECK((!refused && refused.error().kind() == ErrorKind::full));
+    CHECK((!refused && refused.error().is_postponed()));
     send_to_chain(input);  // It returns although nobody releases the door.
   }).join();
-  input.door()->release();
+  CHECK(!input.door()->release());
   CHECK(chain_counts.matching.load() == chain_counts.sent.load());
 }
 

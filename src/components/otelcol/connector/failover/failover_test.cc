@@ -186,6 +186,22 @@ TEST_CASE("otelcol.connector.failover switches only for the errors of error_cont
   CHECK(f.second.arrived() == Texts{"1"});
 }
 
+TEST_CASE("otelcol.connector.failover stays with a level that a reload is changing") {
+  struct Changing final : Consumer {
+    Result<> receive(const otlp::Batch&) override {
+      if (attempts++ > 0) return {};
+      return std::unexpected(Error::postponed("it is being changed"));
+    }
+    std::atomic<int> attempts = 0;
+  };
+  Fixture f;
+  f.harness.variables().set("first", encapsulate<Consumer>(std::make_shared<Changing>()));
+  f.start();
+  REQUIRE(f.send("1"));
+  REQUIRE(f.advance_until([&] { return f.count("sent") == 1; }));
+  CHECK(f.second.attempts() == 0);
+}
+
 TEST_CASE("otelcol.connector.failover refuses what it has no room or no level for") {
   Fixture f;
   f.start("sending_queue { queue_size = 2 }");

@@ -81,7 +81,9 @@ Task<std::optional<Refusal>> Levels::send(ExportRequest request, StopToken stop)
       note_delivery({level, request.signal}, request.items);
       co_return std::nullopt;
     }
-    if (stop.stop_requested() || !is_reason_to_switch(*offer.refusal)) co_return offer.refusal;
+    if (stop.stop_requested() || offer.refusal->is_postponed ||
+        !is_reason_to_switch(*offer.refusal))
+      co_return offer.refusal;
     // A backend that rejects this data is up, and may well take other data.
     if (!offer.is_rejected()) note_failure({level, request.signal}, *offer.refusal);
   }
