@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/error_context.h"
 #include "base/text.h"
 #include "components/beyla/ebpf/arguments.h"
 #include "text/number_text.h"
@@ -159,10 +160,7 @@ Result<> Arguments::validate() {
   TRY(check_names("metrics.instrumentations", metrics.instrumentations, instrumentations));
   TRY(check_names("metrics.features", metrics.features, features));
   TRY(check_names("traces.instrumentations", traces.instrumentations, instrumentations));
-  if (auto checked = check(traces.sampler); !checked) {
-    return std::unexpected(
-        std::move(checked).error().with_context("invalid global sampler configuration"));
-  }
+  TRY(with_context(check(traces.sampler), "invalid global sampler configuration"));
   if ((!traces.instrumentations.empty() || !traces.sampler.name.empty()) && !output) {
     return fail(
         "traces block is defined but output section is missing. When using traces configuration, "

@@ -1,4 +1,5 @@
 // discovery.digitalocean makes targets of DigitalOcean's droplets.
+#include "base/error_context.h"
 #include "components/discovery/digitalocean/droplets.h"
 #include "components/discovery/shared/http_refresh.h"
 
@@ -46,14 +47,12 @@ class DigitalOcean final : public CloudDiscoverer {
     std::vector<Target> targets;
     std::string url = "https://api.digitalocean.com/v2/droplets?per_page=200";
     while (!url.empty()) {
-      auto page = co_await fetch_json(url, {}, stop);
-      if (!page)
-        co_return std::unexpected(
-            std::move(page).error().with_context("error while listing droplets"));
-      for (Target& target : droplet_targets(page->root(), port_))
+      CO_TRY(const auto page,
+             with_context(co_await fetch_json(url, {}, stop), "error while listing droplets"));
+      for (Target& target : droplet_targets(page.root(), port_))
         targets.push_back(std::move(target));
-      url = page->root()["links"]["pages"]["next"].text();
-      CO_TRY(page->check());
+      url = page.root()["links"]["pages"]["next"].text();
+      CO_TRY(page.check());
     }
     co_return single_group("DigitalOcean", std::move(targets));
   }

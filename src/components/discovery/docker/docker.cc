@@ -2,6 +2,7 @@
 #include <boost/asio/this_coro.hpp>
 
 #include "base/backoff.h"
+#include "base/error_context.h"
 #include "components/discovery/shared/docker_client.h"
 #include "components/discovery/shared/refresh.h"
 #include "net/http/client/answer_stream.h"
@@ -35,8 +36,7 @@ struct Arguments {
   }
   Result<> validate() {
     if (host.empty()) return fail("host attribute must not be empty");
-    if (auto url = net::parse_url(host); !url)
-      return std::unexpected(std::move(url).error().with_context("parsing host attribute"));
+    TRY(with_context(net::parse_url(host), "parsing host attribute"));
     TRY(validate_refresh_interval(refresh_interval));
     return client.validate();
   }
@@ -150,17 +150,14 @@ void Docker::add_targets(JsonNode container, const Networks& networks, const Net
 }
 
 Task<Result<std::vector<TargetGroup>>> Docker::refresh(StopToken stop) {
-  const auto containers = co_await client_.list("/containers/json", arguments_.filters, stop);
-  if (!containers)
-    co_return std::unexpected(
-        Error(containers.error()).with_context("error while listing containers"));
-  const auto networks = co_await client_.list("/networks", {}, stop);
-  if (!networks)
-    co_return std::unexpected(
-        Error(networks.error()).with_context("error while computing network labels"));
-  const NetworkLabels labels = read_networks(networks->root(), "__meta_docker_");
+  CO_TRY(const auto containers,
+         with_context(co_await client_.list("/containers/json", arguments_.filters, stop),
+                      "error while listing containers"));
+  CO_TRY(const auto networks, with_context(co_await client_.list("/networks", {}, stop),
+                                           "error while computing network labels"));
+  const NetworkLabels labels = read_networks(networks.root(), "__meta_docker_");
   std::vector<Target> targets;
-  const auto all = containers->root().elements();
+  const auto all = containers.root().elements();
   const SteadyTime now = context().clock.steady();
   std::map<std::string, Container> found;
   for (const JsonNode& container : all) {
@@ -169,8 +166,8 @@ Task<Result<std::vector<TargetGroup>>> Docker::refresh(StopToken stop) {
     add_targets(container, networks_of(container, all), labels, each.targets);
     targets.insert(targets.end(), each.targets.begin(), each.targets.end());
   }
-  CO_TRY(networks->check());
-  CO_TRY(containers->check());
+  CO_TRY(networks.check());
+  CO_TRY(containers.check());
   for (const auto& [id, each] : known_)
     if (has_log_readers() && now - each.found_at < target_life_min &&
         found.emplace(id, each).second)

@@ -1,4 +1,5 @@
 // discovery.gce makes targets of Google Compute Engine's instances.
+#include "base/error_context.h"
 #include "components/discovery/gce/instances.h"
 #include "components/discovery/shared/http_refresh.h"
 #include "components/shared/cloud_tokens/google.h"
@@ -40,12 +41,10 @@ class Gce final : public CloudDiscoverer {
 
  private:
   Task<Result<std::vector<TargetGroup>>> refresh(StopToken stop) override {
-    auto targets = co_await find_targets(std::move(stop));
-    if (!targets)
-      co_return std::unexpected(
-          std::move(targets).error().with_context("error retrieving refresh targets from gce"));
+    CO_TRY(auto targets, with_context(co_await find_targets(std::move(stop)),
+                                      "error retrieving refresh targets from gce"));
     co_return single_group(fmt::format("GCE_{}_{}", arguments_.project, arguments_.zone),
-                           *std::move(targets));
+                           std::move(targets));
   }
   Task<Result<std::vector<Target>>> find_targets(StopToken stop);
 

@@ -1,6 +1,7 @@
 // discovery.openstack makes targets of the instances or hypervisors of an OpenStack region.
 #include <set>
 
+#include "base/error_context.h"
 #include "components/discovery/openstack/identity.h"
 #include "components/discovery/shared/http_refresh.h"
 
@@ -276,15 +277,13 @@ Task<Result<std::vector<Target>>> OpenStack::find_instances(const Session* sessi
 }
 
 Task<Result<std::vector<TargetGroup>>> OpenStack::refresh(StopToken stop) {
-  auto session = co_await log_in(stop);
-  if (!session)
-    co_return std::unexpected(
-        std::move(session).error().with_context("could not authenticate to OpenStack"));
+  CO_TRY(const auto session,
+         with_context(co_await log_in(stop), "could not authenticate to OpenStack"));
   std::vector<Target> targets;
   if (arguments_.role == "hypervisor") {
-    CO_TRY(targets, co_await find_hypervisors(&*session, stop));
+    CO_TRY(targets, co_await find_hypervisors(&session, stop));
   } else {
-    CO_TRY(targets, co_await find_instances(&*session, stop));
+    CO_TRY(targets, co_await find_instances(&session, stop));
   }
   co_return single_group("OS_" + arguments_.region, std::move(targets));
 }

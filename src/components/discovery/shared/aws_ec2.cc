@@ -1,4 +1,5 @@
 // Finding EC2 instances.
+#include "base/error_context.h"
 #include "components/discovery/shared/aws_api.h"
 #include "net/url.h"
 #include "text/xml.h"
@@ -146,11 +147,9 @@ Task<Result<std::vector<TargetGroup>>> Ec2::refresh(StopToken stop) {
   }
   std::vector<Target> targets;
   while (true) {
-    auto body = co_await ask(parameters, stop);
-    if (!body)
-      co_return std::unexpected(
-          std::move(body).error().with_context("could not describe instances"));
-    CO_TRY(const auto root, parse_xml(*body));
+    CO_TRY(const auto body,
+           with_context(co_await ask(parameters, stop), "could not describe instances"));
+    CO_TRY(const auto root, parse_xml(body));
     for (const XmlElement& reservation : root["reservationSet"].children)
       for (const XmlElement& instance : reservation["instancesSet"].children)
         if (auto target = target_of(reservation, instance)) targets.push_back(*std::move(target));

@@ -1,5 +1,6 @@
 #include "components/discovery/shared/docker_client.h"
 
+#include "base/error_context.h"
 #include "net/url.h"
 #include "text/json/json_builder.h"
 
@@ -20,12 +21,10 @@ std::string filters_json(const std::vector<DockerFilterArguments>& filters) {
 
 Result<DockerClient> DockerClient::create(const std::string& host, HttpClientArguments arguments,
                                           Duration timeout, const DiscoveryContext& context) {
-  auto engine =
-      DockerEngine::create(host, arguments, timeout, context.user_agent, context.executor.any());
-  if (!engine)
-    return std::unexpected(
-        std::move(engine).error().with_context("error setting up docker client"));
-  return DockerClient(*std::move(engine));
+  TRY(auto engine, with_context(DockerEngine::create(host, arguments, timeout, context.user_agent,
+                                                     context.executor.any()),
+                                "error setting up docker client"));
+  return DockerClient(std::move(engine));
 }
 
 Task<Result<JsonDocument>> DockerClient::list(std::string path,

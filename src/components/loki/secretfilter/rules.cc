@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/error_context.h"
 #include "base/file.h"
 #include "base/text.h"
 #include "components/loki/secretfilter/built_in_rules.h"
@@ -186,13 +187,8 @@ void change(Rule& rule, Rule&& by) {
 Result<RuleSet> parse_rules(std::string_view text, int extensions);
 
 Result<RuleSet> load_extended(const std::string& path, int extensions) {
-  auto text = read_file(path);
-  if (!text) {
-    return std::unexpected(std::move(text).error().with_context("read gitleaks config"));
-  }
-  auto set = parse_rules(*text, extensions);
-  if (!set) return std::unexpected(std::move(set).error().with_context("parse gitleaks config"));
-  return set;
+  TRY(const auto text, with_context(read_file(path), "read gitleaks config"));
+  return with_context(parse_rules(text, extensions), "parse gitleaks config");
 }
 
 // The rules that `extend` names, without those that it disables.

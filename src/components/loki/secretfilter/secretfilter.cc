@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/error_context.h"
 #include "base/mutex.h"
 #include "component/component.h"
 #include "components/loki/secretfilter/detector.h"
@@ -227,12 +228,8 @@ class SecretFilter final : public ComponentWith<Arguments, Exports> {
     if (arguments.gitleaks_config.empty()) {
       rules = built_in_rules();
     } else {
-      auto loaded = load_rules(arguments.gitleaks_config);
-      if (!loaded) {
-        return std::unexpected(
-            std::move(loaded).error().with_context("failed to create gitleaks detector"));
-      }
-      rules = *std::move(loaded);
+      TRY(rules, with_context(load_rules(arguments.gitleaks_config),
+                              "failed to create gitleaks detector"));
     }
     if (receiver_ == nullptr) {
       auto* store = options().services.find<SeriesStore>();

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/error_context.h"
 #include "base/text.h"
 #include "text/hex.h"
 
@@ -44,10 +45,7 @@ Result<> check_bytes(std::string_view body, std::string_view content_type) {
 }  // namespace
 
 Result<> check_profile(std::string_view body, std::string_view content_type) {
-  auto checked = check_bytes(body, content_type);
-  if (!checked)
-    return std::unexpected(std::move(checked).error().with_context("invalid profile data"));
-  return {};
+  return with_context(check_bytes(body, content_type), "invalid profile data");
 }
 
 }  // namespace alloy::pyroscope::scrape

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/error_context.h"
 #include "base/text.h"
 #include "text/patterns/search_expression.h"
 
@@ -143,12 +144,8 @@ Result<StagePointer> make_stage(const DropArguments& arguments, StageContext& co
   }
   std::optional<SearchExpression> expression;
   if (!arguments.expression.empty()) {
-    auto compiled = SearchExpression::create(arguments.expression);
-    if (!compiled) {
-      return std::unexpected(
-          std::move(compiled).error().with_context("drop stage regex compilation error"));
-    }
-    expression = *std::move(compiled);
+    TRY(expression, with_context(SearchExpression::create(arguments.expression),
+                                 "drop stage regex compilation error"));
   }
   return std::make_unique<DropStage>(arguments, std::move(expression), context);
 }

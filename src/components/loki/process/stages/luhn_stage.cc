@@ -1,6 +1,7 @@
 // stage.luhn: hides numbers that pass the Luhn check, such as those of credit cards.
 #include <algorithm>
 
+#include "base/error_context.h"
 #include "base/formats/unicode.h"
 #include "base/text.h"
 #include "components/loki/process/stages/output_stages.h"
@@ -129,12 +130,8 @@ Result<StagePointer> make_stage(const LuhnArguments& arguments, StageContext& co
   if (arguments.source && arguments.source->empty()) return fail("empty source");
   std::optional<SearchExpression> skipped;
   if (!arguments.skip_regex.empty()) {
-    auto compiled = SearchExpression::create(arguments.skip_regex);
-    if (!compiled) {
-      return std::unexpected(
-          std::move(compiled).error().with_context("could not compile regular expression"));
-    }
-    skipped = *std::move(compiled);
+    TRY(skipped, with_context(SearchExpression::create(arguments.skip_regex),
+                              "could not compile regular expression"));
   }
   return std::make_unique<LuhnStage>(arguments, std::move(skipped), context);
 }

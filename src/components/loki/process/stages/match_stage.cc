@@ -1,4 +1,5 @@
 // stage.match: other stages for the lines that a selector matches, or the end of these lines.
+#include "base/error_context.h"
 #include "components/loki/process/pipeline.h"
 #include "signals/log_selector.h"
 
@@ -86,14 +87,11 @@ Result<StagePointer> make_stage(const MatchArguments& arguments, StageContext& c
   if (is_drop && !arguments.stages.empty()) {
     return fail("match stage configured to drop entries cannot contains stages");
   }
-  auto selector = LogSelector::parse(arguments.selector);
-  if (!selector) {
-    return std::unexpected(
-        std::move(selector).error().with_context("invalid selector syntax for match stage"));
-  }
+  TRY(auto selector, with_context(LogSelector::parse(arguments.selector),
+                                  "invalid selector syntax for match stage"));
   if (is_drop) {
     const std::string& reason = arguments.drop_counter_reason;
-    return std::make_unique<MatchDropStage>(*std::move(selector),
+    return std::make_unique<MatchDropStage>(std::move(selector),
                                             reason.empty() ? "match_stage" : reason, context);
   }
   const std::string outer =
@@ -104,7 +102,7 @@ Result<StagePointer> make_stage(const MatchArguments& arguments, StageContext& c
     return std::unexpected(
         std::move(chain).error().with_context("match stage failed to create pipeline from config"));
   }
-  return std::make_unique<MatchKeepStage>(*std::move(selector), *std::move(chain));
+  return std::make_unique<MatchKeepStage>(std::move(selector), *std::move(chain));
 }
 
 }  // namespace alloy::loki::process

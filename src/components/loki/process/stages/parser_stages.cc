@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/error_context.h"
 #include "base/text.h"
 #include "text/logfmt.h"
 #include "text/patterns/line_pattern.h"
@@ -148,25 +149,20 @@ Result<StagePointer> make_stage(const LogfmtArguments& arguments, StageContext& 
 Result<StagePointer> make_stage(const RegexArguments& arguments, StageContext& context) {
   if (arguments.expression.empty()) return fail("expression is required");
   if (arguments.source && arguments.source->empty()) return fail("empty source");
-  auto expression = SearchExpression::create(arguments.expression);
-  if (!expression) {
-    return std::unexpected(
-        std::move(expression).error().with_context("could not compile regular expression"));
-  }
-  return std::make_unique<RegexStage>(arguments, *std::move(expression), context);
+  TRY(auto expression, with_context(SearchExpression::create(arguments.expression),
+                                    "could not compile regular expression"));
+  return std::make_unique<RegexStage>(arguments, std::move(expression), context);
 }
 
 Result<StagePointer> make_stage(const PatternArguments& arguments, StageContext& context) {
   if (arguments.pattern.empty()) return fail("pattern is required");
   if (arguments.source && arguments.source->empty()) return fail("empty source");
-  auto pattern = LinePattern::create(arguments.pattern);
-  if (!pattern) {
-    return std::unexpected(std::move(pattern).error().with_context("failed to parse pattern"));
-  }
-  for (const std::string& name : pattern->names()) {
+  TRY(auto pattern,
+      with_context(LinePattern::create(arguments.pattern), "failed to parse pattern"));
+  for (const std::string& name : pattern.names()) {
     if (!is_legacy_label_name(name)) return fail("invalid capture label name '" + name + "'");
   }
-  return std::make_unique<PatternStage>(arguments, *std::move(pattern), context);
+  return std::make_unique<PatternStage>(arguments, std::move(pattern), context);
 }
 
 }  // namespace alloy::loki::process

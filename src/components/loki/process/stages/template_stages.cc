@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include "base/error_context.h"
 #include "text/patterns/search_expression.h"
 #include "text/template/value.h"
 
@@ -186,17 +187,11 @@ Result<StagePointer> make_stage(const TemplateArguments& arguments, StageContext
 
 Result<StagePointer> make_stage(const ReplaceArguments& arguments, StageContext& context) {
   if (arguments.expression.empty()) return fail("expression is required");
-  auto expression = SearchExpression::create(arguments.expression);
-  if (!expression) {
-    return std::unexpected(
-        std::move(expression).error().with_context("could not compile regular expression"));
-  }
-  auto replacement = TextTemplate::parse(arguments.replace);
-  if (!replacement) {
-    return std::unexpected(
-        std::move(replacement).error().with_context("failed to compile template"));
-  }
-  return std::make_unique<ReplaceStage>(arguments, *std::move(expression), *std::move(replacement),
+  TRY(auto expression, with_context(SearchExpression::create(arguments.expression),
+                                    "could not compile regular expression"));
+  TRY(auto replacement,
+      with_context(TextTemplate::parse(arguments.replace), "failed to compile template"));
+  return std::make_unique<ReplaceStage>(arguments, std::move(expression), std::move(replacement),
                                         context);
 }
 

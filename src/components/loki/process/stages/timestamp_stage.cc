@@ -5,6 +5,7 @@
 #include <cmath>
 #include <unordered_map>
 
+#include "base/error_context.h"
 #include "base/text.h"
 #include "base/time/civil_time.h"
 #include "base/time/time_layout.h"
@@ -238,12 +239,7 @@ Result<StagePointer> make_stage(const TimestampArguments& arguments, StageContex
   if (arguments.format.empty()) return fail("timestamp format is required");
   TimeZonePointer zone;
   if (arguments.location) {
-    auto loaded = TimeZone::load(*arguments.location);
-    if (!loaded) {
-      return std::unexpected(
-          std::move(loaded).error().with_context("invalid location specified: %v"));
-    }
-    zone = *std::move(loaded);
+    TRY(zone, with_context(TimeZone::load(*arguments.location), "invalid location specified: %v"));
   }
   TRY(check_action(arguments.action_on_failure, "action on failure", "skip"));
   TRY(check_action(arguments.action_on_duplicate_timestamp, "action on duplicate timestamp",

@@ -1,5 +1,6 @@
 // loki.source.kubernetes reads the logs of containers through the API server, so it needs no access
 // to the nodes.
+#include "base/error_context.h"
 #include "components/loki/shared/pod_tail/pod_tailers.h"
 #include "components/loki/shared/saved_positions.h"
 #include "components/shared/clustering_arguments.h"
@@ -68,11 +69,9 @@ Task<Result<>> SourceKubernetes::update(Arguments arguments) {
   }
   forwarder_->set_receivers(arguments.forward_to);
   if (!arguments_ || arguments_->client != arguments.client) {
-    auto client = kubernetes::ApiClient::create(arguments.client, options());
-    if (!client)
-      co_return std::unexpected(
-          std::move(client).error().with_context("building Kubernetes config"));
-    tailers_.update(*std::move(client), false);
+    CO_TRY(auto client, with_context(kubernetes::ApiClient::create(arguments.client, options()),
+                                     "building Kubernetes config"));
+    tailers_.update(std::move(client), false);
   }
   is_clustered_ = arguments.clustering.enabled;
   arguments_ = std::move(arguments);

@@ -1,6 +1,7 @@
 // loki.source.kubernetes_events makes log lines of the events of a Kubernetes cluster.
 #include <set>
 
+#include "base/error_context.h"
 #include "base/mutex.h"
 #include "components/loki/shared/saved_positions.h"
 #include "components/loki/source/kubernetes_events/follower.h"
@@ -117,11 +118,8 @@ Task<Result<>> Events::update(Arguments arguments) {
   if (setup_ != nullptr && setup_->arguments.client == arguments.client) {
     setup->client = setup_->client;
   } else {
-    auto client = kubernetes::ApiClient::create(arguments.client, options());
-    if (!client)
-      co_return std::unexpected(
-          std::move(client).error().with_context("building Kubernetes client config"));
-    setup->client = *std::move(client);
+    CO_TRY(setup->client, with_context(kubernetes::ApiClient::create(arguments.client, options()),
+                                       "building Kubernetes client config"));
   }
   forwarder_->set_receivers(arguments.forward_to);
   setup->arguments = std::move(arguments);

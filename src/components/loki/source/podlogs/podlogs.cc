@@ -2,6 +2,7 @@
 // cluster ask for.
 #include <cstdlib>
 
+#include "base/error_context.h"
 #include "base/mutex.h"
 #include "components/loki/shared/pod_tail/pod_tailers.h"
 #include "components/loki/shared/saved_positions.h"
@@ -132,11 +133,8 @@ Task<Result<>> SourcePodLogs::update(Arguments arguments) {
   if (setup_ != nullptr && setup_->arguments.client == arguments.client) {
     setup->client = setup_->client;
   } else {
-    auto client = kubernetes::ApiClient::create(arguments.client, options());
-    if (!client)
-      co_return std::unexpected(
-          std::move(client).error().with_context("building Kubernetes config"));
-    setup->client = *std::move(client);
+    CO_TRY(setup->client, with_context(kubernetes::ApiClient::create(arguments.client, options()),
+                                       "building Kubernetes config"));
   }
   if (setup_ == nullptr || setup_->client != setup->client ||
       setup_->arguments.tail_from_end != arguments.tail_from_end)

@@ -5,6 +5,7 @@
 #include <set>
 #include <span>
 
+#include "base/error_context.h"
 #include "base/text.h"
 #include "components/mimir/alerts/kubernetes/receivers.h"
 #include "components/mimir/alerts/kubernetes/time_intervals.h"
@@ -268,17 +269,15 @@ constinit const kubernetes::ObjectType alertmanager_config_type =
         "alertmanagerconfig", "/apis/monitoring.coreos.com/v1alpha1", "alertmanagerconfigs");
 
 Result<ObjectPointer> read_base_config(const std::string& yaml) {
-  auto root = stdlib::decode_yaml(yaml);
-  if (!root)
-    return std::unexpected(
-        std::move(root).error().with_context("failed to unmarshal global config"));
+  TRY(const auto root,
+      with_context(stdlib::decode_yaml(yaml), "failed to unmarshal global config"));
   Result<> checked = fail("root route must exist");
-  if (const Value* route = find(*root, "route"); route != nullptr && route->is_object())
+  if (const Value* route = find(root, "route"); route != nullptr && route->is_object())
     checked = check_root_route(*route);
   if (!checked)
     return std::unexpected(
         std::move(checked).error().with_context("check AlertmanagerConfig root route failed"));
-  return root->as_object();
+  return root.as_object();
 }
 
 Result<Addition> read_addition(const AlertmanagerConfig& resource, const MatcherStrategy& strategy,

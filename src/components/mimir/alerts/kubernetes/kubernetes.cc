@@ -1,5 +1,6 @@
 // mimir.alerts.kubernetes keeps the configuration of a Mimir Alertmanager in step with the
 // AlertmanagerConfig resources of a Kubernetes cluster.
+#include "base/error_context.h"
 #include "components/mimir/alerts/kubernetes/alertmanager_config.h"
 #include "components/shared/kubernetes/reconciler.h"
 #include "components/shared/rules/ruler_api.h"
@@ -137,16 +138,14 @@ Result<std::shared_ptr<const Setup>> Alerts::prepare(Arguments arguments) const 
 }
 
 Result<> Alerts::update(Arguments arguments) {
-  auto setup = prepare(std::move(arguments));
-  if (!setup)
-    return std::unexpected(std::move(setup).error().with_context("initializing component failed"));
+  TRY(auto setup, with_context(prepare(std::move(arguments)), "initializing component failed"));
   if (setup_ != nullptr)
     options()
         .metrics
         .counter("mimir_alerts_config_updates_total",
                  "Total number of times the configuration has been updated.")
         .add();
-  setup_ = *std::move(setup);
+  setup_ = std::move(setup);
   changed_.notify();
   return {};
 }

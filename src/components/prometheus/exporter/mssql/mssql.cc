@@ -1,6 +1,7 @@
 // prometheus.exporter.mssql exposes what a Microsoft SQL Server says of itself, or what one asks
 // it.
 
+#include "base/error_context.h"
 #include "base/executor.h"
 #include "base/mutex.h"
 #include "components/prometheus/exporter/mssql/collector.h"
@@ -49,8 +50,7 @@ struct Arguments {
     if (max_idle_connections < 1) return fail("max_idle_connections must be at least 1");
     if (max_connection_lifetime < 0s) return fail("max_connection_lifetime must not be negative");
     if (timeout <= 0s) return fail("timeout must be positive");
-    if (const auto read = collector(); !read)
-      return std::unexpected(Error(read.error()).with_context("invalid query_config"));
+    TRY(with_context(collector(), "invalid query_config"));
     return {};
   }
   Result<Collector> collector() const {
@@ -137,14 +137,13 @@ Result<> Mssql::ask(const sql::Limits& limits, LabelViews labels, Metrics& out) 
 
 Result<Exporter> make(Arguments arguments, const Options& options) {
   report_client_library(mssql::check_library(), options);
-  auto server = mssql::DataSource::parse(arguments.connection_string.value);
-  if (!server)
-    return std::unexpected(std::move(server).error().with_context("failed to validate config"));
-  mssql::warn_if_unverified(*server, options.logger);
+  TRY(auto server, with_context(mssql::DataSource::parse(arguments.connection_string.value),
+                                "failed to validate config"));
+  mssql::warn_if_unverified(server, options.logger);
   TRY(Collector collector, arguments.collector());
-  const std::string instance = server->address;
+  const std::string instance = server.address;
   return Exporter{.instance = instance,
-                  .source = std::make_shared<Mssql>(std::move(arguments), *std::move(server),
+                  .source = std::make_shared<Mssql>(std::move(arguments), std::move(server),
                                                     std::move(collector), options.logger),
                   .program = "mssql"};
 }

@@ -1,4 +1,5 @@
 // prometheus.exporter.static exposes metrics that stand in the configuration.
+#include "base/error_context.h"
 #include "components/prometheus/exporter/static/metric_text.h"
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/formats.h"
@@ -13,9 +14,7 @@ struct Arguments {
     return fields(required<&Arguments::text>("text", "Metrics in the Prometheus text format."));
   }
   Result<> validate() const {
-    if (auto tidy = tidy_metric_text(text); !tidy) {
-      return std::unexpected(std::move(tidy).error().with_context("failed to parse prom text"));
-    }
+    TRY(with_context(tidy_metric_text(text), "failed to parse prom text"));
     return {};
   }
 };

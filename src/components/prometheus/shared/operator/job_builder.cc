@@ -12,7 +12,7 @@ namespace alloy::prometheus::operators {
 namespace {
 
 template <class T>
-Result<T> with_context(Result<T> result, std::string context) {
+Result<T> in_context(Result<T> result, std::string context) {
   // A secret that has yet to be asked for is no error of anybody.
   if (!result && result.error().kind() != ErrorKind::not_found)
     return std::unexpected(std::move(result).error().with_context(std::move(context)));
@@ -101,16 +101,16 @@ Result<> JobBuilder::add_selector(const std::string& prefix, JsonNode selector) 
     return fmt::format("{}_labelpresent_{}", prefix, label_name(key));
   };
   for (const auto& [key, value] : selected.match_labels)
-    TRY(with_context(add_regex(RelabelAction::keep, {value_of(key), presence_of(key)},
-                               fmt::format("({});true", value)),
-                     "parsing MatchLabels regex"));
+    TRY(in_context(add_regex(RelabelAction::keep, {value_of(key), presence_of(key)},
+                             fmt::format("({});true", value)),
+                   "parsing MatchLabels regex"));
   for (const kubernetes::MatchExpression& match : selected.match_expressions) {
     const bool keeps = match.op == "In" || match.op == "Exists";
     const RelabelAction action = keeps ? RelabelAction::keep : RelabelAction::drop;
     if (match.op == "In" || match.op == "NotIn") {
-      TRY(with_context(add_regex(action, {value_of(match.key), presence_of(match.key)},
-                                 fmt::format("({});true", fmt::join(match.values, "|"))),
-                       "parsing MatchExpressions regex"));
+      TRY(in_context(add_regex(action, {value_of(match.key), presence_of(match.key)},
+                               fmt::format("({});true", fmt::join(match.values, "|"))),
+                     "parsing MatchExpressions regex"));
     } else if (match.op == "Exists" || match.op == "DoesNotExist") {
       TRY(add_regex(action, {presence_of(match.key)}, "true"));
     }
@@ -120,7 +120,7 @@ Result<> JobBuilder::add_selector(const std::string& prefix, JsonNode selector) 
 
 Result<> JobBuilder::add_own(JsonNode relabelings) {
   for (const auto& spec : kubernetes::read_relabel_specs(relabelings)) {
-    TRY(auto rule, with_context(kubernetes::make_relabel_rule(spec), "parsing relabel configs"));
+    TRY(auto rule, in_context(kubernetes::make_relabel_rule(spec), "parsing relabel configs"));
     job_.rules.push_back({std::move(rule), !spec.regex.empty()});
   }
   return {};
@@ -129,7 +129,7 @@ Result<> JobBuilder::add_own(JsonNode relabelings) {
 Result<> JobBuilder::add_metric_rules(JsonNode relabelings) {
   for (const auto& spec : kubernetes::read_relabel_specs(relabelings)) {
     TRY(auto rule,
-        with_context(kubernetes::make_relabel_rule(spec), "parsing metric relabel configs"));
+        in_context(kubernetes::make_relabel_rule(spec), "parsing metric relabel configs"));
     job_.metric_rules.push_back({std::move(rule), !spec.regex.empty()});
   }
   return {};
@@ -148,15 +148,15 @@ void JobBuilder::set_kubernetes_targets(std::string role, JsonNode namespace_sel
 
 Result<> JobBuilder::read_interval(JsonNode interval, std::string_view of) {
   if (interval.text().empty()) return {};
-  TRY(job_.interval, with_context(parse_prometheus_duration(interval.text()),
-                                  fmt::format("parsing interval from {}", of)));
+  TRY(job_.interval, in_context(parse_prometheus_duration(interval.text()),
+                                fmt::format("parsing interval from {}", of)));
   return {};
 }
 
 Result<> JobBuilder::read_timeout(JsonNode timeout, std::string_view of) {
   if (timeout.text().empty()) return {};
-  TRY(job_.timeout, with_context(parse_prometheus_duration(timeout.text()),
-                                 fmt::format("parsing timeout from {}", of)));
+  TRY(job_.timeout, in_context(parse_prometheus_duration(timeout.text()),
+                               fmt::format("parsing timeout from {}", of)));
   return {};
 }
 
@@ -175,8 +175,8 @@ Result<> JobBuilder::read_protocols(JsonNode protocols) {
 
 Result<> JobBuilder::read_proxy(JsonNode url, std::string_view of) {
   if (url.text().empty()) return {};
-  TRY(job_.http.proxy.proxy_url, with_context(MemberTraits<UrlArgument>::parse(url.text()),
-                                              fmt::format("parsing ProxyURL from {}", of)));
+  TRY(job_.http.proxy.proxy_url, in_context(MemberTraits<UrlArgument>::parse(url.text()),
+                                            fmt::format("parsing ProxyURL from {}", of)));
   return {};
 }
 
@@ -194,8 +194,8 @@ Result<> JobBuilder::read_limits(JsonNode spec, std::string_view of) {
                  .label_name_length = limit(spec["labelNameLengthLimit"]),
                  .label_value_length = limit(spec["labelValueLengthLimit"])};
   if (spec["bodySizeLimit"]) {
-    TRY(const auto size, with_context(parse_byte_size(spec["bodySizeLimit"].text()),
-                                      fmt::format("parsing bodySizeLimit from {}", of)));
+    TRY(const auto size, in_context(parse_byte_size(spec["bodySizeLimit"].text()),
+                                    fmt::format("parsing bodySizeLimit from {}", of)));
     job_.limits.body_bytes = size.bytes;
   }
   return {};

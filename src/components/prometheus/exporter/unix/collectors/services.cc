@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include "base/error_context.h"
 #include "base/file.h"
 #include "base/text.h"
 #include "components/prometheus/exporter/unix/collectors/all.h"
@@ -86,32 +87,29 @@ class Ntp final : public Collector {
   }
 
   Result<> collect(Metrics& out) override {
-    auto answer = ask();
-    if (!answer) {
-      return std::unexpected(std::move(answer).error().with_context("couldn't get SNTP reply"));
-    }
+    TRY(const auto answer, with_context(ask(), "couldn't get SNTP reply"));
     const auto add = [&](std::string_view name, std::string_view help, double value) {
       out.gauge(name, help, {}, value);
     };
-    add("node_ntp_stratum", "NTPD stratum.", answer->stratum);
-    add("node_ntp_leap", "NTPD leap second indicator, 2 bits.", answer->leap);
-    add("node_ntp_rtt_seconds", "RTT to NTPD.", answer->round_trip());
-    add("node_ntp_offset_seconds", "ClockOffset between NTP and local clock.", answer->offset());
+    add("node_ntp_stratum", "NTPD stratum.", answer.stratum);
+    add("node_ntp_leap", "NTPD leap second indicator, 2 bits.", answer.leap);
+    add("node_ntp_rtt_seconds", "RTT to NTPD.", answer.round_trip());
+    add("node_ntp_offset_seconds", "ClockOffset between NTP and local clock.", answer.offset());
     add("node_ntp_reference_timestamp_seconds", "NTPD ReferenceTime, UNIX timestamp.",
-        std::max(answer->reference_time, 0.0));
-    add("node_ntp_root_delay_seconds", "NTPD RootDelay.", answer->root_delay);
-    add("node_ntp_root_dispersion_seconds", "NTPD RootDispersion.", answer->root_dispersion);
+        std::max(answer.reference_time, 0.0));
+    add("node_ntp_root_delay_seconds", "NTPD RootDelay.", answer.root_delay);
+    add("node_ntp_root_dispersion_seconds", "NTPD RootDispersion.", answer.root_dispersion);
     constexpr double day = 86400;
-    if (answer->leap == 1 || answer->leap == 2) {
-      leap_midnight_ = (std::floor(answer->sent / day) + 1) * day;
+    if (answer.leap == 1 || answer.leap == 2) {
+      leap_midnight_ = (std::floor(answer.sent / day) + 1) * day;
     }
     // Around a leap second clocks may be slewed instead of set.
     const bool is_near_leap =
-        leap_midnight_ - day < answer->sent && answer->sent < leap_midnight_ + day;
+        leap_midnight_ - day < answer.sent && answer.sent < leap_midnight_ + day;
     const double tolerance = real(arguments_.local_offset_tolerance) + (is_near_leap ? 1 : 0);
-    const bool is_sane = answer->is_sane() &&
-                         answer->root_distance() <= real(arguments_.max_distance) &&
-                         answer->error_min() <= tolerance;
+    const bool is_sane = answer.is_sane() &&
+                         answer.root_distance() <= real(arguments_.max_distance) &&
+                         answer.error_min() <= tolerance;
     add("node_ntp_sanity", "NTPD sanity according to RFC5905 heuristics and configured limits.",
         is_sane ? 1 : 0);
     return {};

@@ -1,6 +1,7 @@
 // supervisord: the processes that it looks after, asked over XML-RPC.
 #include <fmt/format.h>
 
+#include "base/error_context.h"
 #include "base/executor.h"
 #include "components/prometheus/exporter/unix/collectors/all.h"
 #include "net/http/client/http_client.h"
@@ -86,12 +87,9 @@ class Supervisord final : public Collector {
     if (!response->is_success()) {
       return fail(fmt::format("unable to call supervisord: {}", response->status_line));
     }
-    auto processes = read_answer(response->body);
-    if (!processes) {
-      return std::unexpected(
-          std::move(processes).error().with_context("unable to call supervisord"));
-    }
-    for (const Supervised& process : *processes) add(process, out);
+    TRY(const auto processes,
+        with_context(read_answer(response->body), "unable to call supervisord"));
+    for (const Supervised& process : processes) add(process, out);
     return {};
   }
 
