@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/contains.h"
 #include "base/error_context.h"
 #include "base/text.h"
 #include "components/beyla/ebpf/arguments.h"
@@ -55,14 +56,11 @@ constexpr Names samplers = {"always_off",
                             "traceidratio"};
 constexpr Names printers = {"counter", "disabled", "json", "json_indent", "text"};
 
-bool is_one_of(Names names, std::string_view name) {
-  return std::ranges::find(names, name) != names.end();
-}
 std::string list(Names names) { return fmt::format("{}", fmt::join(names, ", ")); }
 
 Result<> check_names(std::string_view what, const std::vector<std::string>& given, Names known) {
   for (const std::string& name : given) {
-    if (!is_one_of(known, name))
+    if (!contains(known, name))
       return fail(fmt::format("{}: invalid value {}", what, quote(name)), ErrorKind::invalid);
   }
   return {};
@@ -75,7 +73,7 @@ Result<> check(const Sampler& sampler) {
                 ErrorKind::invalid);
   };
   if (sampler.name.empty()) return {};
-  if (!is_one_of(samplers, sampler.name)) {
+  if (!contains(samplers, sampler.name)) {
     return fail(fmt::format("invalid sampler name {}. Valid values are: {}", quote(sampler.name),
                             list(samplers)),
                 ErrorKind::invalid);
@@ -152,7 +150,7 @@ std::string enum_error(CudaMode, std::string_view text) {
 
 Result<> Arguments::validate() {
   if (trace_printer.empty()) trace_printer = "disabled";
-  if (!is_one_of(printers, trace_printer)) {
+  if (!contains(printers, trace_printer)) {
     return fail(fmt::format("trace_printer: invalid value {}. Valid values are: {}",
                             quote(trace_printer), list(printers)),
                 ErrorKind::invalid);
@@ -168,7 +166,7 @@ Result<> Arguments::validate() {
         ErrorKind::invalid);
   }
   TRY(check_discovery(discovery, std::ranges::any_of(metrics.features, [](const auto& feature) {
-                        return is_one_of(process_features, feature);
+                        return contains(process_features, feature);
                       })));
   if (internal_metrics.exporter == "otel" && (!output || output->metrics.empty())) {
     return fail("internal_metrics.exporter = \"otel\" requires output.metrics to be configured",

@@ -59,15 +59,9 @@ class Postgres final : public ComponentWith<Arguments, Exports> {
       : ComponentWith(std::move(options)),
         log_(std::make_shared<ServerLog>(this->options().global_id() + ".logs_receiver",
                                          clock().wall())),
-        observer_(
-            this->options(),
-            [this](TargetList targets) {
-              set_exports({.targets = std::move(targets), .logs_receiver = log_});
-            },
-            [this](bool is_healthy, std::string message) {
-              is_healthy ? report_healthy(std::move(message))
-                         : report_unhealthy(std::move(message));
-            }) {}
+        observer_(this->options(), [this](TargetList targets) {
+          set_exports({.targets = std::move(targets), .logs_receiver = log_});
+        }) {}
 
   Result<> update(Arguments arguments) override;
   Task<> run(StopToken stop) override { return observer_.run(std::move(stop)); }

@@ -44,11 +44,8 @@ struct Observer::Route {
   }
 };
 
-Observer::Observer(const Options& options, SetExports set_exports, SetHealth set_health)
-    : options_(options),
-      set_exports_(std::move(set_exports)),
-      set_health_(std::move(set_health)),
-      route_(std::make_shared<Route>()) {}
+Observer::Observer(const Options& options, SetExports set_exports)
+    : options_(options), set_exports_(std::move(set_exports)), route_(std::make_shared<Route>()) {}
 
 Result<> Observer::update(std::vector<Watched> databases, TargetList targets) {
   auto* http = options_.services.find<ComponentHttp>();
@@ -82,7 +79,8 @@ void Observer::learn(uint64_t generation, size_t database, const Server* server,
   publish();
   const bool is_healthy =
       std::ranges::all_of(servers_, [](const auto& known) { return known.has_value(); });
-  set_health_(is_healthy, is_healthy ? "All collectors are healthy" : problem_);
+  options_.host.set_health(is_healthy ? HealthState::healthy : HealthState::unhealthy,
+                           is_healthy ? "All collectors are healthy" : problem_);
 }
 
 void Observer::publish() {

@@ -17,9 +17,8 @@ struct Watched {
 class Observer {
  public:
   using SetExports = std::function<void(TargetList)>;
-  using SetHealth = std::function<void(bool is_healthy, std::string message)>;
 
-  Observer(const Options& options, SetExports set_exports, SetHealth set_health);
+  Observer(const Options& options, SetExports set_exports);
 
   const std::shared_ptr<LogsFanout>& receivers() const { return receivers_; }
   // From now on these are watched. `targets` are exported in place of one for each database, with
@@ -35,7 +34,6 @@ class Observer {
 
   const Options& options_;
   const SetExports set_exports_;
-  const SetHealth set_health_;
   const std::shared_ptr<LogsFanout> receivers_ = std::make_shared<LogsFanout>();
   const std::shared_ptr<Route> route_;
   ComponentHttp::Registration registration_;

@@ -22,14 +22,9 @@ Result<Server> identify_server(sql::Connection& connection) {
 class SqlServer final : public ComponentWith<Arguments, ExporterExports> {
  public:
   explicit SqlServer(Options options)
-      : ComponentWith(std::move(options)),
-        observer_(
-            this->options(),
-            [this](TargetList targets) { set_exports({.targets = std::move(targets)}); },
-            [this](bool is_healthy, std::string message) {
-              is_healthy ? report_healthy(std::move(message))
-                         : report_unhealthy(std::move(message));
-            }) {}
+      : ComponentWith(std::move(options)), observer_(this->options(), [this](TargetList targets) {
+          set_exports({.targets = std::move(targets)});
+        }) {}
 
   Result<> update(Arguments arguments) override;
   Task<> run(StopToken stop) override { return observer_.run(std::move(stop)); }

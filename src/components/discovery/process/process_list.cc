@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include <unordered_map>
 
+#include "base/ascii.h"
 #include "base/file.h"
 #include "base/text.h"
 
@@ -15,10 +16,6 @@ namespace alloy::discovery::process {
 namespace {
 
 constexpr size_t file_size_max = 1 << 20;
-
-bool is_number(std::string_view text) {
-  return !text.empty() && std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
-}
 
 Result<std::string> read_link(const std::string& path) {
   std::string target(4096, '\0');
@@ -126,7 +123,7 @@ Result<std::vector<Target>> list_processes(const Facts& facts, const std::string
   for (; entries != std::filesystem::directory_iterator(); entries.increment(error)) {
     if (error) return fail(fmt::format("failed to list pids: {}", error.message()));
     const std::string name = entries->path().filename();
-    if (is_number(name)) pids.push_back(std::atoi(name.c_str()));
+    if (ascii::is_digits(name)) pids.push_back(std::atoi(name.c_str()));
   }
   std::ranges::sort(pids);
   std::vector<Target> targets;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <span>
 
+#include "base/contains.h"
 #include "base/system/environment.h"
 #include "base/system/hidden_machine.h"
 #include "base/text.h"
@@ -37,10 +38,6 @@ Complaint complaint_of(const net::Response& response) {
     }
   }
   return {};
-}
-
-bool is_one_of(std::string_view code, std::span<const std::string_view> codes) {
-  return std::ranges::find(codes, code) != codes.end();
 }
 
 // The credentials are missing or no longer valid.
@@ -122,10 +119,10 @@ Task<Result<std::string>> AwsApi::send(AwsRequest request, StopToken stop) {
     auto answer = co_await ask(request, stop);
     if (answer && answer->is_success()) co_return std::move(answer->body);
     const Complaint complaint = answer ? complaint_of(*answer) : Complaint();
-    const auto pause = retries.next_pause(answer, is_one_of(complaint.code, throttlings));
+    const auto pause = retries.next_pause(answer, contains(throttlings, complaint.code));
     if (pause && co_await context_->clock.sleep(*pause, stop) == Wake::elapsed) continue;
     if (!answer) co_return std::unexpected(std::move(answer).error());
-    if (is_one_of(complaint.code, refusals)) credentials_->forget();
+    if (contains(refusals, complaint.code)) credentials_->forget();
     if (complaint.code.empty())
       co_return fail("https response error StatusCode: " + std::to_string(answer->status));
     co_return fail(fmt::format("{}: {}", complaint.code, complaint.message));

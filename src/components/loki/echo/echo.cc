@@ -86,9 +86,8 @@ class Echo final : public ComponentWith<Arguments, Exports> {
 
 Result<> Echo::update(Arguments) {
   if (receiver_ == nullptr) {
-    const auto* store = options().services.find<SeriesStore>();
-    ASSERT(store != nullptr);
-    receiver_ = std::make_shared<Receiver>(*store, logger(), options().global_id() + ".receiver");
+    const auto& store = options().services.get<SeriesStore>();
+    receiver_ = std::make_shared<Receiver>(store, logger(), options().global_id() + ".receiver");
     options().metrics.function("loki_echo_entries_total", "Log entries that have arrived here.",
                                MetricType::counter, flow::out(flow::logs),
                                [receiver = receiver_] { return receiver->entries_count(); });

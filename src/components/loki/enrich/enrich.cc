@@ -150,9 +150,8 @@ class Enrich final : public ComponentWith<Arguments, Exports> {
 
   Result<> update(Arguments arguments) override {
     if (receiver_ == nullptr) {
-      auto* store = options().services.find<SeriesStore>();
-      ASSERT(store != nullptr);
-      receiver_ = std::make_shared<Receiver>(*store, options());
+      auto& store = options().services.get<SeriesStore>();
+      receiver_ = std::make_shared<Receiver>(store, options());
     }
     receiver_->configure(std::move(arguments));
     set_exports({.receiver = receiver_});

@@ -52,7 +52,6 @@ class ExtractedValue {
   bool is_absent() const { return kind_ == Kind::absent; }
   bool is_text() const { return kind_ == Kind::text; }
   std::string_view raw_text() const { return {text_, size_}; }
-  bool raw_boolean() const { return boolean_; }
   double raw_number() const {
     return kind_ == Kind::integer ? static_cast<double>(integer_) : number_;
   }

@@ -37,15 +37,6 @@ Counter& dropped_lines(MetricRegistry& metrics, std::string_view reason) {
                          flow::left_out(flow::logs), {{"reason", std::string(reason)}});
 }
 
-bool is_legacy_label_name(std::string_view name) {
-  const auto is_allowed = [&](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' ||
-           (c >= '0' && c <= '9' && &c != name.data());
-  };
-  if (name.empty() || (name[0] >= '0' && name[0] <= '9')) return false;
-  return std::ranges::all_of(name, is_allowed);
-}
-
 bool is_label_name(std::string_view name) { return !name.empty() && is_utf8(name); }
 
 }  // namespace alloy::loki::process

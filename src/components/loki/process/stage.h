@@ -162,9 +162,7 @@ class Source {
   std::optional<NameId> id_;
 };
 
-// The first one accepts the classic names of Prometheus (letters, digits, underscores), the second
-// one any UTF-8 text that isn't empty.
-bool is_legacy_label_name(std::string_view name);
+// Accepts any UTF-8 text that isn't empty, unlike is_legacy_label_name().
 bool is_label_name(std::string_view name);
 
 }  // namespace alloy::loki::process

@@ -46,9 +46,8 @@ class Relabel final : public ComponentWith<Arguments, Exports> {
 Result<> Relabel::update(Arguments arguments) {
   if (arguments.max_cache_size <= 0) return fail("must provide a positive size");
   if (receiver_ == nullptr) {
-    auto* store = options().services.find<SeriesStore>();
-    ASSERT(store != nullptr);
-    receiver_ = std::make_shared<Receiver>(*store, options());
+    auto& store = options().services.get<SeriesStore>();
+    receiver_ = std::make_shared<Receiver>(store, options());
   }
   const auto rules = std::make_shared<const RelabelRules>(std::move(arguments.rules));
   receiver_->configure(rules, std::move(arguments.forward_to),

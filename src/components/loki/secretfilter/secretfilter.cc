@@ -232,9 +232,8 @@ class SecretFilter final : public ComponentWith<Arguments, Exports> {
                               "failed to create gitleaks detector"));
     }
     if (receiver_ == nullptr) {
-      auto* store = options().services.find<SeriesStore>();
-      ASSERT(store != nullptr);
-      receiver_ = std::make_shared<Receiver>(*store, options());
+      auto& store = options().services.get<SeriesStore>();
+      receiver_ = std::make_shared<Receiver>(store, options());
     }
     receiver_->configure(std::move(arguments), std::make_shared<const Detector>(std::move(rules)));
     set_exports({.receiver = receiver_});

@@ -77,9 +77,8 @@ class Echo final : public ComponentWith<Arguments, Exports> {
 
 Result<> Echo::update(Arguments arguments) {
   if (receiver_ == nullptr) {
-    const auto* store = options().services.find<SeriesStore>();
-    ASSERT(store != nullptr);
-    receiver_ = std::make_shared<Receiver>(*store, logger());
+    const auto& store = options().services.get<SeriesStore>();
+    receiver_ = std::make_shared<Receiver>(store, logger());
     options().metrics.function("prometheus_echo_samples_total", "Samples that have arrived here.",
                                MetricType::counter, flow::out(flow::metrics),
                                [receiver = receiver_] { return receiver->samples_count(); });

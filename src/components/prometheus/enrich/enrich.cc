@@ -121,9 +121,8 @@ class Receiver final : public MetricsRelay, public CountTolerance {
 class Enrich final : public ComponentWith<Arguments, Exports> {
  public:
   explicit Enrich(Options options) : ComponentWith(std::move(options)) {
-    auto* store = this->options().services.find<SeriesStore>();
-    ASSERT(store != nullptr);
-    receiver_ = std::make_shared<Receiver>(*store, this->options().metrics,
+    auto& store = this->options().services.get<SeriesStore>();
+    receiver_ = std::make_shared<Receiver>(store, this->options().metrics,
                                            this->options().global_id() + ".receiver");
   }
   ~Enrich() override { receiver_->close(); }

@@ -1,8 +1,10 @@
 // stage.eventlogmessage and stage.windowsevent: what Windows writes into the messages of events.
 #include <algorithm>
 
+#include "base/formats/exposition_text.h"
 #include "base/text.h"
 #include "components/loki/process/stages/parser_stages.h"
+#include "signals/relabel.h"
 #include "text/go_strings.h"
 
 namespace alloy::loki::process {
@@ -12,16 +14,7 @@ constexpr std::string_view line_end = "\r\n";
 
 // With everything that label names can't have replaced by underscores.
 std::string sanitized(std::string_view name) {
-  if (name.empty()) return "_";
-  std::string out;
-  for (std::string_view rest = name; !rest.empty();) {
-    const bool is_first = rest.size() == name.size();
-    const char32_t c = next_code_point(rest);
-    const bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
-    const bool is_kept = is_letter || (c >= '0' && c <= '9' && !is_first);
-    out += is_kept ? static_cast<char>(c) : '_';
-  }
-  return out;
+  return name.empty() ? "_" : exposition::escape_name(name, exposition::NameOf::label);
 }
 
 std::string without(std::string_view text, std::string_view removed) {

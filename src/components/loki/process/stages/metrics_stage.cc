@@ -7,6 +7,7 @@
 #include <map>
 #include <utility>
 
+#include "base/formats/exposition_text.h"
 #include "base/text.h"
 
 namespace alloy::loki::process {
@@ -20,15 +21,7 @@ int64_t seconds_of(Clock& clock) {
 
 // Shows a name as the text format does, which escapes characters that it doesn't allow.
 std::string shown_name(std::string_view name) {
-  std::string shown;
-  for (std::string_view rest = name; !rest.empty();) {
-    const bool is_first = rest.size() == name.size();
-    const char32_t c = next_code_point(rest);
-    const bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == ':';
-    const bool is_kept = is_letter || (c >= '0' && c <= '9' && !is_first);
-    shown += is_kept ? static_cast<char>(c) : '_';
-  }
-  return shown;
+  return exposition::escape_name(name, exposition::NameOf::metric);
 }
 
 // Lines whose labels differ only in what isn't shown, and stages that count under one name, make

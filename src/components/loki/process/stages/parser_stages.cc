@@ -5,6 +5,7 @@
 
 #include "base/error_context.h"
 #include "base/text.h"
+#include "signals/relabel.h"
 #include "text/logfmt.h"
 #include "text/patterns/line_pattern.h"
 #include "text/patterns/search_expression.h"

@@ -12,10 +12,16 @@ Result<> PlainReader::read(const Message& message, const MessageContext& context
   return {};
 }
 
-Source::Source(const Options& options, Report report)
+Source::Source(const Options& options)
     : options_(options),
       forwarder_(Forwarder::create(options)),
-      group_(options, std::move(report)) {}
+      group_(options, [&host = options.host](HealthState state, std::string message) {
+        if (state == HealthState::healthy) {
+          host.set_health(state, std::move(message));
+        } else if (state == HealthState::unhealthy) {
+          host.set_outage(std::move(message));
+        }
+      }) {}
 
 Source::~Source() = default;
 

@@ -55,8 +55,7 @@ struct SourceSettings {
 // For a component, on its strand.
 class Source {
  public:
-  using Report = Group::Report;
-  Source(const Options& options, Report report);
+  explicit Source(const Options& options);
   ~Source();
 
   // Refuses topics that can't be.

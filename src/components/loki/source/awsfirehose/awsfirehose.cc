@@ -230,9 +230,8 @@ AwsFirehose::AwsFirehose(Options options)
                                "loki_source_awsfirehose_entries_written",
                                "Total number of entries written.", flow::in(flow::logs)))),
       server_(this->options(), "loki_source_awsfirehose") {
-  auto* store = this->options().services.find<SeriesStore>();
-  ASSERT(store != nullptr);
-  reader_ = std::make_shared<Reader>(*store, clock(), this->options().metrics);
+  auto& store = this->options().services.get<SeriesStore>();
+  reader_ = std::make_shared<Reader>(store, clock(), this->options().metrics);
   source_->add({.method = "POST",
                 .path = "/awsfirehose/api/v1/push",
                 .read =

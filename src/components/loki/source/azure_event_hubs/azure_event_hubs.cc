@@ -138,13 +138,7 @@ class AzureEventHubs final : public ComponentWith<Arguments> {
             "loki_source_azure_event_hubs_refused_messages_total",
             "Total number of messages that are not of Azure's schema",
             flow::lost(flow::logs, "malformed"))),
-        source_(this->options(), [this](HealthState state, std::string message) {
-          if (state == HealthState::healthy) {
-            report_healthy(std::move(message));
-          } else if (state == HealthState::unhealthy) {
-            report_outage(std::move(message));
-          }
-        }) {}
+        source_(this->options()) {}
   Result<> update(Arguments arguments) override;
   Task<> run(StopToken stop) override { return source_.run(std::move(stop)); }
 

@@ -246,10 +246,9 @@ Heroku::Heroku(Options options)
               "loki_source_heroku_drain_entries_total",
               "Number of successful entries received by the Heroku target", flow::in(flow::logs)))),
       server_(this->options(), "loki_source_heroku_drain_target") {
-  auto* store = this->options().services.find<SeriesStore>();
-  ASSERT(store != nullptr);
+  auto& store = this->options().services.get<SeriesStore>();
   const auto reader = std::make_shared<const Reader>(
-      *store, clock(),
+      store, clock(),
       this->options().metrics.counter("loki_source_heroku_drain_parsing_errors_total",
                                       "Number of parsing errors while receiving Heroku messages",
                                       flow::lost(flow::logs, "malformed")));

@@ -104,15 +104,7 @@ Result<> check_version(const std::string& version) {
 
 class Kafka final : public ComponentWith<Arguments> {
  public:
-  explicit Kafka(Options options)
-      : ComponentWith(std::move(options)),
-        source_(this->options(), [this](HealthState state, std::string message) {
-          if (state == HealthState::healthy) {
-            report_healthy(std::move(message));
-          } else if (state == HealthState::unhealthy) {
-            report_outage(std::move(message));
-          }
-        }) {}
+  explicit Kafka(Options options) : ComponentWith(std::move(options)), source_(this->options()) {}
   Result<> update(Arguments arguments) override;
   Task<> run(StopToken stop) override { return source_.run(std::move(stop)); }
 

@@ -234,9 +234,8 @@ Result<std::unique_ptr<incoming::LineServer>> Syslog::open(const Listening& list
 }
 
 Result<incoming::LineServerOptions> Syslog::options_of(const Listening& listening) {
-  auto* store = options().services.find<SeriesStore>();
-  ASSERT(store != nullptr);
-  return server_options({.store = *store,
+  auto& store = options().services.get<SeriesStore>();
+  return server_options({.store = store,
                          .clock = clock(),
                          .logger = logger(),
                          .metrics = metrics_,

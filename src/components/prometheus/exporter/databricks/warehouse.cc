@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "components/shared/sql/json_rows.h"
 #include "text/json/json_builder.h"
 
 namespace alloy::prometheus::exporter_databricks {
@@ -13,18 +14,6 @@ constexpr Duration pause = 500ms;
 constexpr Duration cancel_timeout = 2s;
 
 }  // namespace
-
-void read_rows(JsonNode rows, std::vector<sql::Rows::Value>& out) {
-  for (const JsonNode& row : rows.elements()) {
-    for (const JsonNode& value : row.elements()) {
-      if (value) {
-        out.emplace_back(value.scalar_text());
-      } else {
-        out.emplace_back();
-      }
-    }
-  }
-}
 
 Task<Result<JsonDocument>> Warehouse::ask(std::string path, std::string body, SteadyTime deadline,
                                           StopToken stop) {
@@ -75,11 +64,11 @@ Task<Result<sql::Rows>> Warehouse::query(std::string statement, SteadyTime deadl
   for (const JsonNode& column : answer.root()["manifest"]["schema"]["columns"].elements())
     columns.emplace_back(column["name"].text());
   std::vector<sql::Rows::Value> values;
-  read_rows(answer.root()["result"]["data_array"], values);
+  sql::read_json_rows(answer.root()["result"]["data_array"], values);
   std::string next(answer.root()["result"]["next_chunk_internal_link"].text());
   while (!next.empty()) {
     CO_TRY(const JsonDocument more, co_await ask(next, "", deadline, stop));
-    read_rows(more.root()["data_array"], values);
+    sql::read_json_rows(more.root()["data_array"], values);
     next = more.root()["next_chunk_internal_link"].text();
   }
   if (columns.empty() || values.size() % columns.size() != 0)

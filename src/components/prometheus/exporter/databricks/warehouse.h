@@ -11,9 +11,6 @@
 
 namespace alloy::prometheus::exporter_databricks {
 
-// A part of the rows as the API sends them: lists of texts and nulls.
-void read_rows(JsonNode rows, std::vector<sql::Rows::Value>& out);
-
 class Warehouse {
  public:
   // The address is "https://<host>", and `http_path` ends with the warehouse's id:

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "components/shared/cloud_tokens/json_web_token.h"
+#include "components/shared/sql/json_rows.h"
 #include "net/http/client/authorization.h"
 #include "net/tls/private_key.h"
 #include "net/url.h"
@@ -49,18 +50,6 @@ Result<std::string> make_proof(const Login& login, WallTime now) {
   claims.text("iss", fmt::format("{}.SHA256:{}", subject, net::encode_base64(key.fingerprint)));
   claims.text("sub", subject).number("iat", seconds).number("exp", seconds + 3600);
   return cloud_tokens::sign_jwt(R"({"alg":"RS256","typ":"JWT"})", claims.json(), key.pem);
-}
-
-void read_rows(const std::vector<JsonNode>& rows, std::vector<sql::Rows::Value>& out) {
-  for (const JsonNode& row : rows) {
-    for (const JsonNode& value : row.elements()) {
-      if (value) {
-        out.emplace_back(value.scalar_text());
-      } else {
-        out.emplace_back();
-      }
-    }
-  }
 }
 
 Task<Result<JsonDocument>> Session::ask(std::string path, std::string body, SteadyTime deadline,
@@ -127,7 +116,7 @@ Task<Result<>> Session::read_chunks(JsonNode data, std::vector<sql::Rows::Value>
       co_return fail("a part of the answer has status " + response.status_line);
     // The rows stand there without the brackets of a list.
     CO_TRY(const JsonDocument rows, JsonDocument::parse("[" + response.body + "]"));
-    read_rows(rows.root().elements(), *out);
+    sql::read_json_rows(rows.root(), *out);
   }
   co_return Result<>();
 }
@@ -163,7 +152,7 @@ Task<Result<sql::Rows>> Session::run(std::string id, std::string statement, Stea
   for (const JsonNode& column : data["rowtype"].elements())
     columns.push_back(to_lower(column["name"].text()));
   std::vector<sql::Rows::Value> values;
-  read_rows(data["rowset"].elements(), values);
+  sql::read_json_rows(data["rowset"], values);
   CO_TRY(co_await read_chunks(data, &values, deadline, stop));
   if (columns.empty() || values.size() % columns.size() != 0)
     co_return fail("the answer's rows don't fit its columns");

@@ -28,9 +28,6 @@ std::string address_of(std::string_view account);
 // Creates a token with the private key, which is valid for an hour.
 Result<std::string> make_proof(const Login& login, WallTime now);
 
-// Rows as they come: lists of texts and nulls.
-void read_rows(const std::vector<JsonNode>& rows, std::vector<sql::Rows::Value>& out);
-
 // From one strand.
 class Session {
  public:

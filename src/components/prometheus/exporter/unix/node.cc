@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "components/prometheus/exporter/unix/collectors.h"
+#include "components/shared/exporter/handler_metrics.h"
 
 namespace alloy::prometheus::exporter_unix {
 
@@ -77,16 +78,8 @@ void Node::add_own_metrics(Metrics& out) const {
   out.counter("promhttp_metric_handler_errors_total", errors_help, {{"cause", "encoding"}}, 0);
   out.counter("promhttp_metric_handler_errors_total", errors_help, {{"cause", "gathering"}},
               conflicts_);
-  if (!counts_scrapes_) return;
-  constexpr std::string_view requests_help = "Total number of scrapes by HTTP status code.";
-  for (const std::string_view code : {"500", "503"}) {
-    out.counter("promhttp_metric_handler_requests_total", requests_help, {{"code", code}}, 0);
-  }
   // The scrape that is being answered is not done yet.
-  out.counter("promhttp_metric_handler_requests_total", requests_help, {{"code", "200"}},
-              scrapes_ - 1);
-  out.gauge("promhttp_metric_handler_requests_in_flight", "Current number of scrapes being served.",
-            {}, 1);
+  if (counts_scrapes_) add_handler_metrics(static_cast<uint64_t>(scrapes_) - 1, out);
 }
 
 void Node::tell_conflicts(const Metrics& metrics) {
