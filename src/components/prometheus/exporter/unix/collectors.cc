@@ -127,8 +127,6 @@ void tell_unknown(std::span<const std::string> names, const Logger& logger) {
 
 }  // namespace
 
-std::span<const CollectorType> collector_types() { return types; }
-
 std::vector<const CollectorType*> choose_collectors(const Arguments& arguments,
                                                     const Logger& logger) {
   tell_unknown(arguments.set_collectors, logger);

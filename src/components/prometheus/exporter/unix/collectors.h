@@ -16,9 +16,6 @@ struct CollectorType {
   CreateCollector create = nullptr;
 };
 
-// Returns all collectors, sorted by name.
-std::span<const CollectorType> collector_types();
-
 // Returns the requested collectors. Unknown names, and those of collectors for other systems, are
 // logged, because Grafana Alloy accepts them.
 std::vector<const CollectorType*> choose_collectors(const Arguments& arguments,
