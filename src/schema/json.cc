@@ -9,6 +9,7 @@
 #include "schema/find_field.h"
 #include "schema/hidden.h"
 #include "schema/member_access.h"
+#include "text/number_text.h"
 #include "values/capsule.h"
 #include "values/value_size.h"
 
@@ -122,8 +123,9 @@ Result<> append_number(std::string& out, Number number) {
   if (!std::isfinite(value)) {
     return fail("json: unsupported value: " + format_decimal(value), ErrorKind::invalid);
   }
-  fmt::format_to(std::back_inserter(out), R"({{"type":"number","value":{}}})",
-                 format_json_number(value));
+  out += R"({"type":"number","value":)";
+  append_json_number(value, out);
+  out += '}';
   return {};
 }
 

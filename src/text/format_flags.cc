@@ -1,12 +1,12 @@
 #include "text/format_flags.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <cstdio>
 
 #include <fmt/format.h>
 
+#include "base/formats/float_text.h"
 #include "base/text.h"
 
 namespace alloy::go_format {
@@ -19,14 +19,6 @@ size_t count_code_points(std::string_view text) {
     ++count;
   }
   return count;
-}
-
-// The text up to as many characters as the precision allows.
-std::string_view truncate(const FormatFlags& flags, std::string_view text) {
-  if (!flags.has_precision) return text;
-  std::string_view rest = text;
-  for (int i = 0; i < flags.precision && !rest.empty(); ++i) next_code_point(rest);
-  return text.substr(0, text.size() - rest.size());
 }
 
 FormatFlags without_zero(FormatFlags flags) {
@@ -72,18 +64,6 @@ std::string print_c(const char* format, int precision, double value) {
   std::snprintf(out.data(), out.size(), format, precision, value);
   out.pop_back();
   return out;
-}
-
-// The shortest digits that read back as the value; with an exponent if it is small or large.
-std::string shortest(double value) {
-  char buffer[400];
-  auto end = std::to_chars(buffer, buffer + sizeof buffer, value, std::chars_format::scientific);
-  std::string text(buffer, end.ptr);
-  size_t e = text.find('e');
-  int exponent = std::stoi(text.substr(e + 1));
-  if (exponent < -4 || exponent >= 6) return text;
-  end = std::to_chars(buffer, buffer + sizeof buffer, value, std::chars_format::fixed);
-  return {buffer, end.ptr};
 }
 
 // 0x1.8p+00
@@ -146,7 +126,7 @@ std::string number_text(const FormatFlags& flags, double value, char verb) {
     if (verb == 'G') return print_c(flags.sharp ? "%#.*G" : "%.*G", precision, value);
     return print_c(flags.sharp ? "%#.*g" : "%.*g", precision, value);
   }
-  std::string text = shortest(value);
+  std::string text = format_float(value);
   if (flags.sharp) text = with_all_digits(std::move(text), true);
   if (verb == 'G') std::ranges::replace(text, 'e', 'E');
   return text;
@@ -162,6 +142,13 @@ std::string signed_number(const FormatFlags& flags, double value, char verb) {
 
 }  // namespace
 
+std::string_view cut_to_precision(const FormatFlags& flags, std::string_view text) {
+  if (!flags.has_precision) return text;
+  std::string_view rest = text;
+  for (int i = 0; i < flags.precision && !rest.empty(); ++i) next_code_point(rest);
+  return text.substr(0, text.size() - rest.size());
+}
+
 void append_padded(std::string& out, const FormatFlags& flags, std::string_view text) {
   size_t width = flags.has_width ? static_cast<size_t>(flags.width) : 0;
   size_t length = width == 0 ? 0 : count_code_points(text);
@@ -172,11 +159,11 @@ void append_padded(std::string& out, const FormatFlags& flags, std::string_view 
 }
 
 void append_text(std::string& out, const FormatFlags& flags, std::string_view text) {
-  append_padded(out, flags, truncate(flags, text));
+  append_padded(out, flags, cut_to_precision(flags, text));
 }
 
 void append_quoted_text(std::string& out, const FormatFlags& flags, std::string_view text) {
-  text = truncate(flags, text);
+  text = cut_to_precision(flags, text);
   if (flags.sharp && can_backquote(text)) {
     append_padded(out, flags, fmt::format("`{}`", text));
   } else {

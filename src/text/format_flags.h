@@ -1,4 +1,5 @@
-// The flags, width and precision of one directive of string.format, and how they shape a text.
+// The flags, width and precision of one directive of string.format or of a template's printf, and
+// how they shape a text.
 #pragma once
 
 #include <cstdint>
@@ -19,6 +20,9 @@ struct FormatFlags {
   int width = 0;
   int precision = 0;
 };
+
+// Returns the text up to as many characters as the precision allows.
+std::string_view cut_to_precision(const FormatFlags& flags, std::string_view text);
 
 // Each appends a value as Go's fmt package writes it under the flags.
 void append_padded(std::string& out, const FormatFlags& flags, std::string_view text);

@@ -8,6 +8,8 @@
 
 #include <fmt/format.h>
 
+#include "text/number_text.h"
+
 namespace alloy {
 namespace {
 
@@ -105,40 +107,8 @@ bool operator==(Number left, Number right) {
 }
 
 std::string format_decimal(double value) {
-  if (std::isnan(value)) return "NaN";
-  if (std::isinf(value)) return value > 0 ? "+Inf" : "-Inf";
-  char buffer[400];  // The smallest number has 324 digits behind the point.
-  constexpr double integers_end = 9007199254740992;  // 2^53
-  if (std::fabs(value) < integers_end) {
-    auto end = std::to_chars(buffer, buffer + sizeof buffer, value, std::chars_format::fixed).ptr;
-    return {buffer, end};
-  }
-  // The digits that tell the number from its neighbours, then zeros; not all that it has.
-  auto end =
-      std::to_chars(buffer, buffer + sizeof buffer, value, std::chars_format::scientific).ptr;
-  const std::string_view text(buffer, end);
-  const size_t exponent_at = text.find('e');
-  size_t exponent = 0;
-  std::from_chars(buffer + exponent_at + 2, end, exponent);
-  std::string digits(text.substr(0, exponent_at));
-  std::erase(digits, '.');
-  const size_t sign = digits.starts_with('-') ? 1 : 0;
-  digits.resize(std::max(digits.size(), sign + exponent + 1), '0');
-  return digits;
-}
-
-std::string format_json_number(double value) {
-  double magnitude = std::fabs(value);
-  if (magnitude == 0 || (magnitude >= 1e-6 && magnitude < 1e21)) return format_decimal(value);
-  char buffer[40];
-  auto end =
-      std::to_chars(buffer, buffer + sizeof buffer, value, std::chars_format::scientific).ptr;
-  std::string text(buffer, end);
-  // JSON texts of Grafana Alloy have no leading zero in a negative exponent: 1e-7.
-  size_t size = text.size();
-  if (size >= 4 && text[size - 4] == 'e' && text[size - 3] == '-' && text[size - 2] == '0') {
-    text.erase(size - 2, 1);
-  }
+  std::string text;
+  append_fixed(value, text);
   return text;
 }
 

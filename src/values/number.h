@@ -53,9 +53,8 @@ inline NumberKind common_kind(Number left, Number right) {
   return left.kind() > right.kind() ? left.kind() : right.kind();
 }
 
-// The shortest decimal spelling that reads back as the same number: without an exponent
-// ("100000000000000000000"), or the way JSON texts are written ("1e+21").
+// The shortest decimal spelling that reads back as the same number, without an exponent:
+// "100000000000000000000".
 std::string format_decimal(double value);
-std::string format_json_number(double value);
 
 }  // namespace alloy

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "text/format_flags.h"
 #include "text/number_text.h"
 #include "text/template/functions.h"
 
@@ -14,48 +15,9 @@ namespace {
 
 constexpr size_t width_max = 100'000;
 
-struct Verb {
-  bool plus = false;
-  bool minus = false;
-  bool sharp = false;
-  bool space = false;
-  bool zero = false;
-  std::optional<size_t> width;
-  std::optional<size_t> precision;
+struct Verb : go_format::FormatFlags {
   char letter = 'v';
 };
-
-size_t count_code_points(std::string_view text) {
-  size_t count = 0;
-  for (; !text.empty(); ++count) next_code_point(text);
-  return count;
-}
-
-void pad_verb(std::string text, const Verb& verb, bool is_number, std::string& out) {
-  const size_t size = count_code_points(text);
-  const size_t width = verb.width.value_or(0);
-  if (size >= width) {
-    out += text;
-  } else if (verb.minus) {
-    out += text;
-    out.append(width - size, ' ');
-  } else if (verb.zero && is_number) {
-    // The zeros stand behind the sign.
-    const bool has_sign = !text.empty() && std::string_view("+- ").contains(text[0]);
-    if (has_sign) out += text[0];
-    out.append(width - size, '0');
-    out += std::string_view(text).substr(has_sign ? 1 : 0);
-  } else {
-    out.append(width - size, verb.zero && !is_number ? '0' : ' ');
-    out += text;
-  }
-}
-
-std::string with_sign(std::string text, bool is_negative, const Verb& verb) {
-  if (is_negative) return "-" + text;
-  if (verb.plus) return "+" + text;
-  return verb.space ? " " + text : text;
-}
 
 // %!d(string=x)
 void bad_verb(const Value& value, char letter, std::string& out) {
@@ -69,6 +31,7 @@ void bad_verb(const Value& value, char letter, std::string& out) {
   out += ')';
 }
 
+// Unlike in go_format::append_integer, zeros stand in front of a prefix such as 0x.
 bool format_integer(int64_t value, const Verb& verb, std::string& out) {
   const uint64_t size = value < 0 ? 0 - static_cast<uint64_t>(value) : static_cast<uint64_t>(value);
   std::string text;
@@ -99,93 +62,62 @@ bool format_integer(int64_t value, const Verb& verb, std::string& out) {
     case 'q': {
       std::string character;
       append_utf8(character, static_cast<char32_t>(std::min<uint64_t>(size, 0x110000)));
-      pad_verb(verb.letter == 'c' ? character : "'" + character + "'", verb, false, out);
+      append_padded(out, verb, verb.letter == 'c' ? character : "'" + character + "'");
       return true;
     }
     default:
       return false;
   }
-  if (verb.precision && text.size() < *verb.precision) {
-    text.insert(0, *verb.precision - text.size(), '0');
-  }
-  pad_verb(with_sign(text, value < 0, verb), verb, !verb.precision, out);
+  const std::string sign = value < 0 ? "-" : verb.plus ? "+" : verb.space ? " " : "";
+  int digits = verb.precision;
+  if (!verb.has_precision && verb.zero && !verb.minus)
+    digits = verb.width - static_cast<int>(sign.size());
+  if (std::ssize(text) < digits) text.insert(0, static_cast<size_t>(digits) - text.size(), '0');
+  append_padded(out, verb, sign + text);
   return true;
 }
 
-bool format_float(double value, const Verb& verb, std::string& out) {
-  std::string text;
-  const double size = std::abs(value);
-  const int precision = static_cast<int>(verb.precision.value_or(6));
-  if (std::isnan(value) || std::isinf(value)) {
-    text = std::isnan(value) ? "NaN" : "Inf";
-    Verb blank = verb;
-    blank.zero = false;
-    const bool has_sign = std::isinf(value);
-    pad_verb(has_sign ? (value < 0 ? "-Inf" : "+Inf") : text, blank, true, out);
-    return true;
+// The flag # has no effect. Infinities and NaN take any letter, and ignore the flags for signs.
+bool format_floating(double value, Verb verb, std::string& out) {
+  verb.sharp = false;
+  if (!std::isfinite(value)) {
+    verb.plus = verb.space = false;
+  } else if (!std::string_view("vgGfFeE").contains(verb.letter)) {
+    return false;
   }
-  switch (verb.letter) {
-    case 'v':
-    case 'g':
-    case 'G':
-      text = verb.precision ? fmt::format("{:.{}g}", size, precision) : float_text(size);
-      if (verb.letter == 'G') std::ranges::replace(text, 'e', 'E');
-      break;
-    case 'f':
-    case 'F':
-      text = fmt::format("{:.{}f}", size, precision);
-      break;
-    case 'e':
-      text = fmt::format("{:.{}e}", size, precision);
-      break;
-    case 'E':
-      text = fmt::format("{:.{}E}", size, precision);
-      break;
-    default:
-      return false;
-  }
-  pad_verb(with_sign(text, std::signbit(value), verb), verb, true, out);
+  append_floating(out, verb, value, verb.letter == 'v' ? 'g' : verb.letter);
   return true;
 }
 
-bool format_text(std::string text, const Verb& verb, std::string& out) {
-  if (verb.precision && (verb.letter == 's' || verb.letter == 'v' || verb.letter == 'q')) {
-    std::string_view rest = text;
-    for (size_t i = 0; i < *verb.precision && !rest.empty(); ++i) next_code_point(rest);
-    text.resize(text.size() - rest.size());
-  }
+bool format_text(std::string_view text, Verb verb, std::string& out) {
   switch (verb.letter) {
     case 's':
-      break;
+      append_text(out, verb, text);
+      return true;
     case 'v':
-      if (verb.sharp) text = quote(text);
-      break;
+      text = cut_to_precision(verb, text);
+      append_padded(out, verb, verb.sharp ? quote(text) : std::string(text));
+      return true;
     case 'q':
-      text = verb.sharp && !text.contains('`') ? "`" + text + "`" : quote(text);
-      break;
+      text = cut_to_precision(verb, text);
+      append_padded(out, verb,
+                    verb.sharp && !text.contains('`') ? fmt::format("`{}`", text) : quote(text));
+      return true;
     case 'x':
-    case 'X': {
-      std::string hex;
-      for (const char c : text) {
-        const auto byte = static_cast<unsigned char>(c);
-        if (verb.space && !hex.empty()) hex += ' ';
-        hex += verb.letter == 'x' ? fmt::format("{:02x}", byte) : fmt::format("{:02X}", byte);
-      }
-      text = std::move(hex);
-      break;
-    }
+    case 'X':
+      verb.sharp = verb.has_precision = false;  // Neither has an effect here.
+      append_hex_text(out, verb, text, verb.letter);
+      return true;
     default:
       return false;
   }
-  pad_verb(std::move(text), verb, false, out);
-  return true;
 }
 
 void format_value(const Value& value, const Verb& verb, std::string& out) {
-  if (verb.letter == 'T') return pad_verb(value.type_name(), verb, false, out);
+  if (verb.letter == 'T') return append_padded(out, verb, value.type_name());
   if (value.is_nil()) {
     if (verb.letter == 'v')
-      pad_verb("<nil>", verb, false, out);
+      append_padded(out, verb, "<nil>");
     else
       bad_verb(value, verb.letter, out);
     return;
@@ -194,13 +126,13 @@ void format_value(const Value& value, const Verb& verb, std::string& out) {
   switch (value.kind()) {
     case Kind::boolean:
       is_fine = verb.letter == 'v' || verb.letter == 't';
-      if (is_fine) pad_verb(value.as_boolean() ? "true" : "false", verb, false, out);
+      if (is_fine) append_padded(out, verb, value.as_boolean() ? "true" : "false");
       break;
     case Kind::integer:
       is_fine = format_integer(value.as_integer().value, verb, out);
       break;
     case Kind::floating:
-      is_fine = format_float(value.as_floating(), verb, out);
+      is_fine = format_floating(value.as_floating(), verb, out);
       break;
     case Kind::text:
       is_fine = format_text(value.as_text(), verb, out);
@@ -312,10 +244,12 @@ class Formatter {
       else
         break;
     }
-    verb.width = number();
+    verb.width = static_cast<int>(number().value_or(0));
+    verb.has_width = verb.width > 0;
     if (rest_.starts_with('.')) {
       rest_.remove_prefix(1);
-      verb.precision = number().value_or(0);
+      verb.precision = static_cast<int>(number().value_or(0));
+      verb.has_precision = true;
     }
     argument_index();
     if (rest_.empty()) {

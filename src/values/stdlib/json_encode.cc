@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "text/number_text.h"
 #include "values/secret.h"
 
 namespace alloy::stdlib {
@@ -49,7 +50,7 @@ Result<> append_number(std::string& out, Number number) {
   if (!std::isfinite(value)) {
     return fail("json: unsupported value: " + format_decimal(value), ErrorKind::invalid);
   }
-  out += format_json_number(value);
+  append_json_number(value, out);
   return {};
 }
 
