@@ -6,6 +6,7 @@
 #include "base/memory/memory_limit.h"
 #include "base/text.h"
 #include "net/url.h"
+#include "text/shortest_path.h"
 
 namespace alloy {
 namespace {
@@ -77,18 +78,8 @@ Links HttpRouter::links_to(const net::ServerRequest& request) const {
 }
 
 std::string clean_path(std::string_view path) {
-  std::vector<std::string_view> parts;
-  for (auto part : split(path, '/')) {
-    if (part.empty() || part == ".") continue;
-    if (part != "..") {
-      parts.push_back(part);
-    } else if (!parts.empty()) {
-      parts.pop_back();
-    }
-  }
-  std::string clean;
-  for (auto part : parts) (clean += '/') += part;
-  if (clean.empty() || path.ends_with('/')) clean += '/';
+  std::string clean = shortest_path("/" + std::string(path));
+  if (clean != "/" && path.ends_with('/')) clean += '/';
   return clean;
 }
 

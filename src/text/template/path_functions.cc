@@ -1,30 +1,14 @@
 // Functions over paths, URLs and the environment.
 #include <cstdlib>
 
+#include "base/ascii.h"
 #include "text/go_strings.h"
+#include "text/hex.h"
+#include "text/shortest_path.h"
 #include "text/template/functions.h"
 
 namespace alloy::go_template {
 namespace {
-
-// Works like path.Clean.
-std::string cleaned(std::string_view path) {
-  const bool is_absolute = path.starts_with('/');
-  std::vector<std::string_view> parts;
-  for (const std::string_view part : split_text(path, "/", -1)) {
-    if (part.empty() || part == ".") continue;
-    if (part == ".." && !parts.empty() && parts.back() != "..")
-      parts.pop_back();
-    else if (part != ".." || !is_absolute)
-      parts.push_back(part);
-  }
-  std::string text = is_absolute ? "/" : "";
-  for (size_t i = 0; i < parts.size(); ++i) {
-    if (i > 0) text += '/';
-    text += parts[i];
-  }
-  return text.empty() ? "." : text;
-}
 
 bool base(Arguments in, Value& out, Failure&) {
   std::string_view path = in[0].as_text();
@@ -35,9 +19,9 @@ bool base(Arguments in, Value& out, Failure&) {
 }
 bool dir(Arguments in, Value& out, Failure&) {
   const std::string_view path = in[0].as_text();
-  return give(cleaned(path.substr(0, path.rfind('/') + 1)), out);
+  return give(shortest_path(path.substr(0, path.rfind('/') + 1)), out);
 }
-bool clean(Arguments in, Value& out, Failure&) { return give(cleaned(in[0].as_text()), out); }
+bool clean(Arguments in, Value& out, Failure&) { return give(shortest_path(in[0].as_text()), out); }
 bool ext(Arguments in, Value& out, Failure&) {
   const std::string& path = in[0].as_text();
   const size_t dot = path.find_last_of("./");
@@ -56,9 +40,7 @@ bool environment(Arguments in, Value& out, Failure&) {
 bool expand_environment(Arguments in, Value& out, Failure&) {
   std::string text;
   std::string_view rest = in[0].as_text();
-  const auto is_name = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
-  };
+  const auto is_name = [](char c) { return ascii::is_letter_or_digit(c) || c == '_'; };
   while (!rest.empty()) {
     if (rest[0] != '$' || rest.size() == 1) {
       text += rest[0];
@@ -85,27 +67,21 @@ bool expand_environment(Arguments in, Value& out, Failure&) {
 
 std::string unescaped(std::string_view text) {
   std::string out;
-  const auto digit = [](char c) {
-    if (c >= '0' && c <= '9') return c - '0';
-    c = static_cast<char>(c | 0x20);
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-  };
   for (size_t i = 0; i < text.size(); ++i) {
-    const bool is_escape =
-        text[i] == '%' && i + 2 < text.size() && digit(text[i + 1]) >= 0 && digit(text[i + 2]) >= 0;
-    out += is_escape ? static_cast<char>(digit(text[i + 1]) * 16 + digit(text[i + 2])) : text[i];
-    if (is_escape) i += 2;
+    const bool may_be_escape = text[i] == '%' && i + 2 < text.size();
+    const auto byte = may_be_escape ? from_hex(text.substr(i + 1, 2)) : std::nullopt;
+    out += byte ? byte->front() : text[i];
+    if (byte) i += 2;
   }
   return out;
 }
 
 // Returns the length of the scheme at the start of a URL; 0 if there is none.
 size_t scheme_size(std::string_view url) {
-  const auto is_letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); };
-  if (url.empty() || !is_letter(url[0])) return 0;
+  if (url.empty() || !ascii::is_letter(url[0])) return 0;
   size_t size = 1;
-  while (size < url.size() && (is_letter(url[size]) || (url[size] >= '0' && url[size] <= '9') ||
-                               std::string_view("+-.").contains(url[size]))) {
+  while (size < url.size() &&
+         (ascii::is_letter_or_digit(url[size]) || std::string_view("+-.").contains(url[size]))) {
     ++size;
   }
   return size < url.size() && url[size] == ':' ? size : 0;

@@ -1,14 +1,12 @@
 // string.*: texts.
 #include <algorithm>
 #include <cstring>
-#include <locale.h>
-#include <set>
 #include <string_view>
 #include <vector>
-#include <wctype.h>
 
 #include "base/text.h"
 #include "text/digest.h"
+#include "text/go_strings.h"
 #include "values/convert.h"
 #include "values/stdlib/contains_secret.h"
 #include "values/stdlib/format.h"
@@ -16,24 +14,6 @@
 
 namespace alloy::stdlib {
 namespace {
-
-// Case mapping for all of Unicode comes from the C library.
-locale_t unicode_locale() {
-  static const locale_t locale = [] {
-    locale_t unicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
-    // A C library without it maps ASCII at least.
-    return unicode != nullptr ? unicode : newlocale(LC_CTYPE_MASK, "C", nullptr);
-  }();
-  return locale;
-}
-
-char32_t upper(char32_t point) {
-  return static_cast<char32_t>(towupper_l(static_cast<wint_t>(point), unicode_locale()));
-}
-
-char32_t lower(char32_t point) {
-  return static_cast<char32_t>(towlower_l(static_cast<wint_t>(point), unicode_locale()));
-}
 
 // A letter and its other case differ by a byte at most, but a stray byte becomes three.
 CallResult map_text(std::string_view text, char32_t (*map)(char32_t), EvaluationBudget& budget) {
@@ -48,47 +28,23 @@ CallResult map_text(std::string_view text, char32_t (*map)(char32_t), Evaluation
 }
 
 CallResult to_upper(Texts arguments, EvaluationBudget& budget) {
-  return map_text(arguments[0], &upper, budget);
+  return map_text(arguments[0], &alloy::to_upper, budget);
 }
 
 CallResult to_lower(Texts arguments, EvaluationBudget& budget) {
-  return map_text(arguments[0], &lower, budget);
-}
-
-// White_Space of Unicode.
-bool is_space(char32_t point) {
-  return (point >= 0x09 && point <= 0x0d) || point == 0x20 || point == 0x85 || point == 0xa0 ||
-         point == 0x1680 || (point >= 0x2000 && point <= 0x200a) || point == 0x2028 ||
-         point == 0x2029 || point == 0x202f || point == 0x205f || point == 0x3000;
-}
-
-// The text without the code points at both ends that are in the set.
-template <class IsInSet>
-std::string_view trim_if(std::string_view text, IsInSet is_in_set) {
-  size_t begin = text.size();
-  size_t end = 0;
-  std::string_view rest = text;
-  while (!rest.empty()) {
-    size_t at = text.size() - rest.size();
-    if (is_in_set(next_code_point(rest))) continue;
-    begin = std::min(begin, at);
-    end = text.size() - rest.size();
-  }
-  return begin < end ? text.substr(begin, end - begin) : std::string_view();
+  return map_text(arguments[0], &alloy::to_lower, budget);
 }
 
 CallResult trim_space(Texts arguments, EvaluationBudget& budget) {
   if (!budget.take_steps(arguments[0].size() / 32)) return std::unexpected(spent(budget));
-  return copy_text(budget, trim_if(arguments[0], &is_space));
+  return copy_text(budget, trim_code_points(arguments[0], {}, true, true));
 }
 
 CallResult trim_set(Texts arguments, EvaluationBudget& budget) {
   if (!budget.take_steps((arguments[0].size() + arguments[1].size()) / 16))
     return std::unexpected(spent(budget));
-  std::set<char32_t> set;
-  for (std::string_view rest = arguments[1]; !rest.empty();) set.insert(next_code_point(rest));
-  return copy_text(budget,
-                   trim_if(arguments[0], [&](char32_t point) { return set.contains(point); }));
+  if (arguments[1].empty()) return copy_text(budget, arguments[0]);
+  return copy_text(budget, trim_code_points(arguments[0], arguments[1], true, true));
 }
 
 CallResult trim_prefix(Texts arguments, EvaluationBudget& budget) {
