@@ -2,10 +2,10 @@
 # the same rule for includes.
 alloy_layer(base JOINED FOLDERS base DEPS ${XXHASH_LIBRARY} ${CMAKE_DL_LIBS})
 alloy_layer(text JOINED FOLDERS text DEPS alloy_base PkgConfig::yaml-0.1 PkgConfig::re2 simdjson::simdjson OpenSSL::Crypto)
-alloy_layer(syntax JOINED FOLDERS syntax DEPS alloy_base)
+alloy_layer(syntax JOINED FOLDERS syntax DEPS alloy_text)
 alloy_layer(values JOINED FOLDERS values DEPS alloy_syntax alloy_text PkgConfig::re2 simdjson::simdjson)
 alloy_layer(schema JOINED FOLDERS schema DEPS alloy_values)
-alloy_layer(net JOINED FOLDERS net DEPS alloy_base OpenSSL::SSL PkgConfig::libnghttp2 ZLIB::ZLIB PkgConfig::libzstd PkgConfig::libdeflate PkgConfig::liblz4 Snappy::snappy simdjson::simdjson)
+alloy_layer(net JOINED FOLDERS net DEPS alloy_text OpenSSL::SSL PkgConfig::libnghttp2 ZLIB::ZLIB PkgConfig::libzstd PkgConfig::libdeflate PkgConfig::liblz4 Snappy::snappy simdjson::simdjson)
 alloy_layer(signals JOINED FOLDERS signals DEPS alloy_schema PkgConfig::re2 PkgConfig::libmaxminddb OpenSSL::Crypto)
 include(Tables)
 alloy_layer(ottl JOINED FOLDERS ottl DEPS alloy_signals alloy_net alloy_tables ${PUGIXML_LIBRARY})

@@ -1,19 +1,13 @@
-// Percent-escaping by Go's rules, which differ by the part of the URL.
+// Percent-escaping, under the names that users of net/url.h know.
 #pragma once
 
-#include <string>
-#include <string_view>
-
-#include "base/error.h"
+#include "text/url_escape.h"
 
 namespace alloy::net {
 
-enum class UrlPart : unsigned char { path, path_segment, host, user, query, fragment };
-
-std::string escape_url_part(std::string_view text, UrlPart part);
-// Errors: `invalid URL escape "%zz"`, `invalid character " " in host name`; kind invalid.
-Result<std::string> unescape_url_part(std::string_view text, UrlPart part);
-// Tells whether a path can be sent without further escapes.
-bool is_escaped_path(std::string_view text);
+using alloy::escape_url_part;
+using alloy::is_escaped_path;
+using alloy::unescape_url_part;
+using alloy::UrlPart;
 
 }  // namespace alloy::net

@@ -1,64 +1,10 @@
 #include "syntax/literal.h"
 
-#include <charconv>
-
 #include "base/text.h"
 #include "syntax/scanner.h"
+#include "text/go_string.h"
 
 namespace alloy::syntax {
-
-namespace {
-
-std::optional<uint32_t> read_digits(std::string_view& text, size_t count, uint32_t base) {
-  if (text.size() < count) return std::nullopt;
-  uint32_t value = 0;
-  const auto* end = text.data() + count;
-  const auto [stop, error] = std::from_chars(text.data(), end, value, static_cast<int>(base));
-  if (error != std::errc() || stop != end) return std::nullopt;
-  text.remove_prefix(count);
-  return value;
-}
-
-bool append_code_point(std::string& out, std::optional<uint32_t> code_point) {
-  if (!code_point || *code_point > 0x10FFFF || (*code_point >= 0xD800 && *code_point < 0xE000)) {
-    return false;
-  }
-  append_utf8(out, *code_point);
-  return true;
-}
-
-bool append_byte(std::string& out, std::optional<uint32_t> byte) {
-  if (!byte || *byte > 0xFF) return false;
-  out += static_cast<char>(*byte);
-  return true;
-}
-
-// Reads one escape, behind its backslash.
-bool append_escape(std::string& out, std::string_view& text) {
-  constexpr std::string_view letters = "abfnrtv\\\"";
-  constexpr std::string_view meanings = "\a\b\f\n\r\t\v\\\"";
-  if (text.empty()) return false;
-  if (const size_t at = letters.find(text.front()); at != std::string_view::npos) {
-    text.remove_prefix(1);
-    out += meanings[at];
-    return true;
-  }
-  if (text.front() >= '0' && text.front() <= '7') return append_byte(out, read_digits(text, 3, 8));
-  const char kind = text.front();
-  text.remove_prefix(1);
-  switch (kind) {
-    case 'x':
-      return append_byte(out, read_digits(text, 2, 16));
-    case 'u':
-      return append_code_point(out, read_digits(text, 4, 16));
-    case 'U':
-      return append_code_point(out, read_digits(text, 8, 16));
-    default:
-      return false;
-  }
-}
-
-}  // namespace
 
 std::optional<std::string> unescape(std::string_view text) {
   std::string out;
@@ -68,7 +14,7 @@ std::optional<std::string> unescape(std::string_view text) {
     text.remove_prefix(plain);
     if (text.empty()) break;
     text.remove_prefix(1);
-    if (!append_escape(out, text)) return std::nullopt;
+    if (!take_go_escape(text, '"', out)) return std::nullopt;
   }
   return out;
 }

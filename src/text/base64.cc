@@ -16,6 +16,15 @@ std::string_view digits_of(Base64Alphabet alphabet) {
   return alphabet == Base64Alphabet::url ? url_digits : standard_digits;
 }
 
+int base64_digit(char c) {
+  if (c >= 'A' && c <= 'Z') return c - 'A';
+  if (c >= 'a' && c <= 'z') return c - 'a' + 26;
+  if (c >= '0' && c <= '9') return c - '0' + 52;
+  if (c == '+') return 62;
+  if (c == '/') return 63;
+  return -1;
+}
+
 bool is_line_end(char c) { return c == '\n' || c == '\r'; }
 
 // Reads groups of four digits.
@@ -119,6 +128,23 @@ std::string encode_base64(std::string_view bytes, Base64Alphabet alphabet) {
 
 Result<std::string> decode_base64(std::string_view text, Base64Alphabet alphabet) {
   return Decoder(text, alphabet).run();
+}
+
+std::optional<std::string> decode_unpadded_base64(std::string_view text) {
+  std::string out;
+  out.reserve(text.size() * 3 / 4);
+  uint32_t bits = 0;
+  unsigned count = 0;
+  for (const char c : text) {
+    const int digit = base64_digit(c);
+    if (digit < 0) return std::nullopt;
+    bits = bits << 6 | static_cast<uint32_t>(digit);
+    count += 6;
+    if (count < 8) continue;
+    count -= 8;
+    out += static_cast<char>(bits >> count & 0xff);
+  }
+  return out;
 }
 
 }  // namespace alloy

@@ -16,8 +16,9 @@ int64_t digits(std::string_view text, size_t size, int base) {
   return error == std::errc() && end == text.data() + size ? int64_t{value} : -1;
 }
 
-// Takes an escape off the front, behind its backslash.
-bool unescape(std::string_view& text, char quote, std::string& out) {
+}  // namespace
+
+bool take_go_escape(std::string_view& text, char quote, std::string& out) {
   if (text.empty()) return false;
   constexpr std::string_view letters = "abfnrtv\\";
   constexpr std::string_view meanings = "\a\b\f\n\r\t\v\\";
@@ -51,8 +52,6 @@ bool unescape(std::string_view& text, char quote, std::string& out) {
   return true;
 }
 
-}  // namespace
-
 std::optional<std::string> unquote_go(std::string_view literal) {
   if (literal.size() < 2 || literal.front() != literal.back()) return std::nullopt;
   const char quote = literal.front();
@@ -74,7 +73,7 @@ std::optional<std::string> unquote_go(std::string_view literal) {
       continue;
     }
     text.remove_prefix(1);
-    if (!unescape(text, quote, out)) return std::nullopt;
+    if (!take_go_escape(text, quote, out)) return std::nullopt;
   }
   if (quote == '\'') {
     std::string_view rest = out;

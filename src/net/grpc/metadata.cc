@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "net/http/client/authorization.h"
+#include "text/base64.h"
 
 namespace alloy::net::grpc {
 namespace {
@@ -24,35 +25,13 @@ constexpr std::array<Unit, 6> units = {{{'n', std::chrono::nanoseconds(1)},
                                         {'M', std::chrono::minutes(1)},
                                         {'H', std::chrono::hours(1)}}};
 
-int base64_digit(char c) {
-  if (c >= 'A' && c <= 'Z') return c - 'A';
-  if (c >= 'a' && c <= 'z') return c - 'a' + 26;
-  if (c >= '0' && c <= '9') return c - '0' + 52;
-  if (c == '+') return 62;
-  if (c == '/') return 63;
-  return -1;
-}
-
 // With padding or without.
-std::optional<std::string> decode_base64(std::string_view text) {
+std::optional<std::string> decode_binary_value(std::string_view text) {
   if (text.size() % 4 == 0) {
     for (int i = 0; i < 2 && text.ends_with('='); ++i) text.remove_suffix(1);
   }
   if (text.size() % 4 == 1) return std::nullopt;
-  std::string out;
-  out.reserve(text.size() * 3 / 4);
-  uint32_t bits = 0;
-  unsigned count = 0;
-  for (const char c : text) {
-    const int digit = base64_digit(c);
-    if (digit < 0) return std::nullopt;
-    bits = bits << 6 | static_cast<uint32_t>(digit);
-    count += 6;
-    if (count < 8) continue;
-    count -= 8;
-    out += static_cast<char>(bits >> count & 0xff);
-  }
-  return out;
+  return decode_unpadded_base64(text);
 }
 
 bool is_name_character(char c) {
@@ -85,7 +64,7 @@ std::string encode_value(std::string_view name, std::string_view value) {
 
 Result<std::string> decode_value(std::string_view name, std::string_view value) {
   if (!name.ends_with("-bin")) return std::string(value);
-  auto decoded = decode_base64(value);
+  auto decoded = decode_binary_value(value);
   if (!decoded) {
     return fail(fmt::format("malformed binary metadata \"{}\" in header \"{}\"", value, name),
                 ErrorKind::invalid);

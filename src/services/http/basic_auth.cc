@@ -2,40 +2,9 @@
 
 #include <algorithm>
 
+#include "text/base64.h"
+
 namespace alloy {
-namespace {
-
-std::optional<std::string> decode_base64(std::string_view text) {
-  std::string out;
-  unsigned bits = 0;
-  unsigned value = 0;
-  while (text.ends_with('=')) text.remove_suffix(1);
-  for (const char c : text) {
-    unsigned digit = 0;
-    if (c >= 'A' && c <= 'Z') {
-      digit = static_cast<unsigned>(c - 'A');
-    } else if (c >= 'a' && c <= 'z') {
-      digit = static_cast<unsigned>(c - 'a') + 26;
-    } else if (c >= '0' && c <= '9') {
-      digit = static_cast<unsigned>(c - '0') + 52;
-    } else if (c == '+') {
-      digit = 62;
-    } else if (c == '/') {
-      digit = 63;
-    } else {
-      return std::nullopt;
-    }
-    value = (value << 6 | digit) & 0xffffff;
-    bits += 6;
-    if (bits >= 8) {
-      bits -= 8;
-      out += static_cast<char>(value >> bits & 0xff);
-    }
-  }
-  return out;
-}
-
-}  // namespace
 
 bool equal_in_constant_time(std::string_view given, std::string_view wanted) {
   size_t difference = given.size() ^ wanted.size();
@@ -55,7 +24,9 @@ bool HttpAuth::allows(const net::ServerRequest& request) const {
   if (header.size() < scheme.size() ||
       !net::equals_ignoring_case(header.substr(0, scheme.size()), scheme))
     return false;
-  const auto credentials = decode_base64(header.substr(scheme.size()));
+  header.remove_prefix(scheme.size());
+  while (header.ends_with('=')) header.remove_suffix(1);
+  const auto credentials = decode_unpadded_base64(header);
   if (!credentials) return false;
   const size_t colon = credentials->find(':');
   if (colon == std::string::npos) return false;

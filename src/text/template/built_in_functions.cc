@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "text/template/functions.h"
+#include "text/url_escape.h"
 
 namespace alloy::go_template {
 namespace {
@@ -166,23 +167,7 @@ bool js(Arguments in, Value& out, Failure&) {
 }
 
 bool url_query(Arguments in, Value& out, Failure&) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
-  std::string text;
-  for (const char c : all_text(in)) {
-    const bool is_plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-                          (c >= '0' && c <= '9') || std::string_view("-_.~").contains(c);
-    if (c == ' ') {
-      text += '+';
-    } else if (is_plain) {
-      text += c;
-    } else {
-      text += '%';
-      text += digits[static_cast<unsigned char>(c) >> 4];
-      text += digits[static_cast<unsigned char>(c) & 15];
-    }
-  }
-  out = Value::text(std::move(text));
-  return true;
+  return give(escape_url_part(all_text(in), UrlPart::query), out);
 }
 
 bool cut(Arguments in, Value& out, Failure& failure) {

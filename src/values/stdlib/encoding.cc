@@ -2,13 +2,13 @@
 #include <algorithm>
 
 #include "text/base64.h"
+#include "text/url_escape.h"
 #include "values/bytes.h"
 #include "values/secret.h"
 #include "values/stdlib/contains_secret.h"
 #include "values/stdlib/json_decode.h"
 #include "values/stdlib/json_encode.h"
 #include "values/stdlib/library.h"
-#include "values/stdlib/url_query.h"
 #include "values/stdlib/yaml_decode.h"
 
 namespace alloy::stdlib {
@@ -54,12 +54,12 @@ CallResult to_base64(Texts arguments, EvaluationBudget& budget) {
 
 CallResult url_encode(Texts arguments, EvaluationBudget& budget) {
   return give(budget, arguments[0].size() * 3,
-              [&] { return Value::string(escape_query(arguments[0])); });
+              [&] { return Value::string(escape_url_part(arguments[0], UrlPart::query)); });
 }
 
 CallResult url_decode(Texts arguments, EvaluationBudget& budget) {
   return give(budget, arguments[0].size(), [&]() -> Result<Value> {
-    TRY(std::string text, unescape_query(arguments[0]));
+    TRY(std::string text, unescape_url_part(arguments[0], UrlPart::query));
     return Value::string(std::move(text));
   });
 }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "net/tls/tls_material.h"
+#include "text/base64.h"
 
 namespace alloy::net {
 namespace {
@@ -21,19 +22,7 @@ Result<std::string> secret(const std::string& text, const std::string& file,
 }  // namespace
 
 std::string encode_base64(std::string_view bytes) {
-  static constexpr char digits[] =
-      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  std::string out;
-  out.reserve((bytes.size() + 2) / 3 * 4);
-  for (size_t i = 0; i < bytes.size(); i += 3) {
-    const size_t left = std::min<size_t>(3, bytes.size() - i);
-    uint32_t group = 0;
-    for (size_t k = 0; k < 3; ++k) {
-      group = group << 8 | (k < left ? static_cast<unsigned char>(bytes[i + k]) : 0u);
-    }
-    for (size_t k = 0; k < 4; ++k) out += k <= left ? digits[group >> (18 - 6 * k) & 63] : '=';
-  }
-  return out;
+  return alloy::encode_base64(bytes, Base64Alphabet::standard);
 }
 
 std::string basic_authorization(std::string_view user, std::string_view password) {

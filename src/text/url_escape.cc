@@ -1,25 +1,22 @@
-#include "net/url_escape.h"
+#include "text/url_escape.h"
 
 #include <algorithm>
 #include <array>
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "text/hex.h"
 
-namespace alloy::net {
+namespace alloy {
 namespace {
-
-constexpr bool is_alphanumeric(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-}
 
 constexpr bool is_one_of(char c, std::string_view set) { return set.contains(c); }
 
 // The table of Go's net/url: mostly RFC 3986, section 2, with its authors' leniencies.
 constexpr bool is_reserved(char c, UrlPart part) {
-  if (is_alphanumeric(c)) return false;
+  if (ascii::is_letter_or_digit(c)) return false;
   if (part == UrlPart::host && is_one_of(c, "!$&'()*+,;=:[]<>\"")) return false;
   if (is_one_of(c, "-_.~")) return false;
   if (is_one_of(c, "$&+,/:;=?@")) {
@@ -119,4 +116,4 @@ bool is_escaped_path(std::string_view text) {
   });
 }
 
-}  // namespace alloy::net
+}  // namespace alloy
