@@ -64,7 +64,6 @@ class Names {
 
   const Configuration& configuration() const { return configuration_; }
   const Module& module(size_t index) const { return modules_[index]; }
-  size_t module_count() const { return modules_.size(); }
   // In which module the statement lies.
   size_t module_around(const StatementPlace& place) const;
   // Returns the module inside the block; no_module for most blocks.

@@ -16,23 +16,18 @@ std::unexpected<Error> invalid(std::string message) {
   return fail(std::move(message), ErrorKind::invalid);
 }
 
-bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 // Splits "scheme:rest" off; without a scheme everything is the rest.
 Result<std::pair<std::string, std::string_view>> split_scheme(std::string_view text) {
   for (size_t i = 0; i < text.size(); ++i) {
     const char c = text[i];
-    if (is_letter(c)) continue;
+    if (ascii::is_letter(c)) continue;
     if (ascii::is_digit(c) || c == '+' || c == '-' || c == '.') {
       if (i == 0) break;
       continue;
     }
     if (c != ':') break;
     if (i == 0) return invalid("missing protocol scheme");
-    std::string scheme(text.substr(0, i));
-    for (char& letter : scheme) {
-      if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter + 32);
-    }
-    return std::pair(std::move(scheme), text.substr(i + 1));
+    return std::pair(ascii::lower(text.substr(0, i)), text.substr(i + 1));
   }
   return std::pair(std::string(), text);
 }
@@ -75,7 +70,7 @@ Result<> parse_authority(std::string_view authority, Url& url) {
   TRY(url.host, parse_host(authority.substr(at + 1)));
   const std::string_view user_info = authority.substr(0, at);
   const bool valid = std::ranges::all_of(user_info, [](char c) {
-    return is_letter(c) || ascii::is_digit(c) ||
+    return ascii::is_letter(c) || ascii::is_digit(c) ||
            std::string_view("-._:~!$&'()*+,;=%@").find(c) != std::string_view::npos;
   });
   if (!valid) return invalid("net/url: invalid userinfo");

@@ -8,6 +8,7 @@
 #include <limits>
 
 #include "base/ascii.h"
+#include "text/hex.h"
 
 namespace alloy {
 namespace {
@@ -22,18 +23,7 @@ bool append_special(double value, std::string& out) {
   return true;
 }
 
-bool equals_word(std::string_view text, std::string_view word) {
-  if (text.size() != word.size()) return false;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (ascii::to_lower(text[i]) != word[i]) return false;
-  }
-  return true;
-}
-
-bool is_digit(char c, bool is_hex) {
-  return (c >= '0' && c <= '9') ||
-         (is_hex && ascii::to_lower(c) >= 'a' && ascii::to_lower(c) <= 'f');
-}
+bool is_digit(char c, bool is_hex) { return is_hex ? is_hex_digit(c) : ascii::is_digit(c); }
 
 // Underscores may only separate digits.
 bool remove_underscores(std::string_view text, bool is_hex, std::string& out) {
@@ -120,10 +110,10 @@ std::optional<double> parse_double(std::string_view text) {
   if (is_negative || text.starts_with('+')) text.remove_prefix(1);
   if (text.empty() || text[0] == '-' || text[0] == '+') return std::nullopt;
   const double sign = is_negative ? -1 : 1;
-  if (equals_word(text, "inf") || equals_word(text, "infinity")) {
+  if (ascii::equals_ignoring_case(text, "inf") || ascii::equals_ignoring_case(text, "infinity")) {
     return sign * std::numeric_limits<double>::infinity();
   }
-  if (equals_word(whole, "nan")) return std::numeric_limits<double>::quiet_NaN();
+  if (ascii::equals_ignoring_case(whole, "nan")) return std::numeric_limits<double>::quiet_NaN();
   auto format = std::chars_format::general;
   if (text.size() > 2 && text[0] == '0' && ascii::to_lower(text[1]) == 'x') {
     if (!text.contains('p') && !text.contains('P')) return std::nullopt;

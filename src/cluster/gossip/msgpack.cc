@@ -2,22 +2,20 @@
 
 #include <limits>
 
-namespace alloy::cluster {
+#include "text/big_endian.h"
 
-void MsgpackWriter::big_endian(uint64_t value, unsigned bytes) {
-  for (unsigned i = bytes; i-- > 0;) byte(static_cast<unsigned>(value >> (8 * i) & 0xFF));
-}
+namespace alloy::cluster {
 
 void MsgpackWriter::map(size_t members) {
   if (members < 16) return byte(0x80 | static_cast<unsigned>(members));
   byte(members <= 0xFFFF ? 0xde : 0xdf);
-  big_endian(members, members <= 0xFFFF ? 2 : 4);
+  out_ += to_big_endian(members, members <= 0xFFFF ? 2 : 4);
 }
 
 void MsgpackWriter::array(size_t elements) {
   if (elements < 16) return byte(0x90 | static_cast<unsigned>(elements));
   byte(elements <= 0xFFFF ? 0xdc : 0xdd);
-  big_endian(elements, elements <= 0xFFFF ? 2 : 4);
+  out_ += to_big_endian(elements, elements <= 0xFFFF ? 2 : 4);
 }
 
 void MsgpackWriter::raw(std::string_view bytes) {
@@ -25,7 +23,7 @@ void MsgpackWriter::raw(std::string_view bytes) {
     byte(0xa0 | static_cast<unsigned>(bytes.size()));
   } else {
     byte(bytes.size() <= 0xFFFF ? 0xda : 0xdb);
-    big_endian(bytes.size(), bytes.size() <= 0xFFFF ? 2 : 4);
+    out_ += to_big_endian(bytes.size(), bytes.size() <= 0xFFFF ? 2 : 4);
   }
   out_ += bytes;
 }
@@ -34,7 +32,7 @@ void MsgpackWriter::unsigned_integer(uint64_t value) {
   if (value <= 0x7F) return byte(static_cast<unsigned>(value));
   const unsigned bytes = value <= 0xFF ? 1 : value <= 0xFFFF ? 2 : value <= 0xFFFFFFFF ? 4 : 8;
   byte(bytes == 1 ? 0xcc : bytes == 2 ? 0xcd : bytes == 4 ? 0xce : 0xcf);
-  big_endian(value, bytes);
+  out_ += to_big_endian(value, bytes);
 }
 
 void MsgpackWriter::signed_integer(int64_t value) {
@@ -45,7 +43,7 @@ void MsgpackWriter::signed_integer(int64_t value) {
                          : fits(std::numeric_limits<int32_t>{}) ? 4
                                                                 : 8;
   byte(bytes == 1 ? 0xd0 : bytes == 2 ? 0xd1 : bytes == 4 ? 0xd2 : 0xd3);
-  big_endian(static_cast<uint64_t>(value), bytes);
+  out_ += to_big_endian(static_cast<uint64_t>(value), bytes);
 }
 
 MsgpackReader::Header MsgpackReader::map_or_array() {

@@ -27,7 +27,6 @@ class MsgpackWriter {
 
  private:
   void byte(unsigned value) { out_ += static_cast<char>(value); }
-  void big_endian(uint64_t value, unsigned bytes);
   std::string& out_;
 };
 

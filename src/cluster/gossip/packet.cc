@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "cluster/gossip/lzw.h"
 #include "cluster/gossip/messages.h"
+#include "text/big_endian.h"
 
 namespace alloy::cluster {
 namespace {
@@ -20,16 +21,6 @@ unsigned byte_at(std::string_view text, size_t at) { return static_cast<unsigned
 
 bool is_type(std::string_view message, MessageType type) {
   return !message.empty() && byte_at(message, 0) == static_cast<unsigned>(type);
-}
-
-uint32_t read_big_endian(std::string_view text, size_t bytes) {
-  uint32_t value = 0;
-  for (size_t i = 0; i < bytes; ++i) value = value << 8 | byte_at(text, i);
-  return value;
-}
-
-void append_big_endian(std::string& out, size_t value, unsigned bytes) {
-  for (unsigned i = bytes; i-- > 0;) out += static_cast<char>(value >> (8 * i));
 }
 
 uint32_t crc32_of(std::string_view bytes) {
@@ -64,7 +55,7 @@ Result<> unpack_message(std::string_view message, int depth, size_t& budget, Unp
   if (lengths.size() < 2 * parts) return fail("compound without its lengths", ErrorKind::invalid);
   std::string_view bodies = lengths.substr(2 * parts);
   for (size_t i = 0; i < parts; ++i) {
-    const size_t length = read_big_endian(lengths.substr(2 * i), 2);
+    const size_t length = from_big_endian(lengths.substr(2 * i, 2));
     if (length > bodies.size()) {
       out.truncated_parts = parts - i;
       return {};
@@ -83,7 +74,7 @@ std::string make_compound(std::span<const std::string> parts) {
   out += static_cast<char>(parts.size());
   for (const std::string& part : parts) {
     ASSERT(part.size() <= compound_part_bytes_max);
-    append_big_endian(out, part.size(), 2);
+    out += to_big_endian(part.size(), 2);
   }
   for (const std::string& part : parts) out += part;
   return out;
@@ -103,7 +94,7 @@ std::string make_packet(std::string_view message, std::string_view label, Checks
   std::string out = label_header(label);
   if (checksum == Checksum::crc32) {
     out += static_cast<char>(MessageType::has_crc);
-    append_big_endian(out, crc32_of(body), 4);
+    out += to_big_endian(crc32_of(body), 4);
   }
   return out += body;
 }
@@ -137,7 +128,7 @@ Result<std::string> decompress_message(std::string_view message) {
 Result<Unpacked> unpack(std::string_view packet, std::string_view label) {
   TRY(std::string_view body, strip_label(packet, label));
   if (is_type(body, MessageType::has_crc) && body.size() >= 5) {
-    const uint32_t expected = read_big_endian(body.substr(1), 4);
+    const uint64_t expected = from_big_endian(body.substr(1, 4));
     body.remove_prefix(5);
     if (crc32_of(body) != expected) return fail("invalid checksum", ErrorKind::failed);
   }
@@ -150,7 +141,7 @@ Result<Unpacked> unpack(std::string_view packet, std::string_view label) {
 void append_frame(std::string& out, std::string_view payload) {
   const bool is_short = payload.size() <= 0xFFFF;
   out += static_cast<char>(is_short ? short_frame : long_frame);
-  append_big_endian(out, payload.size(), is_short ? 2 : 4);
+  out += to_big_endian(payload.size(), is_short ? 2 : 4);
   out += payload;
 }
 
@@ -163,7 +154,7 @@ Result<> FrameReader::feed(std::string_view bytes, std::vector<std::string>& out
       return fail(fmt::format("invalid frame magic 0x{:02x}", magic), ErrorKind::invalid);
     const size_t header = magic == short_frame ? 3 : 5;
     if (rest.size() < header) break;
-    const size_t length = read_big_endian(rest.substr(1), header - 1);
+    const size_t length = from_big_endian(rest.substr(1, header - 1));
     if (length > payload_bytes_max_)
       return fail(fmt::format("frame of {} bytes is too large", length), ErrorKind::full);
     if (rest.size() < header + length) break;

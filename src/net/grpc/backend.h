@@ -26,7 +26,6 @@ class Backend : public std::enable_shared_from_this<Backend> {
   void set_endpoints(std::vector<Endpoint> endpoints);
   // Returns a connection that accepts calls, or null.
   std::shared_ptr<ClientConnection> connection() const;
-  bool is_connecting() const { return state_ == State::connecting; }
   // Begins to connect unless it has, or has failed just now. Whether there is something to wait
   // for.
   bool connect();

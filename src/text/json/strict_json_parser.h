@@ -24,6 +24,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "text/hex.h"
 
 namespace alloy {
 
@@ -292,11 +293,7 @@ template <class Maker>
 Result<char32_t> StrictJsonParser<Maker>::read_hex() {
   char32_t value = 0;
   for (int i = 0; i < 4; ++i, ++at_) {
-    char c = at_ < text_.size() ? text_[at_] : '\0';
-    int digit = c >= '0' && c <= '9'   ? c - '0'
-                : c >= 'a' && c <= 'f' ? c - 'a' + 10
-                : c >= 'A' && c <= 'F' ? c - 'A' + 10
-                                       : -1;
+    const int digit = at_ < text_.size() ? hex_digit_value(text_[at_]) : -1;
     if (digit < 0) return unexpected("in \\u hexadecimal character escape");
     value = value << 4 | static_cast<char32_t>(digit);
   }
