@@ -9,6 +9,7 @@
 #include "schema/find_field.h"
 #include "schema/hidden.h"
 #include "schema/member_access.h"
+#include "text/json/json_value.h"
 #include "text/number_text.h"
 #include "values/capsule.h"
 #include "values/value_size.h"
@@ -57,18 +58,7 @@ CapsuleNames capsule_names(const MemberType& type) {
 
 // With the characters escaped that mean something to HTML, as Go's encoder does.
 void append_escaped(std::string& out, std::string_view text) {
-  const size_t begin = out.size();
-  append_json_string(out, text);
-  if (std::string_view(out).substr(begin).find_first_of("<>&") == std::string_view::npos) return;
-  const std::string plain = out.substr(begin);
-  out.resize(begin);
-  for (const char c : plain) {
-    if (c == '<' || c == '>' || c == '&') {
-      fmt::format_to(std::back_inserter(out), "\\u{:04x}", static_cast<unsigned>(c));
-    } else {
-      out += c;
-    }
-  }
+  append_json_text(text, out, true, JsonDialect::json_iterator);
 }
 
 // Longer lists and larger values are written while they are read.

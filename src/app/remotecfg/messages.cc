@@ -39,9 +39,9 @@ ProtobufWriter encode_effective_config(const std::string& text) {
 // Reads a message field by field.
 class Reader {
  public:
-  explicit Reader(std::string_view bytes) : left_(bytes) {}
+  explicit Reader(std::string_view bytes) : wire_(bytes) {}
 
-  bool at_end() const { return left_.empty(); }
+  bool at_end() const { return wire_.at_end(); }
   // The next field; its content is in number or text.
   Result<> next() {
     TRY(const uint64_t key, varint());
@@ -70,23 +70,17 @@ class Reader {
 
  private:
   Result<uint64_t> varint() {
-    uint64_t value = 0;
-    for (unsigned shift = 0; shift < 64 && !left_.empty(); shift += 7) {
-      const auto byte = static_cast<unsigned char>(left_[0]);
-      left_.remove_prefix(1);
-      value |= static_cast<uint64_t>(byte & 0x7f) << shift;
-      if (byte < 0x80) return value;
-    }
-    return fail("malformed answer: unterminated number", ErrorKind::invalid);
+    const uint64_t value = wire_.varint();
+    if (wire_.is_broken()) return fail("malformed answer: unterminated number", ErrorKind::invalid);
+    return value;
   }
   Result<> take(uint64_t size) {
-    if (size > left_.size()) return fail("malformed answer: cut off", ErrorKind::invalid);
-    text = left_.substr(0, size);
-    left_.remove_prefix(size);
+    text = wire_.take(size);
+    if (wire_.is_broken()) return fail("malformed answer: cut off", ErrorKind::invalid);
     return {};
   }
 
-  std::string_view left_;
+  ProtobufReader wire_;
 };
 
 }  // namespace

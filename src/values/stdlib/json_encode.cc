@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "base/text.h"
+#include "text/json/json_value.h"
 #include "text/number_text.h"
 #include "values/secret.h"
 
@@ -14,32 +14,6 @@ namespace alloy::stdlib {
 namespace {
 
 Result<> append(std::string& out, const Value& value);
-
-void append_string(std::string& out, std::string_view text) {
-  std::string quoted;
-  append_json_string(quoted, text);
-  for (size_t i = 0; i < quoted.size(); ++i) {
-    std::string_view rest = std::string_view(quoted).substr(i);
-    if (rest.front() == '<') {
-      out += "\\u003c";
-    } else if (rest.front() == '>') {
-      out += "\\u003e";
-    } else if (rest.front() == '&') {
-      out += "\\u0026";
-    } else if (rest.starts_with("\\\\")) {
-      out += "\\\\";
-      ++i;
-    } else if (rest.starts_with("\\u0008")) {
-      out += "\\b";
-      i += 5;
-    } else if (rest.starts_with("\\u000c")) {
-      out += "\\f";
-      i += 5;
-    } else {
-      out += rest.front();
-    }
-  }
-}
 
 Result<> append_number(std::string& out, Number number) {
   if (number.kind() != NumberKind::floating) {
@@ -72,7 +46,7 @@ Result<> append_object(std::string& out, const Object& object) {
   out += '{';
   for (size_t i = 0; i < members.size(); ++i) {
     if (i > 0) out += ',';
-    append_string(out, members[i]->key);
+    append_json_text(members[i]->key, out);
     out += ':';
     TRY(append(out, members[i]->value));
   }
@@ -91,7 +65,7 @@ Result<> append(std::string& out, const Value& value) {
     case ValueType::number:
       return append_number(out, value.as_number());
     case ValueType::string:
-      append_string(out, value.as_string());
+      append_json_text(value.as_string(), out);
       return {};
     case ValueType::array:
       return append_array(out, *value.as_array());
@@ -104,7 +78,7 @@ Result<> append(std::string& out, const Value& value) {
   }
   if (ObjectPointer object = value.to_object()) return append_object(out, *object);
   if (const SecretText* secret = value.secret()) {
-    append_string(out, secret->text());
+    append_json_text(secret->text(), out);
     return {};
   }
   return fail(fmt::format("json: unsupported type: {}", value.as_capsule()->type_name()),
