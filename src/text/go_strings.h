@@ -1,5 +1,5 @@
 // Operations of Go's strings package over code points: upper and lower case, trimming, splitting,
-// replacing.
+// replacing. Cleaning a path by its text is here too.
 #pragma once
 
 #include <cstdint>
@@ -26,5 +26,9 @@ std::string replace_text(std::string_view text, std::string_view old, std::strin
 // separator splits between code points.
 std::vector<std::string_view> split_text(std::string_view text, std::string_view separator,
                                          int64_t count);
+
+// Works like path.Clean: returns the shortest path that means the same, without ".", "..", and
+// slashes that say nothing.
+std::string shortest_path(std::string_view path);
 
 }  // namespace alloy

@@ -6,7 +6,7 @@
 #include "base/memory/memory_limit.h"
 #include "base/text.h"
 #include "net/url.h"
-#include "text/shortest_path.h"
+#include "text/go_strings.h"
 
 namespace alloy {
 namespace {

@@ -4,7 +4,6 @@
 #include "base/ascii.h"
 #include "text/go_strings.h"
 #include "text/hex.h"
-#include "text/shortest_path.h"
 #include "text/template/functions.h"
 
 namespace alloy::go_template {

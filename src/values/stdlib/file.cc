@@ -1,7 +1,7 @@
 // file.*: the names of files.
 #include <algorithm>
 
-#include "text/shortest_path.h"
+#include "text/go_strings.h"
 #include "values/stdlib/library.h"
 
 namespace alloy::stdlib {
