@@ -9,8 +9,8 @@
 #include "components/shared/kubernetes/api/connection.h"
 #include "net/http/client/http_client.h"
 #include "net/socket/dns.h"
-#include "net/url_escape.h"
 #include "text/json_document.h"
+#include "text/url_escape.h"
 
 namespace alloy::app {
 namespace {
@@ -76,11 +76,10 @@ Task<Result<PeerAddresses>> discover_pods(AnyExecutor executor, PeerDiscoveryArg
   CO_TRY(const auto client, net::HttpClient::create(executor, std::move(connection.client)));
   const std::string_view name_space = find(arguments, "namespace");
   net::Request request;
-  request.url =
-      fmt::format("{}/api/v1/namespaces/{}/pods?labelSelector={}&fieldSelector={}", connection.url,
-                  name_space.empty() ? "default" : name_space,
-                  net::escape_url_part(find(arguments, "label_selector"), net::UrlPart::query),
-                  net::escape_url_part(find(arguments, "field_selector"), net::UrlPart::query));
+  request.url = fmt::format("{}/api/v1/namespaces/{}/pods?labelSelector={}&fieldSelector={}",
+                            connection.url, name_space.empty() ? "default" : name_space,
+                            escape_url_part(find(arguments, "label_selector"), UrlPart::query),
+                            escape_url_part(find(arguments, "field_selector"), UrlPart::query));
   request.timeout = request_timeout;
   const auto answer = co_await client->fetch(std::move(request), std::move(stop));
   if (!answer) co_return fail("discover-k8s: error listing pods: " + answer.error().message());

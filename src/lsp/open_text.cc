@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "net/url_escape.h"
+#include "text/url_escape.h"
 
 namespace alloy::lsp {
 
@@ -24,7 +24,7 @@ std::string path_of_uri(std::string_view uri) {
   // The path begins after the host, which is empty or this machine.
   const size_t slash = uri.find('/');
   if (slash == std::string_view::npos) return "";
-  const auto path = net::unescape_url_part(uri.substr(slash), net::UrlPart::path);
+  const auto path = unescape_url_part(uri.substr(slash), UrlPart::path);
   if (!path) return "";
   return std::filesystem::path(*path).lexically_normal().string();
 }

@@ -7,7 +7,7 @@
 #include "base/ascii.h"
 #include "base/formats/url_credentials.h"
 #include "base/text.h"
-#include "net/url_escape.h"
+#include "text/url_escape.h"
 
 namespace alloy::net {
 namespace {

@@ -4,7 +4,7 @@
 #include "app/peers/cloud_answers.h"
 #include "app/peers/providers.h"
 #include "components/shared/cloud_tokens/google.h"
-#include "net/url_escape.h"
+#include "text/url_escape.h"
 
 namespace alloy::app {
 namespace {
@@ -40,10 +40,9 @@ Task<Result<std::vector<JsonDocument>>> list(CloudClient client, std::string pat
   std::vector<JsonDocument> pages;
   std::string next;
   do {
-    const std::string url =
-        fmt::format("https://compute.googleapis.com/compute/v1/projects/{}?filter={}&pageToken={}",
-                    path, net::escape_url_part(filter, net::UrlPart::query),
-                    net::escape_url_part(next, net::UrlPart::query));
+    const std::string url = fmt::format(
+        "https://compute.googleapis.com/compute/v1/projects/{}?filter={}&pageToken={}", path,
+        escape_url_part(filter, UrlPart::query), escape_url_part(next, UrlPart::query));
     CO_TRY(auto page, co_await ask_cloud(client, url, stop));
     next = page.root()["nextPageToken"].text();
     CO_TRY(page.check());

@@ -8,11 +8,11 @@
 #include "app/peers/signed_request.h"
 #include "base/text.h"
 #include "base/time/time_text.h"
-#include "net/url_escape.h"
 #include "text/base64.h"
 #include "text/digest.h"
 #include "text/hex.h"
 #include "text/json_document.h"
+#include "text/url_escape.h"
 
 namespace alloy::app {
 namespace {
@@ -22,7 +22,7 @@ using Around = std::shared_ptr<clouds::CloudContext>;
 constexpr int64_t page_size = 100;
 
 std::string query_part(std::string_view text) {
-  std::string escaped = net::escape_url_part(text, net::UrlPart::query);
+  std::string escaped = escape_url_part(text, UrlPart::query);
   // Signatures want blanks in this form.
   for (size_t at = 0; (at = escaped.find('+', at)) != std::string::npos;)
     escaped.replace(at, 1, "%20");

@@ -7,13 +7,13 @@
 
 #include "base/text.h"
 #include "net/url.h"
-#include "net/url_escape.h"
 #include "ottl/function.h"
 #include "ottl/text/user_agent.h"
 #include "text/base64.h"
 #include "text/digest.h"
 #include "text/go_strings.h"
 #include "text/number_text.h"
+#include "text/url_escape.h"
 
 namespace alloy::ottl {
 namespace {
@@ -167,7 +167,7 @@ std::string_view extension_of(std::string_view path) {
 std::string normalized(net::Url url, std::string_view text) {
   if (url.fragment.empty()) return url.to_string();
   const std::string_view fragment = text.substr(text.find('#') + 1);
-  if (!net::is_escaped_path(replace_text(fragment, "?", "", -1))) return url.to_string();
+  if (!is_escaped_path(replace_text(fragment, "?", "", -1))) return url.to_string();
   url.fragment.clear();
   return fmt::format("{}#{}", url.to_string(), fragment);
 }
@@ -185,8 +185,8 @@ Result<Value> url_parts(const Call& call, Context& context) {
   made.add_if_any("url.query", url.query);
   made.add_if_any("url.fragment", url.fragment);
   if (url.has_user) {
-    std::string info = net::escape_url_part(url.user, net::UrlPart::user);
-    if (url.password) info += ':' + net::escape_url_part(*url.password, net::UrlPart::user);
+    std::string info = escape_url_part(url.user, UrlPart::user);
+    if (url.password) info += ':' + escape_url_part(*url.password, UrlPart::user);
     made.add("url.user_info", info);
     made.add_if_any("url.username", url.user);
     if (url.password) made.add("url.password", *url.password);

@@ -1,7 +1,7 @@
 // The role msk finds the brokers and controllers of Kafka clusters.
 #include "components/discovery/aws/roles.h"
 #include "components/discovery/aws/side_by_side.h"
-#include "net/url_escape.h"
+#include "text/url_escape.h"
 
 namespace alloy::discovery::aws_roles {
 namespace {
@@ -88,7 +88,7 @@ Task<Result<>> Brokers::read_pages(std::string target, std::function<void(JsonNo
   std::string next;
   do {
     std::string page = target;
-    if (!next.empty()) page += "&nextToken=" + net::escape_url_part(next, net::UrlPart::query);
+    if (!next.empty()) page += "&nextToken=" + escape_url_part(next, UrlPart::query);
     CO_TRY(const std::string body,
            co_await api_.send({.method = "GET", .target = std::move(page)}, stop));
     CO_TRY(const auto document, JsonDocument::parse(body));
@@ -100,8 +100,7 @@ Task<Result<>> Brokers::read_pages(std::string target, std::function<void(JsonNo
 }
 
 Task<Result<std::string>> Brokers::find_cluster(std::string name, StopToken stop) {
-  const std::string target =
-      "/api/v2/clusters/" + net::escape_url_part(name, net::UrlPart::path_segment);
+  const std::string target = "/api/v2/clusters/" + escape_url_part(name, UrlPart::path_segment);
   CO_TRY(const std::string body, co_await api_.send({.method = "GET", .target = target}, stop));
   CO_TRY(const auto document, JsonDocument::parse(body));
   const JsonNode cluster = document.root()["clusterInfo"];
@@ -134,7 +133,7 @@ Task<Result<std::vector<Target>>> Brokers::find_nodes(std::string cluster, StopT
   if (cluster.empty()) co_return targets;
   CO_TRY(const auto document, JsonDocument::parse(cluster));
   const std::string name =
-      net::escape_url_part(document.root()["clusterArn"].text(), net::UrlPart::path_segment);
+      escape_url_part(document.root()["clusterArn"].text(), UrlPart::path_segment);
   const auto add = [&](JsonNode page) {
     for (const JsonNode node : page["nodeInfoList"].elements())
       add_node(targets, document.root(), node, options_.port);

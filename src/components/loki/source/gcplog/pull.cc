@@ -8,10 +8,10 @@
 #include "base/system/environment.h"
 #include "base/text.h"
 #include "components/shared/cloud_tokens/google.h"
-#include "net/url_escape.h"
 #include "services/identity.h"
 #include "text/base64.h"
 #include "text/json_document.h"
+#include "text/url_escape.h"
 
 namespace alloy::loki::source_gcplog {
 namespace {

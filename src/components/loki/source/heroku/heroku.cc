@@ -9,8 +9,8 @@
 #include "base/time/time_layout.h"
 #include "component/component.h"
 #include "components/loki/shared/http_source.h"
-#include "net/url_escape.h"
 #include "signals/many_labels.h"
+#include "text/url_escape.h"
 
 namespace alloy::loki::source_heroku {
 namespace {
@@ -121,7 +121,7 @@ Drained parse_messages(std::string_view body) {
 
 std::string unescape_query(std::string text) {
   std::ranges::replace(text, '+', ' ');
-  return net::unescape_url_part(text, net::UrlPart::query).value_or(text);
+  return unescape_url_part(text, UrlPart::query).value_or(text);
 }
 
 // The parameters of the drain's URL; several values of one name are joined.

@@ -3,7 +3,7 @@
 #include "components/otelcol/receiver/otlp/export_service.h"
 #include "components/otelcol/shared/receiving/listening_receiver.h"
 #include "components/shared/listener.h"
-#include "net/url_escape.h"
+#include "text/url_escape.h"
 
 namespace alloy::otelcol::receiver_otlp {
 
@@ -13,7 +13,7 @@ Result<> Arguments::validate() const {
                                    {&http->logs_url_path, "logs_url_path"},
                                    {&http->metrics_url_path, "metrics_url_path"}}) {
     if (path->empty()) return fail(fmt::format("{} cannot be empty", name), ErrorKind::invalid);
-    const auto unescaped = net::unescape_url_part(*path, net::UrlPart::path);
+    const auto unescaped = unescape_url_part(*path, UrlPart::path);
     if (!unescaped) {
       return fail(fmt::format("invalid {}: {}", name, unescaped.error().message()),
                   ErrorKind::invalid);

@@ -12,8 +12,8 @@
 #include "base/text.h"
 #include "components/otelcol/receiver/solace/transaction_event.h"
 #include "components/otelcol/shared/telemetry_builder.h"
-#include "net/url_escape.h"
 #include "text/hex.h"
+#include "text/url_escape.h"
 
 namespace alloy::otelcol::receiver_solace {
 namespace {
@@ -186,9 +186,8 @@ void SpanMaker::set_baggage(otlp::Attributes& attributes, std::string_view bagga
     const auto name = [&](std::string_view prefix) {
       return kept(fmt::format("messaging.solace.message.{}.{}", prefix, key));
     };
-    set_text(
-        attributes, name("baggage"),
-        net::unescape_url_part(value, net::UrlPart::path_segment).value_or(std::string(value)));
+    set_text(attributes, name("baggage"),
+             unescape_url_part(value, UrlPart::path_segment).value_or(std::string(value)));
     const std::string_view metadata = trim(member.substr(std::min(member.size(), end + 1)));
     if (!metadata.empty()) set_text(attributes, name("baggage_metadata"), metadata);
   }

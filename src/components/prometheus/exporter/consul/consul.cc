@@ -11,7 +11,7 @@
 #include "components/shared/exporter/side_by_side.h"
 #include "net/http/client/http_client.h"
 #include "net/url.h"
-#include "net/url_escape.h"
+#include "text/url_escape.h"
 
 namespace alloy::prometheus::exporter_consul {
 namespace {
@@ -152,7 +152,7 @@ Task<Result<>> Consul::read_answer(Scrape scrape, std::string path, Consistency 
 }
 
 Task<Result<>> Consul::read_values(Scrape scrape, Metrics* out) {
-  const std::string prefix = net::escape_url_part(arguments_.kv_prefix, net::UrlPart::path);
+  const std::string prefix = escape_url_part(arguments_.kv_prefix, UrlPart::path);
   CO_TRY(const auto answer,
          co_await ask(std::move(scrape), fmt::format("/v1/kv/{}?recurse=", prefix),
                       Consistency::of_servers));
