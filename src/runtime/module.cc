@@ -19,7 +19,7 @@
 namespace alloy::runtime {
 namespace {
 
-// An evaluation that failed temporarily is repeated after this time.
+// An evaluation that failed temporarily is retried after a delay that grows between these limits.
 constexpr Duration retry_delay_min = 1s;
 constexpr Duration retry_delay_max = 1min;
 constexpr Duration slow_evaluation = 1min;
@@ -52,17 +52,17 @@ void end_span(Span span, const Node& node, const Outcome& outcome) {
 
 double seconds(Duration duration) { return std::chrono::duration<double>(duration).count(); }
 
-// The ids of modules that lead to this one, as the logs and metrics have it.
+// Returns the path of the enclosing modules' ids, as shown in logs and metrics.
 std::string controller_path(std::string_view module_id) {
   const size_t slash = module_id.rfind('/');
   return fmt::format("/{}", slash == std::string_view::npos ? "" : module_id.substr(0, slash));
 }
-// The last part of a module's id; the path holds the others.
+// Returns the last part of a module's id; controller_path() returns the other parts.
 std::string controller_id(const std::string& module_id) {
   return module_id.substr(module_id.rfind('/') + 1);
 }
 
-// Local values and modules are no input, since a chain of them could then grow without end.
+// Local values and modules don't count as input, or a chain of them could grow without limit.
 uint64_t input_bytes(const Binding& binding, const syntax::Statement* block,
                      const syntax::Statement* attribute) {
   const syntax::Statement* const text = block != nullptr ? block : attribute;
@@ -103,7 +103,7 @@ StructurePointer Module::structure() const {
 Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
   const auto hold = co_await lock_.lock(AsyncLock::Mode::exclusive);
   const StructurePointer previous = structure();
-  auto trees = content.statements;  // Kept for the evaluations that follow.
+  auto trees = content.statements;  // The evaluations below need the syntax trees alive.
   auto built = build_structure(*factory_, options_.kind, previous.get(), std::move(content));
   if (!built)
     co_return std::unexpected(
@@ -157,7 +157,7 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Occas
   const Logger logger = logger_.with({{"trace_id", trace_id}});
   metrics_.evaluating.set(1);
   logger.info("starting complete graph evaluation");
-  std::map<uint32_t, syntax::Diagnostics> failures;  // They are reported in the usual order.
+  std::map<uint32_t, syntax::Diagnostics> failures;  // Errors are reported in graph order.
   const UpdateOrder order = order_updates(this->structure().get(), *structure);
   for (size_t step = 0; step < order.places.size(); ++step) {
     if (step == order.stop_at) co_await stop_leaving_sources(&order);
@@ -182,7 +182,7 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Occas
                 {{"node_id", member.node->id()},
                  {"duration", environment_.options.clock.steady() - node_began}});
     if (order.standstill_ends.contains(step)) co_await end_standstill();
-    // A graph that runs needs all its nodes until it has stopped.
+    // Only a trial or first load may stop early: a running graph needs all its nodes.
     if ((environment_.preparation != nullptr || environment_.is_first_load_of_program) &&
         environment_.options.stop.stop_requested()) {
       failures[place].add_error(member.binding->text.range(), "the evaluation was stopped");
@@ -198,7 +198,7 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Occas
   co_return diagnostics;
 }
 
-// Evaluates one node. Never twice at a time for the same one.
+// Evaluates one node. It must not be called concurrently for the same node.
 Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occasion occasion,
                                Extent extent) {
   const Member& member = structure->members[index];
@@ -310,10 +310,10 @@ Task<> Module::evaluate_all_again(std::shared_ptr<Module> self) {
   co_await self->run_instead(present, present);
 }
 
-// Components and services show the place of an error, config blocks put it into their own message.
+// Components and services report an error's location; config blocks put it into their message.
 void Module::report(const Member& member, const Failure& failure, syntax::Diagnostics& into) const {
   {
-    // The error is that of the node that it waits for, which reports it.
+    // A waiting node reports no error, because the node that it waits for does.
     MutexLock lock(mutex_);
     if (member.node->schedule.is_waiting) return;
   }
@@ -388,7 +388,7 @@ Task<> Module::propagate(std::shared_ptr<Module> self, LoadBudget::Change /*held
   }
 }
 
-// Has everything evaluated that depends on the node and has not seen its change yet.
+// Schedules the evaluation of each dependant of the node that has not seen its change yet.
 void Module::request_evaluations(const StructurePointer& structure, const NodePointer& changed,
                                  const AsyncLock::Hold& hold) {
   const uint32_t* changed_index = structure->find(*changed);

@@ -1,13 +1,13 @@
-// One graph of nodes and what keeps it going: the root, and everything that is built like it (the
-// inside of a custom component, a child of a foreach, the content of an import).
+// A module evaluates and runs one graph of nodes. The root configuration is a module, and so are
+// the body of a custom component, each child of a foreach and the content of an import.
 //
-// Two things happen to a module. A load replaces its structure: it is built and checked aside, its
-// nodes are evaluated in order, and it takes over. A change of a node's value makes those that
-// directly depend on it be evaluated again, each with at most one evaluation running and one
-// waiting. A load waits for such evaluations and keeps them waiting meanwhile.
+// A load replaces the module's structure: the new structure is built and checked separately, its
+// nodes are evaluated in order, and then it takes over. When a node's value changes, the nodes that
+// directly depend on it are evaluated again, each with at most one evaluation running and one
+// waiting. A load waits for running evaluations, and blocks new ones until it is done.
 //
 // A change that switches a component on or off is treated like a load of the same structure. Its
-// users then let go of it before it stops, and only ask for it once it is there.
+// users then drop their references before it stops, and only use it once it exists.
 #pragma once
 
 #include <atomic>
@@ -38,16 +38,18 @@ class SingletonElection;
 struct UpdateOrder;
 
 struct ModuleOptions {
-  std::string id;  // Joined by "/" from those of the modules around it; empty at the root.
+  // The id includes the ids of the enclosing modules, joined by "/". It is empty at the root.
+  std::string id;
   ModuleKind kind = ModuleKind::root;
-  // The values of the export blocks, whenever they change.
+  // This callback receives the values of the export blocks whenever they change.
   std::function<void(ObjectPointer)> on_exports = {};
-  // Called when the available declarations have changed other than by a load.
+  // This callback is called when the available declarations change other than by a load.
   std::function<void()> on_declares = {};
 };
 
 struct ModuleFailure {
-  bool is_structure = false;  // Nothing was changed. Otherwise some of the nodes have failed.
+  // If true, the structure was refused and nothing was changed. Otherwise, some nodes have failed.
+  bool is_structure = false;
   syntax::Diagnostics diagnostics;
   bool may_pass = false;
   bool is_hopeless = false;  // No further module should be tried in this load.
@@ -60,19 +62,21 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
 
   const std::string& id() const { return options_.id; }
 
-  // Applies a text. What is running and has not changed is left alone.
+  // Applies a configuration. Running nodes that have not changed are left alone.
   Task<std::expected<void, ModuleFailure>> load(ModuleContent content);
-  // Runs the nodes from now on, also those of later loads. Again: no effect.
+  // Runs the nodes from now on, including those of later loads. A second call has no effect.
   Task<> start();
-  // Stops whatever runs, those that use others first, and ends everything else. Final.
+  // Stops all running nodes, each before the nodes that it uses, and ends all other tasks. The
+  // module can't be started again.
   Task<> stop();
   // Stops a component and destroys it, so that its ports are free. The next load builds it again.
   Task<> stop_for_rebuilding(NodePointer node);
 
-  // Whether /metrics has the metrics of the module and of what is inside it; at first it has them.
+  // Sets whether /metrics shows the metrics of the module and its contents. By default it does.
   void show_metrics(bool is_shown) { has_metrics_ = is_shown; }
 
-  // The present structure; null before the first load. From any thread, as everything below.
+  // Returns the current structure, or null before the first load. This method and the public
+  // methods below are thread-safe.
   StructurePointer structure() const;
   std::vector<ComponentInfo> components() const;
   std::vector<std::string> unhealthy_components() const;
@@ -82,13 +86,13 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   // Returns this module or one inside it by its id, or null.
   std::shared_ptr<const Module> find(std::string_view module_id) const;
   void collect_metrics(MetricSink& out) const;
-  // Only those of the components, whether or not the module shows metrics.
+  // Collects only the metrics of the components, regardless of show_metrics().
   void collect_component_metrics(MetricSink& out) const;
 
  private:
   Module(Environment& environment, ModuleOptions options);
 
-  // Loading.
+  // These methods load a configuration.
   std::optional<ModuleFailure> take_room(const Structure& next);
   enum class Extent : unsigned char { all_nodes, one_node };
   Task<syntax::Diagnostics> evaluate_all(StructurePointer structure, Occasion occasion,
@@ -102,7 +106,7 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   void replace_structure(StructurePointer next);
   void publish_exports();
 
-  // Propagating changes.
+  // These methods propagate changed values to dependent nodes.
   void node_changed(Node& node) override;
   static Task<> propagate(std::shared_ptr<Module> self, LoadBudget::Change held);
   void request_evaluations(const StructurePointer& structure, const NodePointer& changed,
@@ -119,7 +123,7 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   void request_evaluation_of_all();
   static Task<> evaluate_all_again(std::shared_ptr<Module> self);
 
-  // Running.
+  // These methods start and stop nodes.
   Task<> run_instead(StructurePointer previous, StructurePointer next);
   Task<> stop_leaving_sources(const UpdateOrder* order);
   Task<> stop_and_discard(StructurePointer structure, std::vector<uint32_t> indices);
@@ -133,22 +137,26 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
 
   Environment& environment_;
   ModuleOptions options_;
-  ModuleRoom room_{environment_.blocks_in_modules};  // Only loads use it.
-  std::unique_ptr<net::KeptPorts> kept_ports_;       // The same. Rebuilt sources get these.
-  std::optional<NodeFactory> factory_;               // Set once the module can be pointed to.
+  ModuleRoom room_{environment_.blocks_in_modules};  // Only loads use this member.
+  // These ports are kept open for sources that are rebuilt. Only loads use this member.
+  std::unique_ptr<net::KeptPorts> kept_ports_;
+  // The factory is set in create(), because it needs a shared pointer to the module.
+  std::optional<NodeFactory> factory_;
   Logger logger_;
   ModuleMetrics metrics_;
   std::atomic<bool> has_metrics_ = true;
   TaskGroup tasks_;
   StopSource stop_;
   const std::unique_ptr<SingletonElection> election_;
-  AsyncLock lock_;  // A load holds it exclusively, evaluations outside of loads share it.
+  AsyncLock lock_;  // A load holds this lock exclusively; other evaluations share it.
 
-  mutable Mutex mutex_;  // It also guards the schedules of the nodes.
+  mutable Mutex mutex_;  // This mutex also guards the schedules of the nodes.
   StructurePointer structure_ GUARDED_BY(mutex_);
-  uint64_t time_ GUARDED_BY(mutex_) = 0;  // Counts changes; see NodeSchedule.
+  // This logical clock orders changes and evaluations; see NodeSchedule.
+  uint64_t time_ GUARDED_BY(mutex_) = 0;
   std::vector<NodePointer> changed_ GUARDED_BY(mutex_);
-  std::vector<NodePointer> overdue_ GUARDED_BY(mutex_);  // To be evaluated themselves.
+  // These nodes are due for a retry, so they are evaluated themselves rather than their dependants.
+  std::vector<NodePointer> overdue_ GUARDED_BY(mutex_);
   bool is_propagating_ GUARDED_BY(mutex_) = false;
   bool is_evaluation_of_all_due_ GUARDED_BY(mutex_) = false;
   bool is_running_ GUARDED_BY(mutex_) = false;

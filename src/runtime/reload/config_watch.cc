@@ -7,9 +7,9 @@
 namespace alloy::runtime {
 namespace {
 
-// A writer that empties a file before it fills it again should not be seen in between.
+// This delay avoids reading a file that a writer has truncated but not yet filled again.
 constexpr Duration settle_time = 30ms;
-// Other files of the folder may change all the time.
+// The wait for a pause is limited, because other files of the folder may change all the time.
 constexpr int settle_rounds_max = 10;
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Notices changes of the files that read_config() reads: for import.file and --config.watch.
+// Detects changes of the files that read_config() reads, for import.file and --config.watch.
 #pragma once
 
 #include <memory>
@@ -10,16 +10,16 @@
 
 namespace alloy::runtime {
 
-// Watches from its creation until end() is called, which must happen before it is destroyed.
+// The watch lasts from construction until end(), which must be called before destruction.
 class ConfigWatch {
  public:
   struct Options {
-    std::string path;  // A file or a folder.
+    std::string path;  // The path names a file or a folder.
     Duration poll_frequency = 1min;
     bool uses_inotify = true;
   };
 
-  // Whoever else notifies `changed` ends a wait too.
+  // Other code may also notify `changed` to make wait() return.
   ConfigWatch(Options options, Executor& executor, Clock& clock,
               std::shared_ptr<Event> changed = std::make_shared<Event>());
 

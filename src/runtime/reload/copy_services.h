@@ -1,5 +1,5 @@
-// The services of the copies that a reload builds. Copies can read what the program knows, but none
-// of its services learns of them.
+// Provides services to the trial copies of components that a reload builds. The copies can read the
+// program's state, but are never registered with its real services.
 #pragma once
 
 #include <memory>

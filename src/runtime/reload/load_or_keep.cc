@@ -22,7 +22,8 @@ std::unexpected<ModuleFailure> refused(std::string_view id, std::string_view mes
   return std::unexpected(std::move(failure));
 }
 
-// A full disk must not refuse the reload that would empty its queues.
+// Falls back to a temporary folder, so that a full disk doesn't block the reload that would empty
+// the queues on it.
 std::string make_folder_for_copies(const ControllerOptions& running) {
   const std::string usual = fmt::format("{}/preparing{}{}", running.storage_path,
                                         running.id.empty() ? "" : "-", running.id);
@@ -55,7 +56,8 @@ ControllerOptions options_for_copies(const ControllerOptions& running, Executor&
           .stop = LoadStop::of(services)};
 }
 
-// A running component has those ports that a copy with its arguments finds in use.
+// Finds the ports that a running component holds, by building a copy with the same arguments and
+// noting which of its binds fail.
 Task<std::vector<net::DryRunPorts::RefusedBind>> ports_of(Environment* copies, std::string id) {
   Preparation& preparation = *copies->preparation;
   const auto* component = preparation.find_running<ComponentNode>(id);
@@ -65,8 +67,8 @@ Task<std::vector<net::DryRunPorts::RefusedBind>> ports_of(Environment* copies, s
   co_return preparation.ports.take();
 }
 
-// Each port that is in use must be with its new user already, or with a component that is changed
-// or removed. Adds the latter to `yielding`.
+// Checks that each needed port that is in use is held either by the component that needs it, or by
+// a component that is changed or removed. Holders that must give up a port are added to `yielding`.
 Task<Loaded> settle_ports(Environment* copies) {
   Preparation& preparation = *copies->preparation;
   const std::vector<Preparation::PortWish>& wishes = preparation.port_wishes;
@@ -92,7 +94,8 @@ Task<Loaded> settle_ports(Environment* copies) {
   co_return Loaded();
 }
 
-// A node that waits leaves the error to the one that it waits for, but that one may be excused.
+// A waiting node reports no error, because the node that it waits for does. That node's failure may
+// be excused, so this check refuses the load if a waiting node isn't excused itself.
 Loaded find_new_waiting(const RunningNodes& copies, const Preparation& preparation) {
   for (const auto& [id, copy] : copies) {
     const auto failure = copy.member.node->failure.get();
@@ -102,7 +105,7 @@ Loaded find_new_waiting(const RunningNodes& copies, const Preparation& preparati
   return {};
 }
 
-// It runs on the executor of the copies, so that everything of them ends there.
+// This function runs on the executor of the trial copies, so that they are also destroyed there.
 Task<Loaded> load_copies(Environment* copies, ModuleContent next) {
   const std::string& id = copies->options.id;
   auto graph = Module::create(
@@ -124,8 +127,9 @@ Task<Loaded> load_copies(Environment* copies, ModuleContent next) {
   co_return prepared;
 }
 
-// A service can't be copied. But no telemetry passes through it, so it can be put back. The
-// last one depends on its server, so it goes first: no guard may be off while it waits.
+// A service can't be tried as a copy, but no telemetry passes through it, so its former arguments
+// can be restored on failure. The last service (remotecfg) waits for its server, so it goes first:
+// no protection that another service provides may be switched off during that wait.
 Task<Loaded> configure_services(const ControllerOptions* options, const Preparation* preparation) {
   std::vector<std::pair<ServiceNode*, std::shared_ptr<const void>>> former;
   for (const ConfiguredService* service : options->configured_services | std::views::reverse) {
@@ -150,7 +154,8 @@ std::set<std::string> failed_ids_of(const RunningNodes& nodes) {
   return ids;
 }
 
-// A module only hears of a failure in it when it is loaded.
+// Adds the ids of the enclosing modules, because a module only notices the failure of one of its
+// nodes when it is loaded.
 std::set<std::string> with_their_modules(std::set<std::string> ids) {
   for (const std::string& id : std::set(ids)) {
     for (size_t end = 0; (end = id.find('/', end + 1)) != std::string::npos;)
@@ -188,7 +193,8 @@ Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_once(std::shared_ptr<Module> root
   co_return preparation;
 }
 
-// A module's refused content may work with the next change, but mustn't stand in its way.
+// Module content that was refused earlier is tried again, because it may work with the new change.
+// If that fails, the change is tried without that content, which must not block it.
 Task<LoadOrKeep::Prepared> LoadOrKeep::prepare(std::shared_ptr<Module> root, Next next) {
   Prepared prepared = co_await prepare_once(root, next, RefusedModules::tried_again);
   if (prepared || next.new_lock != nullptr) co_return prepared;

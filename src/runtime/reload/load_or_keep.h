@@ -1,9 +1,9 @@
 // Loads a configuration as a whole or not at all (--config.on-failure=keep).
 //
-// The text is first loaded into a second graph, which never runs and which no data meets. Its nodes
-// borrow the exports of running components whose arguments stay, and build a copy of the others. A
-// failure there refuses the load, and there is nothing to undo. Otherwise, the text is loaded into
-// the running graph in the usual way.
+// The text is first loaded into a second graph, which never runs and receives no data. Its nodes
+// borrow the exports of running components whose arguments are unchanged, and build trial copies of
+// the other components. A failure there refuses the load, and there is nothing to undo. Otherwise,
+// the text is loaded into the running graph in the usual way.
 #pragma once
 
 #include <expected>
@@ -16,27 +16,30 @@ namespace alloy::runtime {
 
 struct Refusal {
   ModuleFailure failure;
-  // Otherwise, the new configuration runs. A server or a file has changed since it was prepared.
+  // If this is false, the new configuration runs despite the failure, which arose because a server
+  // or a file changed after the load was prepared.
   bool is_former_kept = true;
 };
 
-// One load at a time.
+// Only one load may be in progress at a time.
 class LoadOrKeep {
  public:
-  // The environment is that of the running graph, and outlives this.
+  // `environment` belongs to the running graph, and must outlive this object.
   explicit LoadOrKeep(Environment& environment) : environment_(environment) {}
 
   struct Next {
     ModuleContent content;
-    // It is null unless the lock file has changed, and takes effect with the configuration.
+    // The new module lock is null unless the lock file has changed. It takes effect together with
+    // the configuration.
     std::shared_ptr<ModuleLock> new_lock;
     bool is_text_new = true;
-    std::optional<StopToken> stop = {};  // Only a plan has one, in place of the program's.
+    // This token replaces the program's stop token. It is only set when a reload is merely planned.
+    std::optional<StopToken> stop = {};
   };
   Task<std::expected<void, Refusal>> load(std::shared_ptr<Module> root, Next next);
 
   using Prepared = std::expected<std::unique_ptr<Preparation>, ModuleFailure>;
-  // This is the first half of load(), which changes nothing.
+  // Does the first half of load(): it tries the configuration without changing anything.
   Task<Prepared> prepare(std::shared_ptr<Module> root, Next next);
 
  private:
@@ -44,7 +47,8 @@ class LoadOrKeep {
                               RefusedModules refused_modules);
 
   Environment& environment_;
-  std::unique_ptr<Executor> executor_;  // The copies live on it. It is made at the first reload.
+  // The trial copies run on this executor, which is created at the first reload.
+  std::unique_ptr<Executor> executor_;
 };
 
 }  // namespace alloy::runtime

@@ -1,4 +1,4 @@
-// The new contents of imported modules that wait for a reload (--config.on-failure=keep).
+// Collects the new contents of imported modules that wait for a reload (--config.on-failure=keep).
 #pragma once
 
 #include <memory>
@@ -9,14 +9,14 @@
 
 namespace alloy::runtime {
 
-// It shows them as they were when it was made.
+// This is a snapshot of the pending module contents, taken at construction.
 class ModuleOffers {
  public:
   explicit ModuleOffers(const std::shared_ptr<Module>& root);
 
   bool has_new() const { return !new_.empty(); }
   bool has_refused() const { return has_refused_; }
-  // Does nothing to those that a load has taken since.
+  // Refuses the new module contents, except any that a load has applied since the snapshot.
   void refuse_new(std::string_view reason) const;
   size_t count_new() const { return new_.size(); }
   void renew(size_t index) const { new_[index].first->renew_offer(); }

@@ -59,7 +59,8 @@ RunningNodes nodes_of(const std::shared_ptr<Module>& root) {
   return nodes;
 }
 
-// Once a module is loaded, its failure is that of a node in it, which is judged by itself.
+// A node with a loaded module is never excused: its failure comes from a node inside the module,
+// and that node is judged separately.
 bool Preparation::excuse(const std::string& global_id, const Member& copy) {
   const auto found = running.find(global_id);
   if (found == running.end() || !excuses_old_failures) return false;

@@ -1,5 +1,5 @@
-// What the nodes of a load that is being prepared know of the running ones, and what they find out
-// (see load_or_keep.h).
+// Holds the state of a trial load: the nodes of the running graph, and the results of comparing the
+// new nodes with them (see load_or_keep.h).
 #pragma once
 
 #include <map>
@@ -33,20 +33,22 @@ std::vector<std::string_view> differing_arguments(const ComponentType& type, con
 // Says what becomes of a module's content that has been refused before.
 enum class RefusedModules : unsigned char { tried_again, left_out };
 
-// It is only used on the one thread that prepares.
+// A Preparation is only used on the one thread that runs the trial load.
 struct Preparation {
   struct PortWish {
-    std::string component;  // Its global id.
+    std::string component;  // This is the component's global id.
     net::DryRunPorts::RefusedBind bind;
   };
 
   const RunningNodes running;
   const std::unique_ptr<CopyServices> services;
   net::DryRunPorts& ports;
-  const bool has_new_lock = false;  // Modules that were fetched may no longer be allowed.
+  // A new lock file may forbid modules that have already been fetched.
+  const bool has_new_lock = false;
   const RefusedModules refused_modules = RefusedModules::tried_again;
   const bool excuses_old_failures = true;
-  Environment* const committing = nullptr;  // It is that of the running graph, or null in a plan.
+  // This is the environment of the running graph, or null if the reload is merely planned.
+  Environment* const committing = nullptr;
 
   std::unique_ptr<net::KeptPorts> kept_ports = std::make_unique<net::KeptPorts>();
   PreparedNodes readers = {};  // See ComponentNode::prepare_reader().
@@ -55,7 +57,8 @@ struct Preparation {
   ModuleContents modules = {};
   std::vector<PortWish> port_wishes = {};
   std::set<std::string> yielding = {};  // These running components have ports that others need.
-  std::vector<net::DryRunPorts::RefusedBind> handed_over = {};  // These are those ports.
+  // These are the ports that the components in `yielding` give up.
+  std::vector<net::DryRunPorts::RefusedBind> handed_over = {};
   // The key is the name of the service's block.
   std::map<std::string, std::shared_ptr<const void>, std::less<>> service_arguments = {};
 
@@ -65,8 +68,8 @@ struct Preparation {
     const auto found = running.find(global_id);
     return found == running.end() ? nullptr : dynamic_cast<Kind*>(found->second.member.node.get());
   }
-  // Returns true if the running node has failed with the same text, so the load isn't to blame. Its
-  // ports then don't count either.
+  // Returns true if the running node has already failed with the same text, so the load isn't to
+  // blame. The ports that the node asks for are then ignored too.
   bool excuse(const std::string& global_id, const Member& copy);
   // Notes how the arguments of a running component would change. Returns whether they do.
   bool compare(const std::string& global_id, const ComponentType& type, const void* before,
@@ -74,7 +77,8 @@ struct Preparation {
   // Completes the effects, once all copies are evaluated.
   void note_added_and_removed(const RunningNodes& copies);
   bool keeps(const std::string& global_id) const;
-  // Takes what a copy has met while it was built. Fails unless that is only ports in use.
+  // Collects the errors, queue readers and refused ports from building a trial copy. Fails on any
+  // error other than a port that is in use.
   Result<> review_copy(const std::string& global_id);
 };
 

@@ -1,4 +1,4 @@
-// What committing a prepared reload would do to the nodes.
+// Describes what committing a prepared reload would do to each node.
 #pragma once
 
 #include <map>
@@ -17,15 +17,19 @@ struct ReloadEffect {
     add,
     change,
     remove,
-    unknown,  // It is no built-in component, or needs an export that no copy can give.
+    // The node is not a built-in component, or needs an export that no trial copy can provide.
+    unknown,
   };
   Action action = Action::unknown;
-  // Only a change has these. The schema owns the names of the arguments and blocks that differ.
+  // The next two fields are only set for Action::change. `arguments` names the arguments and blocks
+  // that differ; the schema owns these strings.
   const ComponentType* type = nullptr;
   std::vector<std::string_view> arguments = {};
-  // An added or changed component has these. They name the destinations of its queues.
+  // These keys name the destinations of the queues of an added or changed component.
   std::set<std::string> reader_keys = {};
-  bool may_miss_port = false;  // Another component has its port, and only `keep` hands ports over.
+  // Another component holds a port that this component needs, and ports are only handed over with
+  // --config.on-failure=keep.
+  bool may_miss_port = false;
 };
 
 using ReloadEffects = std::map<std::string, ReloadEffect>;  // The key is the global id.

@@ -17,8 +17,10 @@ namespace alloy::runtime {
 namespace {
 
 constexpr int standstill_attempts_max = 50;
-constexpr size_t standstill_strands_max = 500;  // Each of them takes room on the stack.
-constexpr Duration leaving_time_max = 250ms;    // Batches that are under way get this long.
+// The number of strands is limited, because entering each one takes room on the stack.
+constexpr size_t standstill_strands_max = 500;
+// Batches in flight get this long to leave the components.
+constexpr Duration leaving_time_max = 250ms;
 
 using DoorPointer = std::shared_ptr<ReceiverDoor>;
 
@@ -62,8 +64,9 @@ void warn_of_mix(const StandstillPlan& plan) {
       "and new settings");
 }
 
-// A strand that is free runs a dispatched function at once, so the thread gets into one after the
-// other. A busy one runs it later, when the thread has left the others. That attempt has failed.
+// An idle strand runs a dispatched function at once, so this thread enters the strands one inside
+// the other. A busy strand runs it later, after the thread has left the others, and the attempt has
+// then failed.
 void enter_strands(const StandstillPlanPointer& plan, size_t entered) {
   if (entering_plan != plan.get()) {
     boost::asio::post(plan->strand_of_load, std::exchange(plan->resume_load, nullptr));
@@ -76,7 +79,7 @@ void enter_strands(const StandstillPlanPointer& plan, size_t entered) {
     for (const DoorPointer& door : plan->doors) is_whole &= door->hold(deadline);
     plan->has_begun = true;
     standing_plan = plan.get();
-    std::exchange(plan->resume_load, nullptr)();  // It returns when the load suspends.
+    std::exchange(plan->resume_load, nullptr)();  // This returns when the load suspends.
     standing_plan = nullptr;
     for (const DoorPointer& door : plan->doors) is_whole &= door->release();
     if (!is_whole || !plan->has_ended) warn_of_mix(*plan);
@@ -103,7 +106,8 @@ Task<> begin_standstill(const Standstill* standstill, Logger logger) {
       StandstillPlan{.logger = logger.with({{"node", standstill->changing.back()->id()}})});
   plan->strand_of_load = co_await boost::asio::this_coro::executor;
   for (const NodePointer& node : standstill->changing) plan->strands.push_back(node->strand());
-  // Their run() may pass on data too, with a lock that an update behind them needs.
+  // The strands of upstream components are entered too, because their run() may forward data while
+  // holding a lock that the update of a downstream component needs.
   for (const NodePointer& node : standstill->in_front) {
     if (!contains(standstill->changing, node)) plan->strands.push_back(node->strand());
     add_doors(*node, plan->doors);
@@ -119,7 +123,8 @@ Task<> end_standstill() {
   co_await boost::asio::post(strand, boost::asio::use_awaitable);
 }
 
-// A coroutine may go on in another thread, so no caller may keep the address of the variable.
+// A coroutine may resume on another thread, so inlining must not let a caller cache the address of
+// the thread-local variable.
 [[gnu::noinline]] bool is_in_standstill() { return standing_plan != nullptr; }
 
 [[gnu::noinline]] bool is_in_standstill(const AnyExecutor& strand) {

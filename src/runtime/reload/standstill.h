@@ -1,9 +1,9 @@
-// Changes several components of a chain in one step, so that a batch passes all of them as they
-// were, or all of them as they will be.
+// Updates several components of a chain in one step (a "standstill"), so that a batch passes all of
+// them with their old settings, or all of them with their new settings.
 //
-// The load goes on inside the strands of these components, while other threads wait at their doors.
-// It ends the standstill by suspending, for whatever reason. So those threads only ever wait for
-// code that is running, and never for work that would need one of them.
+// The load runs inside the strands of these components, while other threads wait at the doors of
+// their receivers. The standstill ends as soon as the load suspends, for whatever reason. So the
+// waiting threads only wait for running code, and never for work that needs one of these threads.
 #pragma once
 
 #include <vector>
@@ -14,16 +14,16 @@
 
 namespace alloy::runtime {
 
-// Both lists have built-in components.
+// Both lists contain only built-in components.
 struct Standstill {
   std::vector<NodePointer> changing;
-  // These lead to a changing one, and may change too. Each comes before those that it leads to, so
-  // that no batch has to wait in the middle of its way.
+  // These components send data to a changing component, and may change too. They are ordered from
+  // upstream to downstream, so that no batch has to wait in the middle of the chain.
   std::vector<NodePointer> in_front;
 };
 
-// The caller goes on without a standstill if the strands are never free together. That logs a
-// warning, as does one that ends early. `standstill` has to live until this returns.
+// The caller continues without a standstill if the strands are never all idle at once. A warning is
+// logged then, and also if a standstill ends early. `standstill` must live until this returns.
 Task<> begin_standstill(const Standstill* standstill, Logger logger);
 Task<> end_standstill();
 

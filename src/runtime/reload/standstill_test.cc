@@ -11,7 +11,7 @@
 namespace alloy::runtime {
 namespace {
 
-// A batch carries the tenant that its relay has chosen in the place of its time.
+// A batch carries the tenant that its relay has chosen in its `read_at_ns` field.
 struct ChainCounts {
   std::atomic<size_t> sent = 0;
   std::atomic<size_t> matching = 0;
@@ -58,7 +58,7 @@ class LinkInput final : public LogsRelay {
   }
 };
 
-// It is a relay if it has outputs, and a writer otherwise.
+// A link acts as a relay if it has outputs, and as a writer otherwise.
 class Link final : public ComponentWith<LinkArguments, LinkExports> {
  public:
   using ComponentWith::ComponentWith;
@@ -67,7 +67,8 @@ class Link final : public ComponentWith<LinkArguments, LinkExports> {
     input_->tenant = arguments.tenant;
     input_->fanout().set_receivers(std::move(arguments.forward_to));
     set_exports({.receiver = input_});
-    std::this_thread::sleep_for(2ms);  // Batches get the time to meet half of the reload.
+    // The delay lets batches arrive while the reload is half done.
+    std::this_thread::sleep_for(2ms);
     return {};
   }
   Task<> run(StopToken stop) override { co_await clock().sleep(Duration::max(), std::move(stop)); }
@@ -76,7 +77,7 @@ class Link final : public ComponentWith<LinkArguments, LinkExports> {
   const std::shared_ptr<LinkInput> input_ = std::make_shared<LinkInput>();
 };
 
-// It sends from the pool and from a thread of its own.
+// This source sends batches both from the thread pool and from a thread of its own.
 class ChainSource final : public ComponentWith<LinkArguments> {
  public:
   using ComponentWith::ComponentWith;
@@ -149,7 +150,7 @@ TEST_CASE("a held door admits its holder, refuses stored batches, and lets other
   std::thread([&] {
     const Result<> refused = input.receive(stored);
     CHECK((!refused && refused.error().is_postponed()));
-    send_to_chain(input);  // It returns although nobody releases the door.
+    send_to_chain(input);  // This call returns although the door is never released for it.
   }).join();
   CHECK(!input.door()->release());
   CHECK(chain_counts.matching.load() == chain_counts.sent.load());

@@ -19,7 +19,7 @@ constexpr uint32_t no_chain = UINT32_MAX;
 
 bool is_built_in(const Node& node) { return dynamic_cast<const ComponentNode*>(&node) != nullptr; }
 
-// A custom component may have anything in it.
+// A custom component may contain any component, so it is assumed to take telemetry.
 bool may_take_telemetry(const Node& node) {
   const auto* const built_in = dynamic_cast<const ComponentNode*>(&node);
   return built_in != nullptr ? takes_telemetry(built_in->type()) : node.is_component();
@@ -36,7 +36,7 @@ bool has_source(const Node& node) {
   });
 }
 
-// Returns the nodes that lead to one of these, directly or not.
+// Returns the nodes that depend on any node in `open`, directly or indirectly.
 std::set<uint32_t> users_of(const Structure& structure, std::vector<uint32_t> open) {
   std::set<uint32_t> users;
   while (!open.empty()) {
@@ -48,7 +48,8 @@ std::set<uint32_t> users_of(const Structure& structure, std::vector<uint32_t> op
   return users;
 }
 
-// Compares two structures. Its members go by the indices of the next one.
+// Compares the previous structure with the next one. The data members use the node indices of the
+// next structure.
 class Comparison {
  public:
   Comparison(const Structure& previous, const Structure& next)
@@ -69,10 +70,11 @@ class Comparison {
   const Structure& previous_;
   const Structure& next_;
   std::vector<Turn> turns_;
-  std::set<uint32_t> moving_;  // These nodes move their outputs.
+  std::set<uint32_t> moving_;  // These nodes may route other data to outputs that they keep.
 };
 
-// It also gives the nodes of pipelines their turn, and finds those that move their outputs.
+// Returns the existing nodes that take telemetry and change. Also assigns Turn::pipelines to the
+// nodes of pipelines, and fills `moving_`.
 std::vector<uint32_t> Comparison::find_changed_takers() {
   std::vector<uint32_t> takers;
   std::vector<bool> changes(next_.members.size());
@@ -116,7 +118,7 @@ bool Comparison::moves_outputs(const Member& before, const Member& after) const 
   std::set<Binding::Use> outputs;
   for (const Binding::Use& use : uses)
     if (is_output(*use.node)) outputs.insert(use);
-  // The uses don't tell which of the outputs in a local value is taken.
+  // The recorded uses don't tell which of the outputs in a local value is selected.
   const bool is_behind_local =
       after.node->kind() == Node::Kind::local ||
       std::ranges::any_of(after.binding->references, [&](const NodePointer& node) {
@@ -133,21 +135,22 @@ bool Comparison::moves_outputs(const Member& before, const Member& after) const 
   return false;
 }
 
-// Returns the previous indices of the nodes whose data has gone to a taker, and no longer should.
+// Returns the previous indices of the nodes that have sent data to `taker` and no longer should.
 std::set<uint32_t> Comparison::find_leaving(const Node& taker) const {
   const std::set<uint32_t> staying = users_of(next_, {*next_.find(taker)});
   std::set<uint32_t> leaving = users_of(previous_, {*previous_.find(taker)});
   std::erase_if(leaving, [&](uint32_t index) {
     const Node& node = *previous_.members[index].node;
     const uint32_t* const after = next_.find(node);
-    // The data of a removed processor is judged at the nodes in front of it.
+    // A removed processor is ignored, because the nodes upstream of it decide where its data goes.
     if (after == nullptr) return !has_source(node);
     return staying.contains(*after) && !moving_.contains(*after);
   });
   return leaving;
 }
 
-// A node that can't leave in time must get no data, so the sources in front of it stop.
+// A node that can't be rerouted before its old destination changes must get no data, so the sources
+// upstream of it are stopped.
 void Comparison::note_sources_to_stop(const std::set<uint32_t>& leaving, UpdateOrder& order) const {
   const auto is_late = [&](uint32_t index) {
     const uint32_t* const after = next_.find(*previous_.members[index].node);
@@ -164,8 +167,9 @@ void Comparison::note_sources_to_stop(const std::set<uint32_t>& leaving, UpdateO
   }
 }
 
-// A chain begins at a changing node that leads to another one, and has all that this node needs in
-// its turn. Chains that meet are one. Returns the number of its chain for each node.
+// Returns the number of each node's chain, or no_chain. A chain begins at a changing node that
+// leads to another changing node, and includes all its dependencies with the same Turn. Chains that
+// touch are merged.
 std::vector<uint32_t> Comparison::find_chains(const std::set<uint32_t>& changing) const {
   const Graph& graph = next_.graph;
   std::vector<bool> leads_to_change(graph.size());
@@ -248,7 +252,8 @@ UpdateOrder Comparison::order_updates() {
   return order;
 }
 
-// Any node may still fail, so both its former references and its next ones count.
+// The search follows both the former and the next references, because any node may still fail and
+// keep its former ones.
 bool may_lead_to_itself(const Structure& structure, const NodePointer& start) {
   std::set<std::shared_ptr<const Node>> reached;
   std::vector<std::shared_ptr<const Node>> open = {start};

@@ -8,14 +8,16 @@
 namespace alloy::outgoing {
 namespace {
 
-// More than there are threads to pack them; each has a file.
+// This limit on queued requests exceeds the number of threads that pack them. Each request has its
+// own file.
 constexpr size_t requests_max = 16;
-// Whoever fills many requests in one call packs them in between, or each would need a file.
+// A thread that fills many requests in one call packs them once this many are waiting. Otherwise,
+// each of them would need its own file.
 constexpr ptrdiff_t unpacked_max = 3;
 
 }  // namespace
 
-// Requests that are through. From any thread, also with the log's lock.
+// Holds finished requests for reuse. It is thread-safe, and may be called with the log's lock held.
 class FullRequests::Spares {
  public:
   void add(std::unique_ptr<FullRequest> request) {
@@ -27,7 +29,7 @@ class FullRequests::Spares {
     const MutexLock lock(mutex_);
     requests_.insert(requests_.begin(), std::move(request));
   }
-  // Null: there is none.
+  // Returns null if there is no spare request.
   std::unique_ptr<FullRequest> take() {
     const MutexLock lock(mutex_);
     if (requests_.empty()) return nullptr;
@@ -35,8 +37,8 @@ class FullRequests::Spares {
     requests_.pop_back();
     return request;
   }
-  // Far fewer requests are being packed or borrowed than have a file, so they share the memory for
-  // it.
+  // Requests share the packing buffers, because far fewer requests are being packed or borrowed
+  // than have a file.
   PackingSpace take_space() {
     const MutexLock lock(mutex_);
     if (spaces_.empty()) return {};
@@ -55,8 +57,8 @@ class FullRequests::Spares {
   std::vector<std::unique_ptr<FullRequest>> requests_ GUARDED_BY(mutex_);
 };
 
-// A request that the log reads from its file. If the log ends before it is done, the file stays for
-// the next process.
+// Owns a request that the log reads directly from the request's file. If the log is closed before
+// the request is done, the file stays for the next process.
 class FullRequests::Borrowed final : public queue::RecordOwner {
  public:
   Borrowed(std::unique_ptr<FullRequest> request, std::shared_ptr<Spares> spares)
@@ -88,7 +90,8 @@ std::unique_ptr<FullRequest> FullRequests::take_spare() {
   }
   lock.unlock();
   auto request = spares_->take();
-  // Since it was emptied, its file may have been deleted, or the disk may have room for it again.
+  // Since the request was emptied, its file may have been deleted, or a full disk may have room for
+  // the file again.
   if (request) request->batch.clear();
   return request;
 }
@@ -121,7 +124,7 @@ void FullRequests::work() {
     request.pack = nullptr;
     lock.lock();
     request.state_ = State::packed;
-    // Takes those from the front of the line that are packed, unless somebody does so already.
+    // Append the packed requests at the front of the queue, unless another thread is doing so.
     if (std::exchange(is_appending_, true)) continue;
     while (!line_.empty() && line_.front()->state_ == FullRequest::State::packed) {
       auto first = std::move(line_.front());
@@ -145,7 +148,7 @@ void FullRequests::append(std::unique_ptr<FullRequest> request) {
   log_->keep(sequence, std::make_unique<KeptDelivery>(Delivery::join(std::move(deliveries))));
 }
 
-// False: the request has to be written into the log.
+// Returns false if the log can't borrow the request, which must then be written into the log.
 bool FullRequests::lend(std::unique_ptr<FullRequest>& request) {
   auto borrowed = std::make_unique<Borrowed>(std::move(request), spares_);
   FullRequest& full = borrowed->request();

@@ -1,9 +1,10 @@
-// Requests that take no more items, on their way into the log.
+// Compresses (packs) requests that are full, and appends them to the log.
 //
-// Compressing a request takes longer than filling it. So whoever fills one packs it afterwards,
-// while others go on filling; into the log they go one after another, in the order in which they
-// became full. Until the log has a request, its file keeps it: a process that dies loses nothing.
-// The log only borrows a request from its file if the reader is about to finish it.
+// Compressing a request takes longer than filling it, so the thread that fills a request packs it
+// afterwards, while other threads keep filling. Requests enter the log in the order in which they
+// became full. Until then a request stays in its own file, so a crash of the process loses nothing.
+// The log only borrows a request from that file, without copying, if the reader is about to finish
+// it.
 #pragma once
 
 #include <cstdint>
@@ -22,23 +23,23 @@
 
 namespace alloy::outgoing {
 
-// Memory that requests are packed in, one after another.
+// These buffers are reused to pack one request after another.
 struct PackingSpace {
   std::string packed;
   std::string merged;
 };
 
-// Makes the payload of the record that a request becomes, of the bytes in its file; may change the
-// info. The payload is a part of the bytes or of the space. Called without the outbox's lock.
+// Builds the payload of a request's log record from the bytes in its file, and may change `info`.
+// The result points into `bytes` or `space`. The function is called without the outbox's lock.
 using Pack = std::function<std::string_view(std::span<char> bytes, queue::RecordInfo& info,
                                             PackingSpace& space)>;
 
 struct FullRequest {
   explicit FullRequest(queue::OpenBatch::Options options) : batch(std::move(options)) {}
 
-  queue::OpenBatch batch;  // As it was committed.
+  queue::OpenBatch batch;  // The batch is in the state of its last commit.
   Pack pack;
-  // The deliveries of batches that wouldn't survive the end of the process.
+  // These deliveries belong to batches that wouldn't survive the end of the process.
   std::vector<DeliveryPointer> deliveries;
 
  private:
@@ -51,23 +52,24 @@ struct FullRequest {
   std::string_view payload_;
 };
 
-// From any thread.
+// All methods are thread-safe.
 class FullRequests {
  public:
   explicit FullRequests(std::shared_ptr<queue::Log> log);
 
-  // One that is through, whose empty file can be used again; null: there is none. While too many
-  // are on their way, works on them and waits.
+  // Returns a finished request whose empty file can be reused, or null if there is none. If too
+  // many requests are queued, it first packs them and waits for room.
   std::unique_ptr<FullRequest> take_spare();
-  // It was not needed: the last one to be taken again.
+  // Takes back an unused spare request, which will be reused after all other spares.
   void put_back(std::unique_ptr<FullRequest> spare);
-  // The next one for the log. Only queues.
+  // Queues the next request for the log, without packing or appending it.
   void add(std::unique_ptr<FullRequest> request);
-  // Packs what nobody has begun with. What others are packing may be on its way still.
+  // Packs and appends the requests that no thread has started to pack. Requests that other threads
+  // are packing, and those behind them, may not be in the log yet when this returns.
   void work();
   // Returns when everything that was added before is in the log, written if possible.
   void finish();
-  // Removes the files that wait for use.
+  // Removes the files of the spare requests, and frees the packing buffers.
   void give_back();
 
  private:
@@ -78,14 +80,15 @@ class FullRequests {
   bool lend(std::unique_ptr<FullRequest>& request);
 
   const std::shared_ptr<queue::Log> log_;
-  const std::shared_ptr<Spares> spares_;  // Shared with requests that the log has borrowed.
+  // The spares are shared with the requests that the log has borrowed.
+  const std::shared_ptr<Spares> spares_;
   Mutex mutex_;
   std::deque<std::unique_ptr<FullRequest>> line_ GUARDED_BY(mutex_);
-  // Somebody is, and goes on with what is packed meanwhile.
+  // A thread is appending to the log. It also takes the requests that are packed meanwhile.
   bool is_appending_ GUARDED_BY(mutex_) = false;
   uint64_t added_ GUARDED_BY(mutex_) = 0;
   uint64_t appended_ GUARDED_BY(mutex_) = 0;
-  ConditionVariable moved_;  // Some were appended.
+  ConditionVariable moved_;  // This is notified when requests were appended to the log.
 };
 
 }  // namespace alloy::outgoing
