@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "base/time/civil_time.h"
 #include "base/time/time_layout.h"
-#include "text/base64.h"
+#include "signals/otlp/any_value_json.h"
 #include "text/hex.h"
 #include "text/number_text.h"
 
@@ -16,8 +16,6 @@ namespace alloy::ottl {
 namespace {
 
 constexpr int64_t second = 1'000'000'000;
-
-void append_json(const AnyValue& value, std::string& out);
 
 // Formats like JSON, but with two digits in the exponent: 1e-07.
 void append_real(double value, std::string& out) {
@@ -40,54 +38,6 @@ void append_json_text(std::string_view text, std::string& out) {
     }
   }
   out.replace(start, std::string::npos, escaped);
-}
-
-void append_json_map(const Attributes& map, std::string& out) {
-  std::vector<const otlp::KeyValue*> sorted;
-  for (const otlp::KeyValue& pair : map) sorted.push_back(&pair);
-  std::ranges::sort(sorted, {}, &otlp::KeyValue::key);
-  out += '{';
-  for (size_t i = 0; i < sorted.size(); ++i) {
-    if (i > 0) out += ',';
-    append_json_text(sorted[i]->key, out);
-    out += ':';
-    append_json(sorted[i]->value, out);
-  }
-  out += '}';
-}
-
-void append_json(const AnyValue& value, std::string& out) {
-  switch (value.kind()) {
-    case AnyKind::none:
-      out += "null";
-      break;
-    case AnyKind::text:
-      append_json_text(value.as_text(), out);
-      break;
-    case AnyKind::boolean:
-      out += value.as_boolean() ? "true" : "false";
-      break;
-    case AnyKind::integer:
-      out += std::to_string(value.as_integer());
-      break;
-    case AnyKind::real:
-      append_real(value.as_real(), out);
-      break;
-    case AnyKind::bytes:
-      append_json_text(encode_base64(value.as_bytes(), Base64Alphabet::standard), out);
-      break;
-    case AnyKind::array:
-      out += '[';
-      for (uint32_t i = 0; i < value.as_array().size(); ++i) {
-        if (i > 0) out += ',';
-        append_json(value.as_array()[i], out);
-      }
-      out += ']';
-      break;
-    case AnyKind::map:
-      append_json_map(value.as_map(), out);
-      break;
-  }
 }
 
 std::string time_text(const Moment& moment) {
@@ -240,7 +190,7 @@ std::string to_text(const Value& value) {
   if (any.is(AnyKind::text)) return std::string(any.as_text());
   if (any.is(AnyKind::bytes)) return hex_of(any.as_bytes());
   std::string text;
-  append_json(any, text);
+  otlp::append_json(any, text, {.append_text = append_json_text, .append_real = append_real});
   return text;
 }
 

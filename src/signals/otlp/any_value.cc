@@ -65,7 +65,21 @@ void write_pair(const KeyValue& pair, ByteWriter& out) {
   out.message_field(2, size_expected(pair.value), [&] { encode_any_value(pair.value, out); });
 }
 
-void append_json_map(const Attributes& map, std::string& out) {
+}  // namespace
+
+void append_plain_json_text(std::string_view text, std::string& out) {
+  append_json_string(out, text);
+}
+
+void append_plain_json_real(double real, std::string& out) {
+  if (std::isfinite(real)) {
+    append_json_number(real, out);
+  } else {
+    out += std::isnan(real) ? "NaN" : real > 0 ? "Infinity" : "-Infinity";
+  }
+}
+
+void append_json_map(const Attributes& map, std::string& out, const JsonSpelling& spelling) {
   // Go writes the keys of maps in order.
   std::vector<const KeyValue*> sorted;
   sorted.reserve(map.size());
@@ -74,22 +88,20 @@ void append_json_map(const Attributes& map, std::string& out) {
   out += '{';
   for (const KeyValue* pair : sorted) {
     if (out.back() != '{') out += ',';
-    append_json_string(out, pair->key);
+    spelling.append_text(pair->key, out);
     out += ':';
-    append_json(pair->value, out);
+    append_json(pair->value, out, spelling);
   }
   out += '}';
 }
 
-}  // namespace
-
-void append_json(const AnyValue& value, std::string& out) {
+void append_json(const AnyValue& value, std::string& out, const JsonSpelling& spelling) {
   switch (value.kind()) {
     case AnyKind::none:
       out += "null";
       break;
     case AnyKind::text:
-      append_json_string(out, value.as_text());
+      spelling.append_text(value.as_text(), out);
       break;
     case AnyKind::boolean:
       out += value.as_boolean() ? "true" : "false";
@@ -98,11 +110,7 @@ void append_json(const AnyValue& value, std::string& out) {
       out += std::to_string(value.as_integer());
       break;
     case AnyKind::real:
-      if (std::isfinite(value.as_real())) {
-        append_json_number(value.as_real(), out);
-      } else {
-        out += std::isnan(value.as_real()) ? "NaN" : value.as_real() > 0 ? "Infinity" : "-Infinity";
-      }
+      spelling.append_real(value.as_real(), out);
       break;
     case AnyKind::bytes:
       out += '"';
@@ -115,13 +123,13 @@ void append_json(const AnyValue& value, std::string& out) {
       for (const AnyValue& element : value.as_array()) {
         if (!is_first) out += ',';
         is_first = false;
-        append_json(element, out);
+        append_json(element, out, spelling);
       }
       out += ']';
       break;
     }
     case AnyKind::map:
-      append_json_map(value.as_map(), out);
+      append_json_map(value.as_map(), out, spelling);
       break;
   }
 }

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "text/base64.h"
+#include "signals/otlp/any_value_json.h"
 #include "text/hex.h"
 #include "text/json/json_value.h"
 #include "text/logfmt.h"
@@ -20,19 +20,9 @@ using otlp::AnyValue;
 using otlp::Attributes;
 using otlp::KeyValue;
 
-void append_json_map(const Attributes& map, std::string& out) {
-  std::vector<const KeyValue*> sorted;
-  for (const KeyValue& pair : map) sorted.push_back(&pair);
-  std::ranges::sort(sorted, {}, &KeyValue::key);
-  out += '{';
-  for (const KeyValue* pair : sorted) {
-    if (out.back() != '{') out += ',';
-    append_json_text(pair->key, out);
-    out += ':';
-    append_json_value(pair->value, out);
-  }
-  out += '}';
-}
+// Writes values as Go's encoding/json does: names are sorted, and < > & are escaped.
+constexpr otlp::JsonSpelling line_spelling = {
+    .append_text = [](std::string_view text, std::string& out) { append_json_text(text, out); }};
 
 // Writes the members that are there.
 class JsonLine {
@@ -51,7 +41,7 @@ class JsonLine {
   void map(std::string_view member, const Attributes& value) {
     if (value.empty()) return;
     name(member);
-    append_json_map(value, out_);
+    otlp::append_json_map(value, out_, line_spelling);
   }
 
  private:
@@ -63,7 +53,7 @@ void append_json_line(const LineParts& parts, std::string& out) {
   JsonLine line(out);
   if (!record.body.is(AnyKind::none)) {
     line.name("body");
-    append_json_value(record.body, out);
+    otlp::append_json(record.body, out, line_spelling);
   }
   line.text("traceid", hex_text(record.trace_id));
   line.text("spanid", hex_text(record.span_id));
@@ -200,34 +190,6 @@ bool append_logfmt_line(const LineParts& parts, std::string& out, OutputBudget& 
 
 std::string hex_text(std::string_view bytes) {
   return bytes.find_first_not_of('\0') == std::string_view::npos ? "" : to_hex(bytes);
-}
-
-void append_json_value(const AnyValue& value, std::string& out) {
-  switch (value.kind()) {
-    case AnyKind::none:
-      out += "null";
-      break;
-    case AnyKind::text:
-      append_json_text(value.as_text(), out);
-      break;
-    case AnyKind::bytes:
-      out += '"' + encode_base64(value.as_bytes(), Base64Alphabet::standard) + '"';
-      break;
-    case AnyKind::map:
-      append_json_map(value.as_map(), out);
-      break;
-    case AnyKind::array: {
-      out += '[';
-      for (const AnyValue& element : value.as_array()) {
-        if (out.back() != '[') out += ',';
-        append_json_value(element, out);
-      }
-      out += ']';
-      break;
-    }
-    default:
-      value.append_text(out);
-  }
 }
 
 bool append_line(const LineParts& parts, LineFormat format, std::string& out,

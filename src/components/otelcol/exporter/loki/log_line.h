@@ -22,9 +22,6 @@ struct LineParts {
 // room for these.
 bool append_line(const LineParts& parts, LineFormat format, std::string& out, OutputBudget& budget);
 
-// Writes a value as Go's encoding/json does: names are sorted, and < > & are escaped.
-void append_json_value(const otlp::AnyValue& value, std::string& out);
-
 std::string hex_text(std::string_view bytes);
 
 }  // namespace alloy::otelcol::exporter_loki
