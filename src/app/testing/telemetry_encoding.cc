@@ -6,43 +6,19 @@
 #include "base/time/time_text.h"
 #include "components/otelcol/shared/receiving/span_ids.h"
 #include "components/otelcol/shared/telemetry_builder.h"
+#include "signals/otlp/configured_value.h"
 #include "text/hex.h"
 
 namespace alloy::app::testing {
 namespace {
 
 using otelcol::TelemetryBuilder;
-using otlp::AnyValue;
-
-AnyValue to_any_value(const Value& value, Scratch& scratch) {
-  if (value.is_boolean()) return AnyValue::boolean(value.as_boolean());
-  if (value.is_string()) return AnyValue::text(scratch.keep(value.as_string()));
-  if (value.is_number()) {
-    const Number number = value.as_number();
-    return number.kind() == NumberKind::floating ? AnyValue::real(number.as_floating())
-                                                 : AnyValue::integer(number.as_integer());
-  }
-  if (value.is_array()) {
-    AnyValue array = AnyValue::array(scratch);
-    for (size_t i = 0; i < value.as_array()->size(); ++i)
-      array.as_array().push_back(scratch, to_any_value(value.as_array()->at(i), scratch));
-    return array;
-  }
-  if (value.is_object()) {
-    AnyValue map = AnyValue::map(scratch);
-    for (const Object::Member& member : value.as_object()->members())
-      map.as_map().push_back(scratch,
-                             {scratch.keep(member.key), to_any_value(member.value, scratch)});
-    return map;
-  }
-  return {};
-}
 
 void fill(otlp::Attributes& attributes, const std::optional<AttributeValues>& values,
           Scratch& scratch) {
   if (!values) return;
   for (const auto& [key, value] : *values)
-    attributes.push_back(scratch, {scratch.keep(key), to_any_value(value, scratch)});
+    attributes.push_back(scratch, {scratch.keep(key), otlp::copy_configured_value(value, scratch)});
 }
 
 std::string_view keep_text(Scratch& scratch, const std::optional<std::string>& text) {
@@ -134,7 +110,7 @@ void encode_logs(const TelemetryNotation& telemetry, WallTime now,
     record.observed_time_unix_nano = nanoseconds(now);
     record.severity_text = keep_text(scratch, from.severity);
     record.severity_number = static_cast<uint32_t>(from.severity_number.value_or(0));
-    if (from.body) record.body = to_any_value(*from.body, scratch);
+    if (from.body) record.body = otlp::copy_configured_value(*from.body, scratch);
     record.trace_id = keep_hex(scratch, from.trace_id);
     record.span_id = keep_hex(scratch, from.span_id);
     fill(record.attributes, from.attributes, scratch);

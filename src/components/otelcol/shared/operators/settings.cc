@@ -149,28 +149,4 @@ std::string Settings::unknown_names() const {
   return names;
 }
 
-AnyValue any_value_of(const Value& value, Scratch& scratch) {
-  if (value.is_boolean()) return AnyValue::boolean(value.as_boolean());
-  if (value.is_string()) return AnyValue::text(scratch.keep(std::string_view(value.as_string())));
-  if (value.is_number()) {
-    const Number number = value.as_number();
-    return number.kind() == NumberKind::floating ? AnyValue::real(number.as_floating())
-                                                 : AnyValue::integer(number.as_integer());
-  }
-  if (value.is_array()) {
-    const AnyValue made = AnyValue::array(scratch);
-    for (size_t i = 0; i < value.as_array()->size(); ++i)
-      made.as_array().push_back(scratch, any_value_of(value.as_array()->at(i), scratch));
-    return made;
-  }
-  if (const ObjectPointer object = value.to_object()) {
-    const AnyValue made = AnyValue::map(scratch);
-    for (const Object::Member& member : object->members())
-      made.as_map().push_back(scratch, {scratch.keep(std::string_view(member.key)),
-                                        any_value_of(member.value, scratch)});
-    return made;
-  }
-  return {};
-}
-
 }  // namespace alloy::otelcol::operators

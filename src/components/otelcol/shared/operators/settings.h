@@ -54,7 +54,4 @@ class Settings {
   std::string error_;
 };
 
-// A value of the configuration as one of telemetry.
-AnyValue any_value_of(const Value& value, Scratch& scratch);
-
 }  // namespace alloy::otelcol::operators

@@ -5,6 +5,7 @@
 #include "components/otelcol/shared/operators/expression_values.h"
 #include "components/otelcol/shared/operators/operator_types.h"
 #include "components/otelcol/shared/telemetry_builder.h"
+#include "signals/otlp/configured_value.h"
 #include "text/go_string.h"
 #include "text/patterns/search_expression.h"
 
@@ -42,7 +43,9 @@ class Add final : public Transformer {
  private:
   Result<> transform(Entry& entry, Scratch& scratch) override {
     if (!expression_ && !value_) return fail("add: missing required field 'value'");
-    if (!expression_) return field_.set(entry, any_value_of(*value_, scratch), scratch);
+    if (!expression_)
+      return field_.set(entry, otlp::copy_configured_value(*value_, scratch, otlp::Capsules::maps),
+                        scratch);
     TRY(const AnyValue value, expression_->evaluate(entry, scratch));
     return field_.set(entry, value.deep_copy(scratch), scratch);
   }

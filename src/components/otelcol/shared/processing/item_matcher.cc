@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "ottl/paths.h"
+#include "signals/otlp/configured_value.h"
 
 namespace alloy::otelcol {
 namespace {
@@ -22,31 +23,7 @@ bool has_any(const auto& texts, std::string_view text) {
 
 otlp::AnyValue any_value_of(const Value& value, Scratch& scratch) {
   if (value.is_string()) return otlp::AnyValue::text(value.as_string());
-  if (value.is_boolean()) return otlp::AnyValue::boolean(value.as_boolean());
-  if (value.is_number()) {
-    const Number number = value.as_number();
-    return number.kind() == NumberKind::floating ? otlp::AnyValue::real(number.as_floating())
-                                                 : otlp::AnyValue::integer(number.as_integer());
-  }
-  if (value.is_object()) {
-    const otlp::AnyValue map = otlp::AnyValue::map(scratch);
-    for (const Object::Member& member : value.as_object()->members()) {
-      map.as_map().set(scratch, scratch.keep(std::string_view(member.key)),
-                       any_value_of(member.value, scratch).deep_copy(scratch));
-    }
-    return map;
-  }
-  if (!value.is_array()) return {};
-  const otlp::AnyValue list = otlp::AnyValue::array(scratch);
-  for (size_t i = 0; i < value.as_array()->size(); ++i) {
-    const Value element = value.as_array()->at(i);
-    const otlp::AnyValue made = any_value_of(element, scratch);
-    // Borrowed parts of the element must be copied as well.
-    list.as_array().push_back(scratch, made.is(otlp::AnyKind::text)
-                                           ? otlp::AnyValue::text(scratch.keep(made.as_text()))
-                                           : made);
-  }
-  return list;
+  return otlp::copy_configured_value(value, scratch);
 }
 
 Result<ItemMatcher::Text> ItemMatcher::compile(const std::string& text) const {
