@@ -1,6 +1,7 @@
 // The paths of spans and their events.
 #include "ottl/message_fields.h"
 #include "ottl/trace_state_members.h"
+#include "signals/otlp/span_enums.h"
 
 namespace alloy::ottl {
 namespace {
@@ -13,9 +14,6 @@ using otlp::Status;
 
 constexpr std::string_view kinds[] = {"Unspecified", "Internal", "Server",
                                       "Client",      "Producer", "Consumer"};
-constexpr std::string_view deprecated_kinds[] = {"SPAN_KIND_UNSPECIFIED", "SPAN_KIND_INTERNAL",
-                                                 "SPAN_KIND_SERVER",      "SPAN_KIND_CLIENT",
-                                                 "SPAN_KIND_PRODUCER",    "SPAN_KIND_CONSUMER"};
 
 template <const std::string_view (&names)[6]>
 constexpr Field kind_text_field(std::string_view name) {
@@ -132,7 +130,7 @@ std::span<const Field> span_fields() {
       text_field<&Span::name>("name"),
       integer_field<&Span::kind>("kind"),
       kind_text_field<kinds>("kind.string"),
-      kind_text_field<deprecated_kinds>("kind.deprecated_string"),
+      kind_text_field<otlp::span_kind_names>("kind.deprecated_string"),
       time_field<&Span::start_time_unix_nano>("start_time"),
       integer_field<&Span::start_time_unix_nano>("start_time_unix_nano"),
       time_field<&Span::end_time_unix_nano>("end_time"),

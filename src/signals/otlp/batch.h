@@ -2,6 +2,7 @@
 // as no component looks inside, it stays unchanged: two batches are joined by joining their bytes.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -18,6 +19,7 @@ namespace alloy::otlp {
 
 enum class Signal : uint8_t { traces, metrics, logs };
 inline constexpr int signal_count = 3;
+inline constexpr std::array all_signals = {Signal::traces, Signal::metrics, Signal::logs};
 
 // "traces", "metrics", "logs".
 std::string_view name_of(Signal signal);

@@ -14,7 +14,6 @@ namespace {
 
 using otlp::Signal;
 
-constexpr std::array all_signals = {Signal::traces, Signal::metrics, Signal::logs};
 constexpr const char* level_up_name = "otelcol_connector_failover_level_up";
 
 }  // namespace
@@ -39,7 +38,7 @@ Levels::Levels(const Options& component, Settings settings)
     error_contains_.push_back(ascii::lower(text));
   for (size_t level = 0; level < settings.outputs.size(); ++level) {
     outputs_.emplace_back(component).set(settings.outputs[level]);
-    for (const Signal signal : all_signals)
+    for (const Signal signal : otlp::all_signals)
       if (outputs_.back().has(signal)) show_state({level, signal}, /*is_up=*/true);
   }
 }
@@ -51,7 +50,7 @@ bool Levels::has(Signal signal) const {
 otlp::ClientKeys Levels::client_keys() const {
   otlp::ClientKeys keys;
   for (const Outputs& level : outputs_)
-    for (const Signal signal : all_signals) keys.add(level.client_keys(signal));
+    for (const Signal signal : otlp::all_signals) keys.add(level.client_keys(signal));
   return keys;
 }
 
@@ -156,7 +155,7 @@ void Levels::show_state(Place place, bool is_up) const {
 
 void Levels::forget_state() const {
   for (size_t level = 0; level < outputs_.size(); ++level) {
-    for (const Signal signal : all_signals)
+    for (const Signal signal : otlp::all_signals)
       component_.metrics.remove(level_up_name, Place{level, signal}.labels());
   }
 }

@@ -13,8 +13,6 @@ namespace {
 
 using otlp::Signal;
 
-constexpr std::array routed_signals = {Signal::traces, Signal::metrics, Signal::logs};
-
 }  // namespace
 
 struct RouteTable::Route {
@@ -32,7 +30,7 @@ RouteTable::RouteTable(const Options& options, ItemCounts& counts, ottl::ErrorMo
 
 Result<> RouteTable::add(RouteCondition condition, Action action, const OutputArguments& output) {
   auto route = std::make_shared<Route>(options_, output);
-  for (const Signal signal : routed_signals)
+  for (const Signal signal : otlp::all_signals)
     if (route->outputs.has(signal)) TRY(condition.check_signal(signal));
   route->condition = std::move(condition);
   route->action = action;
@@ -53,7 +51,7 @@ otlp::ClientKeys RouteTable::client_keys() const {
   otlp::ClientKeys keys;
   for (const auto& route : routes_) {
     if (route->condition) keys.add(route->condition->client_keys());
-    for (const Signal signal : routed_signals) keys.add(route->outputs.client_keys(signal));
+    for (const Signal signal : otlp::all_signals) keys.add(route->outputs.client_keys(signal));
   }
   return keys;
 }

@@ -10,6 +10,7 @@
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/flushing_processor.h"
 #include "ottl/functions/uuid.h"
+#include "signals/otlp/span_enums.h"
 
 namespace alloy::otelcol::spanmetrics {
 namespace {
@@ -205,11 +206,6 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
 
   Attributes default_dimensions(const Span& span, const Place& place, Scratch& scratch) const
       REQUIRES(mutex_) {
-    constexpr std::string_view kinds[] = {"SPAN_KIND_UNSPECIFIED", "SPAN_KIND_INTERNAL",
-                                          "SPAN_KIND_SERVER",      "SPAN_KIND_CLIENT",
-                                          "SPAN_KIND_PRODUCER",    "SPAN_KIND_CONSUMER"};
-    constexpr std::string_view codes[] = {"STATUS_CODE_UNSET", "STATUS_CODE_OK",
-                                          "STATUS_CODE_ERROR"};
     const AnyValue* service = place.resource.find("service.name");
     const uint32_t code = span.status.read().code;
     Attributes dimensions;
@@ -221,8 +217,8 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     };
     add("service.name", service->is(otlp::AnyKind::text) ? *service : AnyValue::text(""));
     add("span.name", AnyValue::text(span.name));
-    add("span.kind", AnyValue::text(kinds[span.kind < std::size(kinds) ? span.kind : 0]));
-    add("status.code", AnyValue::text(codes[code < std::size(codes) ? code : 0]));
+    add("span.kind", AnyValue::text(otlp::span_kind_name(span.kind)));
+    add("status.code", AnyValue::text(otlp::status_code_name(code)));
     if (arguments_.include_collector_instance_id) {
       add("collector.instance.id", AnyValue::text(instance_));
     }

@@ -136,7 +136,7 @@ Balancer::BackendPointer Balancer::add_backend(std::string name, std::string fol
   backend->folder = std::move(folder);
   backend->input = std::make_shared<ExporterInput>(options_, "otlp_grpc", outages_, part);
   backend->input->metrics().set_role(ExporterMetrics::Role::backend);
-  for (const auto signal : {otlp::Signal::traces, otlp::Signal::metrics, otlp::Signal::logs}) {
+  for (const auto signal : otlp::all_signals) {
     backend->input->metrics().set_server(signal, server_labels_of(with_port(backend->name)));
   }
   if (backend->name.empty())

@@ -36,7 +36,7 @@ class OtlpExporter final : public ExporterComponent<Arguments> {
   Result<BoundedSender> make_sender(const Arguments& arguments) override {
     const MetricLabels server = server_labels_of(arguments.client.endpoint);
     if (server != server_) calls_->forget(std::exchange(server_, server));
-    for (const auto signal : {otlp::Signal::traces, otlp::Signal::metrics, otlp::Signal::logs}) {
+    for (const auto signal : otlp::all_signals) {
       exporter_metrics().set_server(signal, server);
     }
     TRY(auto sender, make_grpc_sender({.endpoint = arguments.client.endpoint,

@@ -131,7 +131,7 @@ class OtlpHttpExporter final : public ExporterComponent<Arguments> {
 
   Result<BoundedSender> make_sender(const Arguments& arguments) override {
     TRY(auto poster, HttpPoster::create(arguments.client, options()));
-    for (const auto signal : {otlp::Signal::traces, otlp::Signal::metrics, otlp::Signal::logs}) {
+    for (const auto signal : otlp::all_signals) {
       TRY(const auto url, net::parse_url(arguments.url(signal)));
       exporter_metrics().set_server(signal, {{"server_address", url.host_name()},
                                              {"server_port", url.port()},

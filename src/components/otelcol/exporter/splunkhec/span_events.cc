@@ -1,10 +1,10 @@
 // Spans as Splunk's events.
-#include <array>
 
 #include <fmt/format.h>
 
 #include "components/otelcol/exporter/splunkhec/fields.h"
 #include "signals/otlp/messages.h"
+#include "signals/otlp/span_enums.h"
 #include "text/hex.h"
 
 namespace alloy::otelcol::exporter_splunkhec {
@@ -17,19 +17,6 @@ std::string attributes_member(const otlp::Attributes& attributes) {
   if (attributes.empty()) return {};
   return R"("attributes":)" +
          json_of(otlp::AnyValue::of(const_cast<otlp::Attributes&>(attributes))) + ",";
-}
-
-std::string_view kind_name(uint32_t kind) {
-  constexpr std::array<std::string_view, 6> names = {"SPAN_KIND_UNSPECIFIED", "SPAN_KIND_INTERNAL",
-                                                     "SPAN_KIND_SERVER",      "SPAN_KIND_CLIENT",
-                                                     "SPAN_KIND_PRODUCER",    "SPAN_KIND_CONSUMER"};
-  return kind < names.size() ? names[kind] : names[0];
-}
-
-std::string_view status_name(uint32_t code) {
-  constexpr std::array<std::string_view, 3> names = {"STATUS_CODE_UNSET", "STATUS_CODE_OK",
-                                                     "STATUS_CODE_ERROR"};
-  return code < names.size() ? names[code] : names[0];
 }
 
 std::string events_of(const otlp::Span& span) {
@@ -62,9 +49,9 @@ std::string span_json(const otlp::Span& span) {
                      R"("start_time":{}{}{}}})",
                      hex_text(span.trace_id), hex_text(span.span_id), hex_text(span.parent_span_id),
                      json_text(span.name), attributes_member(span.attributes),
-                     span.end_time_unix_nano, kind_name(span.kind), json_text(status.message),
-                     status_name(status.code), span.start_time_unix_nano, events_of(span),
-                     links_of(span));
+                     span.end_time_unix_nano, otlp::span_kind_name(span.kind),
+                     json_text(status.message), otlp::status_code_name(status.code),
+                     span.start_time_unix_nano, events_of(span), links_of(span));
 }
 
 }  // namespace

@@ -34,16 +34,13 @@ Duration step_of(std::string_view format) {
   return has_seconds ? Duration(1s) : Duration(1min);
 }
 
-constexpr std::array all_signals = {otlp::Signal::traces, otlp::Signal::metrics,
-                                    otlp::Signal::logs};
-
 // Names that otelcol.exporter.awss3 gives say what an object holds. Others may hold anything.
 bool may_hold(std::string_view name, otlp::Signal signal) {
   const std::string_view file = name.substr(name.rfind('/') + 1);
   const auto is_of = [&](otlp::Signal each) {
     return file.contains(fmt::format("{}_", otlp::name_of(each)));
   };
-  return is_of(signal) || std::ranges::none_of(all_signals, is_of);
+  return is_of(signal) || std::ranges::none_of(otlp::all_signals, is_of);
 }
 
 // The name of an object doesn't tell: some stores unpack it for the download. Neither JSON nor
@@ -95,7 +92,7 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
                                              folder, place.file_prefix);
       read_lately.push_back(std::move(folder));
       if (read_lately.size() > remembered_max) read_lately.pop_front();
-      for (const auto signal : all_signals) {
+      for (const auto signal : otlp::all_signals) {
         if (!forwarder().has(signal)) continue;
         co_await read_all(bucket, prefix, signal, stop);
         if (stop.stop_requested()) co_return;
@@ -251,7 +248,7 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
     for (const NewObject& object : objects.value_or(std::vector<NewObject>())) {
       const DownloaderArguments& place = arguments->s3downloader;
       if (object.bucket != place.s3_bucket || !object.name.starts_with(place.s3_prefix)) continue;
-      for (const auto signal : all_signals) {
+      for (const auto signal : otlp::all_signals) {
         if (!forwarder().has(signal) || !may_hold(object.name, signal)) continue;
         if (!co_await read(bucket, object.name, signal, Refused::kept, stop)) co_return;
       }

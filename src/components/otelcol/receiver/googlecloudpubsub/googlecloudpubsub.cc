@@ -152,7 +152,7 @@ std::optional<otlp::Signal> signal_of_encoding(std::string_view encoding) {
 std::optional<otlp::Signal> signal_of(const Message& message, const Arguments& arguments) {
   if (message.attribute("content-type").ends_with("application/protobuf")) {
     const std::string type = message.attribute("ce-type");
-    for (const auto signal : {otlp::Signal::traces, otlp::Signal::metrics, otlp::Signal::logs}) {
+    for (const auto signal : otlp::all_signals) {
       if (type == fmt::format("org.opentelemetry.otlp.{}.v1", otlp::name_of(signal))) return signal;
     }
   }

@@ -14,16 +14,13 @@
 namespace alloy::otelcol::receiver_kafka {
 namespace {
 
-constexpr std::array all_signals = {otlp::Signal::traces, otlp::Signal::metrics,
-                                    otlp::Signal::logs};
-
 class KafkaReceiver final : public FetchingReceiver<Arguments> {
  public:
   explicit KafkaReceiver(Options options) : FetchingReceiver(std::move(options), "kafka") {}
 
  private:
   Result<> check(const Arguments& arguments) const override {
-    for (const otlp::Signal signal : all_signals) {
+    for (const otlp::Signal signal : otlp::all_signals) {
       TRY(const auto settings, receiver_settings_of(arguments, signal));
       TRY(kafka::TopicFilter::create(settings.group.topics, settings.group.excluded_topics));
     }
@@ -35,9 +32,9 @@ class KafkaReceiver final : public FetchingReceiver<Arguments> {
 
   Task<> receive(const Arguments* arguments, StopToken stop) override {
     const auto is_wanted = [&](otlp::Signal signal) { return forwarder().has(signal); };
-    const bool are_several = std::ranges::count_if(all_signals, is_wanted) > 1;
+    const bool are_several = std::ranges::count_if(otlp::all_signals, is_wanted) > 1;
     TaskGroup groups(options().strand, TaskGroup::Strands::shared);
-    for (const otlp::Signal signal : all_signals) {
+    for (const otlp::Signal signal : otlp::all_signals) {
       if (!is_wanted(signal)) continue;
       Arguments own = *arguments;
       // Each is a member of the group, and needs a name of its own.

@@ -214,7 +214,7 @@ class ExportService final : public HttpService {
 ReceiverServers::Methods make_grpc_methods(const std::shared_ptr<Forwarder>& forwarder,
                                            MetricRegistry& metrics) {
   ReceiverServers::Methods methods;
-  for (const auto signal : {otlp::Signal::traces, otlp::Signal::metrics, otlp::Signal::logs}) {
+  for (const auto signal : otlp::all_signals) {
     methods[fmt::format("/{}/Export", service_of(signal))] =
         measured(metrics, [forwarder, signal](net::grpc::Call call, std::string message) {
           return answer_call(forwarder, signal, std::move(call), std::move(message));

@@ -6,13 +6,12 @@
 
 #include "ottl/paths.h"
 #include "signals/otlp/configured_value.h"
+#include "signals/otlp/span_enums.h"
 
 namespace alloy::otelcol {
 namespace {
 
-constexpr std::string_view span_kinds[] = {"SPAN_KIND_UNSPECIFIED", "SPAN_KIND_INTERNAL",
-                                           "SPAN_KIND_SERVER",      "SPAN_KIND_CLIENT",
-                                           "SPAN_KIND_PRODUCER",    "SPAN_KIND_CONSUMER"};
+using otlp::span_kind_names;
 
 bool has_any(const auto& texts, std::string_view text) {
   return texts.empty() ||
@@ -87,8 +86,8 @@ Result<> ItemMatcher::check(const MatchArguments& arguments, otlp::Signal signal
     }
     const bool is_strict = arguments.match_type == "strict";
     for (const std::string& kind : arguments.span_kinds) {
-      const bool is_known =
-          std::ranges::find(span_kinds + 1, std::end(span_kinds), kind) != std::end(span_kinds);
+      const bool is_known = std::ranges::find(span_kind_names + 1, std::end(span_kind_names),
+                                              kind) != std::end(span_kind_names);
       if (is_strict && !is_known) {
         return fail(
             "span_kinds string must match one of the standard span kinds when match_type=strict: "
@@ -175,7 +174,8 @@ bool ItemMatcher::has_all(const std::vector<Attribute>& wanted,
 
 bool ItemMatcher::matches_span(const otlp::Span& span) const {
   return has_any(span_names_, span.name) &&
-         has_any(span_kinds_, span.kind < std::size(span_kinds) ? span_kinds[span.kind] : "") &&
+         has_any(span_kinds_,
+                 span.kind < std::size(span_kind_names) ? span_kind_names[span.kind] : "") &&
          has_all(attributes_, span.attributes);
 }
 
