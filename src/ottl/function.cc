@@ -32,18 +32,6 @@ const Function* find_function(std::string_view name, Level level, Dialect dialec
   return nullptr;
 }
 
-std::vector<Level> levels_of_function(std::string_view name) {
-  std::vector<Level> levels;
-  for (int i = 0; i < level_count; ++i) {
-    const auto level = static_cast<Level>(i);
-    if (find_function(name, level, Dialect::statements) ||
-        find_function(name, level, Dialect::conditions)) {
-      levels.push_back(level);
-    }
-  }
-  return levels;
-}
-
 Result<> Call::prepare() {
   if (function_.prepare != nullptr) {
     TRY(prepared_, function_.prepare(*this));

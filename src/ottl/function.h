@@ -59,8 +59,6 @@ struct Function {
 };
 
 const Function* find_function(std::string_view name, Level level, Dialect dialect);
-// Returns the levels for which a function exists, or an empty list.
-std::vector<Level> levels_of_function(std::string_view name);
 
 // One table a subject, see the files *_functions.cc.
 std::vector<std::span<const Function>> all_functions();

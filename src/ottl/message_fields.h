@@ -2,6 +2,7 @@
 #pragma once
 
 #include "ottl/paths.h"
+#include "text/hex.h"
 
 namespace alloy::ottl {
 
@@ -131,7 +132,7 @@ constexpr Field id_text_field(std::string_view name) {
           .get =
               [](Context& c) {
                 const Value id = Value::id(kind, read_member<member>(c));
-                return Value::text(c.scratch.keep(std::string_view(hex_of(id.id_bytes()))));
+                return Value::text(c.scratch.keep(std::string_view(to_hex(id.id_bytes()))));
               },
           .set = [](Context& c, const Value& value) -> Result<> {
             TRY(const std::string_view text, expect_text(value));

@@ -1,4 +1,5 @@
 // The paths of metrics.
+#include "base/ascii.h"
 #include "ottl/message_fields.h"
 
 namespace alloy::ottl {
@@ -102,11 +103,7 @@ Value client_metadata(Context& context) {
 
 Value client_metadata_of(Context& context, std::string_view name) {
   if (context.client == nullptr) return {};
-  std::string lower(name);
-  for (char& c : lower) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  const auto* values = context.client->find(lower);
+  const auto* values = context.client->find(ascii::lower(name));
   return values ? Value(texts_of(*values, context.scratch)) : Value();
 }
 

@@ -183,12 +183,12 @@ std::string to_text(const Value& value) {
     case ValueKind::any:
       break;
     default:
-      return hex_of(value.id_bytes());
+      return to_hex(value.id_bytes());
   }
   const AnyValue& any = value.any();
   if (any.is(AnyKind::none)) return "<nil>";
   if (any.is(AnyKind::text)) return std::string(any.as_text());
-  if (any.is(AnyKind::bytes)) return hex_of(any.as_bytes());
+  if (any.is(AnyKind::bytes)) return to_hex(any.as_bytes());
   std::string text;
   otlp::append_json(any, text, {.append_text = append_json_text, .append_real = append_real});
   return text;
@@ -256,20 +256,13 @@ Result<Value> calculate(char operation, const Value& left, const Value& right) {
                           type_name(right)));
 }
 
-std::string hex_of(std::string_view bytes) { return alloy::to_hex(bytes); }
-
 Result<std::string> bytes_of_hex(std::string_view hex, size_t size) {
   if (hex.size() != size * 2) {
     return fail(fmt::format("{} hexadecimal digits are expected, not {}", size * 2, hex.size()));
   }
-  std::string bytes;
-  for (size_t at = 0; at < hex.size(); at += 2) {
-    unsigned byte = 0;
-    const auto [end, error] = std::from_chars(hex.data() + at, hex.data() + at + 2, byte, 16);
-    if (error != std::errc{} || end != hex.data() + at + 2) return fail("no hexadecimal number");
-    bytes += static_cast<char>(byte);
-  }
-  return bytes;
+  auto bytes = from_hex(hex);
+  if (!bytes) return fail("no hexadecimal number");
+  return *std::move(bytes);
 }
 
 }  // namespace alloy::ottl

@@ -126,7 +126,6 @@ bool compare(char operation, const Value& left, const Value& right);
 // + - * / over numbers, times and durations.
 Result<Value> calculate(char operation, const Value& left, const Value& right);
 
-std::string hex_of(std::string_view bytes);
 // Nothing for another length than twice `size`, or other letters.
 Result<std::string> bytes_of_hex(std::string_view hex, size_t size);
 

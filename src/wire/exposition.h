@@ -160,7 +160,6 @@ class ExpositionParser {
   Token lex_metadata_text();
   Token lex_labels();
   Token lex_label_value();
-  Token lex_exemplar_label_value();
   Token lex_prometheus_end();
   Token lex_open_metrics_end();
   Token lex_quoted(Token kind, State after);

@@ -5,6 +5,7 @@
 
 #include <simdjson.h>
 
+#include "base/ascii.h"
 #include "base/formats/unicode.h"
 #include "base/text.h"
 #include "text/first_json_value.h"
@@ -173,8 +174,7 @@ Result<> LokiPushRequest::read_json(std::string body) {
     if (const auto error = field.unescaped_key().get(name))
       return refuse(simdjson::error_message(error));
     // Grafana Alloy's decoder takes this name in any letter case.
-    const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; };
-    if (!std::ranges::equal(name, std::string_view("streams"), {}, lower)) continue;
+    if (!ascii::equals_ignoring_case(name, "streams")) continue;
     json::value given;
     json::json_type type;
     json::array streams;

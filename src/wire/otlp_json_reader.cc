@@ -9,6 +9,7 @@
 
 #include "signals/otlp/messages.h"
 #include "text/base64.h"
+#include "text/plain_number.h"
 #include "text/whole_characters.h"
 #include "wire/otlp_json.h"
 
@@ -58,10 +59,7 @@ std::string_view number_text(value from) {
 template <class T>
 std::optional<T> parse_json_number(std::string_view text) {
   if (text.starts_with('+')) text.remove_prefix(1);
-  T number{};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return number;
+  return parse_plain<T>(text);
 }
 
 template <class T>

@@ -36,12 +36,6 @@ std::string seconds_text(int64_t milliseconds) {
                      std::abs(milliseconds % 1000));
 }
 
-size_t length_of_varint(uint64_t value) {
-  size_t length = 1;
-  for (; value >= 0x80; value >>= 7) ++length;
-  return length;
-}
-
 // In milliseconds.
 int64_t read_timestamp_ms(std::string_view message) {
   uint64_t milliseconds = 0;
@@ -374,10 +368,10 @@ Result<> write_as_text(std::string_view body, NativeHistograms mode, std::string
       error = fmt::format(
           "clientpb: insufficient length of buffer, expected at least {} bytes, "
           "got {} bytes",
-          length_of_varint(size) + size, left);
+          protobuf::varint_size(size) + size, left);
       break;
     }
-    left -= length_of_varint(size) + size;
+    left -= protobuf::varint_size(size) + size;
     if (!writer.write_family(message, error)) break;
     error.clear();
   }

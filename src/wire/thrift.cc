@@ -3,6 +3,8 @@
 #include <array>
 #include <bit>
 
+#include "text/big_endian.h"
+
 namespace alloy::otelcol {
 namespace {
 
@@ -35,11 +37,7 @@ std::string_view ThriftReader::take(uint64_t size) {
   return taken;
 }
 
-uint64_t ThriftReader::big_endian(size_t size) {
-  uint64_t value = 0;
-  for (const char c : take(size)) value = value << 8 | static_cast<unsigned char>(c);
-  return value;
-}
+uint64_t ThriftReader::big_endian(size_t size) { return from_big_endian(take(size)); }
 
 uint64_t ThriftReader::varint() {
   uint64_t value = 0;

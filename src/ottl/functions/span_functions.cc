@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "ottl/function.h"
+#include "text/plain_number.h"
 
 namespace alloy::ottl {
 namespace {
@@ -23,15 +24,12 @@ Result<Value> adjusted_count(const Call&, Context& context) {
       if (!field.starts_with("th:")) continue;
       const std::string_view digits = field.substr(3);
       constexpr size_t digits_max = 14;
-      uint64_t rejected = 0;
-      const auto [end, error] =
-          std::from_chars(digits.data(), digits.data() + digits.size(), rejected, 16);
-      if (digits.empty() || digits.size() > digits_max || error != std::errc{} ||
-          end != digits.data() + digits.size()) {
+      const auto threshold = parse_plain<uint64_t>(digits, 16);
+      if (!threshold || digits.size() > digits_max) {
         return fail("the trace state has a malformed threshold");
       }
       constexpr double all = 0x1p56;
-      rejected <<= 4 * (digits_max - digits.size());
+      const uint64_t rejected = *threshold << (4 * (digits_max - digits.size()));
       return Value::real(all / (all - static_cast<double>(rejected)));
     }
   }

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "ottl/function.h"
+#include "text/hex.h"
 #include "text/number_text.h"
 
 namespace alloy::ottl {
@@ -106,10 +107,10 @@ Result<std::string> bytes_of(const Value& value) {
   return bytes;
 }
 
-Result<Value> to_hex(const Call& call, Context& context) {
+Result<Value> hex_digits_of(const Call& call, Context& context) {
   TRY(const Value value, call.value(0, context));
   TRY(const std::string bytes, bytes_of(value));
-  return made_text(hex_of(bytes), context);
+  return made_text(to_hex(bytes), context);
 }
 
 // Rounds like Go's math.Log, of which std::log differs in the last digit. Both follow "fdlibm":
@@ -193,7 +194,7 @@ std::span<const Function> type_functions() {
       {"Int", "target:number", to_int},
       {"Double", "target:number", to_double, check_literal<to_double>},
       {"String", "target:any", to_string},
-      {"Hex", "target:any", to_hex, check_literal<to_hex>},
+      {"Hex", "target:any", hex_digits_of, check_literal<hex_digits_of>},
       {"Log", "target:number", logarithm, check_literal<to_double>},
       {"SpanID", "target:any", to_id<ValueKind::span_id, 8>,
        check_literal<to_id<ValueKind::span_id, 8>>},

@@ -6,7 +6,7 @@
 #include <openssl/rand.h>
 
 #include "base/error.h"
-#include "ottl/value.h"
+#include "text/hex.h"
 
 namespace alloy::ottl {
 namespace {
@@ -23,7 +23,7 @@ std::string text_of(Bytes bytes, unsigned version) {
   bytes[6] = static_cast<unsigned char>((bytes[6] & 0x0f) | (version << 4));
   bytes[8] = static_cast<unsigned char>((bytes[8] & 0x3f) | 0x80);
   const std::string hex =
-      hex_of(std::string_view(reinterpret_cast<const char*>(bytes.data()), bytes.size()));
+      to_hex(std::string_view(reinterpret_cast<const char*>(bytes.data()), bytes.size()));
   return fmt::format("{}-{}-{}-{}-{}", hex.substr(0, 8), hex.substr(8, 4), hex.substr(12, 4),
                      hex.substr(16, 4), hex.substr(20));
 }

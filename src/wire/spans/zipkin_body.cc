@@ -10,16 +10,11 @@
 #include "base/text.h"
 #include "text/go_strings.h"
 #include "text/hex.h"
+#include "text/json/json_builder.h"
 #include "wire/spans/zipkin_span.h"
 
 namespace alloy::wire {
 namespace {
-
-std::string json_string(std::string_view text) {
-  std::string out;
-  append_json_string(out, text);
-  return out;
-}
 
 // The API's JSON has the names of spans and services in lower case.
 std::string json_name(std::string_view name) { return json_string(to_lower(name)); }

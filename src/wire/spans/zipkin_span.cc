@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <arpa/inet.h>
 #include <array>
-#include <charconv>
 
 #include <fmt/format.h>
 
 #include "signals/otlp/messages.h"
 #include "text/hex.h"
+#include "text/plain_number.h"
 
 namespace alloy::wire {
 namespace {
@@ -57,11 +57,9 @@ void take_address(Tags& tags, const char* address_name, const char* port_name,
   }
   const auto tag = tags.find(port_name);
   if (tag == tags.end() || endpoint.empty()) return;
-  const char* const end = tag->second.data() + tag->second.size();
-  uint16_t port = 0;
-  const auto [stop, error] = std::from_chars(tag->second.data(), end, port);
-  if (error != std::errc() || stop != end) return;
-  endpoint.port = port;
+  const auto port = parse_plain<uint16_t>(tag->second);
+  if (!port) return;
+  endpoint.port = *port;
   tags.erase(tag);
 }
 

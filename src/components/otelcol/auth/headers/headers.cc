@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/ascii.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/owner_file.h"
 #include "net/http/http_message.h"
@@ -175,10 +176,7 @@ class Handler final : public AuthHandler, public otlp::ReadsClient {
     if (rule.value) return rule.value->value;
     if (client == nullptr) return "";
     if (rule.from_context) {
-      std::string name = *rule.from_context;
-      std::ranges::transform(name, name.begin(),
-                             [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-      const auto* values = client->find(name);
+      const auto* values = client->find(ascii::lower(*rule.from_context));
       return values == nullptr || values->empty() ? "" : values->front();
     }
     for (const auto& [name, value] : client->authenticated)

@@ -7,6 +7,7 @@
 #include "base/protobuf.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/processor.h"
+#include "text/hex.h"
 #include "text/logfmt.h"
 
 namespace alloy::otelcol::spanlogs {
@@ -174,7 +175,7 @@ class SpanLogs final : public Processor<Arguments> {
     const bool is_named = service != nullptr && service->is(AnyKind::text);
     line.add(arguments.overrides.service_key, is_named ? service->as_text() : "");
     line.add(arguments.process_attributes, resource);
-    line.add(arguments.overrides.trace_id_key, ottl::hex_of(context.span->read().trace_id));
+    line.add(arguments.overrides.trace_id_key, to_hex(context.span->read().trace_id));
   }
 
   static Line span_line(const Arguments& arguments, const ottl::Context& context,

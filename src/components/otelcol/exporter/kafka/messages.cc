@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "base/protobuf.h"
 #include "base/text.h"
 #include "components/otelcol/shared/exporting/resource_groups.h"
@@ -42,10 +43,9 @@ Result<Encoding> parse_encoding(const std::string& name, otlp::Signal signal) {
 }
 
 // Returns the values of a header in the sender's request.
-std::vector<std::string> all_metadata_of(const ExportRequest& request, std::string name) {
+std::vector<std::string> all_metadata_of(const ExportRequest& request, std::string_view name) {
   if (name.empty() || request.client == nullptr) return {};
-  for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  const std::vector<std::string>* values = request.client->find(name);
+  const std::vector<std::string>* values = request.client->find(ascii::lower(name));
   return values == nullptr ? std::vector<std::string>() : *values;
 }
 

@@ -1,6 +1,7 @@
 // otelcol.exporter.syslog sends log records to a syslog server.
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "components/otelcol/exporter/syslog/message.h"
 #include "components/otelcol/shared/arguments/tls_arguments.h"
 #include "components/otelcol/shared/exporting/exporter.h"
@@ -59,8 +60,7 @@ Result<Server> server_of(const Arguments& arguments) {
   if (arguments.port < 1 || arguments.port > port_max) {
     return fail("unsupported port: port is required, must be in the range 1-65535");
   }
-  std::string network = arguments.network;
-  for (char& c : network) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const std::string network = ascii::lower(arguments.network);
   if (network != "tcp" && network != "udp") {
     return fail("unsupported network: network is required, only tcp/udp supported");
   }

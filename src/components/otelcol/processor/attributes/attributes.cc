@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/ascii.h"
 #include "base/current.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/item_matcher.h"
@@ -145,9 +146,7 @@ std::optional<std::string> context_value(const otlp::ClientContext* client, std:
     return std::nullopt;
   }
   if (name.starts_with("metadata.")) name.remove_prefix(9);
-  std::string lower(name);
-  for (char& c : lower) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  const std::vector<std::string>* values = client->find(lower);
+  const std::vector<std::string>* values = client->find(ascii::lower(name));
   if (values == nullptr) return std::nullopt;
   return fmt::format("{}", fmt::join(*values, ";"));
 }

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "base/file.h"
 #include "base/text.h"
 #include "components/otelcol/processor/resourcedetection/findings.h"
@@ -105,8 +106,7 @@ Task<Result<Facts>> detect_openshift(Search search) {
   findings.add("k8s.cluster.name", status["infrastructureName"].text());
   const auto* found = std::ranges::find(platforms, platform["type"].text(), &Platform::type);
   if (found != std::end(platforms)) {
-    std::string region(platform[found->key][found->region].text());
-    for (char& c : region) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    const std::string region = ascii::lower(platform[found->key][found->region].text());
     findings.add("cloud.provider", found->provider);
     findings.add("cloud.platform", fmt::format("{}_openshift", found->provider));
     findings.add("cloud.region", region);

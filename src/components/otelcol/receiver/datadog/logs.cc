@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "base/time/time_text.h"
 #include "components/otelcol/receiver/datadog/tags.h"
@@ -44,8 +45,7 @@ uint32_t severity_of(std::string_view status) {
                                                    {"emergency", 21},
                                                    {"emerg", 21},
                                                    {"fatal", 21}}};
-  std::string lowered(trim(status));
-  for (char& c : lowered) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const std::string lowered = ascii::lower(trim(status));
   const auto known = std::ranges::find(levels, std::string_view(lowered), &Name::name);
   return known == levels.end() ? 0 : known->number;
 }

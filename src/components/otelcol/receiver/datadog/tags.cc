@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 
 namespace alloy::otelcol::receiver_datadog {
@@ -93,8 +93,7 @@ std::string_view known_name(std::string_view name) {
 }
 
 std::string_view translate_name(std::string_view name, Scratch& scratch) {
-  std::string lowered(name);
-  for (char& c : lowered) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const std::string lowered = ascii::lower(name);
   if (const std::string_view known = known_name(lowered); !known.empty()) return known;
   for (const std::string_view side : {"request", "response"}) {
     const std::string prefix = fmt::format("http.{}.headers.", side);

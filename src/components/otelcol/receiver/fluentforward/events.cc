@@ -6,6 +6,7 @@
 #include "components/otelcol/shared/receiving/packed_value.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "net/http/body_codec.h"
+#include "text/big_endian.h"
 
 namespace alloy::otelcol::receiver_fluentforward {
 namespace {
@@ -88,8 +89,7 @@ class EventReader {
       return static_cast<uint64_t>(reader.integer()) * 1'000'000'000;
     const auto time = reader.extension();
     if (time.bytes.size() != 8) return 0;
-    uint64_t bits = 0;
-    for (const char c : time.bytes) bits = bits << 8 | static_cast<uint8_t>(c);
+    const uint64_t bits = from_big_endian(time.bytes);
     return (bits >> 32) * 1'000'000'000 + (bits & 0xffffffffU);
   }
 

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "net/tls/tls_client_context.h"
 
@@ -47,9 +48,7 @@ Result<net::grpc::ClientOptions> GrpcClientSettings::options(std::string_view en
   options.user_agent = otlp_user_agent(identity);
   for (const auto& [name, value] : headers) {
     // gRPC's metadata has no capitals.
-    std::string lowered = name;
-    for (char& c : lowered) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    options.metadata.add(std::move(lowered), value);
+    options.metadata.add(ascii::lower(name), value);
   }
   if (!compression.text.empty() && compression.text != "none") {
     const auto known = net::grpc::compression_by_name(compression.text);

@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "base/ascii.h"
 #include "components/otelcol/shared/batches/resource_order.h"
 #include "components/otelcol/shared/exporting/otlp_answer.h"
 #include "services/cost/tenant.h"
@@ -17,11 +18,7 @@ constexpr std::array<std::string_view, otlp::signal_count> export_methods = {
 // gRPC's metadata has no capitals.
 net::Headers in_lower_case(const net::Headers& headers) {
   net::Headers lowered;
-  for (const net::Header& header : headers) {
-    std::string name = header.name;
-    for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    lowered.add(std::move(name), header.value);
-  }
+  for (const net::Header& header : headers) lowered.add(ascii::lower(header.name), header.value);
   return lowered;
 }
 

@@ -1,7 +1,6 @@
 #include "components/otelcol/shared/processing/trace_state.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <random>
 
@@ -9,6 +8,8 @@
 #include <fmt/ranges.h>
 
 #include "base/text.h"
+#include "text/big_endian.h"
+#include "text/plain_number.h"
 
 namespace alloy::otelcol {
 namespace {
@@ -16,13 +17,8 @@ namespace {
 constexpr int digits_max = 14;
 
 std::optional<uint64_t> parse_hexadecimal(std::string_view text) {
-  uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value, 16);
-  if (text.empty() || text.size() > digits_max || error != std::errc{} ||
-      end != text.data() + text.size()) {
-    return std::nullopt;
-  }
-  return value;
+  if (text.size() > digits_max) return std::nullopt;
+  return parse_plain<uint64_t>(text, 16);
 }
 
 bool is_lower(char c) { return c >= 'a' && c <= 'z'; }
@@ -98,9 +94,7 @@ std::optional<uint64_t> randomness_of(std::string_view trace_id) {
   if (trace_id.size() != 16 || trace_id.find_first_not_of('\0') == std::string_view::npos) {
     return std::nullopt;
   }
-  uint64_t value = 0;
-  for (const char c : trace_id.substr(9)) value = value << 8 | static_cast<unsigned char>(c);
-  return value;
+  return from_big_endian(trace_id.substr(9));
 }
 
 uint64_t adjusted_count(std::string_view trace_state) {

@@ -2,12 +2,12 @@
 #pragma once
 
 #include <bit>
-#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <string_view>
 
 #include "base/memory/scratch.h"
+#include "text/plain_number.h"
 
 namespace alloy::otelcol {
 
@@ -29,10 +29,7 @@ inline std::string_view keep_id(Scratch& scratch, const TraceId& id) {
 
 // Up to 16 hexadecimal digits.
 inline std::optional<uint64_t> parse_id(std::string_view text) {
-  uint64_t id = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id, 16);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return id;
+  return parse_plain<uint64_t>(text, 16);
 }
 
 // Up to 32.
