@@ -12,10 +12,10 @@ inline constexpr std::string_view span_kind_names[] = {
     "SPAN_KIND_CLIENT",      "SPAN_KIND_PRODUCER", "SPAN_KIND_CONSUMER"};
 
 // These take an unknown number for 0.
-constexpr std::string_view span_kind_name(uint32_t kind) {
+constexpr std::string_view span_kind_enum_name(uint32_t kind) {
   return span_kind_names[kind < std::size(span_kind_names) ? kind : 0];
 }
-constexpr std::string_view status_code_name(uint32_t code) {
+constexpr std::string_view status_code_enum_name(uint32_t code) {
   constexpr std::string_view names[] = {"STATUS_CODE_UNSET", "STATUS_CODE_OK", "STATUS_CODE_ERROR"};
   return names[code < std::size(names) ? code : 0];
 }

@@ -217,8 +217,8 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     };
     add("service.name", service->is(otlp::AnyKind::text) ? *service : AnyValue::text(""));
     add("span.name", AnyValue::text(span.name));
-    add("span.kind", AnyValue::text(otlp::span_kind_name(span.kind)));
-    add("status.code", AnyValue::text(otlp::status_code_name(code)));
+    add("span.kind", AnyValue::text(otlp::span_kind_enum_name(span.kind)));
+    add("status.code", AnyValue::text(otlp::status_code_enum_name(code)));
     if (arguments_.include_collector_instance_id) {
       add("collector.instance.id", AnyValue::text(instance_));
     }

@@ -49,8 +49,8 @@ std::string span_json(const otlp::Span& span) {
                      R"("start_time":{}{}{}}})",
                      hex_text(span.trace_id), hex_text(span.span_id), hex_text(span.parent_span_id),
                      json_text(span.name), attributes_member(span.attributes),
-                     span.end_time_unix_nano, otlp::span_kind_name(span.kind),
-                     json_text(status.message), otlp::status_code_name(status.code),
+                     span.end_time_unix_nano, otlp::span_kind_enum_name(span.kind),
+                     json_text(status.message), otlp::status_code_enum_name(status.code),
                      span.start_time_unix_nano, events_of(span), links_of(span));
 }
 
