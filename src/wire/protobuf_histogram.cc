@@ -1,8 +1,7 @@
 #include "wire/protobuf_histogram.h"
 
-#include <bit>
-
 #include "base/protobuf.h"
+#include "wire/bucket_fields.h"
 
 namespace alloy::wire {
 
@@ -31,61 +30,34 @@ bool read_bucket(std::string_view message, MessageHistogram::Bucket& out) {
   return !field.is_broken();
 }
 
-bool read_native_field(ProtobufReader& field, NativeHistogram& out) {
-  const auto read_span = [&field](std::vector<BucketSpan>& spans) {
-    BucketSpan& span = spans.emplace_back();
-    ProtobufReader part(field.bytes());
-    while (part.next()) {
-      if (part.field() == 1) span.offset = static_cast<int32_t>(part.zigzag());
-      if (part.field() == 2) span.length = static_cast<uint32_t>(part.number());
-    }
-    return !part.is_broken();
-  };
-  const auto read_deltas = [&field](std::vector<int64_t>& deltas) {
-    if (!field.is_bytes()) {
-      deltas.push_back(field.zigzag());
-      return true;
-    }
-    ProtobufReader packed(field.bytes());
-    while (!packed.at_end()) deltas.push_back(ProtobufReader::decode_zigzag(packed.varint()));
-    return !packed.is_broken();
-  };
-  const auto read_counts = [&field](std::vector<double>& counts) {
-    if (!field.is_bytes()) {
-      counts.push_back(field.floating());
-      return true;
-    }
-    ProtobufReader packed(field.bytes());
-    while (!packed.at_end()) counts.push_back(std::bit_cast<double>(packed.fixed(8)));
-    return !packed.is_broken();
-  };
+void read_native_field(ProtobufReader& field, NativeHistogram& out) {
   switch (field.field()) {
     case 5:
       out.schema = static_cast<int32_t>(field.zigzag());
-      return true;
+      break;
     case 6:
       out.zero_threshold = field.floating();
-      return true;
+      break;
     case 7:
       out.zero_count = field.number();
-      return true;
+      break;
     case 8:
       out.zero_count_float = field.floating();
-      return true;
+      break;
     case 9:
-      return read_span(out.negative_spans);
+      return read_bucket_span(field, out.negative_spans);
     case 10:
-      return read_deltas(out.negative_deltas);
+      return read_bucket_deltas(field, out.negative_deltas);
     case 11:
-      return read_counts(out.negative_counts);
+      return read_bucket_doubles(field, out.negative_counts);
     case 12:
-      return read_span(out.positive_spans);
+      return read_bucket_span(field, out.positive_spans);
     case 13:
-      return read_deltas(out.positive_deltas);
+      return read_bucket_deltas(field, out.positive_deltas);
     case 14:
-      return read_counts(out.positive_counts);
+      return read_bucket_doubles(field, out.positive_counts);
     default:
-      return true;
+      break;
   }
 }
 
@@ -115,7 +87,7 @@ bool read_histogram(std::string_view message, MessageHistogram& out) {
         out.exemplars.push_back(field.bytes());
         break;
       default:
-        if (!read_native_field(field, native)) return false;
+        read_native_field(field, native);
     }
   }
   native.is_float = native.count_float > 0 || native.zero_count_float > 0;

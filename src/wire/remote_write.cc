@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/protobuf.h"
+#include "wire/bucket_fields.h"
 #include "wire/remote_write_types.h"
 
 namespace alloy::wire {
@@ -33,57 +34,24 @@ bool have_room(const std::vector<T>&... lists) {
   return ((lists.size() < parsed_list_bytes_max / sizeof(T)) && ...);
 }
 
-// A repeated number, packed or one by one.
-template <class Take>
-void read_numbers(ProtobufReader& field, size_t fixed_size, Take take) {
-  if (!field.is_bytes()) {
-    take(field.number());
-    return;
-  }
-  ProtobufReader packed(field.bytes());
-  while (!packed.at_end()) {
-    const uint64_t value = fixed_size == 0 ? packed.varint() : packed.fixed(fixed_size);
-    if (packed.is_broken()) break;
-    take(value);
-  }
-  if (packed.is_broken()) field.fail();
-}
-
-bool read_span(std::string_view message, std::vector<BucketSpan>& spans) {
-  BucketSpan span;
-  ProtobufReader field(message);
-  while (field.next()) {
-    if (field.field() == 1) span.offset = static_cast<int32_t>(field.zigzag());
-    if (field.field() == 2) span.length = static_cast<uint32_t>(field.number());
-  }
-  spans.push_back(span);
-  return !field.is_broken();
-}
-
-bool read_buckets(ProtobufReader& field, NativeHistogram& h) {
-  const auto read_deltas = [&](std::vector<int64_t>& out) {
-    read_numbers(field, 0, [&](uint64_t v) { out.push_back(ProtobufReader::decode_zigzag(v)); });
-  };
-  const auto read_doubles = [&](std::vector<double>& out) {
-    read_numbers(field, 8, [&](uint64_t v) { out.push_back(std::bit_cast<double>(v)); });
-  };
+void read_buckets(ProtobufReader& field, NativeHistogram& h) {
   switch (field.field()) {
     case 8:
-      return read_span(field.bytes(), h.negative_spans);
+      return read_bucket_span(field, h.negative_spans);
     case 9:
-      return read_deltas(h.negative_deltas), true;
+      return read_bucket_deltas(field, h.negative_deltas);
     case 10:
-      return read_doubles(h.negative_counts), true;
+      return read_bucket_doubles(field, h.negative_counts);
     case 11:
-      return read_span(field.bytes(), h.positive_spans);
+      return read_bucket_span(field, h.positive_spans);
     case 12:
-      return read_deltas(h.positive_deltas), true;
+      return read_bucket_deltas(field, h.positive_deltas);
     case 13:
-      return read_doubles(h.positive_counts), true;
+      return read_bucket_doubles(field, h.positive_counts);
     case 16:
-      return read_doubles(h.custom_bounds), true;
+      return read_bucket_doubles(field, h.custom_bounds);
     default:
-      return true;
+      break;
   }
 }
 
@@ -249,7 +217,7 @@ bool WriteRequest::read_histogram(std::string_view message) {
     if (field.field() == 15) sample.timestamp_ms = static_cast<int64_t>(field.number());
     if (field.field() == 17) sample.created_ms = static_cast<int64_t>(field.number());
     read_histogram_field(field, sample.histogram);
-    if (!read_buckets(field, sample.histogram)) return false;
+    read_buckets(field, sample.histogram);
   }
   histograms_.push_back(std::move(sample));
   return !field.is_broken() && have_room(histograms_);

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/time_message.h"
 #include "base/protobuf.h"
 #include "base/text.h"
 #include "base/time/time_layout.h"
@@ -122,14 +123,6 @@ uint64_t duration_of(const otlp::Span& span) {
   return span.end_time_unix_nano > span.start_time_unix_nano
              ? span.end_time_unix_nano - span.start_time_unix_nano
              : 0;
-}
-
-// The well-known types Timestamp and Duration have the same fields.
-ProtobufWriter time_message(uint64_t nanoseconds) {
-  ProtobufWriter message;
-  message.number(1, nanoseconds / second);
-  message.number(2, nanoseconds % second);
-  return message;
 }
 
 void write_tags(ProtobufWriter& out, uint32_t field, const std::vector<Tag>& tags) {

@@ -6,11 +6,11 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/time_message.h"
 #include "base/formats/unicode.h"
 #include "base/text.h"
 #include "components/otelcol/exporter/googlecloud/managed_prometheus.h"
 #include "components/otelcol/exporter/googlecloud/requests.h"
-#include "components/otelcol/exporter/googlecloud/time_message.h"
 #include "signals/otlp/points.h"
 
 namespace alloy::otelcol::exporter_googlecloud {

@@ -6,10 +6,10 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/time_message.h"
 #include "base/formats/unicode.h"
 #include "base/text.h"
 #include "components/otelcol/exporter/googlecloud/requests.h"
-#include "components/otelcol/exporter/googlecloud/time_message.h"
 #include "text/hex.h"
 
 namespace alloy::otelcol::exporter_googlecloud {

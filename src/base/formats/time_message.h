@@ -3,7 +3,7 @@
 
 #include "base/protobuf.h"
 
-namespace alloy::otelcol::exporter_googlecloud {
+namespace alloy {
 
 inline ProtobufWriter time_message(uint64_t nanoseconds) {
   constexpr uint64_t second = 1'000'000'000;
@@ -13,4 +13,4 @@ inline ProtobufWriter time_message(uint64_t nanoseconds) {
   return message;
 }
 
-}  // namespace alloy::otelcol::exporter_googlecloud
+}  // namespace alloy
