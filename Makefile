@@ -10,6 +10,7 @@ PREFIX ?= /usr/local
 DESTDIR ?=
 COMPONENTS ?=
 AREA ?=
+SANITIZERS ?=
 BASE ?=
 # Release 1.0.0 has no tag.
 LAST ?= $(shell git describe --tags --abbrev=0 --match 'v*' HEAD^ 2>/dev/null || echo 8d011f01)
@@ -56,8 +57,13 @@ release: build-deps ## Build the optimised program, build/release/bin/alloy (COM
 	@cmake --build $(RELEASE) --target alloy -j $(JOBS)
 	@ctest --test-dir $(RELEASE) -Q -R '^hardening$$'
 
-test: deps ## Run the end-to-end tests with the optimised program, and the unit tests under sanitizers (AREA=: only make unit)
-	@$(if $(AREA),$(MAKE) --no-print-directory unit,scripts/test $(JOBS))
+test: deps ## Run unit tests, end-to-end tests and recorded cases (SANITIZERS=on: unit tests and fuzz seeds under sanitizers; AREA=: only make unit)
+ifdef AREA
+	@$(MAKE) --no-print-directory unit
+else
+	@scripts/test $(JOBS) $(if $(SANITIZERS),--sanitizers)
+	@$(MAKE) --no-print-directory conformance LISTED=--listed
+endif
 
 unit: deps ## Build and run only the unit tests, without sanitizers (AREA=queue: those of one layer, family or group)
 	@cmake --preset dev
@@ -99,7 +105,7 @@ fuzz: deps ## Search for inputs that break a parser (FUZZ_SECONDS=60 for each)
 
 asan: deps ## Run the unit tests under the address and undefined-behaviour sanitizers
 	@cmake --preset asan
-	@cmake --build build/asan --target unit_tests -j $(JOBS)
+	@cmake --build build/asan --target unit_tests fuzz_corpus -j $(JOBS)
 	@ctest --test-dir build/asan -j $(JOBS) -L 'unit|fuzz'
 
 tsan: deps ## Run the unit tests under the thread sanitizer

@@ -45,6 +45,10 @@ endfunction()
 # have a Fixture of its own.
 function(alloy_write_joined list name first)
   set(content "")
+  if(first MATCHES "_test\\.cc$" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    # Optimising the tests themselves would take far longer than it saves.
+    set(content "#pragma clang optimize off\n")
+  endif()
   foreach(path ${first} ${ARGN})
     string(MAKE_C_IDENTIFIER ${path} own)
     if(path MATCHES "_test\\.cc$")

@@ -28,7 +28,7 @@ set_tests_properties(build PROPERTIES TIMEOUT 600 LABELS build ENVIRONMENT "CXX=
 add_test(NAME snmp_modules COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/snmp_modules_test.py -v)
 set_tests_properties(snmp_modules PROPERTIES TIMEOUT 300 LABELS build)
 
-# Some unit tests can't run under sanitizers (base/system/is_sanitized.h). `make test` runs their files optimised.
+# Some unit tests can't run under sanitizers (base/system/is_sanitized.h). CI runs their files optimised.
 file(GLOB_RECURSE unit_test_files ${CMAKE_SOURCE_DIR}/src/*_test.cc)
 set(unsanitized)
 foreach(file ${unit_test_files})
@@ -45,7 +45,6 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
   set_tests_properties(unsanitized PROPERTIES TIMEOUT 600 LABELS unsanitized)
 endif()
 
-# Everything that `make asan` and `make tsan` run.
 get_property(unit_programs GLOBAL PROPERTY ALLOY_TEST_PROGRAMS)
 add_custom_target(unit_tests DEPENDS tidy_test ${unit_programs})
 

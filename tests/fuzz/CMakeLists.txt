@@ -36,4 +36,3 @@ add_executable(fuzz_corpus corpus_main.cc ${CMAKE_CURRENT_BINARY_DIR}/targets.cc
 target_include_directories(fuzz_corpus PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(fuzz_corpus PRIVATE ${libraries})
 alloy_use_pch(fuzz_corpus)
-set_property(GLOBAL APPEND PROPERTY ALLOY_TEST_PROGRAMS fuzz_corpus)

@@ -5,7 +5,6 @@ import os
 import re
 import shutil
 import sys
-import threading
 import time
 import traceback
 
@@ -88,16 +87,6 @@ def judge(case, options):
     return result
 
 
-def judge_twice(case, options, alone):
-    """As judge, but a failure counts only if it comes again: recordings have waits that a busy machine breaks."""
-    result = judge(case, options)
-    if all(verdict.ok for verdict in result.verdicts):
-        return result
-    with alone:
-        print("AGAIN %s  %s" % (case.id, _one_line([d for v in result.verdicts for d in v.diffs])))
-        return judge(case, options)
-
-
 def in_parallel(function, items, jobs):
     """Results in the order of items, computed by `jobs` threads."""
     with concurrent.futures.ThreadPoolExecutor(max_workers=max(1, jobs)) as pool:
@@ -145,9 +134,7 @@ def cmd_run(args):
     passed, failed = set(), set()
     skipped = 0
     begin = time.monotonic()
-    alone = threading.Lock()
-    for result in in_parallel(lambda c: judge_twice(c, options, alone) if args.listed else judge(c, options),
-                              found, args.j):
+    for result in in_parallel(lambda c: judge(c, options), found, args.j):
         row = areas.setdefault(result.case.area, [0, 0, 0, 0, 0])  # passed total messages-ok messages skipped
         if result.skipped:
             skipped += 1
