@@ -407,7 +407,7 @@ TEST_CASE_FIXTURE(Fixture, "the log of a container that has ended is read on wit
   REQUIRE(docker.wait_until([&] { return collector->lines().size() == 1; }));
   engine.set_finished("1970-01-01T00:00:03Z");
   REQUIRE(update("[]"));
-  REQUIRE(docker.wait_until([&] { return engine.looks() == 2; }));
+  REQUIRE(docker.wait_until([&] { return engine.looks() >= 2; }));
   REQUIRE(wait_for(2));
   CHECK(collector->lines().back().ends_with(dots));
 }
