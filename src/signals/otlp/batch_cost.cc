@@ -45,7 +45,7 @@ Result<> check_cost(const Batch& batch) {
   // Most batches couldn't be too much even if they were all resource.
   if (!budget.is_exceeded() &&
       batch.encoded.size() * batch.items / reads_per_copy > budget.bytes_left()) {
-    budget.add_reads(repeated_bytes(batch) / reads_per_copy);
+    budget.add_bytes(repeated_bytes(batch) / reads_per_copy);
   }
   return budget.check();
 }

@@ -18,8 +18,7 @@ namespace alloy::otlp {
 
 class RequestBudget {
  public:
-  // Every request may become this much. A small memory limit lowers the bytes that it may keep, but
-  // not those that it may read.
+  // Every request may become this much.
   static constexpr size_t items_base = 500'000;
   static constexpr size_t bytes_base = size_t{128} << 20;
   static constexpr size_t memory_base_min = size_t{32} << 20;
@@ -48,13 +47,14 @@ class RequestBudget {
     return !is_exceeded();
   }
   bool add_bytes(size_t bytes) {
-    memory_ += std::min(bytes, memory_max_ + 1);
-    return add_reads(bytes);
-  }
-  // Charges work that takes as long as copying this many bytes, but keeps no memory.
-  bool add_reads(size_t bytes) {
     bytes_ += std::min(bytes, bytes_max_ + 1);
     return !is_exceeded();
+  }
+  // Charges bytes that are really written. A small memory limit allows fewer of them. An estimate
+  // goes to add_bytes(), because it can be far above the memory that is taken.
+  bool add_written(size_t bytes) {
+    memory_ += std::min(bytes, memory_max_ + 1);
+    return add_bytes(bytes);
   }
   // Charges a part of an item, whose text of this size is written once more.
   bool add_repeated(size_t text_bytes) { return add_bytes(part_bytes) && add_bytes(text_bytes); }
@@ -77,7 +77,7 @@ class RequestBudget {
   size_t memory_max_;
   size_t items_ = 0;
   size_t bytes_ = 0;
-  size_t memory_ = 0;  // This part of the bytes is kept.
+  size_t memory_ = 0;  // This part of the bytes is written.
 };
 
 }  // namespace alloy::otlp

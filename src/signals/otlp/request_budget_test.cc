@@ -24,7 +24,7 @@ TEST_CASE("a request budget refuses for good what exceeds it, and names the limi
   CHECK(bytes.check().error().kind() == ErrorKind::invalid);
 }
 
-TEST_CASE("a request may keep a quarter of a small memory limit, and read as much as ever") {
+TEST_CASE("a request may write a quarter of a small memory limit, whatever its estimates are") {
   const auto budget_under = [](uint64_t limit) {
     RequestBudget::set_memory_limit(limit);
     const RequestBudget budget;
@@ -36,15 +36,15 @@ TEST_CASE("a request may keep a quarter of a small memory limit, and read as muc
   CHECK(budget_under(512 << 20).bytes_left() == size_t{128} << 20);
   CHECK(budget_under(1 << 20).bytes_left() == size_t{32} << 20);
 
-  RequestBudget keeping = budget_under(256 << 20);
-  CHECK(keeping.add_bytes(64 << 20));
-  REQUIRE(!keeping.add_bytes(1));
-  CHECK(keeping.check().error().message().ends_with("it would become more than 64 MiB"));
+  RequestBudget writing = budget_under(256 << 20);
+  CHECK(writing.add_written(64 << 20));
+  REQUIRE(!writing.add_written(1));
+  CHECK(writing.check().error().message().ends_with("it would become more than 64 MiB"));
 
-  RequestBudget reading = budget_under(256 << 20);
-  CHECK(reading.add_reads(128 << 20));
-  REQUIRE(!reading.add_bytes(1));
-  CHECK(reading.check().error().message().ends_with("it would become more than 128 MiB"));
+  RequestBudget estimating = budget_under(256 << 20);
+  CHECK(estimating.add_bytes(128 << 20));
+  REQUIRE(!estimating.add_bytes(1));
+  CHECK(estimating.check().error().message().ends_with("it would become more than 128 MiB"));
 }
 
 TEST_CASE("a large request has a larger budget") {

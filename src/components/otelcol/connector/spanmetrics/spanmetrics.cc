@@ -255,7 +255,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
                   const Series* sibling = nullptr) REQUIRES(mutex_) {
     const int64_t limit = arguments_.aggregation_cardinality_limit;
     // Half a request can't be refused, so what is beyond its budget is counted as overflow.
-    const bool is_affordable = budget_.add_reads(otlp::bytes_of(attributes) / reads_per_copy);
+    const bool is_affordable = budget_.add_bytes(otlp::bytes_of(attributes) / reads_per_copy);
     otlp::Digest key = is_affordable ? key_of(attributes) : otlp::Digest();
     Attributes shown = attributes;
     const bool is_full = sizes_.series >= series_max || sizes_.bytes >= bytes_max ||
@@ -279,7 +279,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     const bool is_same = sibling != nullptr && *sibling->attributes == encoded_;
     series.attributes = is_same ? sibling->attributes : std::make_shared<std::string>(encoded_);
     sizes_.bytes += encoded_.size();
-    if (!is_same) budget_.add_bytes(encoded_.size());
+    if (!is_same) budget_.add_written(encoded_.size());
     return series;
   }
 

@@ -116,7 +116,7 @@ bool fit_exemplar(std::span<const Label> labels) {
 }  // namespace
 
 void Converter::add_labels(const otlp::Attributes& attributes, Labels& labels) {
-  if (budget_.is_exceeded() || !budget_.add_reads(otlp::bytes_of(attributes))) return;
+  if (budget_.is_exceeded() || !budget_.add_bytes(otlp::bytes_of(attributes))) return;
   for (const otlp::KeyValue& pair : attributes) labels[label_name(pair.key)] = pair.value.to_text();
 }
 
@@ -125,7 +125,7 @@ Converter::Labels Converter::labels_of(const otlp::Attributes& attributes) {
   if (arguments_.collector_rules) {
     size_t bytes = otlp::bytes_of(attributes) + otlp::bytes_of(scope_->attributes);
     if (arguments_.resource_to_telemetry_conversion) bytes += otlp::bytes_of(*resource_attributes_);
-    if (!budget_.add_reads(bytes)) return {};
+    if (!budget_.add_bytes(bytes)) return {};
     return CollectorLabels{arguments_, *resource_attributes_, identity_}.of_point(*scope_,
                                                                                   attributes);
   }

@@ -61,8 +61,8 @@ Result<> check_resource_labels(const otlp::Telemetry<otlp::Metric>& metrics,
       label_bytes += pair.key.size() + sizeof(Label);
       if (pair.value.is(otlp::AnyKind::text)) label_bytes += pair.value.as_text().size();
     }
-    budget.add_reads(count.points * otlp::bytes_of(attributes));
-    budget.add_bytes(count.series * cost_of_series(label_bytes));
+    budget.add_bytes(count.points * otlp::bytes_of(attributes) +
+                     count.series * cost_of_series(label_bytes));
   }
   return budget.check();
 }

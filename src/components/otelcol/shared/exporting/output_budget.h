@@ -47,7 +47,7 @@ struct OutputLimits {
 
   otlp::RequestBudget budget_to_convert(size_t encoded_bytes) const {
     otlp::RequestBudget budget(encoded_bytes);
-    budget.add_reads(otlp::RequestBudget::bytes_base - converted_bytes);
+    budget.add_bytes(otlp::RequestBudget::bytes_base - converted_bytes);
     return budget;
   }
 };

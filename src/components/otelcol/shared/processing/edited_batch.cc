@@ -51,7 +51,7 @@ Result<> EditedBatch::visit(ottl::Level level, const ottl::Telemetry::Visit& vis
   const size_t scratch_max =
       2 * otlp::RequestBudget::memory_base() + growth_max * batch_.encoded.size();
   const auto within_budget = [&](ottl::Context& item) -> Result<ottl::Verdict> {
-    if (item.scratch.bytes() > scratch_max) budget_.add_bytes(item.scratch.bytes());
+    if (item.scratch.bytes() > scratch_max) budget_.add_written(item.scratch.bytes());
     if (budget_.is_exceeded()) TRY(budget_.check());
     return visit(item);
   };
@@ -78,7 +78,7 @@ Result<otlp::Batch> EditedBatch::result() {
   encoded.clear();
   encoded.reserve(batch_.encoded.size() + batch_.encoded.size() / 8);
   telemetry_.append_to(encoded, budget_.bytes_left());
-  budget_.add_bytes(encoded.size());
+  budget_.add_written(encoded.size());
   TRY(budget_.check());
   otlp::Batch changed = batch_;
   changed.encoded = encoded;

@@ -32,8 +32,8 @@ class Regrouped {
     const otlp::Resource& resource = context.resource->read();
     const otlp::Scope& scope = context.scope->read();
     if (last_ != nullptr && budget_.is_exceeded()) return *last_;
-    budget_.add_bytes(otlp::bytes_of(resource.attributes) + otlp::bytes_of(scope.attributes) +
-                      scope.name.size() + scope.version.size());
+    budget_.add_written(otlp::bytes_of(resource.attributes) + otlp::bytes_of(scope.attributes) +
+                        scope.name.size() + scope.version.size());
     const otlp::AnyValue attributes =
         otlp::AnyValue::of(const_cast<otlp::Attributes&>(resource.attributes)).deep_copy(scratch_);
     for (const otlp::KeyValue& pair : added) {
@@ -100,7 +100,7 @@ class Regrouped {
     std::string bytes;
     root_.append_to(bytes, bytes_max_);
     // The resources were charged already.
-    if (bytes.size() > bytes_max_) budget_.add_bytes(bytes.size());
+    if (bytes.size() > bytes_max_) budget_.add_written(bytes.size());
     TRY(budget_.check());
     return bytes;
   }
