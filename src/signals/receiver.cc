@@ -7,6 +7,7 @@ namespace {
 
 // Holds are rare and short. Polling spares each batch the check for someone to wake.
 constexpr std::chrono::microseconds door_poll_interval{100};
+// A reload ends its hold sooner, unless a single update is slow.
 constexpr std::chrono::seconds door_wait_max{1};
 
 thread_local size_t doors_held_by_thread = 0;

@@ -84,7 +84,7 @@ Task<Result<>> apply_arguments(Component* component, std::shared_ptr<const void>
   // would scatter the heap, which also slows down every later reload.
   constexpr unsigned queued_max = 16;
   thread_local unsigned applied = 0;
-  if (++applied % queued_max == 0 && !is_in_standstill())
+  if (is_in_standstill() ? is_standstill_overdue() : ++applied % queued_max == 0)
     co_await boost::asio::post(own, boost::asio::use_awaitable);
   co_return *std::move(application->result);
 }

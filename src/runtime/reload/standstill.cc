@@ -19,8 +19,8 @@ namespace {
 constexpr int standstill_attempts_max = 50;
 // The number of strands is limited, because entering each one takes room on the stack.
 constexpr size_t standstill_strands_max = 500;
-// Batches in flight get this long to leave the components.
-constexpr Duration leaving_time_max = 250ms;
+// Threads that wait at a door read no sockets, so a longer standstill would lose datagrams.
+constexpr Duration standstill_time_max = 200ms;
 
 using DoorPointer = std::shared_ptr<ReceiverDoor>;
 
@@ -30,6 +30,7 @@ struct StandstillPlan {
   std::vector<DoorPointer> doors;
   std::move_only_function<void()> resume_load;
   Logger logger;
+  SteadyTime deadline = {};
   bool has_begun = false;
   bool has_ended = false;  // The load has updated all nodes.
 };
@@ -74,9 +75,9 @@ void enter_strands(const StandstillPlanPointer& plan, size_t entered) {
     boost::asio::dispatch(plan->strands[entered],
                           [plan, entered] { enter_strands(plan, entered + 1); });
   } else {
-    const auto deadline = std::chrono::steady_clock::now() + leaving_time_max;
+    plan->deadline = std::chrono::steady_clock::now() + standstill_time_max;
     bool is_whole = true;
-    for (const DoorPointer& door : plan->doors) is_whole &= door->hold(deadline);
+    for (const DoorPointer& door : plan->doors) is_whole &= door->hold(plan->deadline);
     plan->has_begun = true;
     standing_plan = plan.get();
     std::exchange(plan->resume_load, nullptr)();  // This returns when the load suspends.
@@ -126,6 +127,10 @@ Task<> end_standstill() {
 // A coroutine may resume on another thread, so inlining must not let a caller cache the address of
 // the thread-local variable.
 [[gnu::noinline]] bool is_in_standstill() { return standing_plan != nullptr; }
+
+[[gnu::noinline]] bool is_standstill_overdue() {
+  return standing_plan != nullptr && std::chrono::steady_clock::now() >= standing_plan->deadline;
+}
 
 [[gnu::noinline]] bool is_in_standstill(const AnyExecutor& strand) {
   return standing_plan != nullptr && contains(standing_plan->strands, strand);

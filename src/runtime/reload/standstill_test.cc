@@ -16,6 +16,7 @@ struct ChainCounts {
   std::atomic<size_t> sent = 0;
   std::atomic<size_t> matching = 0;
   std::atomic<size_t> crossed = 0;
+  std::atomic<size_t> held_updates = 0;  // These ran during a standstill.
 } chain_counts;
 
 void send_to_chain(LogsReceiver& receiver) {
@@ -64,6 +65,7 @@ class Link final : public ComponentWith<LinkArguments, LinkExports> {
   using ComponentWith::ComponentWith;
 
   Result<> update(LinkArguments arguments) override {
+    if (is_in_standstill()) ++chain_counts.held_updates;
     input_->tenant = arguments.tenant;
     input_->fanout().set_receivers(std::move(arguments.forward_to));
     set_exports({.receiver = input_});
@@ -138,6 +140,25 @@ TEST_CASE("a batch passes a relay and its writer before a reload of both, or aft
     CHECK(chain_counts.crossed.load() == 0);
     CHECK(chain_counts.matching.load() == chain_counts.sent.load());
   }
+}
+
+TEST_CASE("a long chain is not changed in one step, so that data goes on flowing") {
+  const auto chain_with = [](int tenant) {
+    std::string text = chain_of(tenant);
+    // Their updates take 2 ms each, which is more than a standstill may last.
+    for (int i = 0; i < 150; ++i) {
+      text += fmt::format("test.link \"idle{}\" {{\n tenant = {}\n", i, tenant);
+      text += "forward_to = [test.link.writer.receiver]\n}\n";
+    }
+    return text;
+  };
+  test::Program program(Stability::generally_available, 1, "", false, chain_types);
+  REQUIRE(program.load(chain_with(1)) == "");
+  chain_counts.held_updates = 0;
+  REQUIRE(program.load(chain_with(2)) == "");
+  CHECK(chain_counts.held_updates.load() < 150);
+  program.shutdown();
+  chain_counts.sent = chain_counts.matching = chain_counts.crossed = 0;
 }
 
 TEST_CASE("a held door admits its holder, refuses stored batches, and lets others wait") {
