@@ -21,7 +21,7 @@ class SingleThread final : public asio::execution_context::service {
 }  // namespace
 
 bool has_single_thread(const AnyExecutor& executor) {
-  // Only a plain io_context executor is checked; the answer for a strand is always false.
+  // The answer for a strand is always false, since its context would answer for all its threads.
   const auto* plain = executor.target<asio::io_context::executor_type>();
   return plain != nullptr && asio::has_service<SingleThread>(plain->context());
 }

@@ -31,7 +31,7 @@ Result<> Log::check_folder() const {
   return {};
 }
 
-// The folder is only used if it is empty: existing files have conflicting sequence numbers.
+// Only an empty folder is used. Files have their own sequence numbers, and wait for the next start.
 void Log::use_folder_if_new() {
   if (!folder_problem_ || !options_.files->create_folder(options_.folder)) return;
   const auto names = options_.files->list(options_.folder);

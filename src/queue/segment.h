@@ -10,7 +10,7 @@
 
 namespace alloy::queue {
 
-// Returns a name such as "00000000000000a1.segment", so that segment files sort by age.
+// Names a segment after its first record ("00000000000000a1.segment"), so that names sort by age.
 std::string segment_file_name(uint64_t first_sequence);
 std::optional<uint64_t> parse_segment_file_name(std::string_view name);
 

@@ -22,7 +22,7 @@ namespace alloy {
 // This class is thread-safe.
 class CrashNote : public std::enable_shared_from_this<CrashNote> {
  public:
-  // Work counts as runaway if the process grows by more than `growth_bytes_max` within one step.
+  // Work counts as runaway if the process grows by more than `growth_bytes_max` before it waits.
   CrashNote(std::string folder, uint64_t id, uint64_t growth_bytes_max);
 
   // Returns how many earlier processes this work has ended.

@@ -34,7 +34,7 @@ constexpr Duration rotated_timeout_short = 5s;
 constexpr size_t rotated_many = 8;  // With more files than this, the short timeout applies.
 // A copy of a replaced file may contain more, so it is searched for during this time.
 constexpr Duration continuation_timeout = 10s;
-// A removed target's rest is only read up to this size, since the target may have been added by
+// If a removed target has a larger rest, none of it is read: the target may have been added by
 // mistake. The kubelet's files are smaller.
 constexpr int64_t last_read_bytes_max = int64_t{64} << 20;
 
@@ -42,7 +42,7 @@ constexpr Duration closed_interval = 1s;
 
 // The kernel assigns the lowest free descriptor, so a descriptor's number shows how many are left.
 struct DescriptorLimits {
-  int64_t kept = 0;    // A file with a descriptor from here on is closed after each read.
+  int64_t kept = 0;    // A file with a descriptor from here on is closed once it is fully read.
   int64_t opened = 0;  // Higher descriptors are left for connections, queues and searches.
 };
 

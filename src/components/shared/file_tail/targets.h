@@ -149,7 +149,7 @@ class TailedTargets {
   MountWatch mounts_;
   TailQueue queue_;
   const TailEnvironment environment_;
-  // The search of the current or last reconcile(). It may only be used during that call.
+  // The search of the current or last reconcile(). After that call, it may only be compared.
   const FileSearch* previous_ = nullptr;
   bool is_complete_ = true;    // The result of reconcile().
   bool awaits_mount_ = false;  // Some targets are on a mount that doesn't answer.
@@ -160,7 +160,7 @@ class TailedTargets {
   SearchedFolders searched_;
   // Maps the targets that wait for their former readers to the start of the wait.
   std::map<PositionKey, SteadyTime> awaited_;
-  std::set<uint64_t> unknown_;   // Path keys for which the last claim found no marks.
+  std::set<uint64_t> unknown_;   // The path keys of the last claims, which quiet files repeat.
   bool has_found_left_ = false;  // Only reconcile() uses this, to call FileTable::find_left() once.
   const int64_t begun_ns_ = file_time_now();
   // Folders with vanished files changed at these times. Only wake_returned() uses them.

@@ -63,7 +63,7 @@ class Admission {
     Admission& admission_;
     MemoryAllowance::Share share_;
     uint64_t memory_bytes_ = 0;
-    std::string_view refusal_;  // The reason of the last refusal, as the metric's label value.
+    std::string_view refusal_;  // This literal is the metric's reason for the last refusal.
   };
 
   // Tells whether reading from streams must pause. wait_for_memory() waits until it can resume.

@@ -224,7 +224,7 @@ Result<> MysqlConnection::open(const DataSource& source) {
         "the server asks for a login that isn't allowed; see allowCleartextPasswords, "
         "allowNativePasswords and allowOldPasswords");
   if (connected == nullptr) return problem();
-  // TLS is checked again, because a login over a local socket may skip the check of the greeting.
+  // TLS is checked again, because a login over a local socket skips the check of the greeting.
   if (needs_tls && mysql.get_cipher(handle_) == nullptr) return without_tls();
   return {};
 }

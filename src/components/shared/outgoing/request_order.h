@@ -3,7 +3,7 @@
 //
 // A request waits for earlier requests that share a key with it. The keys are the hashes of its
 // series if the sender has decoded it, and otherwise its lane. Keys of different kinds can't be
-// compared, so consecutive requests of one kind form a group, and each group waits for the last.
+// compared, so consecutive requests of one kind form a group, which waits for the previous group.
 #pragma once
 
 #include <deque>

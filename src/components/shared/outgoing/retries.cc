@@ -8,7 +8,7 @@
 namespace alloy::outgoing {
 namespace {
 
-// A request is only given up if random failures of the endpoint explain its failures with less than
+// A request is only blamed if random failures of the endpoint explain its failures with less than
 // this probability.
 constexpr double bad_luck_max = 1e-6;
 constexpr uint64_t lone_failures_min = 3;

@@ -60,8 +60,8 @@ class Sender final {
 
   // Sends until asked to stop. What is left then stays in the logs.
   static Task<> run(std::shared_ptr<Sender> self, StopToken stop);
-  // Waits while the endpoint accepts the remaining data, for at most `time` or the grace period,
-  // and logs how much is left. Call it before asking run() to stop.
+  // Waits for at most `time` while the endpoint accepts the remaining data, or throughout the grace
+  // period even if it fails. It logs how much is left. Call it before asking run() to stop.
   static Task<> drain(std::shared_ptr<Sender> self, Duration time);
 
   size_t requests_allowed() const;

@@ -226,7 +226,7 @@ Task<std::optional<Answer>> Sender::try_part(Request* request, const Transport* 
       request->is_endpoint_up = sign.verdict == delivered || sign.verdict == refused;
     }
     Answer answer = co_await attempt(request, way, stop);
-    // The record is retried if the client of a previous configuration has cancelled it.
+    // Nothing else would resend a record that a previous configuration's client has cancelled.
     if (answer.verdict == stopped && request->source && !stop.stop_requested())
       answer = {.error = "the request was cancelled"};
     request->is_changed |= request->record.header.info != before;

@@ -30,7 +30,7 @@ class DiskFolder final : public Folder {
   bool is_unusual(const std::string& path) const;
   // Counts the archives of unknown formats that were written after a file was last read.
   void count_unknown_archives(const KnownFile& last);
-  // Between keep_listing() and drop_listing(), find_renamed() reuses one listing of the folder.
+  // Until drop_listing(), find_renamed() needs no new listing for files that haven't moved.
   void keep_listing() { neighbours_ = std::make_unique<Neighbours>(around()); }
   void drop_listing() { neighbours_.reset(); }
   // Tells whether searches have met files that they weren't allowed to open.

@@ -27,7 +27,7 @@ struct RotationContext {
   RotationContext with_similar_names() const { return {directories, paths, proven_name, true}; }
   // Tells whether searches look at a file with this name.
   bool fits(std::string_view original, std::string_view name) const;
-  // Returns the entries that `is_wanted` accepts. Only names that may fit are passed to it.
+  // Returns the entries that `is_wanted` accepts. It is asked about every name that may fit.
   Listing pick(const Listing& listing, std::string_view original,
                const std::function<bool(std::string_view name)>& is_wanted) const;
 };
