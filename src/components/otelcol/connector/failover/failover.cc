@@ -69,7 +69,8 @@ class FailoverInput final : public Consumer, public otlp::ReadsClient, public Le
 
   void configure(const Arguments& arguments) {
     Levels::Settings wanted{.retry_interval = arguments.retry_interval,
-                            .error_contains = arguments.error_contains};
+                            .error_contains = arguments.error_contains,
+                            .has_queue = queue_settings_of(arguments).queue.enabled};
     for (const LevelArguments& level : arguments.levels) wanted.outputs.push_back(level.output);
     const MutexLock lock(mutex_);
     if (levels_) levels_->forget_state();

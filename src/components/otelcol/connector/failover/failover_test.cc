@@ -196,7 +196,8 @@ TEST_CASE("otelcol.connector.failover stays with a level that a reload is changi
   };
   Fixture f;
   f.harness.variables().set("first", encapsulate<Consumer>(std::make_shared<Changing>()));
-  f.start();
+  SUBCASE("with a queue") { f.start(); }
+  SUBCASE("without a queue") { f.start("sending_queue { enabled = false }"); }
   REQUIRE(f.send("1"));
   REQUIRE(f.advance_until([&] { return f.count("sent") == 1; }));
   CHECK(f.second.attempts() == 0);

@@ -14,6 +14,7 @@ namespace {
 
 using otlp::Signal;
 
+constexpr Duration postponed_pause = 10ms;
 constexpr const char* level_up_name = "otelcol_connector_failover_level_up";
 
 }  // namespace
@@ -33,6 +34,7 @@ MetricLabels Levels::Place::labels() const {
 Levels::Levels(const Options& component, Settings settings)
     : component_(component),
       retry_interval_(settings.retry_interval),
+      has_queue_(settings.has_queue),
       trials_(settings.outputs.size()) {
   for (const std::string& text : settings.error_contains)
     error_contains_.push_back(ascii::lower(text));
@@ -76,6 +78,11 @@ Task<std::optional<Refusal>> Levels::send(ExportRequest request, StopToken stop)
     Offer& offer = offers[level];
     if (offer.is_rejected()) continue;
     offer.refusal = co_await deliver(outputs_[level], batch, stop, &offer.kept, Admit::unstored);
+    // A queue checks the destinations again before it repeats a batch. Without one, nobody would
+    // repeat it.
+    while (!has_queue_ && offer.refusal && offer.refusal->is_postponed &&
+           co_await component_.clock.sleep(postponed_pause, stop) == Wake::elapsed)
+      offer.refusal = co_await deliver(outputs_[level], batch, stop, &offer.kept, Admit::unstored);
     if (!offer.refusal) {
       note_delivery({level, request.signal}, request.items);
       co_return std::nullopt;

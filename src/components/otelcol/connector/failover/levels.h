@@ -21,6 +21,7 @@ class Levels final : public RequestSender {
     std::vector<OutputArguments> outputs;  // The first has the highest priority.
     Duration retry_interval;
     std::vector<std::string> error_contains;
+    bool has_queue = true;
   };
   // `component` outlives every call.
   Levels(const Options& component, Settings settings);
@@ -50,6 +51,7 @@ class Levels final : public RequestSender {
 
   const Options& component_;
   const Duration retry_interval_;
+  const bool has_queue_;
   std::vector<std::string> error_contains_;  // They are in lower case.
   std::deque<Outputs> outputs_;
   Mutex mutex_;
