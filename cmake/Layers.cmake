@@ -127,6 +127,9 @@ endfunction()
 
 # The entry point of every unit-test program, compiled once.
 add_library(alloy_doctest_main OBJECT ${CMAKE_SOURCE_DIR}/tests/doctest_main.cc)
+if(ALLOY_SANITIZE STREQUAL "thread")
+  target_sources(alloy_doctest_main PRIVATE ${CMAKE_SOURCE_DIR}/tests/c11_threads.cc)
+endif()
 
 # alloy_glob_sources(OUT PATTERNS FOLDER WITHOUT)
 # Sets OUT to the files below src/FOLDER, except those below the folders of the list WITHOUT.

@@ -14,10 +14,14 @@
 #if __has_feature(thread_sanitizer)
 // Boost.Asio: any_io_executor counts its owners down with an atomic_thread_fence before it deletes
 // (boost/asio/detail/atomic_count.hpp), and fences are the one thing the thread sanitizer does not
-// see: it takes the deletion for a race. Nothing else is suppressed.
+// see: it takes the deletion for a race.
+// It doesn't see the count of an exception_ptr either, which libstdc++ keeps. And it takes the
+// mutexes of successive arenas on a stack for one, because std::mutex never reports its end.
 extern "C" const char* __tsan_default_suppressions();
 extern "C" const char* __tsan_default_suppressions() {
-  return "race:boost::asio::execution::detail::shared_target_executor\n";
+  return "race:boost::asio::execution::detail::shared_target_executor\n"
+         "race:std::__exception_ptr::exception_ptr::_M_release\n"
+         "deadlock:alloy::Arena::take\n";
 }
 #endif
 #endif

@@ -41,13 +41,13 @@ TEST_CASE("loki.process holds the lines of a block back until it ends, or time i
     }
   )"));
   process.harness.start();
-  bool is_settled = false;
+  std::atomic<bool> is_settled = false;
   REQUIRE(process.send({"a", " 1", " 2", "b"}, Delivery::create([&](auto) { is_settled = true; })));
   CHECK(process.sink->take() == Lines{"{job=\"t\"} a\n 1\n 2"});
-  CHECK(!is_settled);
+  CHECK(!is_settled.load());
   REQUIRE(process.harness.wait_until([&] { return process.harness.clock().sleepers() > 0; }));
   process.harness.clock().advance(std::chrono::seconds(2));
-  CHECK(process.harness.wait_until([&] { return is_settled; }));
+  CHECK(process.harness.wait_until([&] { return is_settled.load(); }));
   CHECK(process.sink->take() == Lines{R"({job="t"} b)"});
   REQUIRE(process.send({"c"}));
   process.harness.stop();

@@ -87,8 +87,7 @@ TEST_CASE_FIXTURE(Fixture, "loki.relabel rewrites, drops, remembers and counts")
 
 TEST_CASE_FIXTURE(Fixture, "loki.relabel passes deliveries on, and refusals back") {
   REQUIRE(update(rules));
-  bool settled = false;
-  const auto delivery = Delivery::create([&](Delivery::Outcome) { settled = true; });
+  const auto delivery = Delivery::create([](Delivery::Outcome) {});
   REQUIRE(send({"info"}, delivery));
   CHECK(collector->delivery == delivery);
   collector->refuses = true;

@@ -73,9 +73,9 @@ TEST_CASE("series are sent to the tenants that their label names") {
   f.receive("one_metric", "eu");
   f.receive("two_metric", "us");
   REQUIRE(f.eventually([&] { return f.one.bodies().size() == 2; }));
+  CHECK(f.one.count("zone") == 0);
   const MutexLock lock(mutex);
   CHECK(tenants == std::set<std::string>{"eu", "us"});
-  CHECK(f.one.count("zone") == 0);
 }
 
 // Holds a thread until the latch opens.
