@@ -30,7 +30,10 @@ def sources_of(exporter):
     folders = [COMPONENTS / "prometheus/exporter" / exporter, COMPONENTS / "shared" / exporter]
     paths = [path for folder in folders for path in sorted(folder.rglob("*"))
              if path.suffix in (".cc", ".h") and not path.name.endswith("_test.cc")]
-    return re.sub(r'"\s+"', "", "".join(path.read_text() for path in paths))
+    text = "".join(path.read_text() for path in paths)
+    if "add_handler_metrics(" in text:
+        text += (COMPONENTS / "shared/exporter/handler_metrics.h").read_text()
+    return re.sub(r'"\s+"', "", text)
 
 
 @functools.cache
