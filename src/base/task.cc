@@ -17,11 +17,13 @@
 // see: it takes the deletion for a race.
 // It doesn't see the count of an exception_ptr either, which libstdc++ keeps. And it takes the
 // mutexes of successive arenas on a stack for one, because std::mutex never reports its end.
+// Last, a test of unwinding allocates in a signal that it raises itself.
 extern "C" const char* __tsan_default_suppressions();
 extern "C" const char* __tsan_default_suppressions() {
   return "race:boost::asio::execution::detail::shared_target_executor\n"
          "race:std::__exception_ptr::exception_ptr::_M_release\n"
-         "deadlock:alloy::Arena::take\n";
+         "deadlock:alloy::Arena::take\n"
+         "signal:pyroscope::ebpf*look_around\n";
 }
 #endif
 #endif
