@@ -227,7 +227,7 @@ SourceMaps::Entries::iterator SourceMaps::forget(Entries::iterator known) {
   return entries_.erase(known);
 }
 
-// What was used least recently goes.
+// Removes the least recently used source maps until a new one of this size fits.
 void SourceMaps::make_room(size_t bytes) {
   while (entries_.size() >= entries_max || kept_bytes_ + bytes > options_.kept_bytes_max) {
     auto oldest = entries_.end();
