@@ -2,6 +2,8 @@
 // ones and others don't, so no conclusion about the whole graph holds.
 #pragma once
 
+#include <string_view>
+
 #include "component/services.h"
 
 namespace alloy {
@@ -13,6 +15,9 @@ class LoadObserver {
   virtual void begin_load() = 0;
   // All components are updated, and the removed ones have stopped.
   virtual void end_load() = 0;
+  // Tells whether the component stores data under a tenant or account that its outputs no longer
+  // lead to. It then needs an update, even if its arguments are the same.
+  virtual bool stores_for_former_owner(std::string_view global_id) const = 0;
 };
 
 class ObservedLoad {

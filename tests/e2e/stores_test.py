@@ -1,6 +1,8 @@
 """Runs one table of trials against every component that stores data. Each test is a row, and each store of stores.py
 a column; all stores of a row are in one process."""
+import itertools
 import random
+import socket
 import unittest
 
 from contract.program import FAKETIME, clock_ahead
@@ -86,6 +88,31 @@ class Stores(StoreStory):
         self.store_backlogs()
         self.restart(self.config())
         self.offer_newer_items()
+        self.assertEqual(self.check_delivery(), 0)
+
+    def test_a_refused_reload_changes_no_byte(self):
+        taken = self.enter(socket.create_server(("127.0.0.1", 0))).getsockname()[1]
+        failures = {"syntax": "}", "structure": 'no.such "x" { }', "expression": 'local.file "x" { filename = 1 + true }',
+                    "arguments": 'local.file "x" { }', "file": f'local.file "x" {{ filename = "{self.folder}/none" }}',
+                    "port": f'loki.source.api "x" {{\nhttp {{\nlisten_address = "127.0.0.1"\nlisten_port = {taken}\n}}\n'
+                            "forward_to = []\n}"}
+        changes = {"removal": "", "rename": self.config("new"), "address": self.config(site="wrong_"),
+                   "tenant": self.config().replace("client {\n", 'client {\nheaders = {"X-Scope-OrgID" = "wrong"}\n')
+                                          .replace("endpoint {\n", 'endpoint {\nheaders = {"X-Scope-OrgID" = "wrong"}\n')}
+
+        def stored():
+            return {path: path.is_file() and path.read_bytes() for path in self.alloy.storage.glob("*.*/**/*")}
+        self.start("--config.on-failure=keep")
+        self.store_backlogs()
+        self.restart(self.config())  # A start has no writes left over from the clients' requests.
+        before = stored()
+        self.assertGreater(len(before), len(self.stores))
+        for (change, text), (phase, failing) in itertools.product(changes.items(), failures.items()):
+            for config in (f"{failing}\n{text}", f"{text}{failing}\n"):
+                with self.subTest(change=change, phase=phase):
+                    self.assertEqual(self.alloy.reload(config)[0], 400)
+                    self.assertEqual(stored(), before)
+        self.assertEqual({name for name, _ in self.backend.failures}, {one.name for one in self.stores})
         self.assertEqual(self.check_delivery(), 0)
 
     def test_a_backlog_stays_with_its_destination_when_labels_are_swapped(self):

@@ -4,7 +4,7 @@ import threading
 import unittest
 
 from peers import Alloy, eventually, free_port
-from stores import EXPORTER, FLAGS, Client, StoreStory, endpoint, exporter, processor
+from stores import EXPORTER, FLAGS, PROCESSORS, SILENCE, Client, Store, StoreStory, all_stores, endpoint, exporter, processor
 
 BALANCER = "otelcol.exporter.loadbalancing"
 FAILOVER = "otelcol.connector.failover"
@@ -39,6 +39,25 @@ class Tenants(StoreStory):
         eventually(lambda: self.backend.taken["site/b"], what="the new item")
         self.restart(config("a"))
         self.check_arrivals({"site/a": client.acknowledged[:3], "site/b": client.acknowledged[3:]})
+
+    def test_unedited_stores_in_front_of_a_new_tenant_follow_it_before_the_load_ends(self):
+        stores = [one for one in all_stores() if one.kind in PROCESSORS]
+        lingering = Store(EXPORTER, Client("logs"))
+
+        def config(tenant):
+            return "".join(for_tenant(one.text("s", self.backend.url(one.name)), tenant) for one in stores)
+        self.backend.status, self.backend.own_status = 200, {"silent": SILENCE}
+        self.start(config("a") + lingering.text("s", self.backend.url("silent")))
+        lingering.client.send(1)
+        eventually(lambda: self.backend.failures, what="a request that gets no answer")
+        # The load only ends when the removed exporter has given up that request.
+        reloading = threading.Thread(target=self.alloy.reload, args=[config("b")])
+        reloading.start()
+        eventually(lambda: self.alloy.log().count("finished complete graph evaluation") == 2, what="the updates")
+        for one in stores:
+            one.client.send(1)
+        reloading.join()
+        self.check_arrivals({f"{one.name}/b": one.client.acknowledged for one in stores})
 
     def test_restarts_leave_what_the_load_balancer_has_set_aside(self):
         client, port = Client("spans"), free_port()

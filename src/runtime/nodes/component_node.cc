@@ -2,6 +2,7 @@
 
 #include "base/formats/url_credentials.h"
 #include "base/memory/memory_ceiling.h"
+#include "component/load_observer.h"
 #include "component/role.h"
 #include "net/socket/stopping_servers.h"
 #include "net/socket/system_error.h"
@@ -79,13 +80,17 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   if (std::exchange(owes_warnings_, false)) warn();
   std::shared_ptr<Instance> instance;
   Arguments running;
+  // The components behind this one have been updated by now, and those in front come next.
+  const LoadObserver* const stores = environment_.options.services.find<LoadObserver>();
+  const bool is_outdated = is_running_ && stores != nullptr &&
+                           stores->stores_for_former_owner(join_path(module_id_, id()));
   {
     MutexLock lock(mutex_);
     followed_ = context.singleton.is_follower ? context.singleton.group : nullptr;
     instance = instance_;
     running = arguments_;
     // A failed update may have left a partial state, which only another update can repair.
-    if (instance != nullptr && !update_failed_ &&
+    if (instance != nullptr && !update_failed_ && !is_outdated &&
         equal(*type_.arguments, arguments_.get(), decoded->get()))
       co_return Outcome();
   }

@@ -58,7 +58,12 @@ SignalQueue::SignalQueue(Options options)
                     options_.observer.dropped(options_.signal, counts[record_items_count],
                                               "output_removed");
                   },
-              .settle = [this](outgoing::Settling step) { settle(step); }}) {
+              .settle = [this](outgoing::Settling step) { settle(step); },
+              .is_outdated =
+                  [this] {
+                    const MutexLock lock(mutex_);
+                    return is_replacement(settings_);
+                  }}) {
   show_size();
 }
 

@@ -60,6 +60,9 @@ class DurableQueue {
     std::function<void(const queue::Counts&)> count_removed;
     // Calls settle() while no other thread changes the outputs. It is called on any thread.
     std::function<void(Settling)> settle;
+    // Tells whether an output leads to another tenant or account than when it was set. Only outputs
+    // that are components can.
+    std::function<bool()> is_outdated = nullptr;
   };
   struct Output {
     OutputIdentity identity;

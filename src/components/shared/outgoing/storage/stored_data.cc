@@ -162,14 +162,31 @@ bool StoredData::has_former_owner(const QueuePlace& place, const std::string& ke
   });
 }
 
-std::set<std::string> StoredData::reader_keys_in(std::string_view component_id) const {
+std::vector<std::shared_ptr<StoredData::Claim>> StoredData::claims_of(
+    std::string_view component_id) const {
   const std::string folder = std::filesystem::path(options_.path) / component_id / "";
-  std::set<std::string> keys;
+  std::vector<std::shared_ptr<Claim>> claims;
   const MutexLock lock(mutex_);
   for (auto at = claims_.lower_bound(folder); at != claims_.end() && at->first.starts_with(folder);
        ++at)
-    if (!at->second->has_ended_) keys.insert(at->second->keys_.begin(), at->second->keys_.end());
+    if (!at->second->has_ended_) claims.push_back(at->second);
+  return claims;
+}
+
+std::set<std::string> StoredData::reader_keys_in(std::string_view component_id) const {
+  std::set<std::string> keys;
+  for (const std::shared_ptr<Claim>& claim : claims_of(component_id)) {
+    const MutexLock lock(mutex_);
+    keys.insert(claim->keys_.begin(), claim->keys_.end());
+  }
   return keys;
+}
+
+bool StoredData::stores_for_former_owner(std::string_view global_id) const {
+  return std::ranges::any_of(claims_of(global_id), [](const std::shared_ptr<Claim>& claim) {
+    const SerialLock lock(claim->mutex_);
+    return !claim->has_ended_ && claim->is_outdated_ && claim->is_outdated_();
+  });
 }
 
 std::shared_ptr<void> StoredData::hold_lines(std::function<bool()> send) {

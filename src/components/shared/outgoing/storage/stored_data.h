@@ -45,8 +45,11 @@ class StoredData final : public LoadObserver {
   // A queue holds a Claim for as long as it owns its folder.
   class Claim {
    public:
-    explicit Claim(std::function<void()> sync, std::function<void(Settling)> settle = nullptr)
-        : sync_(std::move(sync)), settle_(std::move(settle)) {}
+    explicit Claim(std::function<void()> sync, std::function<void(Settling)> settle = nullptr,
+                   std::function<bool()> is_outdated = nullptr)
+        : sync_(std::move(sync)),
+          settle_(std::move(settle)),
+          is_outdated_(std::move(is_outdated)) {}
     // Ends the claim. After the return, the queue's callbacks are no longer called.
     void end();
     // The queue has looked for backlogs of its destinations in other folders.
@@ -59,6 +62,7 @@ class StoredData final : public LoadObserver {
     SerialMutex mutex_;  // It is held while one of the callbacks runs.
     const std::function<void()> sync_;
     const std::function<void(Settling)> settle_;
+    const std::function<bool()> is_outdated_;
     // The mutex of StoredData guards the following.
     QueuePlace place_;
     std::vector<std::string> keys_;
@@ -76,6 +80,7 @@ class StoredData final : public LoadObserver {
 
   void begin_load() override;
   void end_load() override;
+  bool stores_for_former_owner(std::string_view global_id) const override;
   bool is_loading() const { return loads_ > 0; }
   // A queue calls this with the names of its readers whenever it gets outputs.
   struct Keys {
@@ -117,6 +122,7 @@ class StoredData final : public LoadObserver {
 
  private:
   std::vector<std::shared_ptr<Claim>> live_claims() const;
+  std::vector<std::shared_ptr<Claim>> claims_of(std::string_view component_id) const;
   void forget_ended_claims() const REQUIRES(mutex_);
   void settle(Settling step) const;
   std::string family_of(std::string_view component_folder) const;
