@@ -7,6 +7,7 @@ import socket
 import subprocess
 import unittest
 import urllib.request
+from collections import Counter
 
 from log_sink import LogSink
 from peers import ALLOY, BUSY, Alloy, Story, eventually, free_port, http
@@ -215,20 +216,24 @@ class TailedLines(StageStory):
     # The line is short enough to share its batch, so it takes more copies to run away at once.
     DEADLY = 'stage.template {\nsource = "b"\ntemplate = "{{ .Entry }}{{ .Entry }}{{ .Entry }}{{ .Entry }}"\n}\n' * 40 + HeldLines.DEADLY
     LINE = "a" * 250_000
+    SOURCE = 'loki.source.file "f" {\ntargets = [{__path__ = "%s"}]\nforward_to = [loki.process.p.receiver]\n}\n'
+    FILELOG = ('otelcol.receiver.filelog "f" {\ninclude = ["%s"]\nstart_at = "beginning"\nforce_flush_period = "20ms"\n'
+               'multiline { line_start_pattern = "^a" }\noutput { logs = [otelcol.exporter.loki.l.input] }\n}\n'
+               'otelcol.exporter.loki "l" { forward_to = [loki.process.p.receiver] }\n')
 
     def setUp(self):
         super().setUp()
         self.sink, self.file = self.enter(LogSink()), self.folder / "a.log"
 
-    def die_twice(self, text, stages=""):
+    def die_twice(self, text, stages="", source=SOURCE, line_note=1):
         self.file.write_text(text)
-        alloy = Alloy(self.folder, f'loki.source.file "f" {{\ntargets = [{{__path__ = "{self.file}"}}]\nforward_to = [loki.process.p.receiver]\n}}\n'
-                      + self.config(stages + self.DEADLY, self.sink.url), wrap=["env", "GOMEMLIMIT=100MiB"])
+        alloy = Alloy(self.folder, source % self.file + self.config(stages + self.DEADLY, self.sink.url),
+                      ["--stability.level=experimental"], wrap=["env", "GOMEMLIMIT=100MiB"])
         self.addCleanup(alloy.__exit__)
-        # The first note is that of the batch, and the second that of the line.
-        for deaths in (1, 2):
+        # The first note is that of the batch, and the second that of the line. The note of a held line has the size 2.
+        for notes in (Counter([1]), Counter([1, line_note])):
             alloy.start_only()
-            eventually(lambda: [note.stat().st_size for note in (alloy.storage / "crashes").iterdir()] == [1] * deaths, 30)
+            eventually(lambda: Counter(note.stat().st_size for note in (alloy.storage / "crashes").iterdir()) >= notes, 30)
             alloy.kill()
         return alloy
 
@@ -244,10 +249,23 @@ class TailedLines(StageStory):
         self.assertRegex(shown, '(?s)^1 lines of files .*example  "aaa')
 
     def test_a_line_is_not_set_aside_for_what_a_stage_held_before_it(self):
-        alloy = self.die_twice(f"{self.LINE}\ninnocent\n", HeldLines.JOIN % "1h").start()
-        eventually(lambda: "waits until those before it are delivered" in alloy.log())
-        alloy.kill()
-        self.assertFalse((alloy.storage / "refused").exists())
+        alloy = self.die_twice(f"{self.LINE}\ninnocent\nlast\n", HeldLines.JOIN % "1h", line_note=2).start()
+        eventually(lambda: "innocent" in self.sink.lines)
+        self.assertEqual(alloy.metric_sum("loki_source_file_lost_bytes_total"), len(self.LINE) + 1)
+
+    def check_that_a_last_record_is_set_aside(self, stages, source):
+        alloy = self.die_twice(f"{self.LINE}\n", stages, source, line_note=2).start()
+        eventually(lambda: "a line has ended the program twice, and is not sent" in alloy.log())
+        with self.file.open("a") as file:
+            file.write("after\n")
+        eventually(lambda: ["after" in line for line in self.sink.lines] == [True])
+        self.assertEqual(list((alloy.storage / "crashes").iterdir()), [])
+
+    def test_a_last_record_that_a_stage_joins_is_set_aside(self):
+        self.check_that_a_last_record_is_set_aside(HeldLines.JOIN % "10ms", self.SOURCE)
+
+    def test_a_last_record_that_filelog_joins_is_set_aside(self):
+        self.check_that_a_last_record_is_set_aside("", self.FILELOG)
 
 
 if __name__ == "__main__":

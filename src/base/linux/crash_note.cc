@@ -165,9 +165,9 @@ class CrashNote::Step {
   }
   void blame() {
     if (is_noted_.exchange(true)) return;
-    note_.store(note_.crashes_ + 1);
+    note_.store(note_.crashes_ + note_.weight_);
     if (const Notes* const others = others_)
-      for (const auto& other : *others) other->store(other->crashes_ + 1);
+      for (const auto& other : *others) other->store(other->crashes_ + other->weight_);
   }
 
   static inline std::array<struct sigaction, NSIG> former_actions = {};

@@ -31,6 +31,8 @@ class CrashNote : public std::enable_shared_from_this<CrashNote> {
   void clear() const;
 
   void watch(std::move_only_function<void()> work) const;
+  // Makes a crash from now on add this much to the count instead of 1.
+  void set_weight(uint64_t weight) { weight_ = weight; }
   // Returns an executor that watches a coroutine while it runs, but not while it is suspended.
   static AnyExecutor watching(const std::shared_ptr<const CrashNote>& note, AnyExecutor strand);
 
@@ -43,6 +45,7 @@ class CrashNote : public std::enable_shared_from_this<CrashNote> {
   const std::string path_;  // The size of this file is the count.
   const uint64_t growth_bytes_max_;
   uint64_t crashes_ = 0;
+  std::atomic<uint64_t> weight_ = 1;
 };
 
 // A component that holds data and processes it later or on another thread runs that work here. A

@@ -1,6 +1,7 @@
 #include "components/shared/file_tail/delivery_ledger.h"
 
 #include <algorithm>
+#include <vector>
 
 namespace alloy::file_tail {
 
@@ -20,6 +21,7 @@ DeliveryPointer DeliveryLedger::begin(Range range) {
 
 void DeliveryLedger::settle(Ranges::iterator underway, Delivery::Outcome outcome) {
   std::function<void()> on_failure;
+  std::vector<std::function<void()>> due;
   {
     const MutexLock lock(mutex_);
     const Range range{underway->first, underway->second};
@@ -34,8 +36,16 @@ void DeliveryLedger::settle(Ranges::iterator underway, Delivery::Outcome outcome
       if (has_notes_) has_notes_ = marks_->trim_delivered(*mark_);
     }
     if (!failed_.empty()) on_failure = on_failure_;
+    while (!when_committed_.empty() && when_committed_.begin()->first <= committed_)
+      due.push_back(std::move(when_committed_.extract(when_committed_.begin()).mapped()));
   }
+  for (const auto& done : due) done();
   if (on_failure) on_failure();
+}
+
+void DeliveryLedger::when_committed(int64_t end, std::function<void()> done) {
+  const MutexLock lock(mutex_);
+  when_committed_.try_emplace(end, std::move(done));
 }
 
 // Records the parts of the range that no pending or failed delivery overlaps.

@@ -32,6 +32,9 @@ class DeliveryLedger : public std::enable_shared_from_this<DeliveryLedger> {
   // Returns a range whose delivery has failed, once no stage holds lines of it any more.
   std::optional<Range> find_failed() const;
   DeliveryPointer begin_again(Range failed);
+  // Calls `done` from any thread once all data before `end` is acknowledged. Call it before the
+  // range that ends there is. Only the first call for an `end` counts.
+  void when_committed(int64_t end, std::function<void()> done);
   // Tells the stages that hold lines whether more lines may follow.
   void set_source_state(SourceState state) { state_ = state; }
   // Tells whether everything has been acknowledged.
@@ -58,6 +61,7 @@ class DeliveryLedger : public std::enable_shared_from_this<DeliveryLedger> {
   std::function<void()> on_failure_ GUARDED_BY(mutex_);
   Ranges underway_ GUARDED_BY(mutex_);
   Ranges failed_ GUARDED_BY(mutex_);
+  std::map<int64_t, std::function<void()>> when_committed_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::file_tail

@@ -20,6 +20,7 @@
 #include "signals/logs_receiver.h"
 
 namespace alloy {
+class CrashNote;
 struct Options;
 namespace outgoing {
 class StoredData;
@@ -224,6 +225,7 @@ class LogFile {
                          const Series& labels, ReadCounters& counters);
   void watch_present_lines();
   bool find_suspect_region();
+  void keep_until_delivered(Range range, std::shared_ptr<const CrashNote> note);
   Result<> pass_to_receivers(Range range, std::string_view text, const LogBatch& batch);
   std::optional<Progress> set_aside_if_deadly(Range range, std::string_view line,
                                               ReadCounters& counters);
@@ -275,7 +277,7 @@ class LogFile {
   std::optional<ZeroSearch> searched_zeros_;
   int64_t watched_until_ = 0;
   std::optional<int64_t> suspect_region_;
-  bool has_told_of_wait_ = false;
+  std::optional<int64_t> set_aside_until_;  // The last line that was set aside ends here.
   bool has_ended_ = false;
   bool is_let_go_ = false;
   bool is_handed_over_ = false;

@@ -2,7 +2,8 @@
 //
 // Only data that existed when the file was opened is watched, so tailing costs nothing. A batch
 // that crashes the program makes its region of the file suspect, and the next start sends that
-// region line by line. A line that crashes it again is set aside. Other kills don't count.
+// region line by line. The lines that are in hand at another crash are set aside: the one that is
+// being passed on, or those that a stage holds. Other kills don't count.
 #include <algorithm>
 #include <limits>
 #include <utility>
@@ -21,11 +22,15 @@ namespace {
 // Crashes are noted per region of this size. A batch's lines begin in at most two adjacent regions.
 constexpr int64_t region_bytes = int64_t{256} << 10;
 constexpr size_t example_bytes_max = 2 << 10;
+// The note of a line has this weight once the line has been passed on, and a stage may hold it.
+constexpr uint64_t held_line_weight = 2;
 
-CrashNote note_of(const CrashWatch& watch, Inode file, int64_t place, std::string_view line = {}) {
+std::shared_ptr<CrashNote> note_of(const CrashWatch& watch, Inode file, int64_t place,
+                                   std::string_view line = {}) {
   const std::string name = fmt::format("{} {} {} ", watch.component_id, file.number, place);
   const std::string_view parts[] = {name, line};
-  return {watch.stored->crash_folder(), queue::checksum(parts), watch.growth_bytes_max};
+  return std::make_shared<CrashNote>(watch.stored->crash_folder(), queue::checksum(parts),
+                                     watch.growth_bytes_max);
 }
 
 }  // namespace
@@ -49,9 +54,20 @@ bool LogFile::find_suspect_region() {
   suspect_region_.reset();
   if (position_ >= watched_until_) return false;
   for (const int64_t region : {position_ / region_bytes - 1, position_ / region_bytes})
-    if (region >= 0 && note_of(environment_.crashes, inode(), region).crashes() > 0)
+    if (region >= 0 && note_of(environment_.crashes, inode(), region)->crashes() > 0)
       suspect_region_ = region;
   return suspect_region_.has_value();
+}
+
+// A living note is blamed for what a stage does with the lines that it holds (see DeferredWork). A
+// region stays suspect until its last line is delivered.
+void LogFile::keep_until_delivered(Range range, std::shared_ptr<const CrashNote> note) {
+  const bool ends_region = suspect_region_ && (range.end >= watched_until_ ||
+                                               range.end / region_bytes > *suspect_region_ + 1);
+  auto region = ends_region ? note_of(environment_.crashes, inode(), *suspect_region_) : nullptr;
+  ledger_->when_committed(range.end, [note = std::move(note), region = std::move(region)] {
+    if (region) region->clear();
+  });
 }
 
 Result<> LogFile::pass_to_receivers(Range range, std::string_view text, const LogBatch& batch) {
@@ -59,13 +75,12 @@ Result<> LogFile::pass_to_receivers(Range range, std::string_view text, const Lo
   if (range.begin >= watched_until_) return environment_.fanout.receive(batch);
   const CrashWatch& watch = environment_.crashes;
   const bool is_alone = suspect_region_ && batch.entries.size() == 1;
-  const CrashNote note = is_alone ? note_of(watch, inode(), range.begin, text)
-                                  : note_of(watch, inode(), range.begin / region_bytes);
+  const auto note = is_alone ? note_of(watch, inode(), range.begin, text)
+                             : note_of(watch, inode(), range.begin / region_bytes);
+  keep_until_delivered(range, note);
   Result<> result;
-  note.watch([&] { result = environment_.fanout.receive(batch); });
-  const bool is_last =
-      is_alone && (range.end >= watched_until_ || range.end / region_bytes > *suspect_region_ + 1);
-  if (result && is_last) note_of(watch, inode(), *suspect_region_).clear();
+  note->watch([&] { result = environment_.fanout.receive(batch); });
+  if (is_alone) note->set_weight(held_line_weight);
   return result;
 }
 
@@ -74,15 +89,12 @@ std::optional<LogFile::Progress> LogFile::set_aside_if_deadly(Range range, std::
                                                               ReadCounters& counters) {
   if (!suspect_region_) return std::nullopt;
   const CrashWatch& watch = environment_.crashes;
-  const CrashNote note = note_of(watch, inode(), range.begin, line);
-  if (note.crashes() == 0) return std::nullopt;
-  // The line may only have made a stage flush earlier lines, so those must be delivered first.
-  if (!is_settled()) {
-    if (!std::exchange(has_told_of_wait_, true))
-      environment_.logger.warn(
-          "a line has ended the program twice, and waits until those before it are delivered",
-          {{"inode", inode().number}, {"offset", range.begin}});
-    return Progress::refused;
+  const auto note = note_of(watch, inode(), range.begin, line);
+  if (note->crashes() == 0) return std::nullopt;
+  // This line has probably only made a stage let go of those before it, so it gets another try.
+  if (note->crashes() < held_line_weight && set_aside_until_ == range.begin) {
+    note->clear();
+    return std::nullopt;
   }
   if (!is_confirmed(range, line)) return Progress::at_end;
   outgoing::RefusedRequests& refused = watch.stored->refused();
@@ -100,9 +112,10 @@ std::optional<LogFile::Progress> LogFile::set_aside_if_deadly(Range range, std::
                              {"offset", range.begin},
                              {"bytes", line.size()},
                              {"kept_in", is_kept ? "refused" : "its file"}});
+  keep_until_delivered(range, nullptr);
   skip_to(range.end);
-  note.clear();
-  if (range.end >= watched_until_) note_of(watch, inode(), *suspect_region_).clear();
+  set_aside_until_ = range.end;
+  note->clear();
   return Progress::more;
 }
 

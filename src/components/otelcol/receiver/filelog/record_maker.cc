@@ -90,9 +90,11 @@ Result<> RecordMaker::update(const Arguments& arguments) {
   }
   if (former == nullptr || !former->has_memory) return {};
   // What waits was begun with the former rules, and ends with them.
-  Batch batch;
-  finish_waiting(former, &sources, SteadyTime::max(), batch);
-  (void)pass_on(batch, true);  // Refused records wait.
+  deferred_.run([&] {
+    Batch batch;
+    finish_waiting(former, &sources, SteadyTime::max(), batch);
+    (void)pass_on(batch, true);  // Refused records wait.
+  });
   return {};
 }
 
@@ -324,6 +326,12 @@ void RecordMaker::add_lines(const LogBatch& lines, const FilePlace& place, Sourc
 }
 
 Result<> RecordMaker::receive(const LogBatch& lines) {
+  Result<> result;
+  deferred_.run([&] { result = take(lines); });
+  return result;
+}
+
+Result<> RecordMaker::take(const LogBatch& lines) {
   if (lines.entries.empty()) return {};
   const FilePlace* const place = place_of(lines.delivery);
   ASSERT(place != nullptr);
@@ -345,6 +353,7 @@ Result<> RecordMaker::receive(const LogBatch& lines) {
       needs_earlier_lines(rules->arguments) ? count_earlier(*place, *source, *rules) : Result<>();
   if (rules->has_memory) {
     const MutexLock lock(sources_mutex_);
+    deferred_.note_held();
     if (reached) add_lines(lines, *place, *source, *rules, batch, entries);
     if (rules->pattern) {
       recount(*source);
@@ -429,13 +438,14 @@ void RecordMaker::finish_waiting(const RulesPointer& rules, const Sources* forme
 void RecordMaker::flush(SteadyTime now) {
   const bool is_end = now == SteadyTime::max();
   if (!pass_on_refused() && !is_end) return;
-  Batch batch;
-  {
-    const ReadLock making(making_);
+  deferred_.run([&] {
+    Batch batch;
+    ReadLock making(making_);
     const RulesPointer rules = this->rules();
     if (rules != nullptr && rules->has_memory) finish_waiting(rules, nullptr, now, batch);
-  }
-  (void)pass_on(batch, true);  // Refused records wait.
+    making.unlock();
+    (void)pass_on(batch, true);  // Refused records wait.
+  });
   if (!is_end) return;
   // A delivery that is only dropped would count as acknowledged.
   const MutexLock lock(sources_mutex_);

@@ -11,6 +11,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "base/linux/crash_note.h"
 #include "base/mutex.h"
 #include "components/otelcol/receiver/filelog/arguments.h"
 #include "components/otelcol/receiver/filelog/file_facts.h"
@@ -93,6 +94,7 @@ class RecordMaker final : public LogsReceiver {
     const MutexLock lock(mutex_);
     return rules_;
   }
+  Result<> take(const LogBatch& lines);
   std::shared_ptr<Source> source_of(const Series& labels) REQUIRES_SHARED(making_);
   Result<> count_earlier(const FilePlace& place, const Source& source, const Rules& rules);
   void go_to(const FilePlace& place, Source& source, const Rules& rules, operators::Batch& batch,
@@ -126,6 +128,7 @@ class RecordMaker final : public LogsReceiver {
   const std::shared_ptr<Forwarder> forwarder_;
   Counter& ended_early_;
   operators::OperatorFailures failures_{options_.metrics};
+  DeferredWork deferred_;
   std::optional<Arguments> given_;  // Only update() uses them.
 
   // Shared by those that make records: the rules and sources stay the same until they are done.
