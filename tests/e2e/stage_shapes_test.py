@@ -257,8 +257,8 @@ class TailedLines(StageStory):
         alloy = self.die_twice(f"{self.LINE}\n", stages, source, line_note=2).start()
         eventually(lambda: "a line has ended the program twice, and is not sent" in alloy.log())
         with self.file.open("a") as file:
-            file.write("after\n")
-        eventually(lambda: ["after" in line for line in self.sink.lines] == [True])
+            file.write("next\n")
+        eventually(lambda: ["next" in line for line in self.sink.lines] == [True])
         self.assertEqual(list((alloy.storage / "crashes").iterdir()), [])
 
     def test_a_last_record_that_a_stage_joins_is_set_aside(self):
