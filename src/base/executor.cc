@@ -153,6 +153,7 @@ struct Executor::State {
 
   // Tries again to start the threads of both pools that could not be started before.
   void start_missing() REQUIRES(mutex) {
+    if (is_ending) return;
     if (const auto started = blocking.start(); started) (void)pool.start();
   }
   void watch() REQUIRES(mutex);
@@ -160,6 +161,7 @@ struct Executor::State {
   Mutex mutex;  // Also guards the starting and growing of both pools.
   Pool pool;
   Pool blocking;
+  bool is_ending GUARDED_BY(mutex) = false;  // The destructor reads the lists of threads.
   bool is_watched GUARDED_BY(mutex) = false;
   bool was_used GUARDED_BY(mutex) = false;  // The blocking pool was used since the last check.
   // The probe is an empty call. While it waits in the queue, all blocking threads are busy.
@@ -212,6 +214,10 @@ Executor::Executor(unsigned threads, unsigned blocking_threads) {
 
 Executor::~Executor() {
   if (!state_) return;
+  {
+    const MutexLock lock(state_->mutex);
+    state_->is_ending = true;
+  }
   state_->pool.stop();
   const bool is_idle = state_->pool.join(std::chrono::hours(1));
   // The end of the program does not wait for a file system that doesn't answer.

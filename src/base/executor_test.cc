@@ -4,6 +4,7 @@
 #include <latch>
 
 #include <boost/asio/defer.hpp>
+#include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <doctest/doctest.h>
 
@@ -101,6 +102,23 @@ TEST_CASE("blocking calls run on the pool until there are threads for them") {
   const std::thread::id blocking = thread_of(executor, executor.blocking());
   CHECK(blocking != pool);
   CHECK(thread_of(executor, executor.blocking()) == blocking);
+}
+
+TEST_CASE("no thread is started while the executor ends") {
+  std::latch has_begun(1);
+  bool has_no_blocking_threads = false;
+  {
+    Executor executor(1, 1);
+    boost::asio::post(executor.any(), [&] {
+      const AnyExecutor pool = executor.any();
+      has_begun.count_down();
+      while (!pool.target<boost::asio::io_context::executor_type>()->context().stopped())
+        std::this_thread::yield();
+      has_no_blocking_threads = executor.blocking() == pool;
+    });
+    has_begun.wait();
+  }
+  CHECK(has_no_blocking_threads);
 }
 
 TEST_CASE("a call that gets no thread of its own fails") {
