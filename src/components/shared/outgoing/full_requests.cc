@@ -1,6 +1,8 @@
 #include "components/shared/outgoing/full_requests.h"
 
 #include <algorithm>
+#include <exception>
+#include <new>
 #include <utility>
 
 #include "components/shared/outgoing/write_behind.h"
@@ -107,7 +109,9 @@ void FullRequests::add(std::unique_ptr<FullRequest> request) {
   ++added_;
 }
 
-void FullRequests::work() {
+// Packing and appending can be neither undone nor repeated, and all later requests would wait for
+// this one for ever. So a failed allocation ends the program, and the next start finds the files.
+void FullRequests::work() try {
   using State = FullRequest::State;
   MutexLock lock(mutex_);
   while (true) {
@@ -137,6 +141,8 @@ void FullRequests::work() {
     is_appending_ = false;
     moved_.notify_all();
   }
+} catch (const std::bad_alloc&) {
+  std::terminate();
 }
 
 void FullRequests::append(std::unique_ptr<FullRequest> request) {

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <latch>
+#include <sys/wait.h>
 #include <thread>
+#include <unistd.h>
 
 #include <doctest/doctest.h>
 
@@ -56,6 +58,28 @@ struct Fixture {
     return read_all(*next);
   }
 };
+
+TEST_CASE("a request that can't be packed for lack of memory ends the program, not the queue") {
+  constexpr int terminated = 42;
+  const pid_t child = ::fork();
+  REQUIRE(child >= 0);
+  if (child == 0) {
+    std::set_terminate([] { ::_exit(terminated); });
+    Fixture f;
+    f.add("first", "1", [&] {
+      if (f.after_death() == Texts{"first"}) throw std::bad_alloc();
+    });
+    try {
+      f.full.work();
+    } catch (const std::bad_alloc&) {  // A server does this, and answers with 503.
+      ::_exit(1);
+    }
+    ::_exit(0);
+  }
+  int status = 0;
+  REQUIRE(::waitpid(child, &status, 0) == child);
+  CHECK((WIFEXITED(status) && WEXITSTATUS(status) == terminated));
+}
 
 TEST_CASE("requests are packed side by side, and go into the log in the order they were filled") {
   Fixture f;
