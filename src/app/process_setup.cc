@@ -5,6 +5,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 
+#include "components/otelcol/shared/processing/offer.h"
 #include "signals/otlp/request_budget.h"
 
 namespace alloy::app {
@@ -21,6 +22,7 @@ void set_soft_limit(decltype(RLIMIT_NOFILE) resource, auto change) {
 
 void set_up_process(uint64_t memory_limit) {
   otlp::RequestBudget::set_memory_limit(memory_limit);
+  otelcol::Offer::set_memory_limit(memory_limit);
 
   // Each file that is read and each connection needs a descriptor. The lower limit is only there
   // for programs that use select().

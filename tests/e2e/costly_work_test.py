@@ -259,6 +259,7 @@ class CostlyWork(Story):
         alloy = self.start_and_push(config, "logs", "otelcol.processor.batch.b", logs)
         eventually(lambda: [count for name, count in alloy.metrics().items()
                             if name.startswith("otelcol_exporter_loki_entries_processed")] == [8000] * 4, 60)
+        self.assertEqual(alloy.metric_sum("otelcol_processor_rejected_items_total"), 0)
         self.assertEqual(alloy.metric_sum("alloy_data_lost_total"), 0)
 
     def test_a_computed_text_is_charged_before_it_is_parsed(self):

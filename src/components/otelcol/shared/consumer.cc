@@ -14,8 +14,13 @@
 namespace alloy::otelcol {
 namespace {
 
+Result<> offer_whole(auto& next, const otlp::Batch& batch) {
+  const Offer offer(terms_of_whole(batch));
+  return next.receive(batch);
+}
+
 Result<> offer_to(const ConsumerPointer& next, const otlp::Batch& batch) {
-  return halve_if_too_large(next->receive(batch), *next, batch);
+  return halve_if_too_large(offer_whole(*next, batch), *next, batch);
 }
 Result<> offer_to(Outputs* next, const otlp::Batch& batch) { return next->receive(batch); }
 
@@ -160,7 +165,7 @@ void Outputs::set(const OutputArguments& arguments) {
 Result<> Outputs::receive(const otlp::Batch& batch) {
   show(batch);
   const auto signal = static_cast<size_t>(batch.signal);
-  Result<> taken = fanouts_[signal].receive(batch);
+  Result<> taken = offer_whole(fanouts_[signal], batch);
   if (!taken && taken.error().kind() == ErrorKind::invalid) {
     // With several outputs, each branch has seen to that.
     const std::vector<ConsumerPointer> next = next_of(batch.signal);

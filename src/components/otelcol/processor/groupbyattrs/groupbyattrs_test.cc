@@ -1,3 +1,4 @@
+#include "components/otelcol/shared/processing/batch_parts.h"
 #include "components/otelcol/shared/testing/test_requests.h"
 #include "signals/otlp/request_budget.h"
 
@@ -54,6 +55,37 @@ TEST_CASE("otelcol.processor.groupbyattrs makes fewer copies under a small memor
   CHECK(usual);
   REQUIRE(!large);
   CHECK(large.error().is_too_large());
+}
+
+TEST_CASE("otelcol.processor.groupbyattrs counts the items of a halved batch once") {
+  TestProcessor groups(otelcol_processor_groupbyattrs, R"(keys = ["u"])");
+  const std::string encoded = items_of_large_resource(otlp::Signal::traces, 40'000, 1000);
+  const otlp::Batch batch{.signal = otlp::Signal::traces, .encoded = encoded, .items = 1000};
+  const ConsumerPointer input = groups.harness().exports<ConsumerExports>()->input;
+  otlp::RequestBudget::set_memory_limit(128 << 20);
+  const Offer offer(terms_of_whole(batch));
+  const Result<> whole = input->receive(batch);
+  CHECK(!whole);
+  CHECK(halve_if_too_large(whole, *input, batch));
+  otlp::RequestBudget::set_memory_limit(0);
+  CHECK(groups.consumer().items() == 1000);
+  CHECK(groups.harness().metric("otelcol_processor_incoming_items_total") == 1000);
+  CHECK(groups.harness().metric("otelcol_processor_rejected_items_total") == 0);
+}
+
+TEST_CASE("otelcol.processor.groupbyattrs waits for its turn before it makes many copies") {
+  TestProcessor groups(otelcol_processor_groupbyattrs, R"(keys = ["u"])");
+  const auto has_waited = [&](size_t resource_bytes) {
+    const std::string encoded = items_of_large_resource(otlp::Signal::traces, resource_bytes, 500);
+    const Offer offer({.batch_bytes = encoded.size()});
+    CHECK(send_encoded(groups.harness(), otlp::Signal::traces, encoded));
+    return Offer::bytes_without_turn() == SIZE_MAX;
+  };
+  Offer::set_memory_limit(128 << 20);
+  CHECK(!has_waited(1000));
+  CHECK(has_waited(15'000));
+  Offer::set_memory_limit(0);
+  CHECK(groups.consumer().take().back().size() > 500 * 15'000);
 }
 
 }  // namespace otelcol

@@ -34,11 +34,15 @@ Result<> receive_halves(Receiver<otlp::Batch>& next, const otlp::Batch& batch, s
       return otlp::Batch{batch.signal,        half.encoded, half.items,
                          std::move(delivery), batch.client, batch.is_stored};
     };
+    const bool may_halve = half.items > 1 && 2 * number < part_numbers_max &&
+                           (number < halved_parts_max || halving.further_left > 0);
     Result<> taken = pass_part(batch.delivery, {&next, number}, [&](DeliveryPointer own) {
+      const Offer offer(
+          {.batch_bytes = half.encoded.size(), .is_half = true, .may_be_halved = may_halve});
       return next.receive(with(std::move(own)));
     });
-    if (is_too_large(taken) && half.items > 1 && 2 * number < part_numbers_max &&
-        (number < halved_parts_max || halving.further_left-- > 0)) {
+    if (may_halve && is_too_large(taken)) {
+      if (number >= halved_parts_max) --halving.further_left;
       taken = receive_halves(next, with(batch.delivery), number, halving);
     } else if (!taken) {
       halving.refused_items += taken.error().refused_items().value_or(half.items);
@@ -70,9 +74,14 @@ Result<> pass_part(const DeliveryPointer& whole, PartName name,
   return {};
 }
 
+Offer::Terms terms_of_whole(const otlp::Batch& batch) {
+  return {.batch_bytes = batch.encoded.size(),
+          .may_be_halved = batch.items > 1 && (!batch.delivery || batch.delivery->is_stored())};
+}
+
 Result<> halve_if_too_large(Result<> taken, Receiver<otlp::Batch>& next, const otlp::Batch& batch) {
   if (!is_too_large(taken)) return taken;
-  const bool may_halve = batch.items > 1 && (!batch.delivery || batch.delivery->is_stored());
+  const bool may_halve = terms_of_whole(batch).may_be_halved;
   Halving halving{.refused_items = may_halve ? 0 : batch.items};
   if (may_halve) taken = receive_halves(next, batch, 1, halving);
   if (taken || taken.error().kind() != ErrorKind::invalid) return taken;

@@ -5,6 +5,7 @@
 
 #include <functional>
 
+#include "components/otelcol/shared/processing/offer.h"
 #include "signals/otlp/batch.h"
 #include "signals/receiver.h"
 
@@ -18,6 +19,9 @@ struct PartName {
 // Calls `send` with the delivery of the part, unless that has been taken.
 Result<> pass_part(const DeliveryPointer& whole, PartName name,
                    const std::function<Result<>(DeliveryPointer)>& send);
+
+// Returns the terms for the first offer of a batch, whose result goes to halve_if_too_large().
+Offer::Terms terms_of_whole(const otlp::Batch& batch);
 
 // Offers a batch again in halves if `next` has found it too large; otherwise returns `taken`. A
 // client can send less instead, but a queue, a file or a scrape can't. The error tells how many

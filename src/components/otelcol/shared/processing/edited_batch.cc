@@ -5,6 +5,7 @@
 
 #include "base/memory/memory_ceiling.h"
 #include "components/otelcol/shared/processing/data_error.h"
+#include "components/otelcol/shared/processing/offer.h"
 
 namespace alloy::otelcol {
 
@@ -50,7 +51,11 @@ Result<> EditedBatch::visit(ottl::Level level, const ottl::Telemetry::Visit& vis
   constexpr size_t growth_max = 4 * otlp::RequestBudget::growth_max;
   const size_t scratch_max =
       2 * otlp::RequestBudget::memory_base() + growth_max * batch_.encoded.size();
+  // Scratch memory that an earlier batch has left was taken already.
+  const size_t scratch_before = scratch().bytes();
+  const size_t bytes_without_turn = Offer::bytes_without_turn();
   const auto within_budget = [&](ottl::Context& item) -> Result<ottl::Verdict> {
+    if (item.scratch.bytes() > std::max(scratch_before, bytes_without_turn)) Offer::wait_for_turn();
     if (item.scratch.bytes() > scratch_max) budget_.add_written(item.scratch.bytes());
     if (budget_.is_exceeded()) TRY(budget_.check());
     return visit(item);
@@ -77,7 +82,7 @@ Result<otlp::Batch> EditedBatch::result() {
   std::string& encoded = *changed_;
   encoded.clear();
   encoded.reserve(batch_.encoded.size() + batch_.encoded.size() / 8);
-  telemetry_.append_to(encoded, budget_.bytes_left());
+  encode_in_turn(telemetry_, encoded, budget_.bytes_left());
   budget_.add_written(encoded.size());
   TRY(budget_.check());
   otlp::Batch changed = batch_;

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/shared/processing/flow_signal.h"
+#include "components/otelcol/shared/processing/offer.h"
 
 namespace alloy::otelcol {
 namespace {
@@ -63,6 +64,7 @@ const ItemCounts::Metrics& ItemCounts::metrics(otlp::Signal signal) {
 }
 
 void ItemCounts::add_incoming(const otlp::Batch& batch) {
+  if (Offer::terms().is_half) return;
   metrics(batch.signal).incoming->add(static_cast<double>(batch.items));
 }
 
@@ -78,6 +80,9 @@ void ItemCounts::add_duration(otlp::Signal signal, std::chrono::steady_clock::du
 
 std::unexpected<Error> count_rejection(MetricRegistry& metrics, otlp::Signal signal, size_t items,
                                        Error error) {
+  // The halves may still be taken. Those that are refused for good count then.
+  if (error.is_too_large() && !error.refused_items() && Offer::terms().may_be_halved)
+    return std::unexpected(std::move(error));
   const char* reason = error.is_too_large()                 ? "too_large"
                        : error.kind() == ErrorKind::full    ? "full"
                        : error.kind() == ErrorKind::stopped ? "stopped"

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "components/otelcol/shared/processing/offer.h"
 #include "ottl/context.h"
 #include "signals/otlp/digest.h"
 #include "signals/otlp/request_budget.h"
@@ -98,7 +99,7 @@ class Regrouped {
   Result<std::string> encoded() const {
     TRY(budget_.check());
     std::string bytes;
-    root_.append_to(bytes, bytes_max_);
+    encode_in_turn(root_, bytes, bytes_max_);
     // The resources were charged already.
     if (bytes.size() > bytes_max_) budget_.add_written(bytes.size());
     TRY(budget_.check());

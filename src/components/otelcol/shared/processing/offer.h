@@ -1,0 +1,55 @@
+// Describes the call in which a component is offered a batch, for the code that runs inside it.
+//
+// The memory for a request is reserved by its size. Work that makes far more of it takes turns, so
+// that requests which fit one by one also fit when they come together.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+namespace alloy::otelcol {
+
+// An offer is thread-local, so it must not live across a co_await. The innermost one counts.
+class Offer {
+ public:
+  struct Terms {
+    size_t batch_bytes = 0;
+    bool is_half = false;        // The component has been offered the whole batch before.
+    bool may_be_halved = false;  // If the batch is too large, it comes again in halves.
+  };
+  explicit Offer(Terms terms);
+  ~Offer();
+  Offer(const Offer&) = delete;
+  Offer& operator=(const Offer&) = delete;
+
+  // Returns the default terms outside of an offer.
+  static Terms terms();
+
+  // Without a limit, which is 0, no work takes turns.
+  static void set_memory_limit(uint64_t bytes);
+  // Returns the memory that the work on the batch may take before it has to wait_for_turn().
+  static size_t bytes_without_turn();
+  // The turn lasts until the offer ends, so it also covers the work of the next components.
+  static void wait_for_turn();
+
+ private:
+  const Terms terms_;
+  Offer* const outer_;
+  bool has_waited_ = false;
+  bool has_turn_ = false;
+};
+
+// Encodes telemetry into the empty `out`, and waits for the turn if it is large. If `out` is longer
+// than `bytes_max` afterwards, it may be incomplete.
+void encode_in_turn(const auto& telemetry, std::string& out, size_t bytes_max) {
+  const size_t small_max = std::min(Offer::bytes_without_turn(), bytes_max);
+  telemetry.append_to(out, small_max);
+  if (out.size() <= small_max || small_max == bytes_max) return;
+  std::string().swap(out);
+  Offer::wait_for_turn();
+  telemetry.append_to(out, bytes_max);
+}
+
+}  // namespace alloy::otelcol
