@@ -92,7 +92,7 @@ struct Summary {
 
   void note(std::vector<std::string>& list, const KeyPath& path) {
     list.push_back(has_keys && !budget.is_exceeded() ? path.text() : "");
-    budget.add_bytes(list.back().size());
+    budget.add_written(list.back().size());
   }
 
   const bool has_keys;
@@ -118,10 +118,9 @@ class Redactor {
 
   // `edit()` gives the same attributes to change.
   void redact(const Attributes& attributes, const auto& edit, const Origin& origin,
-              EditedBatch& batch) const {
+              Scratch& scratch, otlp::RequestBudget& budget) const {
     if (attributes.empty()) return;
-    Scratch& scratch = batch.scratch();
-    Summary summary(arguments_, batch.budget());
+    Summary summary(arguments_, budget);
     // The attributes are checked in a copy, so that unchanged ones aren't encoded again.
     Attributes kept;
     for (const otlp::KeyValue& pair : attributes) {
@@ -136,10 +135,10 @@ class Redactor {
     }
   }
 
-  void redact_body(const otlp::Lazy<otlp::LogRecord>& log, EditedBatch& batch) const {
+  void redact_body(const otlp::Lazy<otlp::LogRecord>& log, Scratch& scratch,
+                   otlp::RequestBudget& budget) const {
     if (log.read().body.is(AnyKind::none)) return;
-    Scratch& scratch = batch.scratch();
-    Summary summary(arguments_, batch.budget());
+    Summary summary(arguments_, budget);
     AnyValue body = log.read().body;
     const bool is_deep = body.is(AnyKind::map) || body.is(AnyKind::array);
     if (is_deep) {
@@ -340,7 +339,7 @@ class Redactor {
   void append_mask(std::string_view text, otlp::RequestBudget& budget, std::string& out) const {
     if (budget.is_exceeded()) return;
     const std::string made = mask(text);
-    if (budget.add_bytes(made.size())) out += made;
+    if (budget.add_written(made.size())) out += made;
   }
 
   std::string mask_matches(const SearchExpression& expression, const std::string& text,
@@ -418,12 +417,14 @@ class Redaction final : public Processor<Arguments> {
   Result<> take(const otlp::Batch& batch) override {
     const std::shared_ptr<const Redactor> redactor = redactor_.get();
     EditedBatch edited(batch, options().clock);
+    // Masks and summaries would count twice in the budget of the batch, which pays for the result.
+    otlp::RequestBudget added(batch.encoded.size());
     // Redacts the attributes of a message.
     const auto redact = [&](const auto& message, Place place = Place::attribute) {
       const Attributes& attributes = message.read().attributes;
       redactor->redact(
           attributes, [&]() -> Attributes& { return message.edit().attributes; },
-          {.place = place, .database = database_of(attributes)}, edited);
+          {.place = place, .database = database_of(attributes)}, edited.scratch(), added);
     };
     TRY(edited.visit(ottl::Level::resource, [&](ottl::Context& context) -> Result<ottl::Verdict> {
       redact(*context.resource);
@@ -444,12 +445,13 @@ class Redaction final : public Processor<Arguments> {
         for (const auto& event : context.span->read().events) redact(event);
       } else if (context.log != nullptr) {
         redact(*context.log, Place::log_attribute);
-        redactor->redact_body(*context.log, edited);
+        redactor->redact_body(*context.log, context.scratch, added);
       } else {
         context.point.visit([&](const auto& point) { redact(point); });
       }
       return ottl::Verdict::keep;
     }));
+    TRY(added.check());
     return pass(edited.result());
   }
 

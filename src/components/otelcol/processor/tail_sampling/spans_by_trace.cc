@@ -5,7 +5,6 @@
 
 #include "signals/otlp/byte_writer.h"
 #include "signals/otlp/first_field.h"
-#include "signals/otlp/messages.h"
 #include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol::tail_sampling {
@@ -14,12 +13,8 @@ namespace {
 using Resource = otlp::Lazy<otlp::ResourceItems<otlp::Span>>;
 using Scope = otlp::Lazy<otlp::ScopeItems<otlp::Span>>;
 
-struct PlacedSpan {
-  uint32_t trace = 0;  // The index among the traces of the request.
-  const Resource* resource = nullptr;
-  const Scope* scope = nullptr;
-  std::string_view encoded;
-};
+// A piece may be this much larger than the request.
+constexpr size_t piece_growth_bytes = 4 << 20;
 
 struct OutlinedSpan {
   TraceKey trace;
@@ -89,10 +84,12 @@ void append(std::span<const PlacedSpan> spans, std::string& encoded) {
   }
 }
 
-// Charges the copies that append() will make. The spans are sorted by their trace.
-Result<> charge_copies(std::span<const PlacedSpan> spans, otlp::RequestBudget budget) {
+}  // namespace
+
+Result<> TraceSplitter::check() const {
+  otlp::RequestBudget budget(batch_bytes_);
   const PlacedSpan* last = nullptr;
-  for (const PlacedSpan& span : spans) {
+  for (const PlacedSpan& span : sorted_) {
     const bool is_new_trace = last == nullptr || last->trace != span.trace;
     if (is_new_trace || last->resource != span.resource) {
       const auto& resource = span.resource->read();
@@ -107,13 +104,8 @@ Result<> charge_copies(std::span<const PlacedSpan> spans, otlp::RequestBudget bu
   return budget.check();
 }
 
-}  // namespace
-
-Result<SpansByTrace> spans_by_trace(const otlp::Batch& batch) {
-  const std::string_view encoded = batch.encoded;
-  Scratch scratch;
-  const otlp::Lazy<otlp::Telemetry<otlp::Span>> telemetry(encoded, scratch);
-  SpansByTrace traces;
+TraceSplitter::TraceSplitter(const otlp::Batch& batch) : batch_bytes_(batch.encoded.size()) {
+  const otlp::Lazy<otlp::Telemetry<otlp::Span>> telemetry(batch.encoded, scratch_);
   boost::unordered_flat_map<TraceKey, uint32_t, TraceKeyHash> indices;
   std::vector<PlacedSpan> spans;
   spans.reserve(batch.items);
@@ -123,34 +115,41 @@ Result<SpansByTrace> spans_by_trace(const otlp::Batch& batch) {
       for (const auto& span : scope.read().items) {
         const OutlinedSpan outlined = outline_of(span.encoded());
         // The spans of a trace often come one after another.
-        if (traces.empty() || traces[trace].first != outlined.trace) {
+        if (traces_.empty() || traces_[trace].first != outlined.trace) {
           const auto [found, is_new] =
-              indices.try_emplace(outlined.trace, static_cast<uint32_t>(traces.size()));
-          if (is_new) traces.emplace_back(outlined.trace, Spans());
+              indices.try_emplace(outlined.trace, static_cast<uint32_t>(traces_.size()));
+          if (is_new) traces_.emplace_back(outlined.trace, Outline());
           trace = found->second;
         }
-        traces[trace].second.outline.add(outlined.outline);
+        traces_[trace].second.add(outlined.outline);
         spans.push_back({trace, &resource, &scope, span.encoded()});
       }
     }
   }
   // Each trace has as many places in a row as it has spans.
-  std::vector<PlacedSpan> sorted(spans.size());
+  sorted_.resize(spans.size());
   std::vector<size_t> places;
   size_t place = 0;
-  for (const auto& [key, of_trace] : traces) {
+  for (const auto& [key, outline] : traces_) {
     places.push_back(place);
-    place += static_cast<size_t>(of_trace.outline.span_count);
+    place += static_cast<size_t>(outline.span_count);
   }
-  for (const PlacedSpan& span : spans) sorted[places[span.trace]++] = span;
-  TRY(charge_copies(sorted, otlp::RequestBudget(encoded.size())));
-  std::span<const PlacedSpan> rest = sorted;
-  for (auto& [key, of_trace] : traces) {
-    const auto count = static_cast<size_t>(of_trace.outline.span_count);
-    append(rest.first(count), of_trace.encoded);
-    rest = rest.subspan(count);
+  for (const PlacedSpan& span : spans) sorted_[places[span.trace]++] = span;
+}
+
+SpansByTrace TraceSplitter::next_piece() {
+  SpansByTrace piece;
+  size_t bytes = 0;
+  while (next_trace_ < traces_.size() && bytes < batch_bytes_ + piece_growth_bytes) {
+    const auto& [key, outline] = traces_[next_trace_++];
+    Spans& spans = piece.emplace_back(key, Spans()).second;
+    spans.outline = outline;
+    const auto count = static_cast<size_t>(outline.span_count);
+    append(std::span(sorted_).subspan(next_span_, count), spans.encoded);
+    next_span_ += count;
+    bytes += spans.encoded.size();
   }
-  return traces;
+  return piece;
 }
 
 }  // namespace alloy::otelcol::tail_sampling

@@ -126,33 +126,44 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
 
   // `hops` as in Spans. After an error nothing is kept, so the same spans may come again.
   Result<> hold(const otlp::Batch& batch, uint8_t hops) {
-    TRY(SpansByTrace traces, spans_by_trace(batch));
+    TraceSplitter splitter(batch);
+    TRY(splitter.check());
     std::shared_ptr<const std::string> sender;
     if (std::string known = sender_of(batch); !known.empty()) {
       sender = std::make_shared<const std::string>(std::move(known));
     }
-    for (auto& [key, spans] : traces) {
-      spans.hops = hops;
-      if (sender) spans.senders.push_back({sender, spans.encoded.size(), spans.outline.span_count});
-    }
+    SpansByTrace traces = splitter.next_piece();  // The first piece is made without the lock.
     SpansBySender late;
+    std::vector<TraceKey> added;
     {
       const MutexLock lock(mutex_);
       if (!fault_.empty()) return fail(fault_);
-      TRY(check_overflow(traces));
-      std::erase_if(traces, [&](const auto& trace) {
-        mutex_.assume_held();
-        return follow_decision(trace.first, trace.second, late);
-      });
-      add(traces);
+      TRY(check_overflow(splitter.traces()));
+      while (!traces.empty()) {
+        for (auto& [key, spans] : traces) {
+          spans.hops = hops;
+          if (sender)
+            spans.senders.push_back({sender, spans.encoded.size(), spans.outline.span_count});
+        }
+        std::erase_if(traces, [&](const auto& trace) {
+          mutex_.assume_held();
+          return follow_decision(trace.first, trace.second, late);
+        });
+        add(traces);
+        for (const auto& [key, spans] : traces) added.push_back(key);
+        traces = splitter.next_piece();
+        // relieve() can't get the lock meanwhile.
+        if (!traces.empty() && memory_ && memory_->is_at_least(MemoryLevel::tight)) make_room(0);
+      }
     }
     send_all(late);
     if (!sharing_) return {};
-    for (const auto& [key, spans] : traces) sharing_->note(key, hops);
+    for (const TraceKey& key : added) sharing_->note(key, hops);
     return {};
   }
 
-  Result<> check_overflow(const SpansByTrace& traces) REQUIRES(mutex_) {
+  Result<> check_overflow(const std::vector<std::pair<TraceKey, Outline>>& traces)
+      REQUIRES(mutex_) {
     if (!arguments_.block_on_overflow || traces_.size() == 0) return {};
     const auto is_new = [this](const auto& trace) {
       mutex_.assume_held();
@@ -346,6 +357,7 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     for (const TraceKey& key : decisions.dropped) dropped_.add(key);
   }
 
+  MemoryBudget* const memory_ = options().services.find<MemoryBudget>();  // It may be null.
   SamplingMetrics metrics_;
   Current<Judge> judge_;
   mutable Mutex mutex_;

@@ -1,3 +1,4 @@
+#include "base/memory/memory_ceiling.h"
 #include "components/otelcol/shared/testing/test_requests.h"
 
 namespace alloy {
@@ -221,6 +222,15 @@ TEST_CASE("otelcol.processor.tail_sampling refuses to copy a large resource for 
   CHECK(sent.error().kind() == ErrorKind::invalid);
   CHECK(sampling.harness().metric("otelcol_processor_rejected_items_total") == 3000);
   CHECK(sampling.harness().metric("otelcol_processor_tail_sampling_spans_waiting") == 0);
+}
+
+TEST_CASE("otelcol.processor.tail_sampling copies a large resource for a few traces at a time") {
+  TestProcessor sampling(otelcol_processor_tail_sampling, keeps_all);
+  const std::string encoded = items_of_large_resource(otlp::Signal::traces, 40'000, 1000);
+  const auto sent = under_ceiling(
+      20 << 20, [&] { return send_encoded(sampling.harness(), otlp::Signal::traces, encoded); });
+  CHECK((sent && *sent));
+  CHECK(sampling.harness().metric("otelcol_processor_tail_sampling_spans_waiting") == 1000);
 }
 
 TEST_CASE("otelcol.processor.tail_sampling passes no late span of a request that it refuses") {
