@@ -53,6 +53,8 @@ bool tells_origin(std::string_view name) {
   return std::ranges::find(names, name) != names.end();
 }
 
+bool is_no_attribute(const Label& label) { return label.value.empty() || tells_origin(label.name); }
+
 std::string_view value_of(const std::vector<Label>& labels, std::string_view name) {
   for (const Label& label : labels)
     if (label.name == name) return label.value;
@@ -97,7 +99,7 @@ std::string_view family_name(std::string_view name) {
   return name;
 }
 
-Result<Families::Place> Families::place_of(const Series& series) {
+std::vector<Label> Families::labels_of(const Series& series) const {
   std::vector<Label> labels = store_.labels_of(series);
   if (rules_ != nullptr) {
     for (const auto& external : rules_->external_labels) {
@@ -105,6 +107,19 @@ Result<Families::Place> Families::place_of(const Series& series) {
       labels.push_back({external.first, external.second});
     }
   }
+  return labels;
+}
+
+std::vector<Label> Families::attributes_of(const Family& family, const Point& point) const {
+  std::vector<Label> labels = labels_of(*point.series);
+  std::erase_if(labels, [bound = bound_label(family.kind)](const Label& label) {
+    return is_no_attribute(label) || label.name == bound;
+  });
+  return labels;
+}
+
+Result<Families::Place> Families::place_of(const Series& series) {
+  std::vector<Label> labels = labels_of(series);
   // A source may name each text once for all series, but here each point has its own.
   size_t bytes = 0;
   for (const Label& label : labels) bytes += label.name.size() + label.value.size();
@@ -117,14 +132,14 @@ Result<Families::Place> Families::place_of(const Series& series) {
   if (!is_aggregated_ && (key.job.empty() || key.instance.empty())) {
     return fail("job or instance cannot be found from labels", ErrorKind::invalid);
   }
-  Place place{.target = &targets_[key],
+  Place place{.series = &series,
+              .target = &targets_[key],
               .scope = {value_of(labels, "otel_scope_name"), value_of(labels, "otel_scope_version"),
                         value_of(labels, "otel_scope_schema_url")},
               .name = value_of(labels, metric_name_label),
               .labels = {}};
   if (place.name.empty()) return fail("metricName not found from labels", ErrorKind::invalid);
-  std::erase_if(labels,
-                [](const Label& label) { return label.value.empty() || tells_origin(label.name); });
+  std::erase_if(labels, is_no_attribute);
   place.labels = std::move(labels);
   return place;
 }
@@ -180,24 +195,21 @@ Family& Families::family_of(const Series& series, const Place& place,
 
 Point& Families::point_of(Family& family, const Place& place, int64_t time_ms) {
   const std::string_view bound = bound_label(family.kind);
-  std::string key;
-  for (const Label& label : place.labels) {
-    if (label.name == bound) continue;
-    key.append(label.name).append(1, '\0').append(label.value).append(1, '\0');
-  }
-  if (is_aggregated_) key += std::to_string(time_ms);
-  Point*& known = family.points_by_labels[std::move(key)];
+  otlp::Digest key;
+  for (const Label& label : place.labels)
+    if (label.name != bound) key.add(label.name).add(label.value);
+  if (is_aggregated_) key.add(static_cast<uint64_t>(time_ms));
+  Point*& known = family.points_by_labels[key];
   if (known == nullptr) {
     known = family.points.emplace_back(std::make_unique<Point>()).get();
     known->time_ms = time_ms;
-    for (const Label& label : place.labels)
-      if (label.name != bound) known->attributes.push_back(label);
+    known->series = place.series;
   }
   return *known;
 }
 
 void Families::note_point(const Series& series, Point& point) {
-  points_[&series] = &point;
+  if (needs_points_) points_[&series] = &point;
   if (starts_.empty()) return;
   const auto start = starts_.find({&sent_series(series), point.time_ms});
   if (start != starts_.end()) point.created_ms = start->second;
@@ -256,6 +268,7 @@ Result<> Families::add(const MetricBatch& batch) {
   constexpr size_t usual_sample_bytes = 256;
   budget_ =
       otlp::RequestBudget((batch.samples.size() + batch.histograms.size()) * usual_sample_bytes);
+  needs_points_ = !batch.created.empty() || !batch.exemplars.empty();
   if (is_aggregated_) {
     for (const CreatedTimestamp& start : current_batch_facts().starts)
       starts_[{start.series, start.sample_timestamp_ms}] = start.created_ms;

@@ -12,6 +12,7 @@
 #include "components/otelcol/receiver/prometheus/known_metadata.h"
 #include "schema/fields.h"
 #include "signals/batch_target.h"
+#include "signals/otlp/digest.h"
 #include "signals/otlp/request_budget.h"
 #include "signals/series.h"
 
@@ -36,7 +37,7 @@ enum class Kind : uint8_t { gauge, sum, histogram, exponential_histogram, summar
 
 // The samples that make one data point.
 struct Point {
-  std::vector<Label> attributes;
+  const Series* series = nullptr;  // The series of the first sample gives the attributes.
   int64_t time_ms = 0;
   double value = 0;  // The value of a gauge or sum.
   std::optional<double> count;
@@ -53,7 +54,7 @@ struct Family {
   Kind kind = Kind::gauge;
   bool is_monotonic = false;
   std::vector<std::unique_ptr<Point>> points;
-  std::unordered_map<std::string, Point*> points_by_labels;
+  std::unordered_map<otlp::Digest, Point*, otlp::DigestHash> points_by_labels;
 };
 
 struct ScopeKey {
@@ -94,6 +95,7 @@ class Families {
   Result<> add(const MetricBatch& batch);
 
   const std::map<TargetKey, Target>& targets() const { return targets_; }
+  std::vector<Label> attributes_of(const Family& family, const Point& point) const;
   const BatchTarget* scraped() const { return scraped_; }
   const CollectorRules* collector_rules() const { return rules_; }
   // Samples that have no place beside another one of their series, or no bound.
@@ -104,12 +106,14 @@ class Families {
  private:
   // A series, taken apart.
   struct Place {
+    const Series* series = nullptr;
     Target* target = nullptr;
     ScopeKey scope;
     std::string_view name;
     std::vector<Label> labels;  // Without those that the target and the scope take.
   };
 
+  std::vector<Label> labels_of(const Series& series) const;
   Result<Place> place_of(const Series& series);
   Family& family_of(const Series& series, const Place& place, const NativeHistogram* native);
   Point& point_of(Family& family, const Place& place, int64_t time_ms);
@@ -126,6 +130,7 @@ class Families {
   std::map<std::pair<const Series*, int64_t>, int64_t> starts_;
   std::map<TargetKey, Target> targets_;
   std::unordered_map<const Series*, Point*> points_;  // For what refers to samples.
+  bool needs_points_ = false;
   otlp::RequestBudget budget_;
   size_t dropped_ = 0;
   size_t too_wide_ = 0;

@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "base/memory/memory_ceiling.h"
 #include "component/testing/component_harness.h"
 #include "components/otelcol/shared/testing/test_consumer.h"
 #include "components/otelcol/shared/unit_words.h"
@@ -71,6 +72,20 @@ struct Fixture {
 };
 
 }  // namespace
+
+TEST_CASE("otelcol.receiver.prometheus needs less than 700 bytes for an ordinary sample") {
+  constexpr size_t count = 20'000;
+  Fixture f;
+  for (size_t i = 0; i < count; ++i) {
+    const std::string pod = "checkout-7d9f8b6c5-" + std::to_string(i);
+    f.add(
+        "m", 1,
+        {{"cluster", "c"}, {"container", "app"}, {"namespace", "n"}, {"pod", pod}, {"team", "t"}});
+  }
+  f.consumer->set_full(true);  // Otherwise it would take memory too.
+  CHECK(under_ceiling(700 * count, [&] { return f.send(); }));
+  CHECK(f.receiver.metric("otelcol_receiver_prometheus_unaccepted_points_total") == count);
+}
 
 TEST_CASE("otelcol.receiver.prometheus makes one histogram of its samples") {
   Fixture f;

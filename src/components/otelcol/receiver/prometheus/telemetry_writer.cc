@@ -79,23 +79,24 @@ class Writer {
     const auto telemetry = Lazy<otlp::Telemetry<otlp::Metric>>::create(scratch_);
     for (const auto& [key, target] : families_.targets()) {
       if (target.scopes.empty()) continue;
-      auto& resource = append(telemetry.edit().resources);
+      auto& resource = append(scratch_, telemetry.edit().resources);
       fill_resource(resource.resource.edit(), key, target);
       for (const auto& [scope_key, families] : target.scopes) {
-        auto& scope = append(resource.scopes);
+        auto& scope = append(scratch_, resource.scopes);
         fill_scope(scope, scope_key, target);
         for (const auto& family : families.families) add_metric(scope.items, *family);
       }
     }
     Written written{.points = points_, .without_count = without_count_};
+    written.encoded.reserve(scratch_.bytes());  // It would take twice as much while it grows.
     telemetry.append_to(written.encoded);
     return written;
   }
 
  private:
   template <class T>
-  T& append(otlp::Messages<T>& list) {
-    return list.push_back(scratch_, Lazy<T>::create(scratch_)).edit();
+  static T& append(Scratch& scratch, otlp::Messages<T>& list) {
+    return list.push_back(scratch, Lazy<T>::create(scratch)).edit();
   }
   void set(otlp::Attributes& attributes, std::string_view name, std::string_view value) {
     put(scratch_, attributes, name, AnyValue::text(value));
@@ -198,12 +199,19 @@ class Writer {
         ++without_count_;
         continue;
       }
-      OtlpPoint& made = append(data.points);
+      point_scratch_.reset();
+      const auto lazy = Lazy<OtlpPoint>::create(point_scratch_);
+      OtlpPoint& made = lazy.edit();
       made.time_unix_nano = to_nano(point->time_ms);
       if (family.kind != Kind::gauge) made.start_time_unix_nano = to_nano(point->created_ms);
-      set(made.attributes, point->attributes);
+      for (const Label& label : families_.attributes_of(family, *point))
+        put(point_scratch_, made.attributes, label.name, AnyValue::text(label.value));
       fill(made, *point);
       if constexpr (requires { made.exemplars; }) add_exemplars(made.exemplars, *point);
+      point_text_.clear();
+      lazy.append_to(point_text_);
+      data.points.push_back(
+          scratch_, Lazy<OtlpPoint>(scratch_.keep(std::string_view(point_text_)), scratch_));
       ++points_;
     }
   }
@@ -226,12 +234,12 @@ class Writer {
     double below = 0;
     uint64_t in_buckets = 0;
     const auto add = [&](double total) {
-      made.bucket_counts.push_back(scratch_, is_stale ? 0 : to_count(total - below));
+      made.bucket_counts.push_back(point_scratch_, is_stale ? 0 : to_count(total - below));
       in_buckets += to_count(total - below);
       below = total;
     };
     for (const auto& [bound, total] : buckets) {
-      made.explicit_bounds.push_back(scratch_, bound);
+      made.explicit_bounds.push_back(point_scratch_, bound);
       add(total);
     }
     add(*point.count);
@@ -247,7 +255,8 @@ class Writer {
   // A native histogram whose bounds are listed is an ordinary one here.
   void fill_custom(otlp::HistogramDataPoint& made, const NativeHistogram& native) {
     const size_t bounds = native.custom_bounds.size();
-    for (const double bound : native.custom_bounds) made.explicit_bounds.push_back(scratch_, bound);
+    for (const double bound : native.custom_bounds)
+      made.explicit_bounds.push_back(point_scratch_, bound);
     std::vector<uint64_t> counts(bounds + 1);
     if (is_stale_marker(native.sum)) {
       made.flags = otlp::no_recorded_value;
@@ -261,7 +270,7 @@ class Writer {
       made.count = native.is_float ? to_count(native.count_float) : native.count;
       made.sum = native.sum;
     }
-    for (const uint64_t count : counts) made.bucket_counts.push_back(scratch_, count);
+    for (const uint64_t count : counts) made.bucket_counts.push_back(point_scratch_, count);
   }
 
   void fill(otlp::ExponentialHistogramDataPoint& made, const Point& point) {
@@ -290,8 +299,8 @@ class Writer {
     buckets.offset = static_cast<int32_t>(int64_t{spans.front().offset} - 1);
     int64_t next = spans.front().offset;
     visit_buckets(spans, deltas, counts, is_float, [&](int64_t index, uint64_t count) {
-      for (; next < index; ++next) buckets.bucket_counts.push_back(scratch_, 0);
-      buckets.bucket_counts.push_back(scratch_, count);
+      for (; next < index; ++next) buckets.bucket_counts.push_back(point_scratch_, 0);
+      buckets.bucket_counts.push_back(point_scratch_, count);
       ++next;
     });
   }
@@ -318,7 +327,7 @@ class Writer {
     auto quantiles = point.buckets;
     std::ranges::sort(quantiles, RisingNumbers());
     for (const auto& [quantile, value] : quantiles) {
-      auto& made_quantile = append(made.quantile_values);
+      auto& made_quantile = append(point_scratch_, made.quantile_values);
       made_quantile.quantile = quantile;
       if (!is_stale) made_quantile.value = value;
     }
@@ -332,7 +341,7 @@ class Writer {
 
   void add_exemplars(otlp::Messages<otlp::Exemplar>& exemplars, const Point& point) {
     for (const Exemplar* exemplar : point.exemplars) {
-      otlp::Exemplar& made = append(exemplars);
+      otlp::Exemplar& made = append(point_scratch_, exemplars);
       made.time_unix_nano = to_nano(exemplar->timestamp_ms);
       made.value = otlp::NumberValue::of(exemplar->value);
       for (const Label& label : exemplar->labels) {
@@ -342,9 +351,9 @@ class Writer {
                             ? id_of(label.value, is_trace ? trace_id_size : span_id_size)
                             : std::nullopt;
         if (!id) {
-          set(made.filtered_attributes, label.name, label.value);
+          put(point_scratch_, made.filtered_attributes, label.name, AnyValue::text(label.value));
         } else {
-          (is_trace ? made.trace_id : made.span_id) = scratch_.keep(std::string_view(*id));
+          (is_trace ? made.trace_id : made.span_id) = point_scratch_.keep(std::string_view(*id));
         }
       }
     }
@@ -353,6 +362,9 @@ class Writer {
   const Families& families_;
   const std::string_view version_;
   Scratch scratch_;
+  // A point takes several times less memory once it is encoded, so only one is kept in these.
+  Scratch point_scratch_{4 << 10};
+  std::string point_text_;
   size_t points_ = 0;
   size_t without_count_ = 0;
 };
