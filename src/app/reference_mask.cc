@@ -116,6 +116,13 @@ std::vector<std::string> forms_of(const std::string& value) {
   return forms;
 }
 
+// Returns an empty text for a common word.
+std::string as_name_of_metric(std::string value) {
+  if (convert::otelcol::is_common_word(value)) return {};
+  std::ranges::replace_if(value, [](char c) { return !ascii::is_letter_or_digit(c); }, '_');
+  return value;
+}
+
 // Returns the position of the quotation mark that ends the string at `begin`, or the text's size.
 size_t end_of_string(std::string_view text, size_t begin) {
   size_t at = begin + 1;
@@ -183,6 +190,10 @@ void ReferenceMask::add(std::span<const convert::otelcol::Replacement> replaceme
     if (each.value.empty()) continue;
     // Both the language and JSON can read the escapes of JSON.
     const std::string reference = json_spelling(each.reference);
+    // A namespace becomes the beginning of the names of series. Elsewhere, such a word may be an
+    // id.
+    if (std::string word = as_name_of_metric(each.value); !word.empty())
+      references_.add(R"(__name__=\")" + word + "_", R"(__name__=\")" + reference + "_");
     for (const std::string& form : forms_of(each.value)) {
       references_.add(form, each.reference);  // Labels have no escapes.
       const std::string quoted = without_quotes(quote(form));

@@ -38,6 +38,20 @@ TEST_CASE("a short value becomes its reference as a word, or with the text aroun
         R"("http://h/${env:K}/v1/logs")");
 }
 
+TEST_CASE("a namespace becomes its reference in the names of series, but not in ids") {
+  CHECK(masked_for("a: ${env:K}", "my-name.space", R"(["{__name__=\"my_name_space_m\"}"])") ==
+        R"(["{__name__=\"${env:K}_m\"}"])");
+  CHECK(masked_for("a: ${env:K}", "my-name.space", R"(["prometheus.scrape.my_name_space_2"])") ==
+        R"(["prometheus.scrape.my_name_space_2"])");
+}
+
+TEST_CASE("the folder of a pattern becomes its reference, unless the sources spell it out") {
+  CHECK(masked_for("a: ${env:K}", "/data//tenant/a/../app-*.log", R"("/data/tenant/app-1.log")") ==
+        R"("${env:K}/app-1.log")");
+  CHECK(masked_for("{a: '${env:K}', b: /data/tenant/b}", "/data/tenant/*", R"("/data/tenant/b")") ==
+        R"("/data/tenant/b")");
+}
+
 TEST_CASE("the number or duration of a setting becomes its reference, unless it is common") {
   CHECK(masked_for("a: ${K}", "4711", "a4711 = [4711, 47110, 4711]") ==
         R"(a4711 = ["${env:K}", 47110, "${env:K}"])");

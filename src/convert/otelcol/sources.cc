@@ -1,6 +1,7 @@
 #include "convert/otelcol/sources.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <unordered_map>
 #include <unordered_set>
 
@@ -394,6 +395,16 @@ std::vector<std::string_view> parts_of_url(std::string_view text) {
   return parts;
 }
 
+// Returns "/a/b" of "/a//b/*.log", which is how the files that it finds begin. It is empty for what
+// is no pattern, and for a short folder.
+std::string folder_of_pattern(std::string_view text) {
+  const size_t wildcard = text.find_first_of("*?[");
+  if (wildcard == std::string_view::npos || text.contains("://")) return {};
+  const std::filesystem::path fixed(text.substr(0, wildcard));
+  std::string folder = fixed.lexically_normal().parent_path();
+  return folder.size() >= distinct_bytes_min ? folder : std::string();
+}
+
 // A setting may take a text with commas for a list, and errors name only the host of an address.
 // Errors also show the parts of a URL that lie between its hidden password and parameters.
 void add_elements_and_hosts(std::vector<Replacement>& replacements) {
@@ -407,10 +418,13 @@ void add_elements_and_hosts(std::vector<Replacement>& replacements) {
       return trim(text).find_first_of(" \n\"{(") != std::string_view::npos;
     };
     if (std::ranges::any_of(elements, is_prose)) continue;
-    for (const std::string_view element : elements)
+    for (const std::string_view element : elements) {
       for (const std::string_view part : parts_of_url(trim(element)))
         if (part != value && !is_common_word(part))
           parts.push_back({reference, std::string(part), line});
+      if (std::string folder = folder_of_pattern(trim(element)); !folder.empty())
+        parts.push_back({reference, std::move(folder), line});
+    }
   }
   // Later ones win, and a whole value says more than a part of another.
   replacements.insert(replacements.begin(), parts.begin(), parts.end());

@@ -11,6 +11,7 @@
 #include "components/otelcol/exporter/debug/telemetry_text.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/exporting/exporter_metrics.h"
+#include "components/shared/outgoing/storage/stored_data.h"
 #include "net/http/http_message.h"
 #include "signals/otlp/points.h"
 
@@ -81,6 +82,8 @@ class Output {
   Output(const Output&) = delete;
   Output& operator=(const Output&) = delete;
 
+  bool is_standard_stream() const { return !is_owned_; }
+
   // Fails silently, because there is no better place for reporting it.
   void write(std::string_view text) const {
     while (!text.empty()) {
@@ -112,6 +115,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
       : ExportedReceiver(options.global_id() + ".input"),
         logger_(options.logger),
         clock_(options.clock),
+        stored_(options.services.find<outgoing::StoredData>()),
         limits_(OutputLimits::of(options.services)),
         channel_(options.services.find<LiveDebugging>(), options.global_id()),
         metrics_(options.metrics, "debug/" + options.id) {
@@ -169,11 +173,18 @@ class Input final : public ExportedReceiver<otlp::Batch> {
                           std::get<uint64_t>(field.value));
     }
     line += fields.size() == 0 ? "\n" : "}\n";
-    for (const auto& output : setup.outputs) output->write(line);
+    for (const auto& output : setup.outputs) {
+      // The log goes there too, and shows references instead of their values. The fields are ours.
+      if (stored_ != nullptr && output->is_standard_stream() && fields.size() == 0)
+        output->write(stored_->masked(line));
+      else
+        output->write(line);
+    }
   }
 
   const Logger logger_;
   Clock& clock_;
+  const outgoing::StoredData* const stored_;  // It may be null.
   const OutputLimits limits_;
   LiveDebugging::Channel channel_;
   ExporterMetrics metrics_;
