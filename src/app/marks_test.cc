@@ -1,18 +1,23 @@
 // Walks the arguments of all components and blocks, and asks for the marks that protect users.
 #include <filesystem>
+#include <map>
 #include <set>
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "app/service_blocks.h"
 #include "base/contains.h"
 #include "base/file.h"
+#include "base/memory/memory_ceiling.h"
+#include "base/system/hidden_machine.h"
 #include "base/text.h"
 #include "component/named_components.h"
 #include "component/registry.h"
 #include "runtime/graph/blocks.h"
 #include "schema/find_field.h"
+#include "text/evaluation_budget.h"
 
 namespace alloy::app {
 namespace {
@@ -45,6 +50,52 @@ void visit_all_arguments(const FieldVisit& visit) {
     if (schema != nullptr) visit_fields(*schema, std::string(name), {}, visit);
   for (const char* name : {"tracing", "import.http", "import.git"})
     visit_fields(*runtime::config_block_schema(name), name, {}, visit);
+}
+
+// Collects the schemas of a block and of all blocks in it, each with the first path to it.
+void collect_schemas(const Schema& schema, const std::string& path,
+                     std::map<const Schema*, std::string>& found) {
+  if (!found.try_emplace(&schema, path).second) return;
+  for (const Field& field : schema.fields) {
+    const MemberType& type = innermost(*field.type);
+    if (type.kind == MemberKind::structure)
+      collect_schemas(type.schema(), fmt::format("{}/{}", path, field.name), found);
+  }
+}
+
+// Returns the string that the member is or holds, after it has made one. It is null for other
+// types.
+std::string* make_string_in(const MemberType& type, void* member) {
+  if (innermost(type).kind != MemberKind::string) return nullptr;
+  if (type.kind == MemberKind::string) return static_cast<std::string*>(member);
+  if (type.kind == MemberKind::optional)
+    return make_string_in(*type.element, type.optional->emplace(member));
+  if (type.kind == MemberKind::map)
+    return make_string_in(*type.element, type.map->insert(member, "a"));
+  type.list->assign(member, 1);
+  return make_string_in(*type.element, type.list->element(member, 0));
+}
+
+// Returns a block with the text in one field. Its other required strings have a harmless word.
+std::shared_ptr<void> block_with(const Schema& schema, const Field& wanted, std::string_view text) {
+  std::shared_ptr<void> block = schema.create();
+  for (const Field& field : schema.fields) {
+    if (&field != &wanted && field.presence != Presence::required) continue;
+    if (std::string* const string = make_string_in(*field.type, field.member(block.get())))
+      *string = &field == &wanted ? text : "a";
+  }
+  return block;
+}
+
+// Each is short, and multiplies in a pattern, a glob, a template, JSON or YAML.
+std::vector<std::string> multiplying_texts() {
+  const auto times = [](size_t count, std::string_view text) {
+    return fmt::format("{}", fmt::join(std::vector(count, text), ""));
+  };
+  std::string aliases = "a0: &a0 [x]\n";
+  for (int i = 0; i < 30; ++i) aliases += fmt::format("a{1}: &a{1} [*a{0}, *a{0}]\n", i, i + 1);
+  return {times(200, "\\pL{1000}"), times(40, "{a,b}"),      times(30'000, "("),
+          times(30'000, "["),       times(3000, "{{if 1}}"), aliases};
 }
 
 bool sounds_secret(std::string_view name) {
@@ -98,8 +149,13 @@ TEST_CASE("every argument that decides who is let in is a guard that can be told
     const auto is_in_path = [&](std::string_view part) { return path.contains(part); };
     const bool is_authority = field.name.starts_with("client_ca") ||
                               field.name == "client_auth_type" || is_in_path("/tls_config/ca_");
+    // The type gives a guard away whatever its name is.
+    const MemberType& type = innermost(*field.type);
+    const bool is_credential =
+        type.kind == MemberKind::secret || type.kind == MemberKind::optional_secret ||
+        field.secrecy == Secrecy::whole || type.name.contains("auth.Handler");
     const bool decides = servers.contains(owner_of(path)) &&
-                         (is_authority || sounds_secret(field.name)) &&
+                         (is_authority || is_credential || sounds_secret(field.name)) &&
                          std::ranges::none_of(own_credentials, is_in_path);
     CHECK_MESSAGE((field.is_guard || !decides), path, " needs the mark guard()");
     if (!field.is_guard) return;
@@ -107,6 +163,33 @@ TEST_CASE("every argument that decides who is let in is a guard that can be told
     CHECK_MESSAGE(field.type->kind == MemberKind::optional, path, " must be a std::optional");
   });
   CHECK(guards > 10);
+}
+
+// Clients can have these functions called, through `configuration/check` and the language server.
+TEST_CASE("Texts: no check of a block takes much memory or stack for a short text") {
+  std::map<const Schema*, std::string> schemas;
+  for (const ComponentType* type : built_in_components())
+    collect_schemas(*type->arguments, std::string(type->name), schemas);
+  const HiddenMachine machine(true);
+  const std::vector<std::string> texts = multiplying_texts();
+  size_t tried = 0;
+  for (const auto& [schema, path] : schemas) {
+    for (const Field& field : schema->fields) {
+      if (innermost(*field.type).kind != MemberKind::string) continue;
+      ++tried;
+      for (const std::string& text : texts) {
+        const std::shared_ptr<void> block = block_with(*schema, field, text);
+        EvaluationBudget budget({.steps = 1'000'000, .bytes = 16 << 20});
+        const ThreadBudget charged(&budget);
+        const auto checked = under_ceiling(64 << 20, [&] {
+          if (schema->check_strictly != nullptr) schema->check_strictly(block.get());
+          if (schema->validate != nullptr) (void)schema->validate(block.get());
+        });
+        CHECK_MESSAGE(checked, path, "/", field.name, ": ", text.substr(0, 20));
+      }
+    }
+  }
+  CHECK(tried > 1000);
 }
 
 // That file lists the doors at which tests/e2e/doors_test.py knocks.
