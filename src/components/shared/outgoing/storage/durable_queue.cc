@@ -78,6 +78,14 @@ void make_room_for_move(const QueueContext& context) {
   (void)make_room_from_reserve(in_storage.parent_path(), cursors_bytes);
 }
 
+// The references of an earlier run may have had other values, which the mask can't find.
+bool may_have_unknown_values(const queue::Record& record, const StoredData& stored) {
+  const std::string any(any_stored_destination);
+  if (record.log == nullptr || stored.masked(any) == any) return false;
+  const uint64_t own_records = record.log->stats().records_appended;
+  return record.header.sequence + own_records < record.log->next_sequence();
+}
+
 RefusedRequest refused_request_of(const queue::Record& record, const Answer& answer,
                                   const Transport& transport) {
   return {.url = transport.shown_url,
@@ -325,6 +333,7 @@ std::shared_ptr<Sender> DurableQueue::make_sender(const Output& output,
                           const queue::Record& record, const Answer& answer,
                           const Transport& transport, const std::string& reader) {
     RefusedRequest request = refused_request_of(record, answer, transport);
+    if (may_have_unknown_values(record, *context.stored)) request.example = "(hidden)";
     for (std::string* shown : {&request.url, &request.tenant, &request.answer, &request.example})
       *shown = context.stored->masked(hide_url_credentials(*shown));
     request.queue = inner;
