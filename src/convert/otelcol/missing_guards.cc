@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/contains.h"
 #include "schema/find_field.h"
 
 namespace alloy::convert::otelcol {
@@ -180,7 +181,31 @@ struct ServerReview {
   }
 };
 
+bool is_or_has_guard(std::string_view key, const YamlNode& value) {
+  constexpr std::string_view keys[] = {"auth", "authenticator", "client_ca_file", "secret"};
+  if (contains(keys, key) && !value.is_null()) return true;
+  return std::ranges::any_of(value.members, [](const YamlMember& member) {
+    return is_or_has_guard(member.key, member.value);
+  });
+}
+
 }  // namespace
+
+size_t shut_if_end_erases_guard(const YamlNode& earlier, YamlNode& source) {
+  if (source.members.empty()) return 0;
+  YamlMember& last = source.members.back();
+  const YamlNode* const before = earlier.find(last.key);
+  // The `auth` of an exporter lets nobody in.
+  if (before == nullptr || last.key == "exporters") return 0;
+  if (!last.value.is_null()) return shut_if_end_erases_guard(*before, last.value);
+  if (!is_or_has_guard(last.key, *before)) return 0;
+  // An empty reference for `auth` would be an error, and earlier releases load this text.
+  if (last.key == "auth")
+    source.tag = lost_base_tag;
+  else
+    last.value.tag = empty_reference_tag;
+  return last.line;
+}
 
 GuardNames shut_where_guards_are_missing(std::vector<Component>& components,
                                          const CollectorConverter::Origins& origins,

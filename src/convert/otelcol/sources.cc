@@ -10,6 +10,7 @@
 #include "base/ascii.h"
 #include "base/text.h"
 #include "convert/otelcol/environment.h"
+#include "convert/otelcol/missing_guards.h"
 #include "convert/source_file.h"
 #include "text/saved_text.h"
 #include "values/stdlib/yaml_scalar.h"
@@ -451,6 +452,9 @@ Result<> add_source(std::string name, std::string_view text, MergedSources& merg
   renumber(*tree, [before](size_t line) { return before + line; });
   if (const size_t second = line_of_second_document(text); second > 0)
     merged.diagnostics.add(Severity::warning, "only the first document is read", before + second);
+  const size_t cut = trim(text).ends_with(':') ? shut_if_end_erases_guard(merged.root, *tree) : 0;
+  constexpr auto advice = "a guard ends without a value here; write null to remove it";
+  if (cut > 0) merged.diagnostics.add(Severity::warning, advice, cut);
   return merge_maps(merged.root, *std::move(tree));
 }
 
