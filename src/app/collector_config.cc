@@ -25,34 +25,35 @@
 namespace alloy::app {
 namespace {
 
-Task<> fetch_config(AnyExecutor executor, std::string url, Result<net::Response>* answer) {
+Task<> fetch_config(AnyExecutor executor, std::string url, StopToken stop,
+                    Result<net::Response>* answer) {
   auto client = net::HttpClient::create(std::move(executor), {.proxy = {.from_environment = true}});
   if (!client) {
     *answer = std::unexpected(std::move(client).error());
     co_return;
   }
   net::Request request{.url = std::move(url), .timeout = 30s, .body_size_max = 16 << 20};
-  *answer = co_await (*client)->fetch(std::move(request), StopToken{});
+  *answer = co_await (*client)->fetch(std::move(request), std::move(stop));
 }
 
-Result<std::string> download_config(const std::string& url) {
+Result<std::string> download_config(const std::string& url, const StopToken& stop) {
   TRY(const auto executor, Executor::create(1, 1));
   Result<net::Response> answer = fail("");
-  executor->run(fetch_config(executor->any(), url, &answer));
+  executor->run(fetch_config(executor->any(), url, stop, &answer));
   if (!answer) return std::unexpected(std::move(answer).error());
   if (answer->status != 200)
     return fail(fmt::format("the server answered {}", answer->status_line));
   return std::move(answer->body);
 }
 
-convert::otelcol::Providers real_providers() {
+convert::otelcol::Providers real_providers(const StopToken& stop) {
   return {.read_variable = [](const std::string& name) -> std::optional<std::string> {
             const char* value = std::getenv(name.c_str());
             if (value == nullptr) return std::nullopt;
             return value;
           },
           .read_file = [](const std::string& path) { return read_file(path); },
-          .download = download_config};
+          .download = [stop](const std::string& url) { return download_config(url, stop); }};
 }
 
 using convert::otelcol::OwnTelemetry;
@@ -203,7 +204,7 @@ Result<YamlNode> read_collector_tree(const CollectorSources& sources) {
       return text;
     };
   };
-  const auto real = real_providers();
+  const auto real = real_providers(sources.stop);
   TRY(auto merged,
       convert::otelcol::merge_sources(
           escaped.locations, escaped.settings,
@@ -216,8 +217,8 @@ Result<CollectorConfig> read_collector_config(const CollectorSources& sources,
                                               CollectorCheck check) {
   if (sources.locations.empty())
     return fail("at least one config flag must be provided", ErrorKind::invalid);
-  TRY(auto merged,
-      convert::otelcol::merge_sources(sources.locations, sources.settings, real_providers()));
+  TRY(auto merged, convert::otelcol::merge_sources(sources.locations, sources.settings,
+                                                   real_providers(sources.stop)));
   merged.former_guards = sources.former_guards;
   convert::otelcol::apply_feature_gates(merged.root, sources.feature_gates, merged.diagnostics);
   include_scrape_config_files(merged);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/task.h"
 #include "convert/otelcol/sources.h"
 #include "runtime/config_source.h"
 #include "syntax/diagnostics.h"
@@ -17,6 +18,7 @@ struct CollectorSources {
   std::vector<std::string> settings;   // The values of --set.
   std::vector<std::string> feature_gates;
   convert::otelcol::GuardNames former_guards = {};
+  StopToken stop = {};  // It ends downloads.
 };
 
 struct CollectorConfig {

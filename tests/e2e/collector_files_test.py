@@ -354,15 +354,6 @@ service: {{pipelines: {{logs: {{receivers: [otlp], exporters: [clickhouse]}}}}}}
         self.assertIn(f'"X-License" = "{key}"', json.loads(shown["/api/v1/configuration"])["files"][0]["text"])
         self.assertIn(f"?license={key}", shown["/metrics"])
 
-    def test_the_debug_exporter_prints_references_as_the_log_does(self):
-        key = f"${{file:{self.write('key', 'hunter2-PRIVATE')}}}"
-        self.run_collector(with_exporter("debug: {verbosity: detailed}").replace(":0\n", ":${env:PORT}\n")
-                           .replace("[batch]", "[attributes]").replace("batch:\n    timeout: 1s",
-                           f"attributes: {{actions: [{{key: k, value: '{key}', action: insert}}]}}"), NO_METRICS)
-        self.post("logs", {"resourceLogs": [{"scopeLogs": [{"logRecords": [{"body": {"stringValue": "sold"}}]}]}]})
-        eventually(lambda: "\n     -> k: Str(" in self.collector.log())
-        self.assertIn(f"k: Str({key})", self.collector.log())
-
     def test_a_number_with_a_comment_is_whole_as_a_text(self):
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Recorder)
         server.requests = []

@@ -15,6 +15,7 @@
 #include "base/file.h"
 #include "base/system/private_storage.h"
 #include "base/text.h"
+#include "component/load_stop.h"
 #include "components/otelcol/shared/receiving/port_retries.h"
 #include "convert/otelcol/tolerated_mistakes.h"
 #include "runtime/controller.h"
@@ -128,7 +129,11 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
   run.listen_address = options.ui_address;
   run.listens = !options.ui_address.empty();
   otelcol::PortRetries retries;
-  run.add_services = [&](Services& services) { services.add<otelcol::PortRetries>(retries); };
+  CollectorSources sources = options.sources;
+  run.add_services = [&](Services& services) {
+    services.add<otelcol::PortRetries>(retries);
+    sources.stop = LoadStop::of(services);
+  };
   run.empties_queues = options.storage_path.empty();
   std::vector<std::string> warnings;
   if (!first->wal_directory.empty() && !move_storage_into(first->wal_directory, options, run)) {
@@ -155,7 +160,6 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
     const MutexLock lock(reading.mutex);
     std::optional<CollectorConfig> config = std::exchange(reading.first, std::nullopt);
     if (!config) {
-      CollectorSources sources = options.sources;
       sources.former_guards = guards.names();
       TRY(config, read_collector_config(sources, CollectorCheck::text));
     }
