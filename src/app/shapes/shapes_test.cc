@@ -10,6 +10,7 @@
 
 #include "app/shapes/request_shapes.h"
 #include "app/shapes/shaped_components.h"
+#include "base/contains.h"
 #include "base/linux/heap.h"
 #include "base/system/is_sanitized.h"
 #include "base/testing/test_variable.h"
@@ -35,6 +36,10 @@ struct ShapeTrial {
 constexpr ShapeTrial exporter_trial = {{.text_bytes = 16 << 10, .parts = 1024}, 14 << 20};
 constexpr ShapeTrial processor_trial = {
     {.text_bytes = 100'000, .parts = 8000, .has_shared_key = true}, 600 << 20};
+// These products are just within the usual budget of a request, so only the small one ends them.
+constexpr size_t small_memory_limit = 128 << 20;
+constexpr ShapeTrial small_memory_trial = {
+    {.text_bytes = 100'000, .parts = 1200, .has_shared_key = true}, small_memory_limit};
 constexpr otelcol::OutputLimits small_limits = {.piece_bytes = 256 << 10,
                                                 .point_bytes = 256 << 10,
                                                 .page_bytes = 1 << 20,
@@ -207,6 +212,20 @@ TEST_CASE("Shapes: no exporter makes more of a request at once than its budget a
 TEST_CASE("Shapes: no processor or connector makes more of a request than its budget allows" *
           doctest::skip(is_sanitized)) {
   check_registry(std::not_fn(is_otlp_exporter), processor_arguments(), processor_trial);
+}
+
+TEST_CASE("Shapes: no processor or connector takes a small memory limit for one request" *
+          doctest::skip(is_sanitized)) {
+  otlp::RequestBudget::set_memory_limit(small_memory_limit);
+  // These still follow the usual budget, since the small one would refuse requests that fit.
+  constexpr std::string_view exempt[] = {"batch", "spanlogs", "spanmetrics"};
+  ShapedArguments arguments = processor_arguments();
+  for (const std::string_view name : exempt) arguments.erase(name);
+  const auto is_wanted = [&](const ComponentType& type) {
+    return !is_otlp_exporter(type) && !contains(exempt, type.name.substr(type.name.rfind('.') + 1));
+  };
+  check_registry(is_wanted, arguments, small_memory_trial);
+  otlp::RequestBudget::set_memory_limit(0);
 }
 
 TEST_CASE("Shapes: the watch notices an exporter whose budget is too large") {

@@ -6,6 +6,7 @@
 #include "base/formats/float_text.h"
 #include "base/protobuf.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/offer.h"
 #include "components/otelcol/shared/processing/processor.h"
 #include "text/hex.h"
 #include "text/logfmt.h"
@@ -145,6 +146,7 @@ class SpanLogs final : public Processor<Arguments> {
       record_.clear();
       record.append_to(record_);
       if (!budget_.add_repeated(record_.size())) return;
+      if (scope_.size() > Offer::bytes_without_turn()) Offer::wait_for_turn();
       protobuf::append_bytes_field(scope_, 2, record_);
       ++size_;
     }
