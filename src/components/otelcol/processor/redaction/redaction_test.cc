@@ -1,10 +1,29 @@
+#include "base/memory/memory_ceiling.h"
 #include "components/otelcol/shared/testing/test_processor.h"
+#include "signals/otlp/request_budget.h"
 
 namespace alloy {
 
 extern const ComponentType otelcol_processor_redaction;
 
 namespace otelcol {
+
+TEST_CASE("otelcol.processor.redaction makes no more masks than a small memory limit allows") {
+  TestProcessor redaction(
+      otelcol_processor_redaction,
+      "blocked_values = [\"a\"]\nhash_function = \"hmac-sha512\"\nhmac_key = \"" +
+          std::string(64, 'k') + "\"");
+  const std::string record = R"({"body":{"stringValue":")" + std::string(50, 'a') + R"("}})";
+  std::string records = record;
+  for (int i = 1; i < 10'000; ++i) records += "," + record;
+  otlp::RequestBudget::set_memory_limit(128 << 20);
+  const auto sent = under_ceiling(
+      56 << 20, [&] { return redaction.send(otlp::Signal::logs, logs_json(records)); });
+  otlp::RequestBudget::set_memory_limit(0);
+  REQUIRE((sent && !*sent));
+  const std::string why = sent->error().message();
+  CHECK_MESSAGE(why.contains("it would become more than 36 MiB"), why);
+}
 
 TEST_CASE("otelcol.processor.redaction removes keys, masks values and says so") {
   TestProcessor redaction(otelcol_processor_redaction, R"(
