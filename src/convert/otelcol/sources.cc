@@ -1,6 +1,7 @@
 #include "convert/otelcol/sources.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <unordered_map>
 #include <unordered_set>
 
@@ -9,6 +10,7 @@
 #include "base/ascii.h"
 #include "base/text.h"
 #include "convert/otelcol/environment.h"
+#include "convert/otelcol/missing_guards.h"
 #include "convert/source_file.h"
 #include "text/saved_text.h"
 #include "values/stdlib/yaml_scalar.h"
@@ -394,6 +396,16 @@ std::vector<std::string_view> parts_of_url(std::string_view text) {
   return parts;
 }
 
+// Returns "/a/b" of "/a//b/*.log", which is how the files that it finds begin. It is empty for what
+// is no pattern, and for a short folder.
+std::string folder_of_pattern(std::string_view text) {
+  const size_t wildcard = text.find_first_of("*?[");
+  if (wildcard == std::string_view::npos || text.contains("://")) return {};
+  const std::filesystem::path fixed(text.substr(0, wildcard));
+  std::string folder = fixed.lexically_normal().parent_path();
+  return folder.size() >= distinct_bytes_min ? folder : std::string();
+}
+
 // A setting may take a text with commas for a list, and errors name only the host of an address.
 // Errors also show the parts of a URL that lie between its hidden password and parameters.
 void add_elements_and_hosts(std::vector<Replacement>& replacements) {
@@ -407,10 +419,13 @@ void add_elements_and_hosts(std::vector<Replacement>& replacements) {
       return trim(text).find_first_of(" \n\"{(") != std::string_view::npos;
     };
     if (std::ranges::any_of(elements, is_prose)) continue;
-    for (const std::string_view element : elements)
+    for (const std::string_view element : elements) {
       for (const std::string_view part : parts_of_url(trim(element)))
         if (part != value && !is_common_word(part))
           parts.push_back({reference, std::string(part), line});
+      if (std::string folder = folder_of_pattern(trim(element)); !folder.empty())
+        parts.push_back({reference, std::move(folder), line});
+    }
   }
   // Later ones win, and a whole value says more than a part of another.
   replacements.insert(replacements.begin(), parts.begin(), parts.end());
@@ -437,6 +452,9 @@ Result<> add_source(std::string name, std::string_view text, MergedSources& merg
   renumber(*tree, [before](size_t line) { return before + line; });
   if (const size_t second = line_of_second_document(text); second > 0)
     merged.diagnostics.add(Severity::warning, "only the first document is read", before + second);
+  const size_t cut = trim(text).ends_with(':') ? shut_if_end_erases_guard(merged.root, *tree) : 0;
+  constexpr auto advice = "a guard ends without a value here; write null to remove it";
+  if (cut > 0) merged.diagnostics.add(Severity::warning, advice, cut);
   return merge_maps(merged.root, *std::move(tree));
 }
 
