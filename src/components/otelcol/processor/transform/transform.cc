@@ -1,5 +1,6 @@
 // otelcol.processor.transform changes telemetry with statements of OTTL.
 #include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/regroup.h"
 #include "components/otelcol/shared/processing/statement_errors.h"
 #include "components/otelcol/shared/processing/statement_processor.h"
 
@@ -67,16 +68,21 @@ struct InferredStatements {
   bool operator==(const InferredStatements&) const = default;
 };
 
+struct TransformProgram : StatementProgram {
+  bool flattens_logs = false;
+};
+
 struct Arguments {
   ErrorMode error_mode = ErrorMode::ignore;
   std::optional<InferredStatements> statements;
   std::vector<StatementGroup> trace_statements;
   std::vector<StatementGroup> metric_statements;
   std::vector<StatementGroup> log_statements;
+  bool flatten_data = false;
   OutputArguments output;
   DebugMetricsArguments debug_metrics;
 
-  std::shared_ptr<const StatementProgram> program;  // Made by validate().
+  std::shared_ptr<const TransformProgram> program;  // Made by validate().
 
   static constexpr auto schema() {
     using T = Arguments;
@@ -89,12 +95,16 @@ struct Arguments {
         blocks<&T::trace_statements>("trace_statements", "Statements for traces."),
         blocks<&T::metric_statements>("metric_statements", "Statements for metrics."),
         blocks<&T::log_statements>("log_statements", "Statements for logs."),
+        optional<&T::flatten_data>(
+            "flatten_data", "Whether each log record has its own copy of its resource and scope.")
+            .ours(),
         required_block<&T::output>("output", "Components that receive the telemetry."),
         block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
 
   Result<> validate() {
-    auto compiled = std::make_shared<StatementProgram>();
+    auto compiled = std::make_shared<TransformProgram>();
+    compiled->flattens_logs = flatten_data;
     const auto add = [&](const ottl::Source& source, ErrorMode mode) {
       if (!source.statements.empty()) compiled->add(source, mode);
     };
@@ -117,16 +127,66 @@ struct Arguments {
   }
 };
 
+// Returns a request in which each record has a resource and a scope to itself.
+Result<std::string> flatten_logs(EditedBatch& logs) {
+  using Record = otlp::LogRecord;
+  Scratch& scratch = logs.scratch();
+  const auto root = otlp::Lazy<otlp::Telemetry<Record>>::create(scratch);
+  TRY(logs.visit(Level::log, [&](ottl::Context& context) -> Result<ottl::Verdict> {
+    const auto scope = otlp::Lazy<otlp::ScopeItems<Record>>::create(scratch);
+    scope.edit().scope = *context.scope;
+    scope.edit().schema_url = context.scope_schema_url.read();
+    scope.edit().items.push_back(scratch, *context.log);
+    const auto resource = otlp::Lazy<otlp::ResourceItems<Record>>::create(scratch);
+    resource.edit().resource = *context.resource;
+    resource.edit().schema_url = context.resource_schema_url.read();
+    resource.edit().scopes.push_back(scratch, scope);
+    root.edit().resources.push_back(scratch, resource);
+    return ottl::Verdict::keep;
+  }));
+  std::string encoded;
+  root.append_to(encoded, logs.budget().bytes_left());
+  logs.budget().add_written(encoded.size());
+  TRY(logs.budget().check());
+  return encoded;
+}
+
+Result<std::string> join_equal_resources(EditedBatch& logs, otlp::RequestBudget& budget) {
+  Regrouped<otlp::LogRecord> groups(logs.scratch(), budget);
+  TRY(logs.visit(Level::log, [&](ottl::Context& context) -> Result<ottl::Verdict> {
+    groups.scope_for(context).edit().items.push_back(context.scratch, *context.log);
+    return ottl::Verdict::keep;
+  }));
+  return groups.encoded();
+}
+
 class Transform final : public StatementProcessor<Arguments> {
  public:
   using StatementProcessor::StatementProcessor;
 
  private:
   Result<> take(const otlp::Batch& batch) override {
-    const std::shared_ptr<const StatementProgram> program = this->program();
+    const auto program = std::static_pointer_cast<const TransformProgram>(this->program());
     const std::span parts = program->parts(batch.signal);
     if (parts.empty()) return pass(batch);
     EditedBatch edited(batch, options().clock);
+    if (batch.signal != Signal::logs || !program->flattens_logs) {
+      TRY(run_statements(parts, edited));
+      return pass(edited.result());
+    }
+    TRY(const std::string flat, flatten_logs(edited));
+    otlp::Batch changed = batch;
+    changed.memory = nullptr;
+    changed.encoded = flat;
+    EditedBatch records(changed, options().clock);
+    TRY(run_statements(parts, records));
+    // The budget is that of the request, because the copies must not enlarge it.
+    TRY(const std::string joined, join_equal_resources(records, edited.budget()));
+    changed.encoded = joined;
+    return pass(changed);
+  }
+
+  Result<> run_statements(std::span<const StatementProgram::Part> parts, EditedBatch& edited) {
     ottl::Tally tally(options().logger);
     for (const auto& [group, mode] : parts) {
       const auto run = [&](ottl::Context& context) -> Result<ottl::Verdict> {
@@ -135,7 +195,7 @@ class Transform final : public StatementProcessor<Arguments> {
       };
       TRY(edited.visit(group.level(), run, ottl::Hollow::keep, group.used_fields()));
     }
-    return pass(edited.result());
+    return {};
   }
 };
 
