@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "components/otelcol/processor/filter/metric_expressions.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/flow_signal.h"
 #include "components/otelcol/shared/processing/statement_errors.h"
@@ -37,6 +38,8 @@ struct MetricConditions {
   std::vector<std::string> resource;
   std::vector<std::string> metric;
   std::vector<std::string> datapoint;
+  std::vector<std::string> include_expressions;
+  std::vector<std::string> exclude_expressions;
 
   static constexpr auto schema() {
     return fields(
@@ -45,7 +48,13 @@ struct MetricConditions {
         optional<&MetricConditions::metric>("metric", "Conditions for metrics to drop."),
         optional<&MetricConditions::datapoint>(
             "datapoint",
-            "Conditions for data points to drop. A metric without points is dropped as well."));
+            "Conditions for data points to drop. A metric without points is dropped as well."),
+        optional<&MetricConditions::include_expressions>(
+            "include_expressions", "Keeps only metrics with a point that matches an expression.")
+            .ours(),
+        optional<&MetricConditions::exclude_expressions>(
+            "exclude_expressions", "Drops metrics with a point that matches an expression.")
+            .ours());
   }
   std::vector<FieldError> check_strictly() const {
     return joined(find_errors(Level::metric, metric), find_errors(Level::datapoint, datapoint));
@@ -97,6 +106,21 @@ struct ConditionGroup {
   bool operator==(const ConditionGroup&) const = default;
 };
 
+struct FilterProgram : StatementProgram {
+  MetricExpressions included;
+  MetricExpressions excluded;
+  ErrorMode error_mode = ErrorMode::ignore;
+
+  bool has_expressions() const { return !included.empty() || !excluded.empty(); }
+  Result<bool> drops(const otlp::Metric& metric, Scratch& scratch) const {
+    if (!included.empty()) {
+      TRY(const bool is_included, included.match(metric, scratch));
+      if (!is_included) return true;
+    }
+    return excluded.empty() ? false : excluded.match(metric, scratch);
+  }
+};
+
 struct Arguments {
   ErrorMode error_mode = ErrorMode::ignore;
   std::optional<TraceConditions> traces;
@@ -108,7 +132,7 @@ struct Arguments {
   OutputArguments output;
   DebugMetricsArguments debug_metrics;
 
-  std::shared_ptr<const StatementProgram> program;  // Made by validate().
+  std::shared_ptr<const FilterProgram> program;  // Made by validate().
 
   static constexpr auto schema() {
     using T = Arguments;
@@ -150,7 +174,8 @@ struct Arguments {
 
   Result<> validate() {
     TRY(check_styles());
-    auto compiled = std::make_shared<StatementProgram>();
+    auto compiled = std::make_shared<FilterProgram>();
+    compiled->error_mode = error_mode;
     const auto add = [&](Signal signal, std::optional<Level> context,
                          const std::vector<std::string>& conditions,
                          std::optional<ErrorMode> mode = {}) {
@@ -185,6 +210,8 @@ struct Arguments {
       add(Signal::metrics, Level::resource, metrics->resource);
       add(Signal::metrics, Level::metric, metrics->metric);
       add(Signal::metrics, Level::datapoint, metrics->datapoint);
+      TRY(compiled->included, MetricExpressions::compile(metrics->include_expressions));
+      TRY(compiled->excluded, MetricExpressions::compile(metrics->exclude_expressions));
     }
     if (logs) {
       add(Signal::logs, Level::resource, logs->resource);
@@ -205,9 +232,10 @@ class Filter final : public StatementProcessor<Arguments> {
 
  private:
   Result<> take(const otlp::Batch& batch) override {
-    const std::shared_ptr<const StatementProgram> program = this->program();
+    const auto program = std::static_pointer_cast<const FilterProgram>(this->program());
     const std::span parts = program->parts(batch.signal);
-    if (parts.empty()) return pass(batch);
+    const bool has_expressions = batch.signal == Signal::metrics && program->has_expressions();
+    if (parts.empty() && !has_expressions) return pass(batch);
     EditedBatch edited(batch, options().clock);
     ottl::Tally tally(options().logger);
     for (const auto& [group, mode] : parts) {
@@ -217,6 +245,12 @@ class Filter final : public StatementProcessor<Arguments> {
       };
       TRY(edited.visit(group.level(), judge, ottl::Hollow::remove, group.used_fields()));
     }
+    const auto judge_metric = [&](ottl::Context& context) -> Result<Verdict> {
+      const auto goes = program->drops(context.metric().read(), context.scratch);
+      if (!goes) TRY(tally.add("an expression", goes.error(), program->error_mode));
+      return goes.value_or(false) ? Verdict::remove : Verdict::keep;
+    };
+    if (has_expressions) TRY(edited.visit(Level::metric, judge_metric, ottl::Hollow::remove));
     TRY(const otlp::Batch rest, edited.result());
     TRY(pass(rest));
     count(batch.signal, batch.items - rest.items);
