@@ -1,20 +1,18 @@
 // otelcol.connector.signaltometrics makes metrics of values that expressions take from telemetry.
 #include <map>
-#include <set>
 
 #include <fmt/format.h>
 
 #include "base/mutex.h"
+#include "components/otelcol/connector/signaltometrics/attribute_choice.h"
 #include "components/otelcol/connector/signaltometrics/number_arguments.h"
 #include "components/otelcol/shared/processing/connector_output.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
-#include "components/otelcol/shared/processing/item_matcher.h"
 #include "components/otelcol/shared/processing/processor.h"
 #include "components/otelcol/shared/processing/recorded_histogram.h"
 #include "components/otelcol/shared/processing/regroup.h"
 #include "ottl/functions/uuid.h"
 #include "ottl/program.h"
-#include "ottl/text/syntax.h"
 
 namespace alloy::otelcol::signaltometrics {
 namespace {
@@ -26,20 +24,6 @@ using otlp::Lazy;
 using otlp::Metric;
 using otlp::Signal;
 using ottl::Level;
-
-struct AttributeArguments {
-  std::string key;
-  bool is_optional = false;
-  Value default_value;
-
-  static constexpr auto schema() {
-    using T = AttributeArguments;
-    return fields(
-        required<&T::key>("key", "Name of the attribute."),
-        optional<&T::is_optional>("optional", "Whether to include items without the attribute."),
-        optional<&T::default_value>("default_value", "Value for items without the attribute."));
-  }
-};
 
 struct HistogramArguments {
   std::vector<double> buckets = {2,   4,   6,    8,    10,   50,   100,   200,
@@ -108,6 +92,8 @@ struct CompiledMetric {
   MetricArguments arguments;
   Signal signal = Signal::traces;
   ottl::Group conditions;
+  AttributeChoice resource_attributes;
+  AttributeChoice attributes;
   HistogramShape shape;
   ottl::ExpressionPointer value;
   ottl::ExpressionPointer count;  // Null: each counts once.
@@ -117,6 +103,10 @@ struct CompiledMetric {
     CompiledMetric metric;
     metric.arguments = arguments;
     metric.signal = signal;
+    if (arguments.name.empty()) return fail("missing required metric name configuration");
+    TRY(metric.resource_attributes, AttributeChoice::create(arguments.include_resource_attributes,
+                                                            level, "include_resource_attributes"));
+    TRY(metric.attributes, AttributeChoice::create(arguments.attributes, level, "attributes"));
     TRY(check(arguments));
     const auto kinds = int{arguments.histogram.has_value()} +
                        int{arguments.exponential_histogram.has_value()} +
@@ -142,18 +132,15 @@ struct CompiledMetric {
     } else {
       value = arguments.sum ? arguments.sum->value : arguments.gauge->value;
     }
-    TRY(metric.value, expression(level, value, "value"));
+    TRY(metric.value, compile_expression(level, value, "value"));
     if (!count.empty()) {
-      TRY(metric.count, expression(level, count, "count"));
+      TRY(metric.count, compile_expression(level, count, "count"));
     }
     return metric;
   }
 
  private:
   static Result<> check(const MetricArguments& arguments) {
-    if (arguments.name.empty()) return fail("missing required metric name configuration");
-    TRY(check(arguments.include_resource_attributes, "include_resource_attributes"));
-    TRY(check(arguments.attributes, "attributes"));
     if (arguments.histogram && arguments.histogram->buckets.empty()) {
       return fail("histogram validation failed: histogram buckets missing");
     }
@@ -170,41 +157,6 @@ struct CompiledMetric {
       return fail("gauge validation failed: value must be defined for gauge metrics");
     }
     return {};
-  }
-
-  static Result<> check(const std::vector<AttributeArguments>& attributes, std::string_view what) {
-    std::set<std::string_view> keys;
-    for (const AttributeArguments& attribute : attributes) {
-      if (attribute.key.empty()) {
-        return fail(
-            fmt::format("{0} validation failed: exactly one of key or keys_expression must "
-                        "be set for {0}",
-                        what));
-      }
-      if (!keys.insert(attribute.key).second) {
-        return fail(fmt::format("{0} validation failed: duplicate key found in {0} config: {1}",
-                                what, attribute.key));
-      }
-      if (attribute.is_optional && !attribute.default_value.is_null()) {
-        return fail(
-            fmt::format("{0} validation failed: only one of default_value or optional "
-                        "should be set for {0}",
-                        what));
-      }
-    }
-    return {};
-  }
-
-  static Result<ottl::ExpressionPointer> expression(Level level, const std::string& text,
-                                                    std::string_view what) {
-    const auto compile = [&]() -> Result<ottl::ExpressionPointer> {
-      TRY(const ottl::Node node, ottl::parse_value(text));
-      return ottl::compile_value(node, {.level = level, .dialect = ottl::Dialect::values});
-    };
-    auto compiled = compile();
-    if (compiled) return compiled;
-    return fail(
-        fmt::format("failed to parse {} OTTL expression: {}", what, compiled.error().message()));
   }
 };
 using Program = std::vector<CompiledMetric>;
@@ -309,14 +261,21 @@ class SignalToMetrics final : public Processor<Arguments> {
       const Lazy<otlp::Resource>* resource = nullptr;  // What is made of it.
       const auto see = [&](ottl::Context& context) -> Result<ottl::Verdict> {
         TRY(const bool holds, metric.conditions.holds(context, mode, tally));
-        if (!holds) return ottl::Verdict::keep;
-        const auto attributes = chosen(metric.arguments.attributes, attributes_of(context),
-                                       Missing::excludes_item, context.scratch);
-        if (!attributes) return ottl::Verdict::keep;
-        if (std::exchange(seen, context.resource) != context.resource) {
+        if (!holds || !metric.attributes.admits(attributes_of(context))) return ottl::Verdict::keep;
+        const auto skip = [&](const Error& error) -> Result<ottl::Verdict> {
+          if (mode == ottl::ErrorMode::propagate) return std::unexpected(error);
+          TRY(tally.add(metric.arguments.name, error, mode));
+          return ottl::Verdict::keep;
+        };
+        const auto attributes = metric.attributes.choose(attributes_of(context), context);
+        if (!attributes) return skip(attributes.error());
+        if (seen != context.resource) {
+          const auto chosen = resource_attributes(metric, context, instance);
+          if (!chosen) return skip(chosen.error());
+          seen = context.resource;
           // Each has a place of its own, by which Regrouped tells them apart.
           resource = context.scratch.make(Lazy<otlp::Resource>::create(context.scratch));
-          resource->edit().attributes = resource_attributes(metric.arguments, context, instance);
+          resource->edit().attributes = *chosen;
         }
         ottl::Context target = context;
         target.resource = resource;
@@ -325,10 +284,8 @@ class SignalToMetrics final : public Processor<Arguments> {
         const auto& into = made.scope_for(target);
         Series& series = all[{&into, &metric, otlp::Digest().add(*attributes)}];
         const auto recorded = record(metric, context, series);
-        if (!recorded) {
-          if (mode == ottl::ErrorMode::propagate) return std::unexpected(recorded.error());
-          TRY(tally.add(metric.arguments.name, recorded.error(), mode));
-        } else if (*recorded && series.metric == nullptr) {
+        if (!recorded) return skip(recorded.error());
+        if (*recorded && series.metric == nullptr) {
           series.scope = &into;
           series.metric = &metric;
           series.attributes = *attributes;
@@ -358,35 +315,14 @@ class SignalToMetrics final : public Processor<Arguments> {
     return context.point.attributes();
   }
 
-  // Says what a missing attribute does that is neither optional nor has a default.
-  enum class Missing : uint8_t { excludes_item, is_left_out };
-
-  // Nothing if the item is excluded.
-  static std::optional<Attributes> chosen(const std::vector<AttributeArguments>& wanted,
-                                          const Attributes& attributes, Missing missing,
-                                          Scratch& scratch) {
-    Attributes found;
-    for (const AttributeArguments& each : wanted) {
-      if (const AnyValue* value = attributes.find(each.key)) {
-        found.push_back(scratch, {each.key, *value});
-      } else if (!each.default_value.is_null()) {
-        found.push_back(scratch, {each.key, any_value_of(each.default_value, scratch)});
-      } else if (!each.is_optional && missing == Missing::excludes_item) {
-        return std::nullopt;
-      }
-    }
-    return found;
-  }
-
-  Attributes resource_attributes(const MetricArguments& arguments, const ottl::Context& context,
-                                 std::string_view instance) const {
+  static Result<Attributes> resource_attributes(const CompiledMetric& metric,
+                                                ottl::Context& context, std::string_view instance) {
     const Attributes& all = context.resource->read().attributes;
     Attributes result;
-    if (arguments.include_resource_attributes.empty()) {
+    if (metric.arguments.include_resource_attributes.empty()) {
       for (const otlp::KeyValue& pair : all) result.push_back(context.scratch, pair);
     } else {
-      result = *chosen(arguments.include_resource_attributes, all, Missing::is_left_out,
-                       context.scratch);
+      TRY(result, metric.resource_attributes.choose(all, context));
     }
     result.set(context.scratch, "signal_to_metrics.service.instance.id", AnyValue::text(instance));
     return result;
