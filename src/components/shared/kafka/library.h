@@ -26,6 +26,8 @@ struct Library {
       file["rd_kafka_conf_set_default_topic_conf"];
   decltype(&rd_kafka_conf_set_events) conf_set_events = file["rd_kafka_conf_set_events"];
   decltype(&rd_kafka_conf_set_log_cb) conf_set_log_cb = file["rd_kafka_conf_set_log_cb"];
+  decltype(&rd_kafka_conf_set_oauthbearer_token_refresh_cb) conf_set_oauthbearer_token_refresh_cb =
+      file["rd_kafka_conf_set_oauthbearer_token_refresh_cb"];
   decltype(&rd_kafka_conf_set_opaque) conf_set_opaque = file["rd_kafka_conf_set_opaque"];
   decltype(&rd_kafka_conf_set_ssl_cert_verify_cb) conf_set_ssl_cert_verify_cb =
       file["rd_kafka_conf_set_ssl_cert_verify_cb"];

@@ -32,6 +32,8 @@ class KafkaExporter final : public ExporterComponent<Arguments> {
     const auto& [plaintext, sasl, tls, kerberos] = *arguments.authentication;
     if (plaintext) destination.add_account(plaintext->username);
     if (sasl) destination.add_account(sasl->username);
+    if (sasl && sasl->oauthbearer_token_source)
+      sasl->oauthbearer_token_source->identify(destination);
     if (kerberos) destination.add_account(kerberos->username);
   }
 
@@ -49,13 +51,13 @@ class KafkaExporter final : public ExporterComponent<Arguments> {
              .partitioning = settings.partitioning,
              .creates_topics =
                  arguments.producer.value_or(ProducerArguments()).allow_auto_topic_creation,
-             .wants_tokens = !settings.token_region.empty(),
+             .wants_tokens = settings.tokens.has_value(),
              .on_token_wanted = [wish] { wish->notify(); },
              .logger = logger(),
              .metrics = options().metrics,
              .blocking = options().executor.blocking()}));
     sender_ = std::make_shared<KafkaSender>(std::move(producer), std::move(signals));
-    token_region_ = settings.token_region;
+    tokens_ = settings.tokens;
     token_wanted_ = wish;
     changed_.notify();
     return BoundedSender::writing(sender_);
@@ -74,18 +76,19 @@ class KafkaExporter final : public ExporterComponent<Arguments> {
   // Gives tokens to producers that ask for them.
   Task<> support(StopToken stop) override {
     while (!stop.stop_requested()) {
-      if (token_region_.empty()) {
+      if (!tokens_) {
         co_await changed_.wait(stop);
         continue;
       }
       const auto wish = token_wanted_;
+      const auto sender = sender_;
+      const KafkaTokenSource tokens = *tokens_;
       // New arguments make another producer, which is looked after within a moment.
       constexpr Duration look_interval = 1s;
       if (co_await wish->wait(stop, look_interval) != Wake::notified) continue;
-      const auto sender = sender_;
-      const auto token = co_await make_kafka_token(token_region_, &options(), stop);
+      const auto token = co_await make_kafka_token(tokens, &options(), stop);
       if (token) {
-        sender->producer().set_token(*token, clock().wall() + kafka_token_lifetime);
+        sender->producer().set_token(*token, clock().wall() + tokens.lifetime());
       } else {
         sender->producer().refuse_token(token.error().message());
       }
@@ -93,7 +96,7 @@ class KafkaExporter final : public ExporterComponent<Arguments> {
   }
 
   std::shared_ptr<KafkaSender> sender_;
-  std::string token_region_;
+  std::optional<KafkaTokenSource> tokens_;
   std::shared_ptr<Event> token_wanted_;
   Event changed_;
 };

@@ -141,9 +141,13 @@ Result<> LibraryProducer::start() {
     library_.topic_conf_set_opaque(topic, this);
     library_.topic_conf_set_partitioner_cb(topic, &choose_partition);
   }
-  library_.conf_set_events(
-      conf, RD_KAFKA_EVENT_DR | RD_KAFKA_EVENT_ERROR |
-                (options_.wants_tokens ? RD_KAFKA_EVENT_OAUTHBEARER_TOKEN_REFRESH : 0));
+  library_.conf_set_events(conf, RD_KAFKA_EVENT_DR | RD_KAFKA_EVENT_ERROR);
+  // The library's own thread gets no event when a token is needed, and only calls this function.
+  if (options_.wants_tokens) {
+    library_.conf_set_oauthbearer_token_refresh_cb(conf, [](rd_kafka_t*, const char*, void* self) {
+      static_cast<LibraryProducer*>(self)->options_.on_token_wanted();
+    });
+  }
   library_.conf_set_opaque(conf, this);
   library_.conf_set_log_cb(conf, &on_log);
   library_.conf_set_background_event_cb(conf, &on_event);
@@ -191,9 +195,6 @@ void LibraryProducer::on_event(rd_kafka_t*, rd_kafka_event_t* event, void* opaqu
       break;
     case RD_KAFKA_EVENT_ERROR:
       self->note_error(library.event_error(event), library.event_error_string(event));
-      break;
-    case RD_KAFKA_EVENT_OAUTHBEARER_TOKEN_REFRESH:
-      self->options_.on_token_wanted();
       break;
     default:
       break;

@@ -107,7 +107,7 @@ Result<ProducerSettings> producer_settings_of(const Arguments& arguments) {
                                 .authentication = arguments.authentication,
                                 .tls = arguments.tls}));
   ProducerSettings settings{.library = std::move(client.library),
-                            .token_region = std::move(client.token_region)};
+                            .tokens = std::move(client.tokens)};
   settings.library.emplace_back("message.timeout.ms",
                                 in_milliseconds(std::max<Duration>(arguments.timeout, 1ms)));
   TRY(add_producer(arguments.producer.value_or(ProducerArguments()), settings.library));

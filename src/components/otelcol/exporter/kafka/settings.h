@@ -7,13 +7,14 @@
 
 #include "components/otelcol/exporter/kafka/arguments.h"
 #include "components/otelcol/exporter/kafka/producer.h"
+#include "components/otelcol/shared/arguments/kafka_client.h"
 
 namespace alloy::otelcol::exporter_kafka {
 
 struct ProducerSettings {
   std::vector<std::pair<std::string, std::string>> library;
   Partitioning partitioning = Partitioning::by_settings;
-  std::string token_region;  // The region of an AWS cluster that requires tokens, or empty.
+  std::optional<KafkaTokenSource> tokens;
 };
 
 // Fails for what the library can't do.

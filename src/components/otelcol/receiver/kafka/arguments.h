@@ -51,6 +51,7 @@ struct AutocommitArguments {
 struct MarkingArguments {
   bool after_execution = false;
   bool include_unsuccessful = false;
+  std::optional<bool> on_permanent_error = {};
 
   static constexpr auto schema() {
     using T = MarkingArguments;
@@ -59,7 +60,11 @@ struct MarkingArguments {
             "after_execution",
             "Whether failed messages block their topics, unless `include_unsuccessful` is set."),
         optional<&T::include_unsuccessful>("include_unsuccessful",
-                                           "Whether failed messages are dropped."));
+                                           "Whether failed messages are dropped."),
+        optional<&T::on_permanent_error>(
+            "on_permanent_error",
+            "Replaces `include_unsuccessful` for messages that are unreadable or refused for good.")
+            .ours());
   }
   bool operator==(const MarkingArguments&) const = default;
 };

@@ -54,9 +54,9 @@ class KafkaReceiver final : public FetchingReceiver<Arguments> {
     settings.group.gather = [this, gatherer = std::move(settings.gatherer)] {
       return std::make_unique<TelemetryGatherer>(options(), forwarder(), gatherer);
     };
-    if (!settings.token_region.empty()) {
-      settings.group.get_token = [this, region = settings.token_region](StopToken token_stop) {
-        return make_token(region, std::move(token_stop));
+    if (settings.tokens) {
+      settings.group.get_token = [this, tokens = *settings.tokens](StopToken token_stop) {
+        return make_token(tokens, std::move(token_stop));
       };
     }
     kafka::Group group(options(), [this](HealthState state, std::string message) {
@@ -69,10 +69,10 @@ class KafkaReceiver final : public FetchingReceiver<Arguments> {
     if (group.update(std::move(settings.group))) co_await group.run(std::move(stop));
   }
 
-  Task<Result<net::OAuth2Token>> make_token(std::string region, StopToken stop) {
-    CO_TRY(std::string token, co_await make_kafka_token(std::move(region), &options(), stop));
+  Task<Result<net::OAuth2Token>> make_token(KafkaTokenSource tokens, StopToken stop) {
+    CO_TRY(std::string token, co_await make_kafka_token(tokens, &options(), stop));
     co_return net::OAuth2Token{.authorization = std::move(token),
-                               .expires = clock().steady() + kafka_token_lifetime};
+                               .expires = clock().steady() + tokens.lifetime()};
   }
 
   Joiners& joiners(otlp::Signal signal) const { return joiners_[static_cast<size_t>(signal)]; }

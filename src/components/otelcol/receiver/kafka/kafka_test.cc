@@ -194,8 +194,8 @@ class LineGatherer {
 };
 
 // Tells whether the delivery of a line ends by itself if the consumer refuses it for good.
-bool ends_refused(std::string_view line, bool holds_failed) {
-  LineGatherer gatherer({.holds_failed = holds_failed}, "json");
+bool ends_refused(std::string_view line, bool holds_invalid) {
+  LineGatherer gatherer({.holds_failed = !holds_invalid, .holds_invalid = holds_invalid}, "json");
   gatherer.consumer().refuse(Refusal{.code = StatusCode::invalid_argument,
                                      .message = "no",
                                      .retry_after = std::nullopt,
@@ -226,7 +226,7 @@ TEST_CASE("records count as refused if the next component takes them and refuses
 }
 
 TEST_CASE("records of Azure that can't be read are counted and hold up nothing") {
-  LineGatherer gatherer({.holds_failed = true}, "azure_resource_logs");
+  LineGatherer gatherer({.holds_invalid = true}, "azure_resource_logs");
   gatherer.add(R"({"records":[{"time":"noon"},{"time":""}]})");
   CHECK(gatherer.is_delivered());
   CHECK(gatherer.unreadable() == 2);

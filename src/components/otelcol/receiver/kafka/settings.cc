@@ -128,12 +128,14 @@ Result<ReceiverSettings> receiver_settings_of(const Arguments& arguments, otlp::
   TRY(settings.gatherer.read, message_reader_of(signal, own.encoding, program_version));
   settings.gatherer.signal = signal;
   settings.gatherer.retries = retries_of(arguments.error_backoff);
-  settings.gatherer.holds_failed =
-      arguments.message_marking.after_execution && !arguments.message_marking.include_unsuccessful;
+  const MarkingArguments& marking = arguments.message_marking;
+  settings.gatherer.holds_failed = marking.after_execution && !marking.include_unsuccessful;
+  settings.gatherer.holds_invalid =
+      marking.after_execution && !marking.on_permanent_error.value_or(marking.include_unsuccessful);
   if (arguments.header_extraction.extract_headers) {
     settings.gatherer.headers = arguments.header_extraction.headers;
   }
-  settings.token_region = std::move(client.token_region);
+  settings.tokens = std::move(client.tokens);
   settings.group.topics = own.topic.empty() ? own.topics : std::vector{own.topic};
   // A block that only sets the encoding is about the usual topics.
   if (settings.group.topics.empty()) settings.group.topics = Arguments().of(signal).topics;

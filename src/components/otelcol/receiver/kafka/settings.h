@@ -6,6 +6,7 @@
 
 #include "components/otelcol/receiver/kafka/arguments.h"
 #include "components/otelcol/receiver/kafka/telemetry_gatherer.h"
+#include "components/otelcol/shared/arguments/kafka_client.h"
 #include "components/shared/kafka/group.h"
 
 namespace alloy::otelcol::receiver_kafka {
@@ -13,7 +14,7 @@ namespace alloy::otelcol::receiver_kafka {
 struct ReceiverSettings {
   kafka::GroupSettings group;  // Without what makes its gatherer, and its tokens.
   GathererSettings gatherer;
-  std::string token_region;  // The region of an AWS cluster that requires tokens, or empty.
+  std::optional<KafkaTokenSource> tokens;
 };
 
 // Fails for what can't be. The program's version is for telemetry that names it.

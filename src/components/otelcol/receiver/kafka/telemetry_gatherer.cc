@@ -312,7 +312,7 @@ void TelemetryGatherer::note_answer() {
 Task<> TelemetryGatherer::pass_on(const Item* item, StopToken stop, StopToken abandon) {
   if (item->is_unreadable) {
     note_answer();
-    if (settings_.holds_failed) co_return co_await hold(item, "it can't be read", stop);
+    if (settings_.holds_invalid) co_return co_await hold(item, "it can't be read", stop);
     --unsettled_;
     co_return;
   }
@@ -333,11 +333,12 @@ Task<> TelemetryGatherer::pass_on(const Item* item, StopToken stop, StopToken ab
       pause = retries.next({.wait = refusal->retry_after.value_or(0s)}, policy,
                            options_.clock.steady(), {});
     }
+    const bool holds = refusal->is_permanent ? settings_.holds_invalid : settings_.holds_failed;
     options_.logger.warn("the next component refuses telemetry",
                          {{"err", refusal->message},
                           {"topic", item->partition->topic},
-                          {"is_dropped", !pause && !settings_.holds_failed}});
-    if (!pause && settings_.holds_failed) co_return co_await hold(item, refusal->message, stop);
+                          {"is_dropped", !pause && !holds}});
+    if (!pause && holds) co_return co_await hold(item, refusal->message, stop);
     if (!pause) {
       --unsettled_;
       co_return;

@@ -20,7 +20,9 @@ struct GathererSettings {
   MessageReader read;
   std::vector<std::string> headers;  // Headers that become resource attributes.
   outgoing::RetryPolicy retries;
-  bool holds_failed = false;  // Failed messages block those after them instead of being dropped.
+  // With these, messages block those after them instead of being dropped.
+  bool holds_failed = false;   // It applies when the retries have ended.
+  bool holds_invalid = false;  // It applies to those that are unreadable or refused for good.
   // Tells whether the next component joins messages anyway. Null: it doesn't.
   std::function<bool()> may_join;
 };

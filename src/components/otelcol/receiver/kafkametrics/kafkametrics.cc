@@ -123,8 +123,8 @@ class KafkaScraper {
         .stop = stop};
     if (arguments_.has(Subject::consumers))
       reading.is_wanted_group = [&](std::string_view name) { return groups.matches(name); };
-    if (!client.token_region.empty()) {
-      CO_TRY(reading.token, co_await make_kafka_token(client.token_region, &options_, stop));
+    if (client.tokens) {
+      CO_TRY(reading.token, co_await make_kafka_token(*client.tokens, &options_, stop));
     }
     co_return co_await run_on_own_thread([&] { return kafka::read_cluster(reading); });
   }

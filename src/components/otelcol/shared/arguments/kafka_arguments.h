@@ -5,6 +5,7 @@
 #include <string>
 
 #include "components/otelcol/shared/arguments/tls_arguments.h"
+#include "components/otelcol/shared/auth.h"
 #include "schema/fields.h"
 #include "values/secret.h"
 
@@ -37,17 +38,23 @@ struct KafkaSaslArguments {
   std::string mechanism;
   int64_t version = 0;
   std::optional<KafkaAwsMskArguments> aws_msk;
+  AuthHandlerPointer oauthbearer_token_source = {};
 
   static constexpr auto schema() {
     using T = KafkaSaslArguments;
     return fields(
         required<&T::username>("username", "User name."),
         required<&T::password>("password", "Password."),
-        required<&T::mechanism>("mechanism",
-                                "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or AWS_MSK_IAM_OAUTHBEARER."),
+        required<&T::mechanism>(
+            "mechanism",
+            "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM_OAUTHBEARER."),
         optional<&T::version>("version", "Version of the SASL handshake.")
             .ignored("Brokers report the versions that they support."),
-        block<&T::aws_msk>("aws_msk", "Settings for AWS_MSK_IAM_OAUTHBEARER."));
+        block<&T::aws_msk>("aws_msk", "Settings for AWS_MSK_IAM_OAUTHBEARER."),
+        optional<&T::oauthbearer_token_source>(
+            "oauthbearer_token_source",
+            "Handler of the otelcol.auth component that has the tokens for OAUTHBEARER.")
+            .ours());
   }
   bool operator==(const KafkaSaslArguments&) const = default;
 };

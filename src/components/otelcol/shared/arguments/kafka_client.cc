@@ -29,6 +29,13 @@ Result<std::optional<kafka::Sasl>> sasl_of(const KafkaAuthenticationArguments& a
       if (!sasl->aws_msk) return fail("sasl: aws_msk is required", ErrorKind::invalid);
       return kafka::Sasl{.mechanism = "OAUTHBEARER"};
     }
+    if (sasl->mechanism == "OAUTHBEARER") {
+      const AuthHandlerPointer& source = sasl->oauthbearer_token_source;
+      if (!source || !source->serves_clients())
+        return fail("sasl: oauthbearer_token_source must be a client authenticator",
+                    ErrorKind::invalid);
+      return kafka::Sasl{.mechanism = "OAUTHBEARER"};
+    }
     constexpr std::array known = {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"};
     if (std::ranges::find(known, sasl->mechanism) == known.end()) {
       return fail(fmt::format("sasl: mechanism {} is not supported", quote(sasl->mechanism)),
@@ -79,7 +86,7 @@ Result<KafkaClientSettings> kafka_client_settings_of(const KafkaClientArguments&
                    in_milliseconds(metadata.refresh_interval)},
                   {"topic.metadata.refresh.sparse", metadata.full ? "false" : "true"},
                   {"log.connection.close", "false"}},
-      .token_region = {}};
+      .tokens = {}};
   if (metadata.retry) {
     settings.library.emplace_back(
         "topic.metadata.refresh.fast.interval.ms",
@@ -93,15 +100,27 @@ Result<KafkaClientSettings> kafka_client_settings_of(const KafkaClientArguments&
     TRY(security.tls, tls->options());
   }
   TRY(security.sasl, sasl_of(authentication));
-  if (security.sasl && security.sasl->mechanism == "OAUTHBEARER")
-    settings.token_region = authentication.sasl->aws_msk->region;
+  if (security.sasl && security.sasl->mechanism == "OAUTHBEARER") {
+    const KafkaSaslArguments& sasl = *authentication.sasl;
+    settings.tokens = sasl.mechanism == "OAUTHBEARER"
+                          ? KafkaTokenSource{sasl.oauthbearer_token_source, ""}
+                          : KafkaTokenSource{nullptr, sasl.aws_msk->region};
+  }
   TRY(kafka::add_security(security, settings.library));
   return settings;
 }
 
-// A presigned URL is the token (github.com/aws/aws-msk-iam-sasl-signer-go).
-Task<Result<std::string>> make_kafka_token(std::string region, const Options* options,
+Task<Result<std::string>> make_kafka_token(KafkaTokenSource tokens, const Options* options,
                                            StopToken stop) {
+  if (tokens.handler) {
+    net::Headers headers;
+    CO_TRY(co_await tokens.handler->authorize(headers, {}, std::move(stop)));
+    const std::string_view authorization = headers.get("Authorization");
+    if (authorization.empty()) co_return fail("oauthbearer_token_source has no token");
+    co_return std::string(authorization.substr(authorization.find(' ') + 1));
+  }
+  // A presigned URL is the token (github.com/aws/aws-msk-iam-sasl-signer-go).
+  const std::string& region = tokens.aws_region;
   CO_TRY(const auto source,
          aws::CredentialSource::create({.region = region}, options->executor, options->clock));
   CO_TRY(const aws::Credentials credentials, co_await source->get(std::move(stop)));
@@ -115,7 +134,7 @@ Task<Result<std::string>> make_kafka_token(std::string region, const Options* op
                     .body = {},
                     .region = region,
                     .service = "kafka-cluster"},
-                   credentials, options->clock.wall(), kafka_token_lifetime);
+                   credentials, options->clock.wall(), tokens.lifetime());
   std::string token = encode_base64(signed_url + "&User-Agent=alloy", Base64Alphabet::url);
   while (token.ends_with('=')) token.pop_back();
   co_return token;

@@ -23,9 +23,17 @@ struct KafkaClientArguments {
   const std::optional<TlsClientArguments>& tls;
 };
 
+struct KafkaTokenSource {
+  AuthHandlerPointer handler;  // It is null for a cluster of AWS.
+  std::string aws_region;
+
+  // A handler doesn't say when its token expires, but caches it, so it is asked often.
+  std::chrono::seconds lifetime() const { return handler ? 30s : 900s; }
+};
+
 struct KafkaClientSettings {
   std::vector<std::pair<std::string, std::string>> library;
-  std::string token_region;  // The region of an AWS cluster that requires tokens, or empty.
+  std::optional<KafkaTokenSource> tokens;
 };
 
 // Fails for what the library can't do.
@@ -34,10 +42,7 @@ Result<KafkaClientSettings> kafka_client_settings_of(const KafkaClientArguments&
 // The library takes durations as numbers of milliseconds.
 std::string in_milliseconds(Duration duration);
 
-constexpr std::chrono::seconds kafka_token_lifetime{900};
-
-// A token for a cluster of AWS.
-Task<Result<std::string>> make_kafka_token(std::string region, const Options* options,
+Task<Result<std::string>> make_kafka_token(KafkaTokenSource tokens, const Options* options,
                                            StopToken stop);
 
 }  // namespace alloy::otelcol
