@@ -84,6 +84,7 @@ struct SigV4Arguments {
   std::string service_name;
   std::string session_name;
   std::string sts_region;
+  std::string web_identity_token_file;
 
   static constexpr auto schema() {
     using T = SigV4Arguments;
@@ -99,6 +100,10 @@ struct SigV4Arguments {
         optional<&T::service_name>("service_name", "AWS service to sign for; aps by default."),
         optional<&T::session_name>("session_name", "Name of the role's session.").ours(),
         optional<&T::sts_region>("sts_region", "Region of the STS endpoint, if it isn't `region`.")
+            .ours(),
+        optional<&T::web_identity_token_file>(
+            "web_identity_token_file",
+            "File with the token that assumes the role, instead of credentials.")
             .ours());
   }
   Result<> validate() const;

@@ -34,15 +34,17 @@ Result<outgoing::RequestPreparation> make_aws_authorizer(const SigV4Arguments& a
   if (region.empty() && !aws::has_machine_metadata()) {
     return fail("region not configured in sigv4 or in default credentials chain");
   }
-  TRY(auto signer, aws::RequestSigner::create({.access_key = a.access_key,
-                                               .secret_key = a.secret_key.value,
-                                               .profile = a.profile,
-                                               .role_arn = a.role_arn,
-                                               .external_id = a.external_id,
-                                               .region = std::move(region),
-                                               .use_fips_endpoint = a.use_fips_sts_endpoint,
-                                               .session_name = a.session_name},
-                                              executor, clock));
+  TRY(auto signer,
+      aws::RequestSigner::create({.access_key = a.access_key,
+                                  .secret_key = a.secret_key.value,
+                                  .profile = a.profile,
+                                  .role_arn = a.role_arn,
+                                  .external_id = a.external_id,
+                                  .region = std::move(region),
+                                  .use_fips_endpoint = a.use_fips_sts_endpoint,
+                                  .session_name = a.session_name,
+                                  .web_identity_token_file = a.web_identity_token_file},
+                                 executor, clock));
   return std::bind_front(sign_request, std::move(signer),
                          a.service_name.empty() ? "aps" : a.service_name, a.region);
 }

@@ -67,6 +67,11 @@ Credentials CredentialChain::of_environment() const {
 }
 
 Task<Result<TimedCredentials>> CredentialChain::find(StopToken stop) {
+  if (!options_.role_arn.empty() && !options_.web_identity_token_file.empty()) {
+    const Role role{.arn = options_.role_arn, .session_name = options_.session_name};
+    co_return co_await assume_role_with_token(sts(), role, options_.web_identity_token_file,
+                                              std::move(stop));
+  }
   CO_TRY(auto found, co_await find_own(stop));
   if (options_.role_arn.empty()) co_return found;
   const Role role{.arn = options_.role_arn,

@@ -22,6 +22,8 @@ struct CredentialOptions {
   bool use_fips_endpoint = false;     // Whether to use the FIPS endpoint of STS.
   std::string session_name = {};      // The session name of the role.
   std::string machine_endpoint = {};  // This URL replaces that of the EC2 metadata service.
+  // If this is set, the role is assumed with the token in this file instead of credentials.
+  std::string web_identity_token_file = {};
 };
 
 // All methods must be called on the same strand.

@@ -13,6 +13,7 @@ struct AssumeRoleArguments {
   std::string session_name;
   std::string sts_region;
   std::string external_id;
+  std::string web_identity_token_file;
 
   static constexpr auto schema() {
     using T = AssumeRoleArguments;
@@ -21,7 +22,11 @@ struct AssumeRoleArguments {
         optional<&T::session_name>("session_name", "Name of the session."),
         optional<&T::sts_region>(
             "sts_region", "Region of the STS endpoint; by default, the region of the requests."),
-        optional<&T::external_id>("external_id", "External id that the role asks for.").ours());
+        optional<&T::external_id>("external_id", "External id that the role asks for.").ours(),
+        optional<&T::web_identity_token_file>(
+            "web_identity_token_file",
+            "File with the token that assumes the role, instead of credentials.")
+            .ours());
   }
   bool operator==(const AssumeRoleArguments&) const = default;
 };
@@ -121,11 +126,13 @@ class SigV4 final : public AwaitingComponentWith<Arguments, AuthExports> {
     // Only explicit settings take precedence over the host name.
     std::string region = role.sts_region.empty() ? a.region : role.sts_region;
     if (region.empty()) region = aws::configured_region("");
-    CO_TRY(auto signer, aws::RequestSigner::create({.role_arn = role.arn,
-                                                    .external_id = role.external_id,
-                                                    .region = std::move(region),
-                                                    .session_name = role.session_name},
-                                                   options().executor, clock()));
+    CO_TRY(auto signer,
+           aws::RequestSigner::create({.role_arn = role.arn,
+                                       .external_id = role.external_id,
+                                       .region = std::move(region),
+                                       .session_name = role.session_name,
+                                       .web_identity_token_file = role.web_identity_token_file},
+                                      options().executor, clock()));
     if (const auto found = co_await signer->check(LoadStop::of(options().services)); !found) {
       co_return fail("could not retrieve credential provider: " + found.error().message());
     }
