@@ -8,19 +8,34 @@ namespace {
 
 Task<net::ServerResponse> answer_page_request(std::shared_ptr<const net::Handler> handler,
                                               net::ServerRequest request) {
-  if (request.method != "GET" && request.method != "HEAD")
-    co_return net::text_response(405, "Method Not Allowed");
   if (handler == nullptr) co_return net::text_response(503, "Service Unavailable");
   co_return co_await (*handler)(std::move(request));
 }
 
 Task<net::ServerResponse> answer_if_known(ServerAuth auth, net::Handler handler,
                                           net::ServerRequest request) {
+  if (request.method != "GET" && request.method != "HEAD")
+    co_return net::text_response(405, "Method Not Allowed");
   auto known = authenticate_quickly(auth, request.headers);
   if (!known) known = co_await (*auth)->authenticate_slowly(request.headers);
   if (*known) co_return co_await handler(std::move(request));
   const int status = known->error().kind() == ErrorKind::full ? 503 : 401;
   co_return net::text_response(status, net::status_text(status));
+}
+
+// A browser sends its preflight request without credentials.
+Task<net::ServerResponse> answer_with_headers(std::shared_ptr<const HttpGate> gate,
+                                              net::Handler handler, net::ServerRequest request) {
+  std::optional<net::ServerResponse> response = gate->preflight(request);
+  if (!response) {
+    const net::Headers asked = request.headers;
+    response =
+        co_await answer_if_known(gate->arguments().auth, std::move(handler), std::move(request));
+    gate->open_to_origin(asked, response->headers);
+  }
+  for (const auto& [name, value] : gate->arguments().response_headers)
+    if (!response->headers.contains(name)) response->headers.add(name, value);
+  co_return *std::move(response);
 }
 
 }  // namespace
@@ -40,10 +55,13 @@ Task<Result<>> PageServer::update(PageServerArguments arguments, net::Handler ha
                                      return answer_page_request(current->get(), std::move(request));
                                    });
   };
-  // Other credentials are no reason to close the port.
-  const ServerAuth auth = std::exchange(arguments.auth, std::nullopt);
-  handler_->set(std::make_shared<const net::Handler>([auth, handler](net::ServerRequest request) {
-    return answer_if_known(auth, handler, std::move(request));
+  // Other credentials or headers are no reason to close the port.
+  const auto gate = std::make_shared<const HttpGate>(
+      HttpServerArguments{.cors = std::exchange(arguments.cors, std::nullopt),
+                          .auth = std::exchange(arguments.auth, std::nullopt),
+                          .response_headers = std::exchange(arguments.response_headers, {})});
+  handler_->set(std::make_shared<const net::Handler>([gate, handler](net::ServerRequest request) {
+    return answer_with_headers(gate, handler, std::move(request));
   }));
   Result<> updated = co_await listener_.update(arguments, open);
   // The runtime doesn't close a component that has exports, such as an exporter.

@@ -2,6 +2,7 @@
 // bodies, so it needs no admission, and it still answers when memory is short.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,14 +19,19 @@ struct PageServerArguments {
   std::string endpoint;
   std::optional<TlsServerArguments> tls = {};
   ServerAuth auth = {};
+  std::optional<CorsArguments> cors = {};
+  std::map<std::string, std::string> response_headers = {};
 
   static constexpr auto schema() {
     using T = PageServerArguments;
-    return fields(optional<&T::endpoint>("endpoint", "Address to listen on.").listens(),
-                  block<&T::tls>("tls", "TLS settings of the server."),
-                  optional<&T::auth>(
-                      "auth", "How clients authenticate: the handler of an otelcol.auth component.")
-                      .guard());
+    return fields(
+        optional<&T::endpoint>("endpoint", "Address to listen on.").listens(),
+        block<&T::tls>("tls", "TLS settings of the server."),
+        optional<&T::auth>("auth",
+                           "How clients authenticate: the handler of an otelcol.auth component.")
+            .guard(),
+        block<&T::cors>("cors", "Rules for pages from other origins."),
+        optional<&T::response_headers>("response_headers", "Headers to add to responses."));
   }
   Result<> validate() const;
   bool operator==(const PageServerArguments&) const = default;
