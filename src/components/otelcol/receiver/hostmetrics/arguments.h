@@ -142,6 +142,7 @@ struct Scrapers {
   std::optional<LoadArguments> load;
   std::optional<Switches> memory;
   std::optional<NetworkArguments> network;
+  std::optional<Switches> nfs;
   std::optional<Switches> paging;
   std::optional<ProcessArguments> process;
   std::optional<Switches> processes;
@@ -156,6 +157,7 @@ struct Scrapers {
         block<&T::load>("load", "Reports the load averages."),
         block<&T::memory>("memory", "Reports the use of memory."),
         block<&T::network>("network", "Reports the traffic of interfaces, and TCP connections."),
+        block<&T::nfs>("nfs", "Reports the work of the kernel's NFS client and server."),
         block<&T::paging>("paging", "Reports swap space and page faults."),
         block<&T::process>("process", "Reports each process as a resource."),
         block<&T::processes>("processes", "Reports the number of processes."),

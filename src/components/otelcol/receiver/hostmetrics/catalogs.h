@@ -120,6 +120,43 @@ inline constexpr MetricCatalog network_catalog = {
     {},
     schema_url};
 
+inline constexpr MetricKind nfs_metrics[] = {
+    {"nfs.client.net.count", "Packets of the client.", "{record}", counter, whole, on,
+     "network.transport"},
+    {"nfs.client.net.tcp.connection.accepted", "TCP connections of the client.", "{connection}",
+     counter, whole, on},
+    {"nfs.client.operation.count", "Operations of the client.", "{operation}", counter, whole, on,
+     "onc_rpc.version nfs.operation.name"},
+    {"nfs.client.procedure.count", "Procedures that the client called.", "{procedure}", counter,
+     whole, on, "onc_rpc.version onc_rpc.procedure.name"},
+    {"nfs.client.rpc.authrefresh.count", "Renewals of credentials.", "{authrefresh}", counter,
+     whole, on},
+    {"nfs.client.rpc.count", "Calls of the client.", "{request}", counter, whole, on},
+    {"nfs.client.rpc.retransmit.count", "Calls that were sent again.", "{retransmit}", counter,
+     whole, on},
+    {"nfs.server.fh.stale.count", "Stale file handles.", "{fh}", counter, whole, on},
+    {"nfs.server.io", "Bytes read or written.", "By", counter, whole, on, "network.io.direction"},
+    {"nfs.server.net.count", "Packets of the server.", "{request}", counter, whole, on,
+     "network.transport"},
+    {"nfs.server.net.tcp.connection.accepted", "TCP connections of the server.", "{connection}",
+     counter, whole, on},
+    {"nfs.server.operation.count", "Operations of the server.", "{operation}", counter, whole, on,
+     "onc_rpc.version nfs.operation.name"},
+    {"nfs.server.procedure.count", "Procedures that the server ran.", "{procedure}", counter, whole,
+     on, "onc_rpc.version onc_rpc.procedure.name"},
+    {"nfs.server.repcache.requests", "Lookups in the cache of replies.", "{request}", counter,
+     whole, on, "nfs.server.repcache.status"},
+    {"nfs.server.rpc.count", "Calls that the server refused.", "{request}", counter, whole, on,
+     "error.type"},
+    {"nfs.server.thread.count", "Threads of the server.", "{thread}", sum, whole, on},
+};
+inline constexpr MetricCatalog nfs_catalog = {
+    "github.com/open-telemetry/opentelemetry-collector-contrib/receiver/hostmetricsreceiver/"
+    "internal/scraper/nfsscraper",
+    nfs_metrics,
+    {},
+    schema_url};
+
 inline constexpr MetricKind paging_metrics[] = {
     {"system.paging.faults", "Page faults.", "{faults}", counter, whole, on, "type"},
     {"system.paging.operations", "Paging operations.", "{operations}", counter, whole, on,

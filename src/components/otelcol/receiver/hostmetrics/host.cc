@@ -65,6 +65,96 @@ void add_huge_pages(const NamedNumbers& memory, SwitchedMetricsBuilder& builder)
   }
 }
 
+// The names are in the order of the kernel's counters. A dash stands for a number without a use.
+constexpr std::string_view nfs3_procedures =
+    "NULL GETATTR SETATTR LOOKUP ACCESS READLINK READ WRITE CREATE MKDIR SYMLINK MKNOD REMOVE "
+    "RMDIR RENAME LINK READDIR READDIRPLUS FSSTAT FSINFO PATHCONF COMMIT";
+constexpr std::string_view nfs4_client_operations =
+    "NULL READ WRITE COMMIT OPEN OPEN_CONFIRM OPEN_NOATTR OPEN_DOWNGRADE CLOSE SETATTR FSINFO "
+    "RENEW SETCLIENTID SETCLIENTID_CONFIRM LOCK LOCKT LOCKU ACCESS GETATTR LOOKUP LOOKUP_ROOT "
+    "REMOVE RENAME LINK SYMLINK CREATE PATHCONF STATFS READLINK READDIR SERVER_CAPS DELEGRETURN "
+    "GETACL SETACL FS_LOCATIONS RELEASE_LOCKOWNER SECINFO FSID_PRESENT EXCHANGE_ID CREATE_SESSION"
+    " DESTROY_SESSION SEQUENCE GET_LEASE_TIME RECLAIM_COMPLETE GETDEVICEINFO LAYOUTGET "
+    "LAYOUTCOMMIT LAYOUTRETURN SECINFO_NO_NAME TEST_STATEID FREE_STATEID GETDEVICELIST "
+    "BIND_CONN_TO_SESSION DESTROY_CLIENTID SEEK ALLOCATE DEALLOCATE LAYOUTSTATS CLONE COPY "
+    "OFFLOAD_CANCEL COPY_NOTIFY LOOKUPP LAYOUTERROR GETXATTR SETXATTR LISTXATTRS REMOVEXATTR "
+    "READ_PLUS";
+constexpr std::string_view nfs4_server_operations =
+    "- - - ACCESS CLOSE COMMIT CREATE DELEGPURGE DELEGRETURN GETATTR GETFH LINK LOCK LOCKT LOCKU "
+    "LOOKUP LOOKUPP NVERIFY OPEN OPENATTR OPEN_CONFIRM OPEN_DOWNGRADE PUTFH PUTPUBFH PUTROOTFH "
+    "READ READDIR READLINK REMOVE RENAME RENEW RESTOREFH SAVEFH SECINFO SETATTR SETCLIENTID "
+    "SETCLIENTID_CONFIRM VERIFY WRITE RELEASE_LOCKOWNER BACKCHANNEL_CTL BIND_CONN_TO_SESSION "
+    "EXCHANGE_ID CREATE_SESSION DESTROY_SESSION FREE_STATEID GET_DIR_DELEGATION GETDEVICEINFO "
+    "GETDEVICELIST LAYOUTCOMMIT LAYOUTGET LAYOUTRETURN SECINFO_NO_NAME SEQUENCE SET_SSV "
+    "TEST_STATEID WANT_DELEGATION DESTROY_CLIENTID RECLAIM_COMPLETE ALLOCATE COPY COPY_NOTIFY "
+    "DEALLOCATE IO_ADVISE LAYOUTERROR LAYOUTSTATS OFFLOAD_CANCEL OFFLOAD_STATUS READ_PLUS SEEK "
+    "WRITE_SAME CLONE GETXATTR SETXATTR LISTXATTRS REMOVEXATTR";
+
+// A line of calls begins with the number of its counters.
+struct NfsCalls {
+  std::string_view side;
+  std::string_view line;
+  std::string_view metric;
+  std::string_view key;
+  int64_t version;
+  std::string_view names;
+};
+constexpr NfsCalls nfs_calls[] = {
+    {"client", "proc3", "nfs.client.procedure.count", "onc_rpc.procedure.name", 3, nfs3_procedures},
+    {"client", "proc4", "nfs.client.operation.count", "nfs.operation.name", 4,
+     nfs4_client_operations},
+    {"server", "proc3", "nfs.server.procedure.count", "onc_rpc.procedure.name", 3, nfs3_procedures},
+    {"server", "proc4", "nfs.server.procedure.count", "onc_rpc.procedure.name", 4, "NULL COMPOUND"},
+    {"server", "proc4ops", "nfs.server.operation.count", "nfs.operation.name", 4,
+     nfs4_server_operations}};
+
+struct NfsNumber {
+  std::string_view metric;
+  std::string_view line;
+  size_t column;
+  std::string_view key = {};
+  std::string_view value = {};
+};
+constexpr NfsNumber nfs_numbers[] = {
+    {"nfs.client.net.count", "net", 1, "network.transport", "udp"},
+    {"nfs.client.net.count", "net", 2, "network.transport", "tcp"},
+    {"nfs.client.net.tcp.connection.accepted", "net", 3},
+    {"nfs.client.rpc.count", "rpc", 0},
+    {"nfs.client.rpc.retransmit.count", "rpc", 1},
+    {"nfs.client.rpc.authrefresh.count", "rpc", 2},
+    {"nfs.server.repcache.requests", "rc", 0, "nfs.server.repcache.status", "hit"},
+    {"nfs.server.repcache.requests", "rc", 1, "nfs.server.repcache.status", "miss"},
+    {"nfs.server.repcache.requests", "rc", 2, "nfs.server.repcache.status", "nocache"},
+    {"nfs.server.fh.stale.count", "fh", 0},
+    {"nfs.server.io", "io", 0, "network.io.direction", "receive"},
+    {"nfs.server.io", "io", 1, "network.io.direction", "transmit"},
+    {"nfs.server.thread.count", "th", 0},
+    {"nfs.server.net.count", "net", 1, "network.transport", "udp"},
+    {"nfs.server.net.count", "net", 2, "network.transport", "tcp"},
+    {"nfs.server.net.tcp.connection.accepted", "net", 3},
+    {"nfs.server.rpc.count", "rpc", 2, "error.type", "format"},
+    {"nfs.server.rpc.count", "rpc", 3, "error.type", "auth"},
+    {"nfs.server.rpc.count", "rpc", 4, "error.type", "client"}};
+
+void add_nfs(std::string_view side, const NamedNumbers& file, SwitchedMetricsBuilder& builder) {
+  for (const auto& [metric, line, column, key, value] : nfs_numbers) {
+    if (!metric.starts_with(fmt::format("nfs.{}", side)) || !file.has(line)) continue;
+    if (key.empty()) {
+      builder.add(metric, file.at(line, column));
+    } else {
+      builder.add(metric, file.at(line, column), {{key, value}});
+    }
+  }
+  for (const NfsCalls& calls : nfs_calls) {
+    if (calls.side != side) continue;
+    const auto names = words(calls.names);
+    for (size_t i = 0; i < names.size() && static_cast<double>(i) < file.at(calls.line); ++i)
+      if (names[i] != "-")
+        builder.add(calls.metric, file.at(calls.line, i + 1),
+                    {{"onc_rpc.version", calls.version}, {calls.key, names[i]}});
+  }
+}
+
 // Returns the types of file systems that are on a device.
 Result<std::set<std::string>> read_device_types(const Host& host) {
   TRY(const std::string text, read_text(host.paths.in_proc("filesystems")));
@@ -308,6 +398,15 @@ Result<> scrape_network(const Host& host, const NetworkArguments& arguments,
                                   fmt::format("sys/net/netfilter/nf_conntrack_{}", what))));
     builder.add(name, static_cast<double>(count));
   }
+  return {};
+}
+
+// A file is missing while the kernel hasn't loaded that side of NFS.
+Result<> scrape_nfs(const Host& host, SwitchedMetricsBuilder& builder) {
+  for (const auto& [side, path] :
+       {std::pair{"client", "net/rpc/nfs"}, std::pair{"server", "net/rpc/nfsd"}})
+    if (const auto file = NamedNumbers::read(host.paths.in_proc(path)))
+      add_nfs(side, *file, builder);
   return {};
 }
 

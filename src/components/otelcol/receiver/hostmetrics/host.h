@@ -60,6 +60,7 @@ Result<> scrape_filesystems(const Host& host, const FilesystemArguments& argumen
                             kernel::UsageReader& reader, SwitchedMetricsBuilder& builder);
 Result<> scrape_network(const Host& host, const NetworkArguments& arguments,
                         SwitchedMetricsBuilder& builder);
+Result<> scrape_nfs(const Host& host, SwitchedMetricsBuilder& builder);
 
 Result<> scrape_process_counts(const Host& host, SwitchedMetricsBuilder& builder);
 // Adds a resource for each process.

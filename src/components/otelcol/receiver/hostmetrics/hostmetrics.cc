@@ -68,6 +68,7 @@ class HostScraper {
     if (s.disk) run(disk_catalog, s.disk->switches, std::bind_front(scrape_disks, host, *s.disk));
     if (s.network)
       run(network_catalog, s.network->switches, std::bind_front(scrape_network, host, *s.network));
+    if (s.nfs) run(nfs_catalog, *s.nfs, std::bind_front(scrape_nfs, host));
     if (s.processes)
       run(processes_catalog, *s.processes, std::bind_front(scrape_process_counts, host));
     if (s.system) {
@@ -108,6 +109,7 @@ Result<> Scrapers::validate() const {
   if (load) TRY(load->switches.check(load_catalog));
   if (memory) TRY(memory->check(memory_catalog));
   if (network) TRY(network->switches.check(network_catalog));
+  if (nfs) TRY(nfs->check(nfs_catalog));
   if (paging) TRY(paging->check(paging_catalog));
   if (process) TRY(process->choice.switches.check(process_catalog));
   if (processes) TRY(processes->check(processes_catalog));

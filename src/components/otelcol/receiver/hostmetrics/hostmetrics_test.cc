@@ -62,6 +62,25 @@ TEST_CASE_FIXTURE(Fixture, "otelcol.receiver.hostmetrics reports the time and sh
   CHECK(measure_again().at("system.cpu.utilization{state=user}") == "1.0");
 }
 
+TEST_CASE_FIXTURE(Fixture, "otelcol.receiver.hostmetrics reports the sides of NFS that exist") {
+  write("proc/net/rpc/nfs", "net 1 2 3 4\nrpc 5 6 7\nproc3 2 8 9\nproc4 3 10 11 12\n");
+  otelcol::TestPoints points = measure("nfs { }");
+  CHECK(points.at("nfs.client.net.count{network.transport=tcp}") == "3");
+  CHECK(points.at("nfs.client.rpc.retransmit.count") == "6");
+  CHECK(points.count("nfs.client.procedure.count") == 2);
+  CHECK(points.at("nfs.client.operation.count{nfs.operation.name=WRITE,onc_rpc.version=4}") ==
+        "12");
+  CHECK(points.count("nfs.server.net.count") == 0);
+  write("proc/net/rpc/nfsd", "io 1 2\nth 8 0 0.000\nrpc 3 4 5 6 7\nproc4ops 5 0 0 0 13 14\n");
+  points = measure_again();
+  CHECK(points.at("nfs.server.io{network.io.direction=transmit}") == "2");
+  CHECK(points.at("nfs.server.thread.count") == "8");
+  CHECK(points.at("nfs.server.rpc.count{error.type=auth}") == "6");
+  CHECK(points.count("nfs.server.operation.count") == 2);
+  CHECK(points.at("nfs.server.operation.count{nfs.operation.name=CLOSE,onc_rpc.version=4}") ==
+        "14");
+}
+
 TEST_CASE_FIXTURE(Fixture, "otelcol.receiver.hostmetrics goes on if a scraper fails") {
   write("proc/loadavg", "1.00 0.50 3.00 1/200 4000\n");
   const otelcol::TestPoints points = measure("load { cpu_average = true }\nmemory { }");
