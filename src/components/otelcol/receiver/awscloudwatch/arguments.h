@@ -26,10 +26,12 @@ struct DiscoveryArguments {
   std::string prefix;
   int64_t limit = 50;
   StreamArguments streams;
+  std::string pattern = {};
 
   static constexpr auto schema() {
     using T = DiscoveryArguments;
     return fields(optional<&T::prefix>("prefix", "Prefix of the groups' names."),
+                  optional<&T::pattern>("pattern", "Text that the groups' names contain.").ours(),
                   optional<&T::limit>("limit", "Maximum number of groups."),
                   block<&T::streams>("streams", "Streams of each group to read; all by default."));
   }

@@ -92,7 +92,8 @@ class CloudWatchReceiver final : public FetchingReceiver<Arguments> {
     }
     if (!groups.named.empty()) co_return selections;
     const DiscoveryArguments wanted = groups.autodiscover.value_or(DiscoveryArguments());
-    CO_TRY(const auto found, co_await service->groups(wanted.prefix, wanted.limit, stop));
+    CO_TRY(const auto found,
+           co_await service->groups(wanted.prefix, wanted.pattern, wanted.limit, stop));
     for (const std::string& group : found) {
       std::ranges::move(selections_of(group, wanted.streams), std::back_inserter(selections));
     }

@@ -128,5 +128,23 @@ TEST_CASE("log groups of CloudWatch are found") {
   CHECK(receiver.take().contains(R"("stringValue":"/a/1")"));
 }
 
+TEST_CASE("log groups of CloudWatch are chosen by a pattern, also beside a prefix") {
+  for (const std::string prefix : {"", "/a"}) {
+    TestFetcher receiver(otelcol_receiver_awscloudwatch);
+    TestVendor aws(receiver.executor());
+    const CloudWatchKeys keys(aws);
+    aws.answer(R"("logGroupNamePattern":"2")", R"({"logGroups":[{"logGroupName":"/a/2"}]})");
+    aws.answer("logGroupNamePrefix",
+               R"({"logGroups":[{"logGroupName":"/a/1"},{"logGroupName":"/a/2"}]})");
+    aws.answer(R"("logGroupName":"/a/2")", one_event);
+    receiver.start(
+        "region = \"eu-west-1\"\nlogs {\n groups {\n autodiscover {\n limit = 1\n pattern = "
+        "\"2\"\n prefix = \"" +
+            prefix + "\"\n }\n }\n }",
+        "logs");
+    CHECK(receiver.take().contains(R"("stringValue":"/a/2")"));
+  }
+}
+
 }  // namespace otelcol
 }  // namespace alloy

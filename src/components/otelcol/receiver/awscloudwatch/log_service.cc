@@ -87,18 +87,22 @@ Result<LogService::Page> parse_events(std::string_view json) {
   return page;
 }
 
-Task<Result<std::vector<std::string>>> LogService::groups(std::string prefix, int64_t limit,
-                                                          StopToken stop) {
+Task<Result<std::vector<std::string>>> LogService::groups(std::string prefix, std::string pattern,
+                                                          int64_t limit, StopToken stop) {
   std::vector<std::string> groups;
   std::string token;
   do {
     std::string body = fmt::format(R"({{"limit":{})", groups_max);
     if (!prefix.empty()) body += R"(,"logGroupNamePrefix":)" + json_string(prefix);
+    // The service takes only one of the two, so a pattern beside a prefix is applied here.
+    if (prefix.empty() && !pattern.empty())
+      body += R"(,"logGroupNamePattern":)" + json_string(pattern);
     if (!token.empty()) body += R"(,"nextToken":)" + json_string(token);
     CO_TRY(const std::string json, co_await call("DescribeLogGroups", body + "}", stop));
     CO_TRY(const auto document, JsonDocument::parse(json));
     for (const JsonNode group : document.root()["logGroups"].elements()) {
-      groups.emplace_back(group["logGroupName"].text());
+      const std::string_view name = group["logGroupName"].text();
+      if (prefix.empty() || name.contains(pattern)) groups.emplace_back(name);
     }
     token = document.root()["nextToken"].text();
     CO_TRY(document.check());

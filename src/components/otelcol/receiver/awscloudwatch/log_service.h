@@ -45,7 +45,8 @@ class LogService {
   Task<Result<Page>> events(const Selection* selection, Window window, std::string token,
                             StopToken stop);
   // The names of groups, at most `limit`.
-  Task<Result<std::vector<std::string>>> groups(std::string prefix, int64_t limit, StopToken stop);
+  Task<Result<std::vector<std::string>>> groups(std::string prefix, std::string pattern,
+                                                int64_t limit, StopToken stop);
   // Empty if AWS doesn't say.
   Task<std::string> account(StopToken stop);
 

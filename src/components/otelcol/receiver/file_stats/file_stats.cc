@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/contains.h"
 #include "components/otelcol/shared/receiving/metrics_builder.h"
 #include "components/otelcol/shared/receiving/scraping_receiver.h"
 #include "components/otelcol/shared/receiving/switches.h"
@@ -26,10 +27,24 @@ struct MetricSwitch {
   bool operator==(const MetricSwitch&) const = default;
 };
 
+struct ChangeTimeSwitch {
+  bool enabled = false;
+  std::vector<std::string> attributes = {};
+
+  static constexpr auto schema() {
+    using T = ChangeTimeSwitch;
+    return fields(optional<&T::enabled>("enabled", "Whether to create the metric."),
+                  optional<&T::attributes>("attributes",
+                                           "Attributes to add; there is only `file.permissions`.")
+                      .ours());
+  }
+  bool operator==(const ChangeTimeSwitch&) const = default;
+};
+
 struct MetricSwitches {
   MetricSwitch<false> atime;
   MetricSwitch<false> count;
-  MetricSwitch<false> ctime;
+  ChangeTimeSwitch ctime;
   MetricSwitch<true> mtime;
   MetricSwitch<true> size;
 
@@ -128,6 +143,14 @@ constexpr MetricKind file_size = {"file.size", "The size of the file or folder, 
 constexpr MetricKind file_count = {"file.count", "The number of files matched", "{file}",
                                    MetricKind::Type::gauge};
 
+// Returns a text such as "-rw-r--r--". As in the Collector, a folder has no "d".
+std::string permissions_text(mode_t mode) {
+  std::string text = "-rwxrwxrwx";
+  for (size_t i = 1; i < text.size(); ++i)
+    if ((mode & (01000U >> i)) == 0) text[i] = '-';
+  return text;
+}
+
 class FileStats {
  public:
   using Arguments = receiver_file_stats::Arguments;
@@ -194,7 +217,12 @@ class FileStats {
     };
     add(metrics.size.enabled, file_size, status.st_size);
     add(metrics.mtime.enabled, file_mtime, status.st_mtim.tv_sec);
-    add(metrics.ctime.enabled, file_ctime, status.st_ctim.tv_sec);
+    if (metrics.ctime.enabled && contains(metrics.ctime.attributes, "file.permissions")) {
+      builder.add(file_ctime, int64_t{status.st_ctim.tv_sec},
+                  {{"file.permissions", permissions_text(status.st_mode)}});
+    } else {
+      add(metrics.ctime.enabled, file_ctime, status.st_ctim.tv_sec);
+    }
     add(metrics.atime.enabled, file_atime, status.st_atim.tv_sec);
   }
 

@@ -10,9 +10,10 @@ using operators::LogServerOptions;
 using operators::MultilineArguments;
 using operators::SplitterOptions;
 
-enum class Protocol : uint8_t { rfc5424, rfc3164 };
+enum class Protocol : uint8_t { rfc5424, rfc3164, none };
 constexpr auto enum_names(Protocol) {
-  return std::array{EnumName{Protocol::rfc5424, "rfc5424"}, EnumName{Protocol::rfc3164, "rfc3164"}};
+  return std::array{EnumName{Protocol::rfc5424, "rfc5424"}, EnumName{Protocol::rfc3164, "rfc3164"},
+                    EnumName{Protocol::none, "none"}};
 }
 std::string enum_error(Protocol, std::string_view text) {
   return "unknown syslog format: " + std::string(text);
@@ -129,7 +130,9 @@ struct Arguments {
   static constexpr auto schema() {
     using T = Arguments;
     return fields(
-        optional<&T::protocol>("protocol", "Format of the messages: rfc5424 or rfc3164."),
+        optional<&T::protocol>(
+            "protocol",
+            "Format of the messages: rfc5424, rfc3164, or none to read only the priority."),
         optional<&T::location>("location", "Time zone of messages without one (rfc3164)."),
         optional<&T::enable_octet_counting>("enable_octet_counting",
                                             "Whether TCP messages begin with their length."),
@@ -217,7 +220,9 @@ std::optional<LogServerOptions> Arguments::udp_options() const {
 operators::RecordArguments Arguments::with_parser() const {
   std::map<std::string, Value> parser = {
       {"type", Value::string("syslog_parser")},
-      {"protocol", Value::string(protocol == Protocol::rfc5424 ? "rfc5424" : "rfc3164")},
+      {"protocol", Value::string(protocol == Protocol::rfc5424   ? "rfc5424"
+                                 : protocol == Protocol::rfc3164 ? "rfc3164"
+                                                                 : "none")},
       {"location", Value::string(location)},
       {"enable_octet_counting", Value::boolean(enable_octet_counting)},
       {"max_octets", Value::number(Number::integer(max_octets))},

@@ -15,6 +15,8 @@ struct Arguments {
   bool one_log_per_packet = false;
   std::string encoding;
   std::optional<operators::MultilineArguments> multiline;
+  bool preserve_leading_whitespaces = false;
+  bool preserve_trailing_whitespaces = false;
   operators::RecordArguments records;
   operators::RetryArguments retry_on_failure;
   std::optional<DebugMetricsArguments> debug_metrics;
@@ -34,6 +36,12 @@ struct Arguments {
         optional<&T::encoding>("encoding",
                                "Encoding of the text, as an IANA name; UTF-8 by default."),
         block<&T::multiline>("multiline", "Where records begin or end, if not at line ends."),
+        optional<&T::preserve_leading_whitespaces>(
+            "preserve_leading_whitespaces", "Whether to keep blanks at the beginning of a record.")
+            .ours(),
+        optional<&T::preserve_trailing_whitespaces>(
+            "preserve_trailing_whitespaces", "Whether to keep blanks at the end of a record.")
+            .ours(),
         inlined<&T::records>(),
         block<&T::retry_on_failure>("retry_on_failure",
                                     "How long to retry when the next component is full."),
@@ -57,8 +65,8 @@ struct Arguments {
                       .multiline = multiline.value_or(operators::MultilineArguments()),
                       .record_bytes_max = static_cast<size_t>(bytes),
                       .framing = is_unsplit ? Framing::packets : Framing::lines,
-                      .keeps_leading_blanks = one_log_per_packet,
-                      .keeps_trailing_blanks = one_log_per_packet},
+                      .keeps_leading_blanks = one_log_per_packet || preserve_leading_whitespaces,
+                      .keeps_trailing_blanks = one_log_per_packet || preserve_trailing_whitespaces},
         .add_attributes = add_attributes,
         .retry = retry_on_failure};
   }
