@@ -1,15 +1,21 @@
 """Checks that a setting of a Collector's file either works or is named. tests/interop/collector walks all of them."""
+import http.client
 import json
+import os
 import pathlib
 import re
 import signal
+import socket
+import time
 import unittest
+import unittest.mock
 import urllib.request
 
 from collector_files_test import OTLP, SPAN, Recorder, with_exporter
-from collector_rules_test import ONE_LOG, RulesStory, pipeline
+from collector_rules_test import ONE_LOG, RulesStory, pipeline, values
 from collector_test import NO_METRICS, SMALL, attributes
-from peers import BUSY, eventually, free_port
+from kafka_peers import KafkaCluster, SecureFront
+from peers import BUSY, Certificate, eventually, free_port
 
 STATUS_PAGE = b"Active connections: 2\nserver accepts handled requests\n 3 4 5\nReading: 6 Writing: 7 Waiting: 8\n"
 
@@ -21,6 +27,23 @@ class StatusPage(Recorder):
         self.send_header("Content-Length", str(len(STATUS_PAGE)))
         self.end_headers()
         self.wfile.write(STATUS_PAGE)
+
+
+def answering(body, content_type):
+    class Answer(Recorder):
+        def do_POST(self):
+            self.server.requests.append((self.path, self.headers, self.rfile.read(int(self.headers["Content-Length"]))))
+            self.send_response(200)
+            self.send_header("Content-Type", content_type)
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
+    return Answer
+
+
+def one_point():
+    return {"resourceMetrics": [{"scopeMetrics": [{"metrics": [
+        {"name": "g", "gauge": {"dataPoints": [{"timeUnixNano": str(time.time_ns()), "asInt": 1}]}}]}]}]}
 
 
 class Reading(RulesStory):
@@ -55,6 +78,25 @@ class Reading(RulesStory):
         text = self.converted(with_exporter("splunk_hec: {endpoint: 'https://a', token: t, tls: {insecure: true, ca_file: a}}"))
         self.assertIn('tls { ca_file = "a" }', text)
         self.assertNotIn("insecure", text)
+
+    def test_the_collectors_spellings_are_read(self):
+        for way in ("round_robin", "least_backup"):
+            self.assertIn(f"{way} = true", self.converted(with_exporter(f"kafka: {{record_partitioner: {{{way}: {{}}}}}}")))
+        self.assertIn('latency_histogram_buckets = ["2ms", "1s"]', self.converted(
+            SMALL.replace("logs:", "metrics: {receivers: [service_graph], exporters: [nop]}\n    traces:")
+            .replace("[nop]\n", "[service_graph]\n") + "connectors: {service_graph: {latency_histogram_buckets: [2000000, 1s]}}"))
+        self.assertIn('timeout = "7s"', self.converted(SMALL + "  telemetry: {metrics: {readers: [periodic: {timeout: 7000, "
+                                                       "exporter: {otlp: {protocol: http/protobuf, endpoint: 'http://a'}}}]}}"))
+        status, said = self.check(SMALL + "  extensions: [bearertokenauth]\n"
+                                  "extensions: {bearertokenauth: {tokens: [a], filename: c.yaml}}")
+        self.assertEqual(status, 0)
+        self.assertIn("tokens[0] has no effect", said)
+
+    def test_a_filter_refuses_an_expression_with_a_misspelt_name(self):
+        choice = "metrics: {include: {match_type: expr, expressions: ['MetricNam == \"a\"']}}"
+        status, said = self.check(SMALL.replace("batch", "filter").replace("logs", "metrics").replace("timeout: 1s", choice))
+        self.assertEqual(status, 1)
+        self.assertIn("unknown name MetricNam", said)
 
 
 class Running(RulesStory):
@@ -95,6 +137,91 @@ class Running(RulesStory):
         self.assertEqual(float(eventually(lambda: re.search(capacity, self.get(own, "/metrics")[1]))[1]), 500_000)
         self.write("jobs-2.yaml", "global: {}")
         self.assertIn("jobs-2.yaml: it must have a list", self.check(text)[1])
+
+    def test_pages_have_their_headers_and_rules_for_other_origins(self):
+        page, rules = free_port(), "cors: {allowed_origins: ['https://*.shop']}, response_headers: {X-Place: here}"
+        self.run_collector(pipeline("metrics", f"prometheus: {{endpoint: '127.0.0.1:{page}', {rules}}}").replace(
+            "extensions: {}", f"extensions: {{health_check: {{{rules}}}}}"), NO_METRICS)
+
+        def ask(port, path, method, origin):
+            connection = http.client.HTTPConnection("127.0.0.1", port, timeout=30 * BUSY)
+            self.addCleanup(connection.close)
+            connection.request(method, path, headers={"Origin": origin, "Access-Control-Request-Method": "GET"})
+            with connection.getresponse() as answer:
+                return answer.status, answer.headers["Access-Control-Allow-Origin"], answer.headers["X-Place"]
+        for place in ((page, "/metrics"), (self.health, "/")):
+            self.assertEqual(ask(*place, "GET", "https://a.shop"), (200, "https://a.shop", "here"))
+            self.assertEqual(ask(*place, "GET", "https://other"), (200, None, "here"))
+            self.assertEqual(ask(*place, "OPTIONS", "https://a.shop"), (204, "https://a.shop", "here"))
+
+    def test_lines_keep_their_blanks_and_syslog_needs_no_format(self):
+        ports = free_port(), free_port()
+        self.run_collector(pipeline("logs", self.to_file(), f"""tcp_log: {{listen_address: '127.0.0.1:{ports[0]}',
+            preserve_leading_whitespaces: true, preserve_trailing_whitespaces: true}},
+            syslog: {{tcp: {{listen_address: '127.0.0.1:{ports[1]}'}}, protocol: none, enable_octet_counting: true}}"""
+                                    ).replace("[tcp_log]", "[tcp_log, syslog]"), NO_METRICS)
+
+        def record_of(number, data):
+            with eventually(lambda: socket.create_connection(("127.0.0.1", ports[number]))) as connection:
+                connection.sendall(data)
+            return eventually(lambda: self.batches()[number:])[0]["resourceLogs"][0]["scopeLogs"][0]["logRecords"][0]
+        self.assertEqual(record_of(0, b"  sold \n")["body"], {"stringValue": "  sold "})
+        record = record_of(1, b"12 <34>sold out")
+        self.assertEqual((record["severityText"], values(record)),
+                         ("crit", {"message": "<34>sold out", "priority": "34", "facility": "4", "facility_text": "auth"}))
+
+    def test_the_time_of_a_files_change_has_its_permissions(self):
+        self.write("a.txt", "").chmod(0o641)
+        self.run_collector(pipeline("metrics", self.to_file(), f"file_stats: {{include: {self.folder}/a.txt, "
+                                    "initial_delay: 0s, metrics: {file.ctime: {enabled: true}}}"), NO_METRICS)
+        metrics = eventually(self.batches)[0]["resourceMetrics"][0]["scopeMetrics"][0]["metrics"]
+        self.assertEqual([values(each["sum"]["dataPoints"][0]) for each in metrics if each["name"] == "file.ctime"],
+                         [{"file.permissions": "-rw-r----x"}])
+
+    def test_remote_write_sends_a_token_in_its_header(self):
+        url, requests = self.record()
+        self.run_collector(pipeline("metrics", f"prometheusremotewrite: {{endpoint: '{url}', auth: {{authenticator: bearertokenauth}}}}",
+                                    extensions=["bearertokenauth: {header: X-Key, scheme: Key, token: t}"]), NO_METRICS)
+        self.post("metrics", one_point())
+        headers = eventually(lambda: requests)[0][1]
+        self.assertEqual((headers["X-Key"], headers["Authorization"]), ("Key t", None))
+
+    def test_a_role_is_assumed_with_the_token_in_its_file(self):
+        aws = self.serve(answering(
+            b"<r><AssumeRoleWithWebIdentityResult><Credentials><AccessKeyId>role</AccessKeyId><SecretAccessKey>s</SecretAccessKey>"
+            b"<Expiration>2099-01-01T00:00:00Z</Expiration></Credentials></AssumeRoleWithWebIdentityResult></r>", "text/xml"))
+        (url, requests), token = self.record(), self.write("token", "proof")
+        settings = f"{{endpoint: '{url}', auth: {{authenticator: sigv4auth}}}}"
+        text = pipeline("metrics", f"otlp_http: {settings}, prometheusremotewrite: {settings}", extensions=[
+            f"sigv4auth: {{region: r, service: s, assume_role: {{arn: a, web_identity_token_file: {token}}}}}"])
+        with unittest.mock.patch.dict(os.environ, AWS_ACCESS_KEY_ID="k", AWS_SECRET_ACCESS_KEY="s",
+                                      AWS_ENDPOINT_URL=f"http://127.0.0.1:{aws.server_port}"):
+            self.run_collector(text.replace("[otlp_http]", "[otlp_http, prometheusremotewrite]"), NO_METRICS)
+        self.post("metrics", one_point())
+        eventually(lambda: len({path for path, _, _ in requests}) == 2)
+        self.assertTrue(all("Credential=role/" in headers["Authorization"] for _, headers, _ in requests))
+        self.assertTrue(all(b"WebIdentityToken=proof" in body for _, _, body in aws.requests))
+
+    def test_kafka_gets_tokens_from_an_extension_and_passes_over_what_is_invalid(self):
+        cluster, certificate = self.enter(KafkaCluster()), Certificate(self.folder)
+        cluster.topic("otlp_logs")
+        cluster.send("otlp_logs", "no OTLP")
+        front = self.enter(SecureFront(cluster.brokers, certificate, "", ""))
+        front.wanted = b"\x01auth=Bearer proof\x01"
+        tokens = self.serve(answering(b'{"access_token": "proof", "token_type": "bearer"}', "application/json"))
+        client = (f"brokers: ['{front.address}'], tls: {{ca_file: {certificate.cert}}}, "
+                  "auth: {sasl: {mechanism: OAUTHBEARER, oauthbearer_token_source: oauth2client}}")
+        self.run_collector(f"""
+receivers: {{{OTLP}, kafka: {{{client}, initial_offset: earliest, message_marking: {{after: true, on_permanent_error: true}}}}}}
+exporters: {{{self.to_file()}, kafka: {{{client}}}}}
+extensions: {{oauth2client: {{client_id: a, client_secret: b, token_url: 'http://127.0.0.1:{tokens.server_port}'}}}}
+service:
+  extensions: [health_check, oauth2client]
+  pipelines: {{logs: {{receivers: [otlp], exporters: [kafka]}}, logs/back: {{receivers: [kafka], exporters: [file]}}}}
+""", NO_METRICS)
+        self.post("logs", ONE_LOG)
+        self.assertIn("sold", str(eventually(self.batches, 60)))
+        eventually(lambda: (cluster.committed("otel-collector", "otlp_logs") or 0) >= 2, 60)
 
     def test_a_joined_policy_can_be_negated(self):
         url, requests = self.record()

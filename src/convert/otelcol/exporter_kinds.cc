@@ -124,6 +124,13 @@ void reshape_kafka_exporter(Settings settings) {
   settings.if_given("metadata", [](Settings metadata) {
     metadata.if_given("retry", [](Settings retry) { retry.rename("max", "max_retries"); });
   });
+  // The Collector chooses these by empty maps.
+  settings.if_given("record_partitioner", [](Settings partitioner) {
+    for (const std::string_view name : {"round_robin", "least_backup"})
+      if (const YamlNode* way = partitioner.find(name);
+          way && way->is_map() && way->members.empty())
+        partitioner.set(name, text_node("true"));
+  });
   constexpr std::array<std::pair<std::string_view, std::string_view>, 3> topics = {
       {{"logs", "otlp_logs"}, {"metrics", "otlp_metrics"}, {"traces", "otlp_spans"}}};
   const std::string common_topic(settings.node().text_of("topic"));

@@ -26,8 +26,9 @@ void reshape_basic(Settings settings) {
     settings.lift("client_auth");
 }
 
-// Clients send the first token.
+// Clients send the first token. A file takes precedence over the list.
 void reshape_bearer(Settings settings) {
+  if (!settings.node().text_of("filename").empty()) settings.remove("tokens");
   YamlNode* tokens = settings.find("tokens");
   if (tokens == nullptr || tokens->items.empty() || settings.has("token") ||
       settings.has("filename"))

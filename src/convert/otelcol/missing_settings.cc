@@ -52,7 +52,6 @@ constexpr MissingSettings missing_settings[] = {
      "context kube_config_path", "the default cluster is asked"},
     {"receiver/awscloudwatch", "account_identifiers include_linked_accounts",
      "only the groups of this account are read"},
-    {"receiver/awscloudwatch", "pattern", "groups that don't match are read too"},
     {"receiver/awss3", "file_prefix_include_telemetry_type",
      "only objects with the signal in their name are read"},
     {"receiver/awss3", "notifications", "no server hears of the progress"},
@@ -62,14 +61,15 @@ constexpr MissingSettings missing_settings[] = {
     {"receiver/filelog", "include_file_record_offset", "records lack log.file.record_offset"},
     {"receiver/filelog", "max_log_size_behavior", "long records are split"},
     {"receiver/filelog", "on_truncate", "a truncated file is read from its beginning"},
-    {"receiver/kafka", "on_permanent_error", "message_marking.on_error decides alone"},
     {"receiver/splunkhec", "ack extension", "senders get no ids of acknowledgements"},
-    {"exporter/prometheus", "cors", "pages from other origins can't read the metrics"},
-    {"processor/transform", "flatten_data", "the records of a resource share the changes to it"},
     {"exporter/datadog", "orchestrator_explorer", "objects of Kubernetes are sent as logs"},
-    {"exporter/kafka", "record_headers", "records lack these headers"},
-    {"extension/sigv4auth", "web_identity_token_file",
-     "the role is assumed with the environment's credentials"},
+
+    // These work here, and are only left out of a text that Grafana Alloy has to run.
+    {"receiver/awscloudwatch", "pattern"},
+    {"receiver/kafka", "on_permanent_error"},
+    {"processor/transform", "flatten_data"},
+    {"exporter/kafka", "record_headers"},
+    {"extension/sigv4auth", "web_identity_token_file"},
 
     // These work in every type that has them.
     {"",

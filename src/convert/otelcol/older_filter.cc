@@ -160,6 +160,16 @@ void reshape_choice(Settings settings, const FilteredSignal& signal, std::string
   const YamlNode* of_signal = settings.find(signal.theirs);
   const YamlNode* choice = of_signal == nullptr ? nullptr : of_signal->find(name);
   if (choice == nullptr) return;
+  const YamlNode* expressions = choice->find("expressions");
+  const bool is_expr = signal.theirs == "metrics" && choice->text_of("match_type") == "expr";
+  if (is_expr && expressions != nullptr && expressions->is_list() && choice->members.size() == 2) {
+    settings.at(signal.theirs).set(fmt::format("{}_expressions", name), YamlNode(*expressions));
+    return settings.at(signal.theirs).use_up(name);
+  }
+  // The Collector passes over a choice of metrics or logs that names no property.
+  if (signal.theirs != "spans" && choice->members.size() == 1 &&
+      choice->find("match_type") != nullptr)
+    return settings.at(signal.theirs).remove(name);
   const auto conditions = conditions_of_choice(*choice, signal.properties);
   if (conditions.empty()) return;
   settings.at(signal.theirs).use_up(name);

@@ -44,7 +44,6 @@ constexpr OlderSettings older_settings[] = {
     // These are current, but only tune what works differently here.
     {Section::processor, "k8sattributes", "kube_api_qps kube_api_burst"},
     {Section::extension, "filestorage", "max_size"},
-    {Section::extension, "healthcheck", "cors"},
     {Section::extension, "healthcheck zpages", server_timeouts},
     {Section::exporter, "prometheus", server_timeouts},
     {Section::exporter, "prometheusremotewrite loki", "tls.reload_interval"},

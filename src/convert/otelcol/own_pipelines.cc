@@ -21,7 +21,8 @@ std::vector<YamlMember> pairs_of(const YamlNode& node) {
 }
 
 // `otlp` has the settings of OpenTelemetry's SDKs, and the result has those of our exporter.
-YamlNode own_exporter_settings(const YamlNode& otlp, std::string_view signal, bool is_grpc) {
+YamlNode own_exporter_settings(const YamlNode& sender, const YamlNode& otlp,
+                               std::string_view signal, bool is_grpc) {
   YamlNode node{.line = otlp.line};
   Settings exporter(node);
   std::string endpoint(otlp.text_of("endpoint"));
@@ -41,8 +42,9 @@ YamlNode own_exporter_settings(const YamlNode& otlp, std::string_view signal, bo
   for (YamlMember& header : pairs_of(member_or_null(otlp, "headers")))
     exporter.at("headers").set(header.key, std::move(header.value));
   copy_setting(otlp, "compression", exporter, "compression");
-  if (const std::string_view timeout = otlp.text_of("timeout"); !timeout.empty())
-    exporter.set("timeout", text_node(fmt::format("{}ms", timeout)));
+  for (const YamlNode* owner : {&sender, &otlp})
+    if (const std::string_view timeout = owner->text_of("timeout"); !timeout.empty())
+      exporter.set("timeout", text_node(fmt::format("{}ms", timeout)));
   // A program that sends its log to itself logs about that. The wait keeps this from running wild.
   exporter.at("sending_queue").at("batch").set("flush_timeout", text_node("1s"));
   return node;
@@ -62,7 +64,7 @@ bool add_own_pipeline(Settings root, const OwnSignal& signal, const YamlNode& en
   const std::string_view protocol = otlp.text_of("protocol");
   const bool is_grpc = protocol.starts_with("grpc");
   if (!is_grpc && protocol != "http/protobuf") return false;
-  report_others(sender, {"exporter", "interval"}, diagnostics);
+  report_others(sender, {"exporter", "interval", "timeout"}, diagnostics);
   report_others(member_or_null(sender, "exporter"), {"otlp"}, diagnostics);
   report_others(otlp,
                 {"protocol", "endpoint", "insecure", "certificate", "client_certificate",
@@ -73,7 +75,7 @@ bool add_own_pipeline(Settings root, const OwnSignal& signal, const YamlNode& en
   };
   const std::string name = fmt::format("@own_{}_{}", signal.name, number);
   const std::string exporter = fmt::format("{}/{}", is_grpc ? "otlp" : "otlp_http", name);
-  add(root.at("exporters"), exporter, own_exporter_settings(otlp, signal.name, is_grpc));
+  add(root.at("exporters"), exporter, own_exporter_settings(sender, otlp, signal.name, is_grpc));
   // Only metrics are collected for each reader, since readers have intervals of their own.
   std::string receiver = fmt::format("@own_{}", signal.name);
   if (signal.name == "metrics") receiver += fmt::format("/{}", number);

@@ -18,7 +18,8 @@ namespace {
 constexpr Outline receiver_outlines[] = {
     {"", "prometheusreceiver.Config",
      "config target_allocator report_extra_scrape_metrics trim_metric_suffixes",
-     "scrape_on_shutdown use_start_time_metric start_time_metric_regex api_server"},
+     "scrape_on_shutdown use_start_time_metric start_time_metric_regex api_server "
+     "discovery_reload_on_startup initial_scrape_offset"},
     {"config", "config.plain", "global scrape_configs scrape_config_files", "runtime otlp"},
     {"config/global", "config.plain", "*", "evaluation_interval"},
 };

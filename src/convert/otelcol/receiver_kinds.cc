@@ -135,6 +135,19 @@ void reshape_file_stats(Settings settings) {
   attributes.at("file.path");
 }
 
+// Each resource has one point of a metric, so there is nothing to aggregate.
+void add_file_permissions(Settings settings) {
+  Settings metrics = settings.at("metrics");
+  metrics.if_given("file.count", [](Settings count) {
+    count.use_up("aggregation_strategy");
+    if (member_or_null(count.node(), "attributes").items.empty()) count.remove("attributes");
+  });
+  metrics.if_given("file.ctime", [](Settings ctime) {
+    ctime.use_up("aggregation_strategy");
+    if (!ctime.has("attributes")) ctime.set("attributes", list_node({"file.permissions"}, 0));
+  });
+}
+
 void reshape_httpcheck(Settings settings) {
   settings.each("targets", [](Settings target) { target.rename("validations", "validation"); });
   settings.rename("targets", "target");
@@ -246,7 +259,12 @@ constexpr Kind receivers[] = {
     {Section::receiver, "syslog", "otelcol.receiver.syslog", "l", reshape_syslog},
     {Section::receiver, "tcplog", "otelcol.receiver.tcplog", "l", reshape_log_lines},
     {Section::receiver, "fluentforward", "otelcol.receiver.fluentforward", "l", reshape_fluent},
-    {Section::receiver, "filestats", "otelcol.receiver.file_stats", "m", reshape_file_stats},
+    {.section = Section::receiver,
+     .type = "filestats",
+     .component = "otelcol.receiver.file_stats",
+     .signals = "m",
+     .reshape = reshape_file_stats,
+     .reshape_further = add_file_permissions},
     {Section::receiver, "awscloudwatch", "otelcol.receiver.awscloudwatch", "l", reshape_cloudwatch},
     {Section::receiver, "awsecscontainermetrics", "otelcol.receiver.awsecscontainermetrics", "m"},
     {Section::receiver, "awss3", "otelcol.receiver.awss3", "mlt", reshape_s3},

@@ -27,6 +27,14 @@ bool is_joined_list(const YamlNode& node, const MemberType& type) {
   return node.is_scalar() && type.kind == MemberKind::list && is_text(*type.element);
 }
 
+// To the Collector, a bare number is one of nanoseconds.
+YamlNode with_nanoseconds(YamlNode durations) {
+  if (durations.is_scalar() && durations.tag.empty() && parse_integer(durations.text))
+    durations.text += "ns";
+  for (YamlNode& item : durations.items) item = with_nanoseconds(std::move(item));
+  return durations;
+}
+
 }  // namespace
 
 YamlNode as_map_of_texts(const YamlNode& node) {
@@ -158,9 +166,9 @@ void SettingsReader::read_attribute(const YamlMember& member, const Field& field
   if (node.is_scalar() && has_variable(node.text) && !is_text(type))
     return into.set(field.name, Expression{variable_expression(node.text, type.value_type)});
   const bool is_plain = wiring_ == Wiring::as_collector && node.is_scalar() && node.tag.empty();
-  // To the Collector, a bare number is one of nanoseconds.
-  if (is_plain && type.kind == MemberKind::duration && parse_integer(node.text))
-    return into.set(field.name, Value::string(node.text + "ns"));
+  const MemberType& element = type.kind == MemberKind::list ? *type.element : type;
+  if (wiring_ == Wiring::as_collector && element.kind == MemberKind::duration)
+    return into.set(field.name, reader_.value(with_nanoseconds(node), *field.type));
   Value value = reader_.value(node, *field.type);
   // Written as a value, 1.0 would become an integer.
   if (is_plain && type.kind == MemberKind::any && value.is_number() &&

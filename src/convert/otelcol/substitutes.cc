@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "base/ascii.h"
+#include "base/text.h"
 #include "convert/otelcol/kinds.h"
 #include "convert/otelcol/settings_reader.h"
+#include "convert/otelcol/sources.h"
 
 namespace alloy::convert::otelcol {
 namespace {
@@ -58,9 +60,10 @@ void add_role(const Substitution& s, const YamlNode& role, Settings sigv4) {
   copy_setting(role, "arn", sigv4, "role_arn");
   if (role.text_of("arn").empty()) return;
   copy_setting(role, "external_id", sigv4, "external_id");
-  for (const std::string_view name : {"session_name", "sts_region"}) {
+  for (const std::string_view name : {"session_name", "sts_region", "web_identity_token_file"}) {
     if (role.text_of(name).empty()) continue;
-    // Grafana Alloy's writer has neither, and ours only takes a second region beside a first one.
+    // Grafana Alloy's writer has none of these, and ours only takes a second region beside a first
+    // one.
     const bool has_region = !sigv4.node().text_of("region").empty();
     if (s.wiring == Wiring::as_collector && (name != "sts_region" || has_region)) {
       copy_setting(role, name, sigv4, name);
@@ -70,6 +73,30 @@ void add_role(const Substitution& s, const YamlNode& role, Settings sigv4) {
   }
 }
 
+void add_token(const Substitution& s, const YamlNode& bearer, Settings endpoint) {
+  const bool has_file = bearer.find("filename") != nullptr;
+  const auto& tokens = member_or_null(bearer, "tokens").items;
+  const YamlNode* token = tokens.empty() ? bearer.find("token") : &tokens.front();
+  const YamlNode& header = member_or_null(bearer, "header");
+  const bool is_usual = header.text.empty() || ascii::lower(header.text) == "authorization";
+  if (!is_usual && !has_file && token != nullptr) {
+    const std::string_view scheme = bearer.find("scheme") ? bearer.text_of("scheme") : "Bearer";
+    const std::string_view whole = referenced_text(*token);
+    const std::string value = fmt::format("{} {}", scheme, whole.empty() ? token->text : whole);
+    YamlNode values = list_node({trim(value)}, token->line);
+    values.items.front().tag = "!";
+    return endpoint.at("http_headers").set(header.text, std::move(values));
+  }
+  Settings authorization = endpoint.at("authorization");
+  copy_setting(bearer, "scheme", authorization, "type");
+  copy_setting(bearer, "filename", authorization, "credentials_file");
+  if (!has_file && token != nullptr) authorization.set("credentials", *token);
+  if (!is_usual)
+    s.diagnostics.add(Severity::warning,
+                      s.what + " can only send a token from a file in the header Authorization",
+                      header.line);
+}
+
 // A writer takes no handler, so it gets the extension's settings.
 void add_credentials(const Substitution& s, const YamlNode& id, Settings endpoint) {
   const YamlNode* extension = member_or_null(s.root, "extensions").find(id.text);
@@ -77,18 +104,7 @@ void add_credentials(const Substitution& s, const YamlNode& id, Settings endpoin
   if (type == "basicauth") {
     endpoint.set("basic_auth", member_or_null(*extension, "client_auth"));
   } else if (type == "bearertokenauth") {
-    copy_setting(*extension, "scheme", endpoint.at("authorization"), "type");
-    const bool has_file = extension->find("filename") != nullptr;
-    copy_setting(*extension, has_file ? "filename" : "token", endpoint.at("authorization"),
-                 has_file ? "credentials_file" : "credentials");
-    const auto& tokens = member_or_null(*extension, "tokens").items;
-    if (!has_file && !tokens.empty())
-      endpoint.at("authorization").set("credentials", tokens.front());
-    const YamlNode& header = member_or_null(*extension, "header");
-    if (!header.text.empty() && ascii::lower(header.text) != "authorization")
-      s.diagnostics.add(Severity::warning,
-                        s.what + " can only send its token in the header Authorization",
-                        header.line);
+    add_token(s, *extension, endpoint);
   } else if (type == "oauth2client") {
     endpoint.set("oauth2", *extension);
     endpoint.at("oauth2").rename("tls", "tls_config");

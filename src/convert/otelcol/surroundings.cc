@@ -23,7 +23,10 @@ constexpr FeatureGate suffix_gate = {"exporter.prometheusexporter.DisableAddMetr
 constexpr FeatureGate underscore_gate = {
     "pkg.translator.prometheus.PermissiveLabelSanitization", false,
     "Labels of prometheusremotewrite keep repeated and leading underscores."};
-constexpr FeatureGate gates[] = {instance_gate, suffix_gate, underscore_gate};
+constexpr FeatureGate flatten_gate = {
+    "transform.flatten.logs", true,
+    "The processor transform has flatten_data. It can't be switched off."};
+constexpr FeatureGate gates[] = {instance_gate, suffix_gate, underscore_gate, flatten_gate};
 
 std::vector<YamlMember*> all_of_type(YamlNode& root, Section section, std::string_view type) {
   std::vector<YamlMember*> found;

@@ -6,6 +6,7 @@ LEFT_OUT = {
     # The Collector loses the URLs of schemas.
     "groupbyattrs": SCHEMAS,
     "tail_sampling": SCHEMAS,
+    "transform/flat": ["resource/schemaUrl"],
     # Each run has its own time.
     "signal_to_metrics": ["resource/schemaUrl", "point/timeUnixNano"],
     # The Collector repeats those of the stream's first point for ever.
@@ -26,7 +27,7 @@ OTHER_VALUES = "|".join([
 
 def comparable(case, records):
     for record in records:
-        for path in LEFT_OUT.get(case.type, []):
+        for path in LEFT_OUT.get(case.id, LEFT_OUT.get(case.type, [])):
             *parents, last = path.split("/")
             holder = record
             for key in parents:

@@ -107,7 +107,8 @@ def run(command, seed, cases=CASES, awaited_metrics=frozenset()):
     with tempfile.TemporaryDirectory() as name, Sink() as sink:
         folder = pathlib.Path(name)
         (folder / "c.yaml").write_text(configuration(ports, own_port, f"http://127.0.0.1:{sink.server_port}", folder))
-        with peers.Process(["env", "-C", folder, *command, "--config=c.yaml"], folder, "collector") as process:
+        with peers.Process(["env", "-C", folder, *command, "--config=c.yaml", "--feature-gates=transform.flatten.logs"],
+                           folder, "collector") as process:
             peers.eventually(lambda: not process.alive() or re.search("Everything is ready|Alloy is running", process.log()))
             assert process.alive(), process.log()
             output = {case.name: [{"statuses": [post(port, signal, body) for signal in case.signals for body in bodies[signal]]}]

@@ -18,7 +18,8 @@ SIGNALS = {"logs": "file_log fluent_forward syslog tcp_log",
 SAMPLES = {"duration": "77s", "int": 77, "float": 0.77, "string": "sample", "interface": "sample", "struct": {}}
 # The keys of these two are patterns for "TYPE PATH". The first one that matches applies.
 SPECIAL_SAMPLES = {
-    "*/authenticator": "oauth2client", "* additional_auth": "oauth2client", "*[ /]storage": "file_storage",
+    "*/authenticator": "oauth2client", "* additional_auth": "oauth2client", "*_token_source": "oauth2client",
+    "*/expressions": ["true"], "*/keys_expression": "nil", "*[ /]storage": "file_storage",
     "* translation_strategy": "NoTranslation", "prometheus_remote_write include_metadata_keys": ["X-Scope-OrgID"],
     "filter */match_type": "strict", "filter */severity_number/min": "WARN",
 }
