@@ -140,14 +140,34 @@ loki.write "out" {{
 }}
 """
 
-    def test_a_kill_loses_no_event_even_if_the_server_forgets(self):
+    def start(self, change=lambda config: config):
         api, sink = self.enter(KubernetesApi()), self.enter(LogSink())
         kubeconfig = self.folder / "kubeconfig"
         kubeconfig.write_text(json.dumps({"current-context": "c", "contexts": [{"name": "c", "context": {"cluster": "k"}}],
                                           "clusters": [{"name": "k", "cluster": {"server": api.url}}]}))
-        alloy = self.enter(Alloy(self.folder, self.CONFIG.format(sink=sink.url), ["--stability.level=experimental"],
+        alloy = self.enter(Alloy(self.folder, change(self.CONFIG.format(sink=sink.url)), ["--stability.level=experimental"],
                                  wrap=["env", "-i", f"KUBECONFIG={kubeconfig}"]))
-        eventually(lambda: list(alloy.storage.rglob("positions.yml")), what="the first position")
+        eventually(lambda: list(self.folder.rglob("positions.yml")), what="the first position")
+        return api, sink, alloy
+
+    def test_a_renamed_receiver_misses_no_event(self):
+        self.rename(*self.start())
+
+    def test_a_renamed_receiver_finds_its_position_in_a_storage(self):
+        storage = f'otelcol.storage.file "s" {{\ndirectory = "{self.folder}/kept"\n}}\n'
+        self.rename(*self.start(lambda config: storage + config.replace("auth_type", "storage = otelcol.storage.file.s.handler\nauth_type")))
+
+    def rename(self, api, sink, alloy):
+        config = alloy.config_path.read_text()
+        for name in ("renamed", "all"):
+            self.assertEqual(alloy.stop(), 0)
+            api.put("/api/v1/events", name, message=name)
+            alloy.config_path.write_text(config.replace('"all"', f'"{name}"'))
+            alloy.start()
+            eventually(lambda: name in {json.loads(line)["body"] for line in list(sink.lines)}, what="the event of the stop")
+
+    def test_a_kill_loses_no_event_even_if_the_server_forgets(self):
+        api, sink, alloy = self.start()
         sent = set()
 
         def add_events():

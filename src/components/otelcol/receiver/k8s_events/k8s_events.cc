@@ -72,7 +72,8 @@ class K8sEvents final : public FetchingReceiver<Arguments> {
          .resource = kubernetes::ApiResource{"v1", "events", "Event", /*is_namespaced=*/true},
          .namespaces = arguments->namespaces,
          .take = std::bind_front(&K8sEvents::take, this, &repetitions)});
-    co_await read_objects(&options(), arguments->reader, std::move(wanted), std::move(stop));
+    co_await read_objects(&options(), &owner_, arguments->reader, std::move(wanted),
+                          std::move(stop));
   }
 
   Task<bool> take(Repetitions* repetitions, const kubernetes::ApiResource*,
@@ -99,6 +100,7 @@ class K8sEvents final : public FetchingReceiver<Arguments> {
 
   Counter& filtered_;
   std::string version_;
+  PositionsOwner owner_{options()};
 };
 
 }  // namespace

@@ -148,7 +148,8 @@ class K8sObjects final : public FetchingReceiver<Arguments> {
                         .take = std::bind_front(&K8sObjects::take, this, &each)});
       if (each.mode == Mode::pull) wanted.back().pull_interval = arguments->interval_of(each);
     }
-    co_await read_objects(&options(), arguments->reader, std::move(wanted), std::move(stop));
+    co_await read_objects(&options(), &owner_, arguments->reader, std::move(wanted),
+                          std::move(stop));
   }
 
   Task<bool> take(const ObjectsArguments* objects, const kubernetes::ApiResource* resource,
@@ -174,6 +175,7 @@ class K8sObjects final : public FetchingReceiver<Arguments> {
   }
 
   std::string version_;
+  PositionsOwner owner_{options()};
 };
 
 }  // namespace

@@ -34,15 +34,16 @@ PositionKey position_key(const WantedObjects& wanted, std::string_view name_spac
 // It lives for one term of this process as the leader.
 class ObjectReader {
  public:
-  ObjectReader(const Options& options, const ObjectReaderArguments& arguments,
-               std::span<const WantedObjects> wanted)
-      : options_(options), arguments_(arguments), wanted_(wanted) {}
+  ObjectReader(const Options& options, PositionsOwner& owner,
+               const ObjectReaderArguments& arguments, std::span<const WantedObjects> wanted)
+      : options_(options), owner_(owner), arguments_(arguments), wanted_(wanted) {}
 
   Task<> run(StopToken stop);
 
  private:
   Task<Result<>> prepare();
   Result<> open_positions();
+  std::set<PositionKey> wanted_keys() const;
   Task<> start_feeds(StopToken stop);
   Task<Result<std::optional<ApiResource>>> find(const WantedObjects* wanted,
                                                 kubernetes::ResourceFinder* finder, StopToken stop);
@@ -53,6 +54,7 @@ class ObjectReader {
   Task<> save();
 
   const Options& options_;
+  PositionsOwner& owner_;
   const ObjectReaderArguments& arguments_;
   const std::span<const WantedObjects> wanted_;  // read_objects() owns them.
   const WallTime began_ = options_.clock.wall();
@@ -72,6 +74,12 @@ Task<> ObjectReader::run(StopToken stop) {
     if (co_await options_.clock.sleep(backoff.next(), stop) == Wake::stopped) co_return;
   }
   health_.set_own("");
+  const std::string_view type = std::string_view(options_.id).substr(0, options_.id.rfind('.') + 1);
+  owner_.set_folder(folder_, fmt::format("receiver_{}", type));
+  std::vector<PositionsOwner::File> files(1);
+  files[0] = {.positions = positions_.get(), .wanted = wanted_keys()};
+  co_await owner_.inherit(std::move(files), stop);
+  if (stop.stop_requested()) co_return;
   tasks_.spawn(keep_saving(stop));
   co_await start_feeds(stop);
   co_await tasks_.join();
@@ -91,12 +99,18 @@ Result<> ObjectReader::open_positions() {
                 : options_.data_path;
   TRY(positions_, PositionsFile::open(folder_ + "/positions.yml",
                                       options_.services.find<outgoing::StoredData>()));
-  Positions obsolete = positions_->all();
+  const std::set<PositionKey> keys = wanted_keys();
+  for (const auto& [key, position] : positions_->all())
+    if (!keys.contains(key)) positions_->remove(key);
+  return {};
+}
+
+std::set<PositionKey> ObjectReader::wanted_keys() const {
+  std::set<PositionKey> keys;
   for (const WantedObjects& wanted : wanted_)
     for (const std::string& name_space : namespaces_of(wanted))
-      if (!wanted.pull_interval) obsolete.erase(position_key(wanted, name_space));
-  for (const auto& [key, position] : obsolete) positions_->remove(key);
-  return {};
+      if (!wanted.pull_interval) keys.insert(position_key(wanted, name_space));
+  return keys;
 }
 
 // Searches until all kinds exist, since custom resources may be installed later than this program.
@@ -205,20 +219,22 @@ Task<> ObjectReader::save() {
   has_moved_.notify();
 }
 
-Task<> read_for_a_term(const Options* options, const ObjectReaderArguments* arguments,
+Task<> read_for_a_term(const Options* options, PositionsOwner* owner,
+                       const ObjectReaderArguments* arguments,
                        std::span<const WantedObjects> wanted, StopToken term) {
-  ObjectReader reader(*options, *arguments, wanted);
+  ObjectReader reader(*options, *owner, *arguments, wanted);
   co_await reader.run(std::move(term));
 }
 
 }  // namespace
 
-Task<> read_objects(const Options* options, ObjectReaderArguments arguments,
+Task<> read_objects(const Options* options, PositionsOwner* owner, ObjectReaderArguments arguments,
                     std::vector<WantedObjects> wanted, StopToken stop) {
   const auto read = [&](StopToken term) {
-    return read_for_a_term(options, &arguments, wanted, std::move(term));
+    return read_for_a_term(options, owner, &arguments, wanted, std::move(term));
   };
   co_await run_while_leader(arguments.leadership, options, read, std::move(stop));
+  owner->leave();
 }
 
 }  // namespace alloy::otelcol

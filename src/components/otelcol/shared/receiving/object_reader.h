@@ -12,6 +12,7 @@
 #include "components/otelcol/shared/arguments/storage_handler.h"
 #include "components/otelcol/shared/receiving/leadership.h"
 #include "components/shared/kubernetes/object_feed.h"
+#include "components/shared/saved_positions.h"
 
 namespace alloy::otelcol {
 
@@ -57,7 +58,7 @@ struct WantedObjects {
 };
 
 // Runs on the component's strand until it is asked to stop, and sets the component's health.
-Task<> read_objects(const Options* options, ObjectReaderArguments arguments,
+Task<> read_objects(const Options* options, PositionsOwner* owner, ObjectReaderArguments arguments,
                     std::vector<WantedObjects> wanted, StopToken stop);
 
 }  // namespace alloy::otelcol

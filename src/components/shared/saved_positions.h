@@ -2,6 +2,8 @@
 #pragma once
 
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -10,7 +12,7 @@
 #include "component/component.h"
 #include "components/shared/positions.h"
 
-namespace alloy::loki {
+namespace alloy {
 
 // Makes the component's directory, and reads its positions.yml.
 Task<Result<std::shared_ptr<PositionsFile>>> open_saved_positions(const Options& component);
@@ -24,21 +26,29 @@ class PositionsOwner {
   struct File {
     PositionsFile* positions;
     std::string name = "positions.yml";
+    // If it is set, only these positions are taken, and only from components that have one.
+    std::optional<std::set<PositionKey>> wanted = std::nullopt;
   };
   // A source calls this before it reads, with positions.yml last. Returns whether it took any.
   Task<bool> inherit(std::vector<File> files, StopToken stop);
   Task<bool> inherit(PositionsFile& positions, StopToken stop) {
     return inherit(std::vector{File{&positions}}, std::move(stop));
   }
+  // Says where the positions are now. Outside of the data folder, those of other components of this
+  // type are in the folders beside it whose names begin with `prefix`.
+  void set_folder(std::string folder, std::string prefix);
   // A source calls this after its last save.
   void leave() { claim_.reset(); }
 
  private:
   void claim();
-  std::vector<std::string> find_former_folders() const;
+  std::set<std::string> find_relatives() const;
+  std::vector<std::string> find_former_folders(const File& file) const;
   Result<> take(const std::vector<File>& files, const std::vector<std::string>& folders) const;
 
-  const std::string folder_;
+  const std::string data_folder_;
+  std::string folder_;
+  std::string prefix_;
   outgoing::StoredData* const stored_;
   Executor& executor_;
   const Logger logger_;
@@ -52,4 +62,4 @@ Task<> keep_saving(std::shared_ptr<PositionsFile> positions, Executor& executor,
 // The last time, when nothing changes any more.
 Task<> save_at_last(std::shared_ptr<PositionsFile> positions, Executor& executor);
 
-}  // namespace alloy::loki
+}  // namespace alloy

@@ -1,5 +1,7 @@
-#include "components/loki/shared/saved_positions.h"
+#include "components/shared/saved_positions.h"
 
+#include <algorithm>
+#include <filesystem>
 #include <unistd.h>
 
 #include <fmt/format.h>
@@ -9,7 +11,7 @@
 #include "components/shared/outgoing/storage/stored_data.h"
 #include "services/unowned_mark.h"
 
-namespace alloy::loki {
+namespace alloy {
 namespace {
 
 constexpr Duration save_interval = 1s;
@@ -30,7 +32,8 @@ Task<Result<std::shared_ptr<PositionsFile>>> open_saved_positions(const Options&
 }
 
 PositionsOwner::PositionsOwner(const Options& component)
-    : folder_(component.data_path),
+    : data_folder_(component.data_path),
+      folder_(component.data_path),
       stored_(component.services.find<outgoing::StoredData>()),
       executor_(component.executor),
       logger_(component.logger),
@@ -46,6 +49,12 @@ void PositionsOwner::claim() {
   claim_ = std::shared_ptr<void>(claim.get(), [claim](void*) { claim->end(); });
 }
 
+void PositionsOwner::set_folder(std::string folder, std::string prefix) {
+  if (folder != folder_) leave();
+  folder_ = std::move(folder);
+  prefix_ = std::move(prefix);
+}
+
 Task<bool> PositionsOwner::inherit(std::vector<File> files, StopToken stop) {
   claim();
   const auto has_own = [this] {
@@ -56,7 +65,7 @@ Task<bool> PositionsOwner::inherit(std::vector<File> files, StopToken stop) {
   while (stored_->is_loading())
     if (co_await sleep_for(10ms, stop) == Wake::stopped) co_return false;
   const auto take_over = [&] {
-    const std::vector<std::string> folders = find_former_folders();
+    const std::vector<std::string> folders = find_former_folders(files.back());
     if (const auto taken = take(files, folders); !taken)
       logger_.warn("can't take over the positions of another component", {{"err", taken.error()}});
     return !folders.empty();
@@ -64,11 +73,27 @@ Task<bool> PositionsOwner::inherit(std::vector<File> files, StopToken stop) {
   co_return co_await run_blocking(executor_.blocking(), take_over);
 }
 
-// Those that have stopped earlier come first, so that several readers of one log lose nothing.
-std::vector<std::string> PositionsOwner::find_former_folders() const {
-  std::multimap<int64_t, std::string> by_age;
+std::set<std::string> PositionsOwner::find_relatives() const {
   stored_->note_new_folder();
-  for (const std::string& folder : stored_->relatives_of(folder_)) {
+  const std::vector<std::string> in_data_folder = stored_->relatives_of(data_folder_);
+  std::set<std::string> folders(in_data_folder.begin(), in_data_folder.end());
+  if (folder_ == data_folder_) return folders;
+  folders.insert(data_folder_);
+  const std::string parent = folder_.substr(0, folder_.rfind('/') + 1);
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(parent, error), end; !error && entry != end;
+       entry.increment(error)) {
+    const std::string name = entry->path().filename();
+    if (name.starts_with(prefix_)) folders.insert(parent + name);
+  }
+  folders.erase(folder_);
+  return folders;
+}
+
+// Those that have stopped earlier come first, so that several readers of one log lose nothing.
+std::vector<std::string> PositionsOwner::find_former_folders(const File& file) const {
+  std::multimap<int64_t, std::string> by_age;
+  for (const std::string& folder : find_relatives()) {
     const auto saved = inspect(folder + positions_name);
     // One change of the configuration may give a log to several components.
     const auto handed_on = inspect(folder + handed_on_name);
@@ -76,6 +101,11 @@ std::vector<std::string> PositionsOwner::find_former_folders() const {
     // A component that had left before this one came isn't its former name.
     const auto mark = inspect(folder + "/" + std::string(unowned_mark));
     if (mark && mark->born_ns >= saved->modified_ns && mark->born_ns < begun_ns_) continue;
+    if (file.wanted) {
+      const auto former = PositionsFile::open(folder + positions_name, nullptr);
+      const auto has = [&](const PositionKey& key) { return (*former)->get(key).has_value(); };
+      if (former && std::ranges::none_of(*file.wanted, has)) continue;
+    }
     stored_->if_unclaimed(folder + positions_name,
                           [&] { by_age.emplace(saved->modified_ns, folder); });
   }
@@ -87,12 +117,16 @@ std::vector<std::string> PositionsOwner::find_former_folders() const {
 // After a kill, it is simply done again.
 Result<> PositionsOwner::take(const std::vector<File>& files,
                               const std::vector<std::string>& folders) const {
-  for (const auto& [own, name] : folders.empty() ? std::vector<File>() : files) {
+  if (!folders.empty()) TRY(make_private_folder(folder_));
+  for (const auto& [own, name, wanted] : folders.empty() ? std::vector<File>() : files) {
     for (const auto& [key, position] : own->all()) own->remove(key);
     for (const std::string& folder : folders) {
       TRY(const auto former, PositionsFile::open(folder + "/" + name, nullptr));
       Positions taken = former->all();
-      std::erase_if(taken, [&](const auto& each) { return !own->all_of(each.first.path).empty(); });
+      std::erase_if(taken, [&](const auto& each) {
+        const PositionKey& key = each.first;
+        return wanted ? !wanted->contains(key) || own->get(key) : !own->all_of(key.path).empty();
+      });
       for (const auto& [key, position] : taken) own->put(key, position);
     }
     TRY(own->save());
@@ -115,4 +149,4 @@ Task<> save_at_last(std::shared_ptr<PositionsFile> positions, Executor& executor
   (void)co_await run_blocking(executor.blocking(), [positions] { return positions->save(); });
 }
 
-}  // namespace alloy::loki
+}  // namespace alloy
