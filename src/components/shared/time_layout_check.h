@@ -11,6 +11,26 @@
 
 namespace alloy {
 
+// Returns a part of the time that the layout has twice, as +01:00 behind a date has the month.
+inline std::optional<std::string_view> find_repeated_part(const TimeLayout& layout) {
+  // Each part of 2036-11-27T22:48:59Z has a text of its own.
+  const std::string text = layout.format({.seconds = 2'111'438'939});
+  const auto count = [&](std::string_view part) {
+    int found = 0;
+    for (size_t at = text.find(part); at != text.npos; at = text.find(part, at + part.size()))
+      ++found;
+    return found;
+  };
+  for (const auto& [part, found] : {std::pair("year", count("36")),
+                                    {"month", count("11") + count("Nov")},
+                                    {"day", count("27")},
+                                    {"hour", count("22") + count("10")},
+                                    {"minute", count("48")},
+                                    {"second", count("59")}})
+    if (found > 1) return part;
+  return std::nullopt;
+}
+
 // Returns the reason why the layout can't parse times, or nothing if it is usable.
 inline std::optional<std::string> find_layout_error(const TimeLayout& layout) {
   const auto explained = [](const std::string& error) {
@@ -24,15 +44,19 @@ inline std::optional<std::string> find_layout_error(const TimeLayout& layout) {
     if (!layout.parse(text))
       return explained(fmt::format("the layout can't read its own output {}", quote(text)));
   }
+  const auto has_same_text = [&](int64_t step) {
+    return layout.format({.seconds = sample - step}) == layout.format({.seconds = sample});
+  };
   // These steps change only the year, the month, the day, the hour, the minute and the second.
   std::string shown;
-  for (const int64_t step : {365 * 86'400, 31 * 86'400, 86'400, 3'600, 60, 1}) {
-    const bool is_shown =
-        layout.format({.seconds = sample - step}) != layout.format({.seconds = sample});
-    shown += is_shown ? 'x' : ' ';
-  }
+  for (const int64_t step : {365 * 86'400, 31 * 86'400, 86'400, 3'600, 60, 1})
+    shown += has_same_text(step) ? ' ' : 'x';
   if (trim(shown).contains(' '))
     return explained("the layout leaves out a part of the time between two others");
+  if (!has_same_text(3'600) && has_same_text(12 * 3'600))
+    return explained("the layout has a clock of twelve hours, but no PM");
+  if (const auto part = find_repeated_part(layout))
+    return explained(fmt::format("the layout has the {} twice", *part));
   for (const std::string_view foreign : {"SSS", "yyyy", "YYYY", "HH", "ISO8601"})
     if (layout.text().contains(foreign))
       return explained(fmt::format("the layout has {}, which means nothing there", quote(foreign)));

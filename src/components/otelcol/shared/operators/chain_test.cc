@@ -114,6 +114,8 @@ TEST_CASE("strictly, the time layout of an operator has to read its own output")
   for (const char* layout : {"2024-01-02 15:04:05", "yyyy-MM-dd", "%Y-%m-%d"})
     CHECK(findings("gotime", layout) == 1);
   CHECK(findings("strptime", "yyyy-MM-dd") == 1);
+  CHECK(findings("strptime", "%d %I:%M %p") == 0);
+  CHECK(findings("strptime", "%d %I:%M") == 1);
 }
 
 TEST_CASE("with parse_ints, integers beyond 64 bits keep their digits") {

@@ -66,6 +66,9 @@ TimeReader::TimeReader(Settings& settings, const OperatorContext& around)
       around.findings->push_back(*error);
     if (type != "gotime" && !layout_.contains('%'))
       around.findings->emplace_back("the layout has no directive of strptime, such as %Y");
+    const auto has = [&](std::string_view directive) { return layout_.contains(directive); };
+    if (type != "gotime" && (has("%I") || has("%l")) && !has("%p") && !has("%P"))
+      around.findings->emplace_back("the layout has a clock of twelve hours, but no %p");
   }
   read_zones(settings);
   const std::string_view abbreviation = type == "gotime" ? "MST" : "%Z";
