@@ -288,7 +288,8 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_vanished(
 // Recreates the targets of logs that no search finds, because a rotation has left no new file.
 void TailedTargets::begin_rotated_away(const FileSearch& search, const HangingMounts& hanging,
                                        std::vector<std::shared_ptr<Tail>>& vanished) {
-  std::vector<std::string> gone = find_passed_logs(search, hanging);
+  const TargetList patterns = patterns_of(search);
+  std::vector<std::string> gone = find_passed_logs(search, patterns, hanging);
   for (const auto& [key, position] : options_.positions->all()) {
     if (hanging.concern(key.path) || find_target(key) || inspect(key.path)) continue;
     const std::vector<ReadMark> marks = options_.marks->find(key);
@@ -303,7 +304,8 @@ void TailedTargets::begin_rotated_away(const FileSearch& search, const HangingMo
       options_.logger.error("a file is gone with lines that the last run had not delivered",
                             {{"path", key.path}, {"bytes", lost}});
     }
-    if (is_gone && pattern && compression_by_name(key.path) == Compression::none)
+    if (is_gone && (pattern || search.may_find(key.path, patterns)) &&
+        compression_by_name(key.path) == Compression::none)
       gone.push_back(key.path);
     if (is_gone) continue;
     vanished.push_back(std::make_shared<Tail>(

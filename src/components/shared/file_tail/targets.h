@@ -36,6 +36,8 @@ struct FileSearch {
 
   // Tells whether a target names the path.
   bool asks_for(const std::string& path) const;
+  // Tells whether the component's own search or one of `patterns` would find a missing file.
+  bool may_find(const std::string& path, const TargetList& patterns) const;
   // Returns the pattern that would find a missing file, here or in a local.file_match of `table`.
   std::optional<Target> find_pattern(const PositionKey& key, const FileTable* table) const;
 };
@@ -137,7 +139,9 @@ class TailedTargets {
                                                     std::span<const std::shared_ptr<Tail>> fresh);
   void begin_rotated_away(const FileSearch& search, const HangingMounts& hanging,
                           std::vector<std::shared_ptr<Tail>>& vanished);
-  std::vector<std::string> find_passed_logs(const FileSearch& search, const HangingMounts& hanging);
+  TargetList patterns_of(const FileSearch& search) const;
+  std::vector<std::string> find_passed_logs(const FileSearch& search, const TargetList& patterns,
+                                            const HangingMounts& hanging);
   void forget(const std::shared_ptr<Tail>& tail);
   Task<> await_vanished(StopToken stop);
   void wake_returned();

@@ -16,6 +16,11 @@ bool has_pattern_for(const Target& target, const std::string& path) {
   return matches(target.get(path_label)) && !matches(target.get(exclude_label));
 }
 
+// Returns the text with which all paths of a pattern begin.
+std::string_view fixed_start(std::string_view pattern) {
+  return pattern.starts_with('/') ? pattern.substr(0, pattern.find_first_of("*?[{\\")) : "";
+}
+
 std::string behind_link(const std::string& path) {
   std::error_code ignored;
   return (folder_of(path) / std::filesystem::read_symlink(path, ignored)).lexically_normal();
@@ -33,6 +38,12 @@ bool FileSearch::asks_for(const std::string& path) const {
   return std::ranges::any_of(targets, [&](const Target& target) {
     return has_patterns ? has_pattern_for(target, path) : target.get(path_label) == path;
   });
+}
+
+bool FileSearch::may_find(const std::string& path, const TargetList& patterns) const {
+  if (would_find) return would_find(path);
+  return std::ranges::any_of(patterns,
+                             [&](const Target& each) { return has_pattern_for(each, path); });
 }
 
 std::optional<Target> FileSearch::find_pattern(const PositionKey& key,
@@ -97,20 +108,48 @@ std::optional<TailedTargets::Labels> TailedTargets::find_wanted(const FileSearch
   return wanted;
 }
 
+// Returns the patterns from which the targets may come. Nothing says which local.file_match serves
+// a component, or how its targets are changed on the way, so these are only good for counting.
+TargetList TailedTargets::patterns_of(const FileSearch& search) const {
+  if (search.has_patterns) return search.targets;
+  if (search.would_find || options_.table == nullptr) return {};
+  std::set<std::string> paths;
+  for (const auto& [key, position] : options_.positions->all()) paths.insert(key.path);
+  for (const Target& target : search.targets) paths.emplace(target.get(path_label));
+  std::vector<Target> patterns;
+  for (const TargetList& list : options_.table->patterns()) {
+    const auto has_found_one = [&](const Target& target) {
+      const auto pattern = Glob::parse(target.get(path_label));
+      if (!pattern) return false;
+      const std::string_view start = fixed_start(target.get(path_label));
+      for (auto at = paths.lower_bound(std::string(start));
+           at != paths.end() && at->starts_with(start); ++at)
+        if (pattern->matches(*at)) return true;
+      return false;
+    };
+    if (std::ranges::any_of(list, has_found_one))
+      patterns.insert(patterns.end(), list.begin(), list.end());
+  }
+  return TargetList(std::move(patterns));
+}
+
 // A log may have come and been rotated or compressed during a stop, so that no search finds it.
-// Returns such files beside known logs. Nothing proves that they are new, so they are only counted.
+// Returns such files beside known logs, or in a pattern's own folder. Nothing proves that they are
+// new, so they are only counted.
 std::vector<std::string> TailedTargets::find_passed_logs(const FileSearch& search,
+                                                         const TargetList& patterns,
                                                          const HangingMounts& hanging) {
   std::set<std::string> folders;
-  for (const auto& [key, position] : options_.positions->all())
-    if (!hanging.concern(key.path)) folders.insert(folder_of(key.path));
+  for (const auto& [key, position] : options_.positions->all()) folders.insert(folder_of(key.path));
+  for (const Target& target : search.targets)
+    folders.insert(folder_of(std::string(target.get(path_label))));
+  for (const Target& target : patterns)
+    folders.insert(folder_of(std::string(target.get(path_label))));
+  std::erase_if(folders, [&](const std::string& folder) { return hanging.concern(folder); });
   const auto is_known = [&](const std::string& log) {
     return !options_.marks->find_path(log).empty() || inspect(log);
   };
-  const auto is_searched = [&](const std::string& path) {
-    return search.would_find ? search.would_find(path)
-                             : search.has_patterns && search.asks_for(path);
-  };
+  const auto is_searched = [&](const std::string& path) { return search.may_find(path, patterns); };
   const int64_t since = options_.marks->last_run_ns();
   std::vector<std::string> passed;
   for (const std::string& folder : folders) {
@@ -125,7 +164,7 @@ std::vector<std::string> TailedTargets::find_passed_logs(const FileSearch& searc
       if (plain != entry.name) logs.push_back(folder + plain);
       for (const std::string& name : original_names(plain))
         if (is_clearly_rotated_name(name, plain)) logs.push_back(folder + name);
-      if (std::ranges::any_of(logs, is_searched) && std::ranges::none_of(logs, is_known) &&
+      if (std::ranges::none_of(logs, is_known) && std::ranges::any_of(logs, is_searched) &&
           std::ranges::none_of(original_paths(path), is_known))
         passed.push_back(path);
     }

@@ -64,6 +64,12 @@ class Source {
     targets.announce([search = search_](const std::string& path) { return search.asks_for(path); });
     targets.reconcile(search_);
   }
+  // Names a single file, as local.file_match does.
+  void ask_for_file(const std::string& path) {
+    const std::vector<Label> labels = {{"__path__", path}, {"job", "j"}};
+    search_ = {.targets = TargetList({LabelSet::from_sorted(labels)})};
+    targets.reconcile(search_);
+  }
   // Searches and lets time pass until the condition holds.
   bool work_until(const std::function<bool()>& is_done) {
     const SteadyTime end = real_clock().steady() + 100s;
@@ -295,6 +301,28 @@ TEST_CASE("a log that has come and gone during a stop is counted, and never beco
   source.ask_for(folder.path + "/*.log");
   CHECK(source.targets.losses().vanished == 2);
   CHECK(source.stored.positions->all().size() == 1);
+}
+
+TEST_CASE("logs that have gone during a stop are also counted behind local.file_match") {
+  const TestFolder folder;
+  folder.write("one\n");
+  read_as(folder, "a", "one");
+  folder.let_time_pass();
+  std::filesystem::rename(folder.log, folder.log + ".1");
+  for (const char* name : {"/b.log.gz", "/c.txt.gz", "/d.log"})
+    std::ofstream(folder.path + name) << "two\n";
+  FileTable table(folder.path);
+  // The patterns lack the label that the targets get on their way.
+  const auto announce = [&](const char* pattern) {
+    const std::string path = folder.path + pattern;
+    return table.add_patterns(TargetList({Target(std::vector<Label>{{"__path__", path}})}));
+  };
+  const auto own = announce("/*.log");
+  const auto foreign = announce("/*.txt");
+  Source source(folder, table, "a");
+  source.ask_for_file(folder.path + "/d.log");
+  CHECK(source.targets.losses().vanished == 2);
+  CHECK(source.read_until("two") == "two ");
 }
 
 TEST_CASE("the rest of a deleted file is counted by another component, or by the next run") {
