@@ -12,6 +12,19 @@ namespace {
 
 namespace fs = std::filesystem;
 
+// Truncates the file when a line has been read of it.
+class Truncater final : public LogsReceiver {
+ public:
+  explicit Truncater(const TestFolder& folder) : folder_(folder) {}
+  Result<> receive(const LogBatch&) override {
+    folder_.write("", std::ios::trunc);
+    return {};
+  }
+
+ private:
+  const TestFolder& folder_;
+};
+
 }  // namespace
 
 TEST_CASE("a copy that is a target itself is not read again") {
@@ -65,18 +78,6 @@ TEST_CASE("a copy that is a target itself is not read again") {
 }
 
 TEST_CASE("a copy without the last lines is not read again if these were truncated at once") {
-  // Truncates the file when a line has been read of it.
-  class Truncater final : public LogsReceiver {
-   public:
-    explicit Truncater(const TestFolder& folder) : folder_(folder) {}
-    Result<> receive(const LogBatch&) override {
-      folder_.write("", std::ios::trunc);
-      return {};
-    }
-
-   private:
-    const TestFolder& folder_;
-  };
   for (const std::string& before : {many("old"), std::string("one\ntwo\n")}) {
     const TestFolder folder;
     folder.write(before);
@@ -243,6 +244,78 @@ TEST_CASE("a file is not read again by a target that is found after several rota
   }
   const std::string oldest = fmt::format("{}.{}", folder.log, rotations);
   CHECK(run.read_with(*run.make_tail(PositionKey{oldest, "{}"})) == expected);
+}
+
+TEST_CASE("a short copy from before the first read is not read again, however fast the log is") {
+  const TestFolder folder;
+  folder.write("one\n");
+  folder.let_time_pass();
+  fs::copy_file(folder.log, folder.log + ".1");
+  folder.let_time_pass(folder.log + ".1");
+  folder.write("late\n");
+  Run run(folder);
+  run.environment.find_target = [&](const PositionKey& key) {
+    return key.path == folder.log ? run.tail : nullptr;
+  };
+  run.fanout.set_receivers({run.collector, std::make_shared<Truncater>(folder)});
+  CHECK(run.read() == "one late ");
+  run.fanout.set_receivers({run.collector});
+  const auto copy = run.make_tail(PositionKey{folder.log + ".1", "{}"});
+  run.read();
+  CHECK(run.read_with(*copy) == "one late ");
+}
+
+TEST_CASE("a short copy is left to its log, however late that is truncated") {
+  const TestFolder folder;
+  folder.write("one\n");
+  Run run(folder);
+  run.environment.find_target = [&](const PositionKey& key) {
+    return key.path == folder.log ? run.tail : nullptr;
+  };
+  run.read();
+  folder.let_time_pass();
+  fs::copy_file(folder.log, folder.log + ".1");
+  const auto copy = run.make_tail(PositionKey{folder.log + ".1", "{}"});
+  for (int i = 0; i < 6; ++i) {
+    if (i == 3) folder.write("two\n", std::ios::trunc);
+    run.read();
+    run.read_with(*copy);
+    run.clock.advance(GrowthWatch::wait_max);
+  }
+  CHECK(run.read() == "one two ");
+}
+
+TEST_CASE("a log that waits for a similar one loses no file that was rotated meanwhile") {
+  const TestFolder folder;
+  const PositionKey key{folder.path + "/a-5433.log", "{}"};
+  const auto append = [&](const std::string& path, std::string_view line) {
+    folder.let_time_pass();
+    std::ofstream(path, std::ios::app) << line;
+  };
+  append(folder.log, "");
+  append(key.path, "one\n");
+  {
+    Run run(folder);
+    CHECK(run.read_with(*run.make_tail(key)) == "one ");
+  }
+  fs::resize_file(key.path, 0);
+  append(key.path, "two\n");
+  fs::rename(key.path, key.path + ".1");
+  append(key.path, "four\n");
+  append(key.path + ".1", "three\n");
+  {
+    Run run(folder);
+    run.environment.find_target = [&](const PositionKey& other) {
+      return other.path == folder.log ? run.tail : nullptr;
+    };
+    run.collector->is_full = true;
+    run.read_with(*run.make_tail(key));
+  }
+  fs::rename(key.path + ".1", key.path + ".2");
+  fs::rename(key.path, key.path + ".1");
+  append(key.path, "five\n");
+  Run run(folder);
+  CHECK(run.read_with(*run.make_tail(key)) == "two three four five ");
 }
 
 }  // namespace alloy::file_tail

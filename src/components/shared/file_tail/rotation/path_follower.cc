@@ -41,6 +41,14 @@ bool PathFollower::start() {
 
 void PathFollower::follow() {
   if (is_skipped_) return;
+  mark_early_copies();
+  follow_path();
+  if (files_.empty() || turn_.is_compressed()) return;
+  const LogFile& last = files_.last();
+  if (last.is_open() && last.is_untouched() && last.size() > last.position()) find_early_copies();
+}
+
+void PathFollower::follow_path() {
   check_content(WaitMode::wait);
   const auto info = inspect(turn_.key.path);
   turn_.is_missing = !info && info.error().kind() == ErrorKind::not_found;
@@ -82,6 +90,7 @@ void PathFollower::follow() {
 }
 
 void PathFollower::look_back() {
+  mark_early_copies();
   add_readable();
   find_continuations();
   note_folder();
@@ -291,6 +300,7 @@ void PathFollower::check_content(WaitMode wait_mode) {
   if (last.is_untouched()) {
     // An unread file may have been copied and truncated unnoticed.
     if (last.size() > last.position() || is_modified) add_unseen();
+    check_emptied(files_.last());
   } else if ((is_modified || was_doubtful) && last.position() < header_bytes_max) {
     // The first rotation into a subfolder doesn't change this folder's time.
     if (last.position() >= usual_header_bytes &&
@@ -343,28 +353,6 @@ void PathFollower::begin_content_anew(WaitMode wait_mode) {
   if (is_begun) files_.last().mark().set_seen_ns(finding.seen_ns.value_or(0));
   // If the file was modified since the check, it may have been copied and truncated again.
   if (is_begun && files_.last().modified_ns() != modified) add_unseen();
-}
-
-// Data without a copy is lost, but there may be copies of later data.
-void PathFollower::end_without_copy(LogFile& truncated, const Finding& finding) {
-  if (truncated.unread_before() > 0) {
-    files_.count_lost(truncated, truncated.unread_before(),
-                      "a file was truncated before it was read to its end");
-  } else if (!finding.has_copies) {
-    // Lines may have arrived just before the truncation, which can't be detected.
-    ++turn_.counters.uncopied;
-    turn_.logger().warn(
-        "a file was truncated, and there is no copy of it: lines that came just before that are "
-        "lost",
-        {{"path", turn_.key.path}, {"position", truncated.position()}});
-  }
-  truncated.end_here();
-  mark_copies_as_read(truncated, finding.copies_read_until_ns);
-}
-
-void PathFollower::mark_copies_as_read(const LogFile& file, int64_t before_ns) {
-  for (const FoundFile& copy : find_read_copies(files_.history(), file.known(), before_ns, folder_))
-    files_.mark_as_read(copy);
 }
 
 // Handles a new file that has replaced the last one under the path.
@@ -470,30 +458,6 @@ void PathFollower::note_folder() {
   if (last.position() < header_bytes_max && has_more) return;
   last.mark().set_seen_ns(*seen);
   copied_at_ = unsearched;
-}
-
-// Marks copies that the log has outgrown, as they can't be compared with it after a truncation.
-void PathFollower::note_outgrown_copies() {
-  if (!copied_at_ || files_.empty() || files_.last().committed() == *copied_at_) return;
-  if (files_.last().position() == 0) return;
-  copied_at_.reset();
-  const LogFile& last = files_.last();
-  if (!last.is_open() || turn_.is_compressed()) return;
-  folder_.find_paths();
-  for (const FoundFile& copy : folder_.find_similar(last.mark().born_ns(), no_time_limit)) {
-    if (copy.info.inode == last.open_inode() || !is_beginning_of(copy, last.descriptor())) continue;
-    const int64_t size = copy.text_size();
-    const bool may_grow =
-        copy.info.changed_ns + 10 * second_ns > folder_.now_ns() || folder_.is_being_written(copy);
-    if (may_grow || size >= last.committed()) copied_at_ = last.committed();
-    if (size >= last.committed() || !ends_line_at(copy, size)) continue;
-    if (turn_.state.is_at_path(copy.info.inode)) continue;  // The log is a hard link to this file.
-    if (is_clearly_rotated(name_in(copy.path), folder_))
-      files_.mark_as_read(copy);
-    else if (!folder_.is_being_written(copy))
-      files_.mark_as_possible_copy(copy);
-    files_.make_last(files_.size() - 1);
-  }
 }
 
 }  // namespace alloy::file_tail

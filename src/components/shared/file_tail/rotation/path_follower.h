@@ -45,6 +45,13 @@ class PathFollower {
   // Pairs the files of an earlier run with the copies in which they were opened.
   using Copies = std::vector<std::pair<LogFile*, FileInfo>>;
 
+  // These short copies had the log's beginning before it was first read.
+  struct EarlyCopies {
+    std::string beginning;
+    std::vector<FoundFile> copies;
+  };
+
+  void follow_path();
   std::optional<FoundFile> open_at_path();
   std::optional<FoundFile> reopen_last() const;
   bool take_inherited(const std::optional<FoundFile>& found);
@@ -66,20 +73,26 @@ class PathFollower {
 
   void check_content(WaitMode wait_mode);
   void begin_content_anew(WaitMode wait_mode);
-  void end_without_copy(LogFile& truncated, const Finding& finding);
-  void mark_copies_as_read(const LogFile& file, int64_t before_ns);
   void rotate(FoundFile found);
   void take_awaited(Inode at_path);
   void go_on_in_successor(FoundFile found);
   void move_to_copy(LogFile& file, FoundFile copy);
   void find_continuations();
   void note_folder();
+
+  void end_without_copy(LogFile& truncated, const Finding& finding);
+  void count_uncopied(const LogFile& truncated);
+  void check_emptied(LogFile& file);
+  void mark_copies_as_read(const LogFile& file, int64_t before_ns);
   void note_outgrown_copies();
+  void find_early_copies();
+  void mark_early_copies();
 
   Turn& turn_;
   FileChain& files_;
   DiskFolder folder_;
   GrowthWatch growth_;
+  EarlyCopies early_;
   std::optional<FoundFile> awaited_;  // This file may still be growing into a copy of the last.
   int64_t folder_changed_ns_ = 0;     // The folder's time at the last find_continuations().
   int64_t passed_until_ns_ = 0;       // The folder had this time at the last add_passed().

@@ -74,9 +74,12 @@ void PathFollower::resume_new_content(Finding finding, std::optional<FoundFile> 
                                       Copies& copies) {
   LogFile& last = files_.last();
   const bool is_gone = !finding.rest;
-  if (finding.rest) resume_in(last, *std::move(finding.rest), copies);
+  if (finding.rest && resume_in(last, *std::move(finding.rest), copies)) check_emptied(last);
   for (FoundFile& anew : finding.rewritten) {
-    const int64_t begun = anew.info.modified_ns;
+    // The next search begins at this time, and late writes may be younger than the next file.
+    int64_t begun = anew.info.modified_ns;
+    if (found && found->info.is_birth_known)
+      begun = std::min(begun, std::max(found->info.born_ns, anew.info.born_ns));
     files_.add(std::move(anew), 0, begun);
   }
   files_.add_all(std::move(finding.unread));

@@ -26,6 +26,21 @@ bool is_copy_of_log(const FoundFile& found, const Tail& log) {
          is_beginning_of(found, file->get());
 }
 
+// Tells whether a copy of the log's content is left to the log's target for as long as it is one.
+// A few lines may also be the banner of another log, or the text of an earlier run of a job.
+bool is_certain_copy(const FoundFile& found, const Turn& turn, const Tail& log) {
+  if (turn.is_compressed()) return false;
+  if (found.info.size >= int64_t{Head::size_max}) return true;
+  const auto is_read = [&](ReadMark mark) {
+    return mark.offset() >= found.info.size && is_same_file(found, mark);
+  };
+  if (found.info.size == 0 || !is_past_of_a_target(turn) ||
+      std::ranges::any_of(turn.marks().find_inode(found.info.inode, turn.key.labels), is_read))
+    return false;
+  const auto live = open_found(log.key().path);
+  return live && !is_written_again(found, *live);
+}
+
 // Tells whether an archive that begins like the file was made of it before its last lines came.
 bool is_earlier_state(const FileInfo& content, ReadMark mark) {
   return mark.head().size() == int64_t{Head::size_max} && content.modified_ns >= mark.begun_ns() &&
@@ -134,9 +149,8 @@ bool awaits_its_log(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
       turn.is_compressed()
           ? inspect(folder_of(found.path) += name_before_compression(found.path)).has_value()
           : is_copy_of_log(found, *log);
-  const bool is_certain = !turn.is_compressed() && found.info.size >= int64_t{Head::size_max};
-  if (is_unfinished &&
-      (is_certain || growth.is_growing(found.info, GrowthWatch::wait_max, turn.now()))) {
+  if (is_unfinished && (is_certain_copy(found, turn, *log) ||
+                        growth.is_growing(found.info, GrowthWatch::wait_max, turn.now()))) {
     growth.forget_look();
     return true;
   }

@@ -1,0 +1,107 @@
+// This part of PathFollower keeps track of the copies of a log that is rotated by truncation.
+#include <algorithm>
+
+#include "components/shared/file_tail/rotation/path_follower.h"
+#include "components/shared/file_tail/rotation/rotation_evidence.h"
+
+namespace alloy::file_tail {
+
+// Data without a copy is lost, but there may be copies of later data.
+void PathFollower::end_without_copy(LogFile& truncated, const Finding& finding) {
+  if (truncated.unread_before() > 0) {
+    files_.count_lost(truncated, truncated.unread_before(),
+                      "a file was truncated before it was read to its end");
+  } else if (!finding.has_copies) {
+    count_uncopied(truncated);
+  }
+  truncated.end_here();
+  mark_copies_as_read(truncated, finding.copies_read_until_ns);
+}
+
+// Lines may have arrived just before the truncation, which can't be detected.
+void PathFollower::count_uncopied(const LogFile& truncated) {
+  ++turn_.counters.uncopied;
+  turn_.logger().warn(
+      "a file was truncated, and there is no copy of it: lines that came just before that are lost",
+      {{"path", turn_.key.path}, {"position", truncated.position()}});
+}
+
+// An empty file with a new time has been truncated, perhaps after lines that nobody has seen.
+void PathFollower::check_emptied(LogFile& file) {
+  const int64_t before = file.mark().modified_ns();
+  if (!file.is_untouched() || file.size() > 0 || before == 0 || before == file.modified_ns() ||
+      turn_.is_compressed())
+    return;
+  const auto is_other = [&](const FoundFile& copy) { return copy.info.inode != file.open_inode(); };
+  const bool has_copies =
+      std::ranges::any_of(folder_.find_similar(before, no_time_limit), is_other) ||
+      folder_.has_archives(before - 1);
+  if (folder_.is_cut_short()) return;
+  if (!has_copies) count_uncopied(file);
+  file.mark().set_modified_ns(file.modified_ns());
+}
+
+void PathFollower::mark_copies_as_read(const LogFile& file, int64_t before_ns) {
+  for (const FoundFile& copy : find_read_copies(files_.history(), file.known(), before_ns, folder_))
+    files_.mark_as_read(copy);
+}
+
+// Marks copies that the log has outgrown, as they can't be compared with it after a truncation.
+void PathFollower::note_outgrown_copies() {
+  if (!copied_at_ || files_.empty() || files_.last().committed() == *copied_at_) return;
+  if (files_.last().position() == 0) return;
+  copied_at_.reset();
+  const LogFile& last = files_.last();
+  if (!last.is_open() || turn_.is_compressed()) return;
+  folder_.find_paths();
+  for (const FoundFile& copy : folder_.find_similar(last.mark().born_ns(), no_time_limit)) {
+    if (copy.info.inode == last.open_inode() || !is_beginning_of(copy, last.descriptor())) continue;
+    const int64_t size = copy.text_size();
+    const bool may_grow =
+        copy.info.changed_ns + 10 * second_ns > folder_.now_ns() || folder_.is_being_written(copy);
+    if (may_grow || size >= last.committed()) copied_at_ = last.committed();
+    if (size >= last.committed() || !ends_line_at(copy, size)) continue;
+    if (turn_.state.is_at_path(copy.info.inode)) continue;  // The log is a hard link to this file.
+    if (is_clearly_rotated(name_in(copy.path), folder_))
+      files_.mark_as_read(copy);
+    else if (!folder_.is_being_written(copy))
+      files_.mark_as_possible_copy(copy);
+    files_.make_last(files_.size() - 1);
+  }
+}
+
+// A mark only has a hash of the first kilobyte, so it can't recognise a shorter copy. Such copies
+// are compared before the first read, because the log may be truncated right after it.
+void PathFollower::find_early_copies() {
+  const LogFile& last = files_.last();
+  early_ = {};
+  for (FoundFile& copy : folder_.find_between(last.mark().born_ns(), no_time_limit)) {
+    if (!is_clearly_rotated(name_in(copy.path), folder_)) continue;
+    const int64_t size = copy.text_size();
+    if (size >= int64_t{Head::size_max} || !ends_line_at(copy, size)) continue;
+    if (early_.beginning.empty()) {
+      early_.beginning.resize(Head::size_max);
+      const ssize_t got = Bytes(last.descriptor()).read(early_.beginning.data(), Head::size_max, 0);
+      early_.beginning.resize(static_cast<size_t>(std::max<ssize_t>(got, 0)));
+    }
+    if (size < std::ssize(early_.beginning) && is_beginning_of(copy, Bytes(early_.beginning)))
+      early_.copies.push_back(std::move(copy));
+  }
+  if (early_.copies.empty()) early_ = {};
+}
+
+void PathFollower::mark_early_copies() {
+  if (early_.copies.empty()) return;
+  const bool is_same_text = !files_.empty() && !files_.last().is_untouched() &&
+                            files_.last().mark().head().matches(Bytes(early_.beginning));
+  std::erase_if(early_.copies, [&](const FoundFile& copy) {
+    if (!is_same_text) return true;
+    if (copy.text_size() >= files_.last().committed()) return false;
+    files_.mark_as_read(copy);
+    files_.make_last(files_.size() - 1);
+    return true;
+  });
+  if (early_.copies.empty()) early_ = {};
+}
+
+}  // namespace alloy::file_tail
