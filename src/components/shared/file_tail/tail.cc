@@ -51,8 +51,10 @@ DescriptorLimits descriptor_limits() {
   ::getrlimit(RLIMIT_NOFILE, &limit);
   const auto all = static_cast<int64_t>(std::min<rlim_t>(limit.rlim_cur, rlim_t{1} << 31));
   const int64_t reserve = std::min(std::clamp<int64_t>(all / 16, 64, 2048), all / 4);
-  // A closed file can be deleted with unread lines, so as many files as possible are kept open.
-  return {.kept = all - reserve - reserve / 4, .opened = all - reserve};
+  // A closed file can be deleted with unread lines, so as many files as possible are kept open. But
+  // others get the lowest free numbers too, and files must still have turns when they use the
+  // whole reserve.
+  return {.kept = all - 2 * reserve - reserve / 4, .opened = all - reserve};
 }
 
 // Tells whether reading has stopped before the end, for a reason that will pass.
@@ -134,10 +136,19 @@ bool Tail::has_scarce_descriptor() const {
 
 // Closes a fully read file to free its descriptor. On a change, it resumes as after a restart.
 bool Tail::give_way() {
-  if (files_.size() != 1 || turn_.is_behind || turn_.is_hindered || turn_.has_news ||
+  if (files_.size() != 1 || turn_.is_behind || turn_.has_lost_folder || turn_.has_news ||
       is_retired() || !has_scarce_descriptor())
     return false;
   const LogFile& file = files_.last();
+  // Files that wait for a search would otherwise hold the descriptors that the search needs.
+  if (turn_.is_hindered) {
+    if (!file.is_settled() || (file.links() == 0 && file.position() < file.text_size()))
+      return false;
+    files_.close_last();
+    is_open_ = has_read_ = false;
+    wants_open_ = true;
+    return true;
+  }
   const bool awaits_line_end = !file.has_ended() && file.position() < file.text_size() &&
                                turn_.settings->partial_line_timeout > Duration::zero();
   const auto info = inspect(turn_.key.path);

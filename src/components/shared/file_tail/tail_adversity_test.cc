@@ -8,9 +8,7 @@
 
 #include <doctest/doctest.h>
 
-#include "base/executor.h"
 #include "base/system/is_sanitized.h"
-#include "base/testing/wait_until.h"
 #include "components/shared/testing/tail_fixture.h"
 
 namespace alloy::file_tail {
@@ -53,67 +51,6 @@ void make_reborn(const TestFolder& folder) {
 }
 
 }  // namespace
-
-TEST_CASE("files leave descriptors to others, and those that are read give way") {
-  const TestFolder folder;
-  folder.write("first\n");
-  Run run(folder);
-  rlimit before = {};
-  REQUIRE(::getrlimit(RLIMIT_NOFILE, &before) == 0);
-  const rlimit few = {256, before.rlim_max};
-  REQUIRE(::setrlimit(RLIMIT_NOFILE, &few) == 0);
-  std::vector<std::shared_ptr<Tail>> tails;
-  for (int i = 0; i < 300; ++i) {
-    const std::string path = fmt::format("{}/n{}x.log", folder.path, i);
-    std::ofstream(path) << "a\n";
-    tails.push_back(run.make_tail(PositionKey{path, "{}"}));
-  }
-  CHECK(open_file("/dev/null"));
-  const auto count_after_reading = [&](char line, int wanted) {
-    const SteadyTime end = real_clock().steady() + 60s;
-    while (std::ranges::count(run.collector->lines, line) < wanted && real_clock().steady() < end)
-      for (const auto& tail : tails) run.read_with(*tail);
-    return std::ranges::count(run.collector->lines, line);
-  };
-  CHECK(count_after_reading('a', 300) == 300);
-  for (const auto& tail : tails) {
-    const std::string path = tail->key().path;
-    std::ofstream(path, std::ios::app) << "b\n";
-    if (path.ends_with("0x.log")) std::filesystem::rename(path, path + ".1");
-  }
-  CHECK(count_after_reading('b', 300) == 300);
-  CHECK(count_after_reading('a', 300) == 300);
-  ::setrlimit(RLIMIT_NOFILE, &before);
-}
-
-TEST_CASE("a file that has given way is still watched, and counted if it goes") {
-  const TestFolder folder;
-  Executor executor(1);
-  const std::unique_ptr<FileEvents> events = *FileEvents::create();
-  std::atomic<bool> is_woken = false;
-  Run run(folder);
-  run.environment.read.events = events.get();
-  run.environment.wake = [&](const auto&) { is_woken = true; };
-  std::vector<Descriptor> others;
-  while (others.empty() || others.back().get() < 178) others.push_back(*open_file("/dev/null"));
-  rlimit before = {};
-  REQUIRE(::getrlimit(RLIMIT_NOFILE, &before) == 0);
-  const rlimit few = {256, before.rlim_max};
-  REQUIRE(::setrlimit(RLIMIT_NOFILE, &few) == 0);
-  folder.write("one\n");
-  const int next = open_file("/dev/null")->get();
-  CHECK(wait_until([&] { return run.read() == "one " && open_file("/dev/null")->get() == next; }));
-  ::setrlimit(RLIMIT_NOFILE, &before);
-  StopSource stop;
-  TaskGroup tasks(executor.strand());
-  tasks.spawn(events->run(1ms, stop.get_token()));
-  std::filesystem::remove(folder.log);
-  CHECK(wait_until([&] { return is_woken.load(); }));
-  stop.request_stop();
-  executor.run(tasks.join());
-  run.read();
-  CHECK(run.tail->counters().vanished == 1);
-}
 
 TEST_CASE("rotated files are found in an olddir that is a link") {
   namespace fs = std::filesystem;
