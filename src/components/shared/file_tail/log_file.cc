@@ -138,16 +138,6 @@ void LogFile::continue_in(Descriptor copy) {
   watch_present_lines();
 }
 
-Result<int64_t> LogFile::skip_byte_order_mark(const ReadSettings& settings) {
-  if (piece_bytes_ > 0) return 0;
-  char beginning[4];
-  TRY(const size_t size, source().read(0, beginning));
-  const ByteOrderMark mark = find_byte_order_mark({beginning, size});
-  const bool decides = mark.encoding == "UTF-8" || mark.encoding.starts_with("UTF-16");
-  TRY(encoding_, TextEncoding::find(decides ? mark.encoding : settings.encoding));
-  return static_cast<int64_t>(mark.size);
-}
-
 void LogFile::look() {
   const auto info = inspect(file_.get());
   if (!info) return;
@@ -361,6 +351,15 @@ Result<std::optional<Range>> LogFile::find_lines(ReadBuffers& buffers) {
     }
     make_room(buffers, wanted);
     TRY(const size_t size, read_text(position_, std::span(buffers.bytes).first(wanted)));
+    // The file may have been empty when it was opened.
+    const auto mark = find_byte_order_mark({buffers.bytes.data(), position_ == 0 ? size : 0});
+    if (mark.size > 0) {
+      if (!mark.encoding.starts_with("UTF-32")) {
+        TRY(encoding_, TextEncoding::find(mark.encoding));
+      }
+      skip_to(static_cast<int64_t>(mark.size));
+      continue;
+    }
     size_t end = encoding_.end_of_last_line({buffers.bytes.data(), size});
     if (end == 0 && scanned_ - position_ >= line_bytes_max)
       end = std::min(size, static_cast<size_t>(scanned_ - position_));

@@ -1,4 +1,5 @@
-// This part of LogFile keeps runs of zeros out of lines, and out of the identity of a file.
+// This part of LogFile keeps bytes that are no text out of lines: byte order marks, and runs of
+// zeros, which aren't part of a file's identity either.
 #include "components/shared/file_tail/log_file.h"
 #include "components/shared/file_tail/zero_runs.h"
 
@@ -14,6 +15,16 @@ constexpr Duration zero_search_interval = 10s;
 constexpr int64_t padding_bytes_max = 256;
 
 }  // namespace
+
+Result<int64_t> LogFile::skip_byte_order_mark(const ReadSettings& settings) {
+  if (piece_bytes_ > 0) return 0;
+  char beginning[4];
+  TRY(const size_t size, source().read(0, beginning));
+  const ByteOrderMark mark = find_byte_order_mark({beginning, size});
+  const bool decides = mark.encoding == "UTF-8" || mark.encoding.starts_with("UTF-16");
+  TRY(encoding_, TextEncoding::find(decides ? mark.encoding : settings.encoding));
+  return static_cast<int64_t>(mark.size);
+}
 
 // Reads as if the file ended at the first run of zeros.
 Result<size_t> LogFile::read_text(int64_t position, std::span<char> into) {

@@ -148,4 +148,27 @@ TEST_CASE("single zeros are text, also where those of two characters meet") {
   CHECK(run.tail->counters().zero_bytes == 6);
 }
 
+TEST_CASE("a byte order mark counts although the file was empty when it was opened") {
+  using namespace std::string_view_literals;
+  for (const std::string_view text :
+       {"\xff\xfex\0\n\0"sv, "\xfe\xff\0x\0\n"sv, "\xef\xbb\xbfx\n"sv}) {
+    for (const size_t cut : {0U, 1U, 2U, 3U}) {
+      CAPTURE(cut);
+      const TestFolder folder;
+      folder.write("");
+      std::optional<Run> run(folder);
+      for (const char* lines : {"x ", "x x "}) {
+        folder.write("", std::ios::trunc);
+        run->read();
+        folder.write(text.substr(0, cut));
+        run->read();
+        folder.write(text.substr(cut));
+        CHECK(run->read() == lines);
+      }
+      run.emplace(folder);
+      CHECK(run->read() == "");
+    }
+  }
+}
+
 }  // namespace alloy::file_tail
