@@ -2,7 +2,7 @@
 
 #include <charconv>
 
-#include "components/shared/saved_positions.h"
+#include "components/shared/cursors/saved_positions.h"
 #include "services/http/component_json.h"
 #include "text/json_document.h"
 

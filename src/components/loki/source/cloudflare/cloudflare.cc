@@ -13,7 +13,7 @@
 #include "components/loki/shared/forwarder.h"
 #include "components/loki/source/cloudflare/fields.h"
 #include "components/loki/source/cloudflare/passed_lines.h"
-#include "components/shared/saved_positions.h"
+#include "components/shared/cursors/saved_positions.h"
 #include "net/http/client/answer_stream.h"
 #include "net/url.h"
 #include "services/identity.h"

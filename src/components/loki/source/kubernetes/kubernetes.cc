@@ -3,8 +3,8 @@
 #include "base/error_context.h"
 #include "components/loki/shared/pod_tail/pod_tailers.h"
 #include "components/shared/clustering_arguments.h"
+#include "components/shared/cursors/saved_positions.h"
 #include "components/shared/measure_load.h"
-#include "components/shared/saved_positions.h"
 #include "components/shared/share_of_targets.h"
 #include "services/cluster/cluster.h"
 

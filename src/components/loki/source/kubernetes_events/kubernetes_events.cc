@@ -5,7 +5,7 @@
 #include "base/mutex.h"
 #include "components/loki/source/kubernetes_events/follower.h"
 #include "components/shared/clustering_arguments.h"
-#include "components/shared/saved_positions.h"
+#include "components/shared/cursors/saved_positions.h"
 #include "services/cluster/cluster.h"
 #include "services/http/component_json.h"
 

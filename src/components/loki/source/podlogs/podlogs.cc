@@ -7,8 +7,8 @@
 #include "components/loki/shared/pod_tail/pod_tailers.h"
 #include "components/loki/source/podlogs/pod_logs.h"
 #include "components/shared/clustering_arguments.h"
+#include "components/shared/cursors/saved_positions.h"
 #include "components/shared/measure_load.h"
-#include "components/shared/saved_positions.h"
 #include "services/cluster/cluster.h"
 
 namespace alloy::loki::source_podlogs {

@@ -11,8 +11,8 @@
 #include "components/otelcol/shared/arguments/kubernetes_arguments.h"
 #include "components/otelcol/shared/arguments/storage_handler.h"
 #include "components/otelcol/shared/receiving/leadership.h"
+#include "components/shared/cursors/saved_positions.h"
 #include "components/shared/kubernetes/object_feed.h"
-#include "components/shared/saved_positions.h"
 
 namespace alloy::otelcol {
 

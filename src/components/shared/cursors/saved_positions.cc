@@ -1,4 +1,4 @@
-#include "components/shared/saved_positions.h"
+#include "components/shared/cursors/saved_positions.h"
 
 #include <algorithm>
 #include <filesystem>
