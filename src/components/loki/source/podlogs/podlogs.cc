@@ -5,9 +5,9 @@
 #include "base/error_context.h"
 #include "base/mutex.h"
 #include "components/loki/shared/pod_tail/pod_tailers.h"
-#include "components/loki/shared/saved_positions.h"
 #include "components/loki/source/podlogs/pod_logs.h"
 #include "components/shared/clustering_arguments.h"
+#include "components/shared/cursors/saved_positions.h"
 #include "components/shared/measure_load.h"
 #include "services/cluster/cluster.h"
 

@@ -11,6 +11,7 @@
 #include "components/otelcol/shared/arguments/kubernetes_arguments.h"
 #include "components/otelcol/shared/arguments/storage_handler.h"
 #include "components/otelcol/shared/receiving/leadership.h"
+#include "components/shared/cursors/saved_positions.h"
 #include "components/shared/kubernetes/object_feed.h"
 
 namespace alloy::otelcol {
@@ -57,7 +58,7 @@ struct WantedObjects {
 };
 
 // Runs on the component's strand until it is asked to stop, and sets the component's health.
-Task<> read_objects(const Options* options, ObjectReaderArguments arguments,
+Task<> read_objects(const Options* options, PositionsOwner* owner, ObjectReaderArguments arguments,
                     std::vector<WantedObjects> wanted, StopToken stop);
 
 }  // namespace alloy::otelcol
