@@ -102,6 +102,8 @@ class Membership {
   const std::vector<std::unique_ptr<Member>>& members() const { return members_; }
   const Member* find(std::string_view name) const;
   size_t alive_count() const;
+  // Tells whether a member refuses connections, and so will probably be removed in a moment.
+  bool has_refusals() const { return !refusals_.empty(); }
   int health_score() const { return health_score_; }
   uint32_t own_incarnation() const { return incarnation_; }
   const BroadcastQueue& membership_broadcasts() const { return membership_queue_; }

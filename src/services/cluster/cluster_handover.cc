@@ -2,6 +2,7 @@
 // advance and stops only when they have taken over.
 #include <boost/asio/co_spawn.hpp>
 
+#include "base/contains.h"
 #include "services/callback_event.h"
 #include "services/cluster/cluster_service.h"
 #include "services/cluster/load_sharing.h"
@@ -22,6 +23,9 @@ constexpr Duration announcement_timeout = 600ms;
 constexpr int announcement_attempts = 3;
 // In larger clusters changes are left to gossip.
 constexpr size_t announced_to_max = 250;
+// This is longer than it takes a newcomer to begin, and a crashed node to be removed.
+constexpr Duration succession_max = 4s;
+constexpr Duration succession_look_interval = 100ms;
 // Others may run their last moments a bit late.
 constexpr Duration handed_over_margin = 50ms;
 
@@ -55,6 +59,16 @@ Task<> ClusterService::change_role(NodeRole to) {
   if (others().size() <= announced_to_max) node_->tell_role();
   wake();
   co_await done.event->wait(StopToken{}, cluster::leave_timeout);
+}
+
+// A node hands its work and its state to those that take part when it leaves, and learns nothing
+// afterwards. So it first lets newcomers begin, and crashed nodes be removed.
+Task<> ClusterService::wait_for_successors() {
+  const SteadyTime deadline = clock_.steady() + succession_max;
+  while (node_->role() == NodeRole::participant && clock_.steady() < deadline &&
+         (node_->membership().has_refusals() ||
+          contains(others(), NodeRole::viewer, &cluster::Peer::role)))
+    co_await clock_.sleep(succession_look_interval, StopToken{});
 }
 
 Task<> ClusterService::say_goodbye() {

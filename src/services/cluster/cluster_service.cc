@@ -164,6 +164,7 @@ Task<> ClusterService::open() {
 Task<> ClusterService::run(StopToken stop) {
   ASSERT(node_ != nullptr);
   StopSource loops_stop;
+  StopSource goodbye;
   TaskGroup loops(strand_, TaskGroup::Strands::shared);
   loops.spawn(open());
   loops.spawn(notify_loop(loops_stop.get_token()));
@@ -171,7 +172,7 @@ Task<> ClusterService::run(StopToken stop) {
     loops.spawn(tick_loop(loops_stop.get_token()));
     loops.spawn(join_loop(stop));
     loops.spawn(compare_loop(stop));
-    loops.spawn(singletons_->run(stop));
+    loops.spawn(singletons_->run(goodbye.get_token()));
   }
   TaskGroup sharing(load_strand_, TaskGroup::Strands::shared);
   if (load_) sharing.spawn(load_->run(loops_stop.get_token()));
@@ -180,8 +181,11 @@ Task<> ClusterService::run(StopToken stop) {
     Event forever;
     co_await forever.wait(stop);
   }
-  if (options_.is_enabled)
+  if (options_.is_enabled) {
+    co_await boost::asio::co_spawn(strand_, wait_for_successors(), boost::asio::use_awaitable);
+    goodbye.request_stop();
     co_await boost::asio::co_spawn(strand_, say_goodbye(), boost::asio::use_awaitable);
+  }
   loops_stop.request_stop();
   co_await loops.join();
   co_await sharing.join();

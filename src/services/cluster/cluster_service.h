@@ -108,6 +108,7 @@ class ClusterService final : public Cluster {
   Task<Result<std::vector<cluster::Address>>> find_peers(StopToken stop);
   Task<> take_part(StopToken stop);
   Task<> change_role(cluster::NodeRole to);
+  Task<> wait_for_successors();
   Task<> say_goodbye();
   Task<> announce(cluster::NodeRole role);
   Task<> announce_to(cluster::Peer peer, std::string body);
