@@ -131,6 +131,7 @@ class Program {
     for (const Controller* controller : {controller_.get(), remote_controller_.get()})
       add_controller_metrics(*controller, references_, metrics_);
     http_.set_components(*controller_, *remote_controller_);
+    cost_meter_.set_components({controller_.get(), remote_controller_.get()});
   }
 
   // Blocks until the program has ended.
@@ -218,8 +219,7 @@ class Program {
        .peers = [this] { return describe_peers(cluster_); },
        .live_debugging = live_debugging_,
        .tracer = &tracer_,
-       .cluster_transport =
-           [this](net::ServerRequest request) { return cluster_.handle(std::move(request)); },
+       .cluster_transport = std::bind_front(&ClusterService::handle, &cluster_),
        .is_clustered = options_.cluster.enabled,
        .cluster = &cluster_,
        .support_bundle = support_bundle(),

@@ -105,16 +105,17 @@ void write_usage(JsonWriter& json, const Usage& usage, Signal signal) {
 }
 
 Result<> write_answer(JsonWriter& json, const Counted& counted, const Usage& usage,
-                      pages::ClientEvaluations::Text request) {
+                      const Meter::Components& components, pages::ClientEvaluations::Text request) {
   TRY(const Matchers matchers, matchers_in(request.query));
   if (request.path.ends_with("cost"))
     return write_rows(json,
                       rows_of(counted, matchers, query_parameter(request.query, "by").value_or("")),
                       request.query);
   write_usage(json, usage, counted.signal);
+  NeededLabels needed(components, counted.signal);
   if (request.path.ends_with("/try")) {
     TRY(Remedy remedy, remedy_in(request.query, counted.signal, matchers));
-    TRY(const Saving saving, try_remedy(counted, std::move(remedy), usage));
+    TRY(const Saving saving, try_remedy(counted, std::move(remedy), usage, needed));
     write_saving(json, saving, usage, notes_max);
     return {};
   }
@@ -129,8 +130,8 @@ Result<> write_answer(JsonWriter& json, const Counted& counted, const Usage& usa
   const auto searched = [&](const Saving& saving) {
     return has_time_for(page.words.size() * saving.text.size()) ? saving.text : "";
   };
-  pages::write_list(json.key("list"), rank_savings(counted, matchers, usage), page, searched,
-                    write);
+  pages::write_list(json.key("list"), rank_savings(counted, matchers, usage, needed), page,
+                    searched, write);
   return {};
 }
 
@@ -149,7 +150,7 @@ Result<net::ServerResponse> answer(Meter& meter, pages::ClientEvaluations::Text 
   meter.look([&](const Times& times) {
     written =
         write_answer(json.open('{'), {signal, meter.items(signal), meter.attributes(signal), times},
-                     usage, request);
+                     usage, meter.components(), request);
   });
   TRY(written);
   return pages::json_answer(json.close('}'));

@@ -398,17 +398,13 @@ TEST_CASE_FIXTURE(CostFixture,
   CHECK(breaks(R"(match={"user.id"="1"}&action=drop)", "absent(target_info)"));
 }
 
-TEST_CASE_FIXTURE(CostFixture, "no saving adds up over what a writer reads, or within a request") {
-  SUBCASE("a label of a writer") {
-    meter->items(signal).note_read_labels(std::vector<std::string>{"pod"});
-  }
-  SUBCASE("OTLP") { family = otlp_family; }
+TEST_CASE_FIXTURE(CostFixture, "no saving adds up OTLP, since that is done within a request") {
+  family = otlp_family;
   scrape("a", "123");
   const std::string body = ask("cost/savings", "", "expr: sum(a)");
   CHECK(body.contains(R"("without":[])"));
   CHECK_FALSE(body.contains(R"("without":["pod"])"));
-  CHECK(ask("cost/try", "match=a&without=pod")
-            .contains(family == otlp_family ? "sum jumps" : R"(Keep \"pod\")"));
+  CHECK(ask("cost/try", "match=a&without=pod").contains("sum jumps"));
 }
 
 TEST_CASE_FIXTURE(CostFixture, "no saving adds up the replicas of a sender") {

@@ -20,6 +20,9 @@ inline constexpr std::string_view tenant_label = "__tenant_id__";
 // The value is the family of components that can change the data, such as `loki`.
 inline constexpr std::string_view family_label = "__family__";
 inline constexpr std::string_view otlp_family = "otelcol";
+// The index is the signal.
+inline constexpr std::array<std::string_view, 4> usual_families = {"prometheus", "loki",
+                                                                   otlp_family, "pyroscope"};
 // Marks the sums of what had no room to be counted with all its labels.
 inline constexpr std::string_view overflow_label = "__overflow__";
 inline constexpr std::string_view attribute_label = "__attribute__";

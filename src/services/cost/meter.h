@@ -9,6 +9,10 @@
 #include "base/log.h"
 #include "services/cost/table.h"
 
+namespace alloy {
+class ComponentDirectory;
+}
+
 namespace alloy::cost {
 
 // All functions may be called from any thread.
@@ -20,6 +24,11 @@ class Meter {
 
   // Puts references back in place of their values. Whatever is counted can be searched.
   std::string masked(const std::string& text) const { return mask_ ? mask_(text) : text; }
+
+  // Remedies must spare the labels that these components need. They are set before any request.
+  using Components = std::vector<const ComponentDirectory*>;
+  void set_components(Components components) { components_ = std::move(components); }
+  const Components& components() const { return components_; }
 
   bool is_counting() const { return is_counting_; }
   // Returns the time since the counting began.
@@ -67,6 +76,7 @@ class Meter {
 
   Clock& clock_;
   const Mask mask_;
+  Components components_;
   std::deque<Table> tables_;
   std::atomic<bool> is_counting_ = false;
   std::atomic<SteadyTime> began_;

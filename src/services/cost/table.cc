@@ -115,16 +115,6 @@ void Table::add_known(uint64_t hash, const Sent& sent, uint32_t now) {
   if (const uint32_t number = find(hash)) entries_[number - 1].counts.add(sent, now);
 }
 
-void Table::note_read_labels(std::span<const std::string> names) {
-  const MutexLock lock(mutex_);
-  read_labels_.insert(names.begin(), names.end());
-}
-
-std::set<std::string, std::less<>> Table::read_labels() const {
-  const MutexLock lock(mutex_);
-  return read_labels_;
-}
-
 void Table::note_type(std::string_view name, Declared declared) {
   constexpr size_t misleading_names_max = 20'000;
   const MutexLock lock(mutex_);
@@ -273,7 +263,6 @@ void Table::forget(uint32_t last_before) {
   if (witnesses_.size() < witnesses_max / 4 && level_ > 0) --level_;
   if (witnesses_.empty()) level_ = 0;
   if (last_before == UINT32_MAX) {
-    read_labels_.clear();
     misleading_names_.clear();
   }
   const auto is_old = [&](const Entry& entry) { return entry.counts.last < last_before; };

@@ -7,7 +7,6 @@
 #include <deque>
 #include <functional>
 #include <optional>
-#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -73,10 +72,6 @@ class Table {
   // Does nothing if no entry has this hash.
   void add_known(uint64_t hash, const Sent& sent, uint32_t now);
 
-  // Writers read these labels, so a rule in front of them changes what they do if it removes one.
-  // Both may be called at any time.
-  void note_read_labels(std::span<const std::string> names);
-  std::set<std::string, std::less<>> read_labels() const;
   // Requests don't show the types that senders have declared. Both may be called at any time.
   enum class Declared : uint8_t { as_named, otherwise };
   void note_type(std::string_view name, Declared declared);
@@ -146,7 +141,6 @@ class Table {
   IdTable pair_numbers_ GUARDED_BY(mutex_);  // A number is an index plus one.
   IdTable entry_numbers_ GUARDED_BY(mutex_);
   std::unordered_map<uint64_t, Witness> witnesses_ GUARDED_BY(mutex_);
-  std::set<std::string, std::less<>> read_labels_ GUARDED_BY(mutex_);
   MisleadingNames misleading_names_ GUARDED_BY(mutex_);
   uint64_t level_ GUARDED_BY(mutex_) = 0;
   uint64_t rebuilds_ GUARDED_BY(mutex_) = 0;

@@ -47,9 +47,6 @@ class Tally {
     const uint64_t hash_;
   };
 
-  void note_read_labels(std::span<const std::string> names) {
-    meter_.items(signal_).note_read_labels(names);
-  }
   void count(const Sent& sent) {
     meter_.items(signal_).add(labels_, hash_, sent, now_, item_cursor_);
     note(item_cursor_, sent);

@@ -133,9 +133,7 @@ Result<Saving> Trial::finish() {
   const auto has_nothing = [](const auto& each) { return each.second.labels.empty(); };
   if (remedy.grouping && !std::ranges::all_of(branches_, has_nothing))
     std::erase_if(branches_, has_nothing);
-  constexpr std::array<std::string_view, 4> usual = {"prometheus", "loki", otlp_family,
-                                                     "pyroscope"};
-  const Label family{family_label, usual[static_cast<size_t>(remedy.signal)]};
+  const Label family{family_label, usual_families[static_cast<size_t>(remedy.signal)]};
   if (branches_.empty()) branch_of({&family, 1});
   std::string head;
   for (const Matcher& matcher : remedy.matchers)
@@ -144,9 +142,6 @@ Result<Saving> Trial::finish() {
           "// This takes all data that passes, not only that for {}.\n"
           "// If a label decides where data goes, select by that label too.\n",
           selector_text({matcher}));
-  Names removed;
-  if (remedy.grouping && remedy.grouping->without)
-    removed.insert(remedy.grouping->without->begin(), remedy.grouping->without->end());
   for (auto& [key, branch] : branches_) {
     if (branch.matchers.empty() && (is_metrics || !remedy.grouping))
       return fail("match needs a label of the data, since rules don't see where it goes");
@@ -160,8 +155,11 @@ Result<Saving> Trial::finish() {
     saving_.text += (saving_.text.empty() ? head : "\n") + text;
     readers_.add_branch(branch);
     for (const std::string_view label : branch.labels)
-      if (remedy.grouping && !remedy.grouping->keeps(label)) removed.insert(label);
+      if (remedy.grouping && !remedy.grouping->keeps(label)) saving_.removed.insert(label);
   }
+  Names removed = saving_.removed;
+  if (remedy.grouping && remedy.grouping->without)
+    removed.insert(remedy.grouping->without->begin(), remedy.grouping->without->end());
   saving_.breaks = remedy.grouping ? readers_.broken_without(removed) : readers_.broken_by_drop();
   return saving_;
 }
@@ -228,7 +226,8 @@ Trials trials_of_largest(const Counted& counted, const Matchers& matchers, std::
 
 }  // namespace
 
-Result<Saving> try_remedy(const Counted& counted, Remedy remedy, const Usage& usage) {
+Result<Saving> try_remedy(const Counted& counted, Remedy remedy, const Usage& usage,
+                          NeededLabels& needed) {
   Trial trial(std::move(remedy), usage);
   const auto show = [&](const Table& table, auto add) {
     table.visit(counted.times, [&](std::span<const Label> labels, const Amount& amount) {
@@ -239,30 +238,34 @@ Result<Saving> try_remedy(const Counted& counted, Remedy remedy, const Usage& us
   show(counted.items, &Trial::add_item);
   show(counted.attributes, &Trial::add_attribute);
   TRY(Saving saving, trial.finish());
-  for (const std::string& label : counted.items.read_labels()) {
-    if (!saving.remedy.grouping || saving.remedy.grouping->keeps(label) || label.starts_with("__"))
-      continue;
-    saving.text.insert(
-        0, fmt::format("// Keep {}: a writer reads it to choose the tenant or to relabel.\n",
-                       quote(label)));
+  // A label that chooses the tenant is often dropped before the data is counted.
+  Names removed = saving.removed;
+  for (const std::string& label : needed.named())
+    if (saving.remedy.grouping && !saving.remedy.grouping->keeps(label)) removed.insert(label);
+  for (const std::string_view label : removed) {
+    if (const std::string_view component = needed.by_whom(label); !component.empty())
+      saving.text.insert(
+          0, fmt::format("// Keep {}, unless this comes behind {}, which names it.\n", quote(label),
+                         component));
   }
   return saving;
 }
 
 std::vector<Saving> rank_savings(const Counted& counted, const Matchers& matchers,
-                                 const Usage& usage) {
+                                 const Usage& usage, NeededLabels& needed) {
   const bool is_metrics = counted.signal == Signal::metrics;
   const std::string_view label =
       is_metrics || counted.signal == Signal::traces ? metric_name_label : service_label;
   std::vector<Saving> savings;
-  const auto read_labels = counted.items.read_labels();
+  const auto is_needed = [&](std::string_view name) { return !needed.by_whom(name).empty(); };
   Trials gentler =
       is_metrics ? Trials() : trials_of_largest(counted, matchers, attribute_label, usage);
+  std::erase_if(gentler, [&](const auto& trial) { return is_needed(trial.first); });
   for (auto& [name, trial] : trials_of_largest(counted, matchers, label, usage)) {
     auto drop = trial.finish();
     if (!drop) continue;
     auto spare = drop->breaks.empty() ? std::vector<std::string>() : trial.spare_labels();
-    std::erase_if(spare, [&](const std::string& each) { return read_labels.contains(each); });
+    std::erase_if(spare, is_needed);
     if (!spare.empty())
       gentler.try_emplace(name, Remedy{counted.signal, drop->remedy.matchers, Grouping{{}, spare}},
                           usage);

@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include "services/cost/needed_labels.h"
 #include "services/cost/remedy.h"
 #include "services/cost/rows.h"
 
@@ -14,12 +15,14 @@ struct Saving {
   Amount after = {};
   std::string text = {};
   std::map<size_t, std::string> breaks = {};  // The index of each query, and the reason.
+  Names removed = {};                         // The counted data loses these labels.
 };
 
-Result<Saving> try_remedy(const Counted& counted, Remedy remedy, const Usage& usage);
+Result<Saving> try_remedy(const Counted& counted, Remedy remedy, const Usage& usage,
+                          NeededLabels& needed);
 // Returns remedies for the largest items among the matched ones: first those that break nothing,
 // and then by their saving.
 std::vector<Saving> rank_savings(const Counted& counted, const Matchers& matchers,
-                                 const Usage& usage);
+                                 const Usage& usage, NeededLabels& needed);
 
 }  // namespace alloy::cost

@@ -119,9 +119,6 @@ Result<EndpointPlan> plan_endpoint(const EndpointArguments& a,
       a.name.empty() ? fmt::format("{:016x}", queue::checksum(a.url)).substr(0, 6) : a.name;
   plan.settings.protocol = a.protobuf_message == protocol_2 ? Protocol::v2 : Protocol::v1;
   plan.settings.external_labels = external_labels;
-  if (a.tenant) plan.read_labels.push_back(a.tenant->label);
-  for (const RelabelRule& rule : a.write_relabel_configs)
-    std::ranges::copy(rule.source_labels, std::back_inserter(plan.read_labels));
   if (!a.write_relabel_configs.empty()) {
     plan.settings.relabel_rules = std::make_shared<const RelabelRules>(a.write_relabel_configs);
   }

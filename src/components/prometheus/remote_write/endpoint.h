@@ -22,7 +22,6 @@ struct EndpointPlan {
   std::shared_ptr<outgoing::Destination> destination;  // Without its observer.
   QueueArguments queue;
   std::string tenant_header = std::string(tenant_header_default);
-  std::vector<std::string> read_labels = {};  // Its rules and the choice of a tenant need these.
 };
 
 // Says in the headers of a request which protocol it speaks.

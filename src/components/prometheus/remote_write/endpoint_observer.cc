@@ -37,7 +37,6 @@ EndpointObserver::EndpointObserver(std::shared_ptr<EndpointMetrics> metrics,
       protocol_(plan.settings.protocol),
       sample_age_max_(plan.queue.sample_age_limit),
       tenant_header_(plan.tenant_header),
-      read_labels_(plan.read_labels),
       shown_url_(plan.destination ? plan.destination->shown_url : std::string()),
       clock_(clock),
       logger_(std::move(logger)) {}

@@ -41,7 +41,6 @@ class EndpointObserver final : public outgoing::HttpObserver {
   const Protocol protocol_;        // The one whose headers requests have by themselves.
   const Duration sample_age_max_;  // 0: no limit.
   const std::string tenant_header_;
-  const std::vector<std::string> read_labels_;
   const std::string shown_url_;
   Clock& clock_;
   const Logger logger_;

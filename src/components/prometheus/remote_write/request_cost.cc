@@ -48,7 +48,6 @@ void EndpointObserver::itemize(const queue::Record& record, cost::Tally& tally) 
   const auto request = unpack(envelope.request);
   if (!request) return;
   tally.begin(cost::Signal::metrics, "prometheus", envelope.tenant);
-  tally.note_read_labels(read_labels_);
   const bool is_v2 = protocol_of(record.header.info) == Protocol::v2;
   constexpr uint32_t symbols_field = 4;
   const uint32_t series_field = is_v2 ? 5 : 1;

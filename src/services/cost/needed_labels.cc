@@ -1,0 +1,92 @@
+#include "services/cost/needed_labels.h"
+
+#include <algorithm>
+
+#include "base/contains.h"
+#include "services/cost/usage.h"
+#include "signals/relabel.h"
+
+namespace alloy::cost {
+namespace {
+
+// A word that goes on behind a dot is another name, as "pod" in "k8s.pod.name".
+bool mentions_label(std::string_view text, std::string_view label) {
+  const auto is_in_word = [&](size_t place) {
+    const char c = place < text.size() ? text[place] : ' ';
+    return (c >= '0' && c <= '9') || is_legacy_label_name({&c, 1});
+  };
+  for (size_t begin = text.find(label); begin < text.size(); begin = text.find(label, begin + 1)) {
+    const size_t end = begin + label.size();
+    const bool goes_on = is_in_word(text.substr(end).starts_with('.') ? end + 1 : end);
+    if (!is_in_word(begin - 1) && !goes_on) return true;
+  }
+  return false;
+}
+
+std::string_view text_argument(const Object& block, std::string_view name) {
+  const Value* value = block.find(name);
+  return value != nullptr && value->is_string() ? value->as_string() : std::string_view();
+}
+
+}  // namespace
+
+NeededLabels::NeededLabels(std::span<const ComponentDirectory* const> directories, Signal signal) {
+  for (const ComponentDirectory* directory : directories) add_module(*directory, "", signal);
+}
+
+void NeededLabels::add_module(const ComponentDirectory& directory, std::string_view module_id,
+                              Signal signal) {
+  const auto components = directory.list_components(module_id);
+  if (!components) return;  // A reload has removed the module.
+  for (const ComponentInfo& info : *components) {
+    for (const std::string& module : info.created_module_ids) add_module(directory, module, signal);
+    const std::string_view family = std::string_view(info.name).substr(0, info.name.find('.'));
+    const bool has_other_signal = contains(usual_families, family) && family != otlp_family &&
+                                  family != usual_families[static_cast<size_t>(signal)];
+    if (has_other_signal || info.role == Role::source || info.role == Role::other) continue;
+    if (const auto values = directory.values_of(info.global_id()))
+      add_argument("", values->arguments, readers_.emplace_back(Reader{info.global_id()}));
+  }
+}
+
+void NeededLabels::add_argument(std::string_view name, const Value& value, Reader& reader) {
+  // These name labels that are copied from targets, or removed.
+  if (name == "targets" || name == "without") return;
+  if (value.is_string() && !value.as_string().empty()) {
+    reader.texts += value.as_string() + '\n';
+    if (name.contains("label")) named_.insert(value.as_string());
+  }
+  for (size_t i = 0; value.is_array() && i < value.as_array()->size(); ++i)
+    add_argument(name, value.as_array()->at(i), reader);
+  if (!value.is_object()) return;
+  const Object& block = *value.as_object();
+  const std::string_view action = text_argument(block, "action");
+  if (action == name_of(RelabelAction::labelmap)) {
+    if (auto pattern = RegularExpression::create(text_argument(block, "regex")))
+      reader.patterns.push_back(*std::move(pattern));
+  }
+  // The keys of a map of texts may be labels too.
+  const bool may_be_map = std::ranges::all_of(block.members(), [](const Object::Member& member) {
+    return member.value.is_string() || member.value.is_null();
+  });
+  for (const auto& [key, member] : block.members()) {
+    if (may_be_map) reader.texts += key + '\n';
+    if (key != "target_label" || action != name_of(RelabelAction::replace))
+      add_argument(key, member, reader);
+  }
+}
+
+std::string_view NeededLabels::by_whom(std::string_view label) {
+  for (const std::string_view prefix : {resource_prefix, event_prefix})
+    if (label.starts_with(prefix)) label.remove_prefix(prefix.size());
+  const auto [answer, is_new] = answers_.try_emplace(std::string(label));
+  if (!is_new) return answer->second;
+  const auto reader = std::ranges::find_if(readers_, [&](const Reader& each) {
+    return !has_time_for(1 + each.texts.size() / 100) || mentions_label(each.texts, label) ||
+           std::ranges::any_of(each.patterns, [&](const auto& one) { return one.matches(label); });
+  });
+  if (reader != readers_.end()) answer->second = reader->id;
+  return answer->second;
+}
+
+}  // namespace alloy::cost
