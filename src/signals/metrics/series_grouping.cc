@@ -104,7 +104,9 @@ Result<> Grouping::validate() const {
 }
 
 bool Grouping::keeps(std::string_view label) const {
-  if (by) return contains(*by, label) || contains(labels_always_kept, label);
+  // Reserved labels tell later components where a series goes. Replicas go to the same place.
+  const bool is_reserved = label.starts_with("__") && label != "__replica__";
+  if (by) return is_reserved || contains(*by, label) || contains(labels_always_kept, label);
   return !without || !contains(*without, label);
 }
 

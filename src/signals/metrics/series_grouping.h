@@ -36,7 +36,8 @@ struct Grouping {
   std::optional<std::vector<std::string>> without;
 
   Result<> validate() const;
-  // A result always keeps its name, its bucket, its type and its unit.
+  // A result always keeps its name, its bucket, its type and its unit. With `by`, it also keeps
+  // reserved labels, such as `__tenant__`.
   bool keeps(std::string_view label) const;
 };
 
