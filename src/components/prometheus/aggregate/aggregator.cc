@@ -101,6 +101,7 @@ void Aggregator::configure(std::vector<RulePointer> rules, const Arguments& argu
                      .stale_after_ms = arguments.stale_after / 1ms,
                      .delay_max_ms = arguments.max_delay / 1ms},
                     now_ms_);
+  table_.expect_replicas(!replica_label_.empty());
   inputs_max_ = static_cast<size_t>(arguments.max_series);
   next_look_ms_ = 0;
 }
@@ -381,7 +382,7 @@ void Aggregator::count_sample(const Series& series, Place place, Reading sample,
       (sample.step_ms != 0 || (scraped_ms != never && sample.time_ms > 0)))
     end_input(place.input, sample.step_ms != 0 ? previous_ms : sample.time_ms - 1);
   if (scrape.facts.is_new_target && scraped_ms != never)
-    table_.restart_if_silent(place.input, sample);
+    table_.restart_if_moved(place.input, sample);
   scraped_ms = std::max(scraped_ms, scrape.time_ms);
   if (scrape.facts.previous_push_ms != nullptr && table_.group_of(place.input).is_total()) {
     // The same holds if its source has passed on a newer sample than the last one that came here.

@@ -53,6 +53,9 @@ TEST_CASE_FIXTURE(ScrapedTarget, "what a scrape has led past the aggregation isn
   SUBCASE("until a reload") { restarts = false; }
   SUBCASE("with timestamps of its own") { lag_ms = 2500; }
   SUBCASE("until a restart") { restarts = true; }
+  SUBCASE("in a cluster") {
+    bench.aggregator->place_groups([](uint64_t) { return true; }, [](uint64_t) { return false; });
+  }
   SUBCASE("but what nobody has scraped is") { is_outage = true; }
   bench.pass(100, [&](int second) {
     if (second == 70 && restarts) restart();
@@ -95,6 +98,64 @@ TEST_CASE("what a source has pushed past the aggregation isn't made up for") {
   CHECK(lives_of(bench, "c_total") == (is_outage ? Lives{80} : Lives{49, 20}));
   for (const char* name : {"h_bucket,le=0", "h_bucket,le=1"})
     CHECK(lives_of(bench, name) == expected);
+}
+
+TEST_CASE("a pushed total that was silent before a restart doesn't go on, but loses nothing") {
+  Bench bench(1s);
+  bool has_backlog = false;
+  SUBCASE("since another component may have had it") { has_backlog = false; }
+  SUBCASE("unless its sender shows that it was only held up") { has_backlog = true; }
+  const int64_t began_ms = bench.now_ms();
+  int next = 0;
+  bench.pass(400, [&](int second) {
+    if (second == 100) bench.send(bench.aggregator->close_at_stop(Closings::Occasion::usual));
+    if (second == 100) bench.start();
+    if (second >= 50 && second < 100) return;
+    for (next = has_backlog ? next : second; next <= second; ++next)
+      bench.push_at(began_ms + int64_t{next} * 1000, {{"c_total,pod=a", std::min(next, 300)}});
+  });
+  CHECK(lives_of(bench, "c_total") == (has_backlog ? Lives{300} : Lives{49, 251}));
+  const History& history = bench.backend->histories.at("c_total");
+  CHECK(std::ranges::max(rates_of(history)) <= 1.3);
+  CHECK(std::ranges::count(history, began_ms + 70'000, &TimedValue::time_ms) == has_backlog);
+}
+
+TEST_CASE("the backlog of a replica doesn't count series again that have ended since") {
+  Bench bench(1s);
+  bench.arguments().replica_label = "r";
+  bench.arguments().stale_after = 20s;
+  bench.arguments().max_delay = 4s;
+  bench.configure();
+  int restart = -1;
+  bool has_other_series = true;
+  bool are_both_cut_off = false;
+  SUBCASE("in a result that goes on") {}
+  SUBCASE("in a result that has ended") { has_other_series = false; }
+  SUBCASE("after a restart that has forgotten them") { restart = 90; }
+  SUBCASE("after a restart that came before they were forgotten") {
+    has_other_series = false;
+    restart = 40;
+  }
+  SUBCASE("but counts what no replica has delivered") { are_both_cut_off = true; }
+  const int64_t began_ms = bench.now_ms();
+  std::array<int, 2> sent = {};
+  bench.pass(600, [&](int second) {
+    if (second == restart) bench.send(bench.aggregator->close_at_stop(Closings::Occasion::usual));
+    if (second == restart) bench.start();
+    for (const size_t sender : {0U, 1U}) {
+      if (second >= 10 && second < 100 && (sender == 0 || are_both_cut_off)) continue;
+      for (int& next = sent[sender]; next <= second; ++next) {
+        const std::string replica = ",r=" + std::to_string(sender);
+        sample_text::Values values;
+        if (has_other_series) values.emplace_back("c_total,pod=stays" + replica, 0);
+        if (next <= 31)
+          values.emplace_back("c_total,pod=ends" + replica, next < 31 ? next : stale_marker());
+        bench.push_at(began_ms + int64_t{next} * 1000, values);
+      }
+    }
+  });
+  // A series that was forgotten begins again at its next sample.
+  CHECK(lives_of(bench, "c_total") == (are_both_cut_off ? Lives{9, 20} : Lives{30}));
 }
 
 TEST_CASE_FIXTURE(ScrapedTarget, "a total that another writer may have had begins at zero") {

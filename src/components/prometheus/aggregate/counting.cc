@@ -42,6 +42,7 @@ uint32_t step_after(const Reading& last, const Reading& sample) {
 Counted Table::count(InputNumber number, const Reading& sample, const Buckets* histogram,
                      Replica replica) {
   if (sample.time_ms < 0 || sample.time_ms > time_max_ms) return Counted::invalid;
+  if (replica != 0 && was_delivered(number, sample)) return Counted::duplicate;
   if (gathering_.id_of(number) == 0) return count_now(number, sample, histogram, replica);
   // Shards change their way at different samples, but all buckets must leave out the same time.
   if (sample.is_first && sample.is_start && std::isnan(sample.value)) {
@@ -64,6 +65,14 @@ Counted Table::count(InputNumber number, const Reading& sample, const Buckets* h
     return Counted::duplicate;
   }
   return count_now(number, sample, histogram, replica);
+}
+
+// The backlog of a replica brings series that have ended and been forgotten since. They look new,
+// but the other replica has delivered them.
+bool Table::was_delivered(InputNumber number, const Reading& sample) {
+  return inputs_[number].reading.time_ms == never && !delivered_.empty() &&
+         sample.time_ms <=
+             delivered_[group_of(number).head.owner_key % delivered_.size()].delivered_ms;
 }
 
 void Table::count_released() {
@@ -95,15 +104,38 @@ bool Table::was_sent_otherwise(InputNumber number, const Reading& sample) {
          owned_since_ms_ - int64_t{last.arrived_s} * 1000 > step_ms + timing_.delay_max_ms;
 }
 
-// The other writer has begun at zero, so the old total would be a rise of its whole value. A reset
-// changes no rate. Nodes that share the component agree on the writer instead.
+// Tells whether all series of a total that has been sent have missed a sample before this one.
+bool Table::is_silent(InputNumber number, const Reading& sample) {
+  const Group& group = group_of(number);
+  const Progress& progress = group.progress;
+  const int64_t step_ms = std::max(
+      {group.step_ms, uint32_t{sample.step_ms}, uint32_t{inputs_[number].reading.step_ms}});
+  return progress.sent_ms != never &&
+         sample.time_ms - step_ms * 3 / 2 > std::max(progress.newest_ms, progress.sent_ms);
+}
+
+// Another writer has begun at zero, so the old total would be a rise of its whole value. A reset
+// changes no rate.
 void Table::restart_if_silent(InputNumber number, const Reading& sample) {
+  if (is_silent(number, sample)) group_of(number).progress.must_restart = true;
+}
+
+// The former process or owner has run on without the series of this total, and only its sources
+// knew where they went. So another writer may have had that time, and the gap counts as late.
+void Table::restart_if_left_silent(InputNumber number, const Reading& sample) {
+  const Reading& last = inputs_[number].reading;
   Group& group = group_of(number);
   Progress& progress = group.progress;
-  if (placed_ms_ != 0 || progress.sent_ms == never) return;
-  const int64_t step_ms = std::max(group.step_ms, uint32_t{sample.step_ms});
-  if (sample.time_ms - step_ms * 3 / 2 > std::max(progress.newest_ms, progress.sent_ms))
-    progress.must_restart = true;
+  const int64_t wait_ms = last.step_ms + timing_.delay_max_ms;
+  if (owned_since_ms_ - int64_t{last.arrived_s} * 1000 <= wait_ms || last.step_ms == 0 ||
+      last.has_ended || !group.is_total() ||
+      progress.written_ms <= std::max(progress.newest_ms, progress.sent_ms) + wait_ms ||
+      !is_silent(number, sample))
+    return;
+  progress.must_restart = true;
+  progress.is_open = false;
+  progress.began_ms = progress.before_stop_ms = never;
+  progress.sent_ms = std::clamp(owned_since_ms_, progress.sent_ms, sample.time_ms - 1);
 }
 
 Counted Table::count_now(InputNumber number, const Reading& sample, const Buckets* histogram,
@@ -111,8 +143,9 @@ Counted Table::count_now(InputNumber number, const Reading& sample, const Bucket
   Reading& last = inputs_[number].reading;
   // What a series has counted while it was sent in another way mustn't count again.
   if (was_sent_otherwise(number, sample)) {
-    last = {};
-    restart_if_silent(number, sample);
+    // A series that was led past the component may have gone to another one, also in a cluster.
+    const bool was_led_past = std::exchange(last, {}).has_ended;
+    was_led_past ? restart_if_silent(number, sample) : restart_if_moved(number, sample);
   }
   if (leaps_ahead(last, sample, timing_)) return Counted::invalid;
   if (replica == 0) return count_chosen(number, sample, histogram);
@@ -155,6 +188,8 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
 
   if (sample.time_ms < first_time_ms_ && group.progress.sent_ms == never)
     group.progress.skip_until(first_time_ms_);
+
+  restart_if_left_silent(number, sample);
 
   Reading next = sample;
   next.step_ms = step_after(last, sample) & Reading::step_max_ms;

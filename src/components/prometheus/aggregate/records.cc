@@ -41,6 +41,7 @@ enum RecordField : uint8_t {
   mixed_field,
   forgotten_id_field,
   forgotten_value_field,
+  delivered_field,
 };
 
 double read_double(ProtobufReader& in) { return std::bit_cast<double>(in.fixed(8)); }
@@ -207,6 +208,9 @@ bool read_field(const ProtobufReader& in, Record& record) {
     case forgotten_value_field:
       if (record.forgotten) record.forgotten->value = in.floating();
       return true;
+    case delivered_field:
+      if (record.forgotten) record.forgotten->delivered_ms = in.zigzag();
+      return true;
     case replica_field:
       record.replica = static_cast<Replica>(in.number());
       return true;
@@ -267,6 +271,8 @@ void RecordWriter::begin(const Forgotten& counter) {
   protobuf::append_fixed64_field(record_, forgotten_id_field, counter.id);
   protobuf::append_fixed64_field(record_, forgotten_value_field,
                                  std::bit_cast<uint64_t>(counter.value));
+  if (counter.delivered_ms != 0)
+    protobuf::append_varint_field(record_, delivered_field, zigzag(counter.delivered_ms));
 }
 
 void RecordWriter::add_progress(const Progress& progress, int64_t written_ms) {

@@ -50,6 +50,9 @@ struct Forgotten {
   uint64_t id = 0;
   uint64_t owner_key = 0;
   double value = 0;
+  // If this is set, it stands for no counter, but for all forgotten series of the results with this
+  // key. A replica has delivered them until this time.
+  int64_t delivered_ms = 0;
 };
 
 struct Record {

@@ -319,10 +319,12 @@ void Table::write(const OwnerTest& is_chosen, int64_t now_ms, std::string& out) 
       writer.end(out);
     } while (next != inputs.end());
   });
-  for (const Forgotten& counter : forgotten_) {
-    if (counter.id == 0 || !is_chosen(counter.owner_key)) continue;
-    writer.begin(counter);
-    writer.end(out);
+  for (const auto* entries : {&forgotten_, &delivered_}) {
+    for (const Forgotten& entry : *entries) {
+      if ((entry.id == 0 && entry.delivered_ms == 0) || !is_chosen(entry.owner_key)) continue;
+      writer.begin(entry);
+      writer.end(out);
+    }
   }
 }
 
@@ -362,7 +364,7 @@ void Table::forget_idle(uint32_t now_s, Room room) {
                                  : is_idle(inputs_[number], now_s) && !may_be_slow;
     if (is_needless && (int64_t{now_s} - gathering_.arrived_s(number)) * 1000 >
                            timing_.stale_after_ms + timing_.delay_max_ms)
-      remove_input(number);
+      remove_input(number, now_s);
   }
   for (GroupNumber number = 1; number < groups_.size(); ++number) {
     Group& group = groups_[number];
@@ -370,6 +372,7 @@ void Table::forget_idle(uint32_t now_s, Room room) {
     const bool has_unsent = group.is_total() && !progress.windows.empty() &&
                             progress.windows.back().end_ms >= progress.next_ms();
     if (!group.result || group.inputs > 0 || progress.is_open || has_unsent) continue;
+    note_delivered(group, progress.sent_ms, now_s);
     group_ids_.erase(group.hash, number);
     group = {};
     free_groups_.push_back(number);
@@ -377,11 +380,25 @@ void Table::forget_idle(uint32_t now_s, Room room) {
 }
 
 void Table::note_forgotten(const Forgotten& counter) {
+  if (counter.delivered_ms != 0) {
+    delivered_.resize(forgotten_counters_max);
+    Forgotten& known = delivered_[counter.owner_key % delivered_.size()];
+    if (counter.delivered_ms > known.delivered_ms) known = counter;
+    return;
+  }
   forgotten_.resize(forgotten_counters_max);
   forgotten_[counter.id % forgotten_.size()] = counter;
 }
 
-void Table::remove_input(InputNumber number) {
+// A sender whose clock is ahead mustn't shut out the new series of the others.
+void Table::note_delivered(const Group& group, int64_t time_ms, uint32_t now_s) {
+  if (time_ms <= 0 || (!expects_replicas_ && !group.has_replicas)) return;
+  note_forgotten({.owner_key = group.head.owner_key,
+                  .delivered_ms = std::min(time_ms, int64_t{now_s} * 1000)});
+}
+
+void Table::remove_input(InputNumber number, uint32_t now_s) {
+  note_delivered(group_of(number), inputs_[number].reading.time_ms, now_s);
   if (const Input& input = inputs_[number]; input.reading.value > 0 && group_of(number).is_total())
     note_forgotten({input.id, group_of(number).head.owner_key, input.reading.value});
   --group_of(number).inputs;

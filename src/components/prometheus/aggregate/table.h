@@ -145,9 +145,11 @@ class Table {
   // Counts a sample. `histogram` is null for a float or a staleness marker.
   Counted count(InputNumber number, const Reading& sample, const Buckets* histogram,
                 Replica replica);
-  // Precedes the sample of a series that another writer may have had. If all series of its total
-  // have missed a sample, the total begins at zero.
-  void restart_if_silent(InputNumber number, const Reading& sample);
+  // Precedes the sample of a series whose target may have been on another node. Nodes that share
+  // the component agree on the writer instead.
+  void restart_if_moved(InputNumber number, const Reading& sample) {
+    if (placed_ms_ == 0) restart_if_silent(number, sample);
+  }
   void end_gauge_if_overdue(InputNumber number, uint32_t now_s);
   Gathering& gathering() { return gathering_; }
   // Counts what the gathering has released.
@@ -187,6 +189,8 @@ class Table {
   enum class Room : uint8_t { enough, lacking };
   void forget_idle(uint32_t now_s, Room room);
   void note_forgotten(const Forgotten& counter);
+  // A series that ends may be forgotten before its replicas have sent anything to this process.
+  void expect_replicas(bool expects) { expects_replicas_ = expects; }
   void clear() { *this = Table(*store_, 0); }
 
   // The parts of a classic histogram come one after another.
@@ -231,8 +235,13 @@ class Table {
   void set_rule(Group& group, RulePointer rule);
   void name_outputs(Group& group);
   void adopt_input(const Record& record, const Record::Input& input, int64_t now_ms);
-  void remove_input(InputNumber number);
+  void remove_input(InputNumber number, uint32_t now_s);
+  void note_delivered(const Group& group, int64_t time_ms, uint32_t now_s);
 
+  bool was_delivered(InputNumber number, const Reading& sample);
+  bool is_silent(InputNumber number, const Reading& sample);
+  void restart_if_silent(InputNumber number, const Reading& sample);
+  void restart_if_left_silent(InputNumber number, const Reading& sample);
   bool was_sent_otherwise(InputNumber number, const Reading& sample);
   Counted count_now(InputNumber number, const Reading& sample, const Buckets* histogram,
                     Replica replica);
@@ -252,6 +261,7 @@ class Table {
   int64_t woke_ms_ = 0;
   int64_t first_time_ms_ = 0;
   bool may_lose_targets_ = false;
+  bool expects_replicas_ = false;
   int64_t mixed_ms_ = 0;  // When that was last so, here or on a former owner.
   std::string node_label_;
   std::set<uint64_t> misleading_names_;
@@ -261,6 +271,8 @@ class Table {
   std::vector<InputNumber> free_inputs_;
   IdTable input_ids_;
   std::vector<Forgotten> forgotten_;  // It has only some. The index is a part of the id.
+  // The index is a part of the owner key. Keys that share an entry share the latest of their times.
+  std::vector<Forgotten> delivered_;
   std::unordered_map<InputNumber, Buckets> histograms_;
   std::vector<ReplicaChoice> choices_;  // The index is the input. It is empty without replicas.
   Gathering gathering_;
