@@ -52,6 +52,8 @@ class FileMatch final : public ComponentWith<Arguments, Exports> {
 
   std::shared_ptr<const Arguments> arguments_;
   std::shared_ptr<const TargetList> announced_;
+  // Readers look up the patterns of their targets, so these stay announced until the next export.
+  std::shared_ptr<const TargetList> exported_patterns_;
   file_tail::FileHealth health_{options()};
   file_tail::MountWatch mounts_;
   StopSource pause_;  // Ends the pause between two searches.
@@ -103,6 +105,7 @@ Task<> FileMatch::run(StopToken stop) {
         logger().error("error getting paths", {{"path", pattern}, {"err", error}});
     health_.report(std::move(found.unreadable));
     set_exports({.targets = former});
+    exported_patterns_ = announced_;
     co_await pause(std::move(found.folders), arguments->sync_period, stop);
   }
 }

@@ -5,6 +5,7 @@
 
 #include "component/testing/component_harness.h"
 #include "components/local/file_match/search.h"
+#include "components/shared/file_tail/rotation/file_table.h"
 #include "signals/targets.h"
 
 namespace alloy {
@@ -95,6 +96,25 @@ TEST_CASE("local.file_match finds the log of a new container long before the nex
   harness.clock().advance(500ms);
   CHECK(harness.wait_until(
       [&] { return targets_of(harness, folder.path) == "__path__=/pod/c/0.log ; "; }));
+}
+
+TEST_CASE("local.file_match announces the patterns of its targets until it exports others") {
+  const TestFolder folder;
+  file_tail::FileTable table(folder.path);
+  ComponentHarness harness(local_file_match);
+  harness.services().add<file_tail::FileTable>(table);
+  const auto search_for = [&](std::string_view name) {
+    REQUIRE(harness.update(
+        fmt::format(R"(path_targets = [{{"__path__" = "{}/{}"}}])", folder.path, name)));
+  };
+  search_for("a");
+  harness.start();
+  REQUIRE(harness.wait_until([&] { return harness.exports_count() >= 1; }));
+  search_for("b");
+  CHECK(harness.wait_until([&] { return table.patterns().size() == 1; }));
+  harness.stop();
+  search_for("c");
+  CHECK(table.patterns().size() == 2);
 }
 
 TEST_CASE("local.file_match leaves out files that have not changed for long") {

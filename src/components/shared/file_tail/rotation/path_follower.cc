@@ -449,8 +449,12 @@ void PathFollower::note_folder() {
     return;
   const LogFile& last = files_.last();
   if (!last.is_open() || last.has_ended() || last.is_doubtful()) return;
-  const auto seen = later_seen_time(last.mark().seen_ns(), folder_);
+  auto seen = later_seen_time(last.mark().seen_ns(), folder_);
   if (!seen) return;
+  // A new file that is still empty may be about to come under the path, as with rotatelogs -L.
+  const int64_t since = std::max(last.mark().seen_ns(), folder_.now_ns() - 10 * second_ns);
+  for (const FoundFile& file : folder_.find_similar(since, *seen))
+    if (file.info.size == 0) seen = std::min(*seen, file.info.born_ns);
   const auto there = inspect(turn_.key.path);
   if (!there || there->inode != last.open_inode() || !last.is_whole(*there)) return;
   // A short file may have been truncated and have got the same header again, or may do so next.

@@ -149,6 +149,18 @@ TEST_CASE("the next file of a hard link is no copy, although it has only the hea
   CHECK(run.read() == "header one header ");
 }
 
+TEST_CASE("the next file of a hard link is found, although it was seen before it was linked") {
+  const TestFolder folder;
+  run_steps(folder, {"echo one > a.20240101; ln a.20240101 a.log"});
+  Run run(folder);
+  run.read();
+  run_steps(folder, {": > a.20240102"});
+  run.read();
+  run_steps(folder, {"ln -f a.20240102 a.log; echo two >> a.log",
+                     "echo three > a.20240103; ln -f a.20240103 a.log"});
+  CHECK(run.read() == "one two three ");
+}
+
 TEST_CASE("a worker beside an empty log is no loss") {
   const TestFolder folder;
   folder.write("");
