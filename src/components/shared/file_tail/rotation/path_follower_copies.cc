@@ -87,7 +87,8 @@ void PathFollower::find_early_copies() {
     if (size < std::ssize(early_.beginning) && is_beginning_of(copy, Bytes(early_.beginning)))
       early_.copies.push_back(std::move(copy));
   }
-  if (early_.copies.empty()) early_ = {};
+  // After a rotation, such a file may be the next one, which only has its header yet.
+  if (early_.copies.empty() || !turn_.state.is_at_path(last.open_inode())) early_ = {};
 }
 
 void PathFollower::mark_early_copies() {
@@ -95,7 +96,7 @@ void PathFollower::mark_early_copies() {
   const bool is_same_text = !files_.empty() && !files_.last().is_untouched() &&
                             files_.last().mark().head().matches(Bytes(early_.beginning));
   std::erase_if(early_.copies, [&](const FoundFile& copy) {
-    if (!is_same_text) return true;
+    if (!is_same_text || turn_.state.is_at_path(copy.info.inode)) return true;
     if (copy.text_size() >= files_.last().committed()) return false;
     files_.mark_as_read(copy);
     files_.make_last(files_.size() - 1);
