@@ -104,9 +104,10 @@ Result<> Grouping::validate() const {
 }
 
 bool Grouping::keeps(std::string_view label) const {
-  // Reserved labels tell later components where a series goes. Replicas go to the same place.
-  const bool is_reserved = label.starts_with("__") && label != "__replica__";
-  if (by) return is_reserved || contains(*by, label) || contains(labels_always_kept, label);
+  // `__tenant__` and `__tenant_id__` tell a writer whose a series is.
+  if (by)
+    return label.starts_with("__tenant") || contains(*by, label) ||
+           contains(labels_always_kept, label);
   return !without || !contains(*without, label);
 }
 

@@ -37,7 +37,7 @@ struct Grouping {
 
   Result<> validate() const;
   // A result always keeps its name, its bucket, its type and its unit. With `by`, it also keeps
-  // reserved labels, such as `__tenant__`.
+  // the labels that begin with `__tenant`.
   bool keeps(std::string_view label) const;
 };
 
