@@ -366,6 +366,9 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     if (kind != Flush::last && now - flushed_ < arguments_.metrics_flush_interval) return;
     flushed_ = now;
     send_all(encode_all());
+    if (kind != Flush::last) return;
+    series_.clear();
+    series_count_ = series_bytes_ = 0;
   }
 
   void forget_old(SteadyTime now) REQUIRES(mutex_) {

@@ -16,7 +16,7 @@ class Report {
   struct Options {
     uint64_t time_unix_nano = 0;
     size_t points_max = 0;  // Per batch.
-    bool is_last = false;   // The component ends.
+    bool is_last = false;   // The series end.
   };
   // The arguments outlive it.
   Report(const Arguments& arguments, Options options) : arguments_(arguments), options_(options) {}

@@ -364,9 +364,9 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   void flush(Flush kind) override {
     MutexLock lock(mutex_);
     forget_old();
-    const bool is_delta = arguments_.is_delta();
+    const bool ends_series = arguments_.is_delta() || kind == Flush::last;
     ResourcesBySender ended;
-    if (is_delta) {
+    if (ends_series) {
       ended.swap(resources_);
       sizes_ = {};
     } else {
@@ -374,7 +374,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     }
     // Spans may come between two batches. The arguments stay, as they change on the same strand,
     // and so do the senders.
-    for (auto& [sender, resources] : is_delta ? ended : resources_) {
+    for (auto& [sender, resources] : ends_series ? ended : resources_) {
       Report report = begin_report(arguments_, resources, kind);
       while (const size_t points = report.make_batch(resources)) {
         lock.unlock();
@@ -382,7 +382,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
         lock.lock();
       }
     }
-    if (is_delta) return;
+    if (ends_series) return;
     evict_surplus();
     count_sizes();
   }

@@ -18,7 +18,7 @@ class FlushingProcessor : public HoldingProcessor<Arguments> {
   void on_configured() override { std::exchange(updated_, StopSource()).request_stop(); }
 
  protected:
-  // Says whether more flushes of the same series will follow.
+  // The last flush ends the series, because the component stops or another tenant comes.
   enum class Flush : uint8_t { regular, last };
 
   virtual Duration interval() = 0;
@@ -49,7 +49,7 @@ class FlushingProcessor : public HoldingProcessor<Arguments> {
     co_return Result<>();
   }
   void send_rest() final { flush(Flush::last); }
-  void send_held() final { flush(Flush::regular); }
+  void send_held() final { flush(Flush::last); }
 
   StopSource updated_;  // Asked to stop by the next update.
 };
