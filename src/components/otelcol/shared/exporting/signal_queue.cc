@@ -24,7 +24,8 @@ outgoing::OutputIdentity destinations_in(
   return all;
 }
 
-// Earlier releases didn't look beyond the input of otelcol.exporter.loki, and stored only its name.
+// Earlier releases didn't look beyond the inputs of otelcol.exporter.loki and .prometheus, and
+// stored only their names.
 std::string key_of_inputs(outgoing::OutputIdentity destinations) {
   for (outgoing::DestinationIdentity& each : destinations)
     if (each.name.ends_with(".input")) each = {.name = each.name};
@@ -190,7 +191,8 @@ std::vector<outgoing::DurableQueue::Output> SignalQueue::outputs_of(
     const outgoing::OutputIdentity identity = output.destinations(options_.signal);
     outputs.push_back({.identity = identity,
                        .released_keys = {output.name, outgoing::released_exporter_key},
-                       .logger = context_.logger});
+                       .logger = context_.logger,
+                       .is_component = !settings.sender || settings.destinations});
     if (std::string key = key_of_inputs(identity); key != outgoing::reader_key_of(identity))
       outputs.back().released_keys.push_back(std::move(key));
   }

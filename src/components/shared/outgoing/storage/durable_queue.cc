@@ -2,13 +2,11 @@
 #include "components/shared/outgoing/storage/durable_queue.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <map>
 #include <utility>
 
 #include "base/contains.h"
 #include "base/formats/url_credentials.h"
-#include "components/shared/outgoing/storage/refused_reserve.h"
 #include "components/shared/outgoing/storage/served_by.h"
 #include "services/cost/meter.h"
 
@@ -44,16 +42,6 @@ std::vector<std::string> keys_in(const auto& outputs) {
   return keys;
 }
 
-// Returns the former keys of each output that inherits something.
-std::map<std::string, std::vector<std::string>> former_keys_of(
-    const std::vector<std::string>& former, const std::vector<NextOutput>& next,
-    const std::vector<std::vector<size_t>>& heirs) {
-  std::map<std::string, std::vector<std::string>> keys;
-  for (size_t i = 0; i < former.size(); ++i)
-    for (const size_t heir : heirs[i]) keys[next[heir].key].push_back(former[i]);
-  return keys;
-}
-
 // A token isn't a renewal if it belonged to another component that has dropped it or was removed.
 bool is_token_of_another(const QueueContext& context, const QueuePlace& place,
                          const std::string& former, const std::string& heir) {
@@ -68,14 +56,6 @@ bool is_token_of_another(const QueueContext& context, const QueuePlace& place,
     });
   }
   return is_found;
-}
-
-// Frees reserved disk space, since an unmoved backlog would be overtaken and never be deleted.
-void make_room_for_move(const QueueContext& context) {
-  constexpr uint64_t cursors_bytes = 64 << 10;
-  if (context.stored == nullptr) return;
-  const std::filesystem::path in_storage = context.stored->crash_folder();
-  (void)make_room_from_reserve(in_storage.parent_path(), cursors_bytes);
 }
 
 // The references of an earlier run may have had other values, which the mask can't find.
@@ -134,6 +114,8 @@ Result<> DurableQueue::open(const QueuePlace& place) {
   store_ = make_store(place.path());
   claim_folder();
   TRY(store_->open());
+  if (!context_.files->is_missing(store_->folder() + new_queue_mark))
+    set_age(StoredData::Claim::Age::is_new);
   take_over_former_folders();
   return {};
 }
@@ -167,71 +149,14 @@ void DurableQueue::discard() {
   if (context_.outages) context_.outages->ended(this);
 }
 
-// All data in the former folders belongs to this component, whatever its destination is.
-void DurableQueue::take_over_former_folders() {
-  for (const std::string& folder : place_.other_folders(*context_.files)) {
-    const auto former = make_store(folder);
-    Result<> moved = former->open();
-    for (const std::string& key : former->reader_keys())
-      if (moved) moved = former->move_reader(key, *store_);
-    if (!moved) {
-      // The note about the former storage stays, so the next start tries again.
-      return context_.logger.warn("can't send all that waits in the former folder of the queue",
-                                  {{"folder", folder}, {"err", moved.error()}});
-    }
-    former->destroy();
-  }
-  if (const auto noted = place_.note_storage(*context_.files); !noted)
-    context_.logger.warn("can't note where the queue is stored", {{"err", noted.error()}});
-}
-
-void DurableQueue::take_over_from_relatives() {
-  is_settled_ = true;
-  std::vector<NextOutput> next;
-  for (const Outlet& outlet : outlets()) next.push_back({outlet.key, {}});
-  if (context_.stored == nullptr || context_.stored->sends_by_command() || next.empty()) return;
-  orphans_seen_ = context_.stored->orphans();
-  std::vector<std::string> relatives = context_.stored->relatives_of(place_.component);
-  // Backlogs that this queue has set aside are found even if the storage folder can't be listed.
-  for (const NextOutput& output : next)
-    if (std::string own = place_.for_removed(output.key).component; !contains(relatives, own))
-      relatives.push_back(std::move(own));
-  for (std::string& relative : relatives) {
-    const QueuePlace sibling{std::move(relative), place_.inner};
-    context_.stored->if_unclaimed(sibling.own(), [&] {
-      take_over(sibling.own(), next);
-      for (const std::string& folder : sibling.other_folders(*context_.files))
-        take_over(folder, next);
-    });
-  }
-}
-
-// Takes the backlogs of this queue's destinations out of a folder that has no owner.
-void DurableQueue::take_over(const std::string& folder, const std::vector<NextOutput>& next) {
-  const std::vector<std::string> former = QueueStore::peek_reader_keys(*context_.files, folder);
-  auto heirs = find_heirs(former, next, Inheritance::same_destination);
-  if (folder == store_->folder() || std::ranges::all_of(heirs, &std::vector<size_t>::empty)) return;
-  make_room_for_move(context_);
-  const auto other = make_store(folder);
-  Result<> moved = other->open();
-  for (size_t i = 0; i < former.size(); ++i) {
-    const uint64_t items = other->waiting_for(former[i]).pending[0];
-    if (moved && !heirs[i].empty()) moved = other->move_reader(former[i], *store_);
-    if (!moved) heirs[i].clear();
-    if (heirs[i].empty() || items == 0) continue;
-    context_.logger.info("going on with the data that waited for the same destination",
-                         {{"folder", folder},
-                          {"destination", shown_reader(context_.stored, former[i])},
-                          {"items", items}});
-  }
-  store_->pass_on(former_keys_of(former, next, heirs));
-  if (!moved) {
-    if (is_disk_full()) orphans_seen_.reset();
-    context_.logger.warn("can't take over the data that waits for the same destination",
-                         {{"folder", folder}, {"err", moved.error()}});
-  } else if (other->reader_keys().empty()) {
-    other->destroy();
-  }
+// Returns the former keys of each output that inherits something.
+std::map<std::string, std::vector<std::string>> DurableQueue::former_keys_of(
+    const std::vector<std::string>& former, const std::vector<NextOutput>& next,
+    const Heirs& heirs) {
+  std::map<std::string, std::vector<std::string>> keys;
+  for (size_t i = 0; i < former.size(); ++i)
+    for (const size_t heir : heirs[i]) keys[next[heir].key].push_back(former[i]);
+  return keys;
 }
 
 bool DurableQueue::move_out(const std::string& key) {
@@ -394,6 +319,11 @@ std::vector<DurableQueue::Outlet> DurableQueue::set_outputs(const std::vector<Ou
       is_command && context_.files->is_missing(place_.component + "/" + keeps_owners_mark);
   const Heirs heirs =
       find_heirs(former, next, is_free ? Inheritance::by_command : Inheritance::same_owner);
+  leads_to_components_ = std::ranges::any_of(outputs, &Output::is_component);
+  const auto was_served = [&](const std::string& key) { return is_served_by(key, former); };
+  if (leads_to_components_ && context_.stored != nullptr && context_.stored->is_loading() &&
+      !std::ranges::all_of(keys.next, was_served))
+    set_age(StoredData::Claim::Age::is_new);
   MutexLock lock(mutex_);
   if (claim_) context_.stored->note_outputs(*claim_, place_, keys);
   awaits_end_of_load_ |=
@@ -441,6 +371,7 @@ std::vector<std::shared_ptr<queue::Log>> DurableQueue::open_logs() {
   std::vector<std::shared_ptr<queue::Log>> logs;
   for (const Outlet& outlet : all) logs.push_back(assigned[outlet.encoding]);
   store_->set_current(logs);
+  note_if_new();
   give_logs_to_senders();
   tidy();
   return logs;

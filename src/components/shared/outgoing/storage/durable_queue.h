@@ -11,6 +11,7 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -69,6 +70,7 @@ class DurableQueue {
     std::vector<std::string> released_keys = {};  // See NextOutput.
     uint64_t encoding = 0;                        // Outputs with the same encoding share a log.
     Logger logger = {};
+    bool is_component = false;  // It may still change the data, unlike a backend.
   };
   struct Outlet {
     std::string key;
@@ -144,13 +146,20 @@ class DurableQueue {
   };
   using Heirs = std::vector<std::vector<size_t>>;
 
+  static std::map<std::string, std::vector<std::string>> former_keys_of(
+      const std::vector<std::string>& former, const std::vector<NextOutput>& next,
+      const Heirs& heirs);
   std::vector<Outlet> outlets() const;
   std::shared_ptr<QueueStore> make_store(std::string folder) const;
   std::shared_ptr<Sender> make_sender(const Output& output, const std::string& key) const;
   void claim_folder();
+  // These five are in durable_queue_relatives.cc.
   void take_over_former_folders();
   void take_over_from_relatives();
-  void take_over(const std::string& folder, const std::vector<NextOutput>& next);
+  void take_over(const QueuePlace& relative, const std::string& folder,
+                 const std::vector<NextOutput>& next);
+  void set_age(StoredData::Claim::Age age);
+  void note_if_new();
   bool move_out(const std::string& key);
   void keep_without_owner(const std::string& key);
   void decide_backlogs();
@@ -173,7 +182,9 @@ class DurableQueue {
   // Only open() sets place_ and store_.
   QueuePlace place_;
   std::shared_ptr<QueueStore> store_;
-  // Only the thread that changes the outputs uses the next five members.
+  // Only the thread that changes the outputs uses the next seven members.
+  bool leads_to_components_ = false;
+  bool is_new_ = false;  // See StoredData::Claim::Age.
   std::vector<Undecided> undecided_;
   bool awaits_end_of_load_ = false;
   bool is_settled_ = false;

@@ -249,6 +249,7 @@ void QueueStore::destroy() {
   for (const LogPointer& log : logs())
     for (const std::string& key : log->reader_keys()) log->remove_reader(key);
   set_current({});
+  (void)options_.files->remove(options_.folder + new_queue_mark);
   (void)options_.files->remove(options_.folder);
 }
 

@@ -16,6 +16,9 @@
 
 namespace alloy::outgoing {
 
+// A queue has this file if it has stored data before it could look for the backlogs of others.
+inline constexpr const char* new_queue_mark = "/new";
+
 // The class is thread-safe.
 class QueueStore {
  public:

@@ -18,6 +18,14 @@ bool is_late_module(std::string_view name) {
 
 std::string_view last_part_of(std::string_view path) { return path.substr(path.rfind('/') + 1); }
 
+// Returns the number of equal ids at the ends of two folders of components.
+size_t count_equal_ids(std::string_view left, std::string_view right) {
+  const std::vector<std::string_view> ids = split(left, '/');
+  const std::vector<std::string_view> others = split(right, '/');
+  const auto backwards = std::views::reverse(ids);
+  return std::ranges::mismatch(backwards, std::views::reverse(others)).in1 - backwards.begin();
+}
+
 }  // namespace
 
 void StoredData::Claim::end() {
@@ -108,7 +116,9 @@ void StoredData::note_new_folder() {
 
 void StoredData::begin_load() {
   const SerialLock lock(loads_mutex_);
-  ++loads_;
+  if (++loads_ > 1) return;
+  for (const std::shared_ptr<Claim>& claim : live_claims())
+    if (claim->age == Claim::Age::has_looked) claim->age = Claim::Age::is_old;
 }
 
 void StoredData::end_load() {
@@ -160,6 +170,30 @@ bool StoredData::has_former_owner(const QueuePlace& place, const std::string& ke
     return other != place.component && claim->keys_before_load_ && family_of(other) == family &&
            is_served_by(key, *claim->keys_before_load_) && !is_served_by(key, claim->keys_);
   });
+}
+
+bool StoredData::is_successor(const QueuePlace& place, std::string_view former,
+                              const std::string& key) const {
+  former = former.substr(0, former.find(removed_output_mark, former.rfind('/') + 1));
+  if (former == place.component) return true;
+  const std::string family = family_of(place.component);
+  const size_t own_ids = count_equal_ids(former, place.component);
+  bool is_candidate = false;
+  const MutexLock lock(mutex_);
+  for (const auto& [folder, claim] : claims_) {
+    const QueuePlace& other = claim->place_;
+    if (claim->has_ended_ || claim->age == Claim::Age::is_old || other.inner != place.inner ||
+        family_of(other.component) != family)
+      continue;
+    std::vector<NextOutput> outputs;
+    for (const std::string& each : claim->keys_) outputs.push_back({each, {}});
+    if (find_heirs({&key, 1}, outputs, Inheritance::same_destination).front().empty()) continue;
+    if (other.component == place.component)
+      is_candidate = true;
+    else if (count_equal_ids(former, other.component) >= own_ids)
+      return false;
+  }
+  return is_candidate;
 }
 
 std::vector<std::shared_ptr<StoredData::Claim>> StoredData::claims_of(

@@ -54,6 +54,10 @@ class StoredData final : public LoadObserver {
     void end();
     // The queue has looked for backlogs of its destinations in other folders.
     void note_settled() { is_settled_ = true; }
+    // A queue is new from the load that leads it to other destinations, until the first load after
+    // it has looked for their backlogs.
+    enum class Age : unsigned char { is_new, has_looked, is_old };
+    std::atomic<Age> age = Age::is_old;
 
    private:
     friend class StoredData;
@@ -93,6 +97,9 @@ class StoredData final : public LoadObserver {
   // Tells whether the present load has taken a reader's destinations from another, remaining
   // component.
   bool has_former_owner(const QueuePlace& place, const std::string& key) const;
+  // Tells whether the queue at `place` stands for the processor that has left a backlog in the
+  // folder `former`. It must be the only new one that leads there, or the one with the nearest id.
+  bool is_successor(const QueuePlace& place, std::string_view former, const std::string& key) const;
   // Returns the names of the readers in a component's queues.
   std::set<std::string> reader_keys_in(std::string_view component_id) const;
   // A queue calls this when it ends with a backlog, so that running queues try to take it over.
