@@ -173,13 +173,6 @@ void Write::share(Outbox& outbox, const std::vector<Endpoint*>& endpoints) {
   for (const Endpoint* endpoint : endpoints)
     members.push_back({endpoint->key, endpoint->metrics, endpoint->sender});
   outbox.set_members(std::move(members));
-  // Those in front have to know of new destinations before the first line can reach them.
-  outgoing::OutputIdentity destinations;
-  for (const auto& endpoint : endpoint_set_.endpoints())
-    destinations.push_back(endpoint->plan.identity.destination);
-  auto* const stored = options().services.find<outgoing::StoredData>();
-  if (writer_input_->set_destinations(destinations) && stored != nullptr)
-    stored->note_new_destinations();
 }
 
 void Write::show_queues(bool as_wal) {

@@ -22,15 +22,7 @@ class WriterInput final : public outgoing::WriterInput<LogBatch, Outbox>,
         received_(metrics.counter("alloy_writer_received_entries_total",
                                   "Entries that were taken in.", flow::in(flow::logs))) {}
 
-  outgoing::OutputIdentity line_destinations() const override {
-    const MutexLock lock(mutex_);
-    return destinations_;
-  }
-  // Returns whether they are others than before.
-  bool set_destinations(const outgoing::OutputIdentity& destinations) {
-    const MutexLock lock(mutex_);
-    return std::exchange(destinations_, destinations) != destinations;
-  }
+  outgoing::OutputIdentity line_destinations() const override { return destinations(); }
 
  private:
   // Refuses while the queue or the memory is full, so that the sources wait.
@@ -39,8 +31,6 @@ class WriterInput final : public outgoing::WriterInput<LogBatch, Outbox>,
   MemoryBudget* memory_;  // Null: never full.
   MetricRegistry& metrics_;
   Counter& received_;
-  mutable Mutex mutex_;
-  outgoing::OutputIdentity destinations_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::loki::write

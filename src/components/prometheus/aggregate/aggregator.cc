@@ -46,7 +46,7 @@ struct Aggregator::Scrape {
 };
 
 Aggregator::Aggregator(const Options& options)
-    : MetricsRelay(options.global_id() + ".receiver", options.metrics),
+    : SamplesRelay(options),
       store_(options.services.get<SeriesStore>()),
       clock_(options.clock),
       memory_(options.services.find<MemoryBudget>()),
@@ -75,7 +75,7 @@ Aggregator::Aggregator(const Options& options)
       writer_(store_.pool()) {}
 
 void Aggregator::configure(std::vector<RulePointer> rules, const Arguments& arguments) {
-  fanout().set_receivers(arguments.forward_to);
+  set_next(arguments.forward_to);
   const MutexLock lock(mutex_);
   begin_batch();
   if (std::exchange(replica_label_, arguments.replica_label) != arguments.replica_label ||
@@ -126,7 +126,7 @@ Result<> Aggregator::take(const MetricBatch& batch) {
                          .source = batch.source,
                          .news_begin_ms = batch.news_begin_ms,
                          .delivery = batch.delivery};
-  return rest.empty() ? Result<>() : fanout().receive(rest);
+  return rest.empty() ? Result<>() : pass_on(rest);
 }
 
 // Room is decided once per batch, so that a histogram never gets only some of its buckets in.

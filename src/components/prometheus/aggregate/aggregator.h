@@ -13,13 +13,14 @@
 #include "components/prometheus/aggregate/results.h"
 #include "components/prometheus/aggregate/rule_views.h"
 #include "components/prometheus/shared/live_metrics.h"
+#include "components/shared/outgoing/storage/sample_route.h"
 
 namespace alloy::prometheus::aggregate {
 
 Counter& dropped_counter(MetricRegistry& metrics, std::string reason);
 
 // All functions may be called from any thread.
-class Aggregator final : public MetricsRelay, public CountTolerance {
+class Aggregator final : public outgoing::SamplesRelay {
  public:
   // The metrics belong to the component; close() comes before they go.
   explicit Aggregator(const Options& options);
@@ -65,7 +66,6 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
   // Returns the samples of results that aren't counted here, as records.
   std::string take_samples_for_others();
 
-  bool takes_inexact_counts() override { return fanout().takes_inexact_counts(); }
   // Refuses further batches. Results can still be sent.
   void stop_taking() { ExportedReceiver::close(); }
   // Also lets go of all series, since others may keep the receiver for longer than the store lives.

@@ -319,7 +319,7 @@ Result<> Aggregator::send(Results& results) {
     const BatchTargetScope scope(nullptr, &part.types,
                                  {.starts = part.starts, .is_aggregated = true});
     live_.show(batch);
-    if (auto sent = fanout().receive(batch); !sent) {
+    if (auto sent = pass_on(batch); !sent) {
       unsent_.add(static_cast<double>(batch.samples.size() + batch.histograms.size()));
       outcome = std::move(sent);
     }

@@ -64,7 +64,7 @@ Result<> Arguments::validate() const {
 }
 
 Limiter::Limiter(const Options& options)
-    : MetricsRelay(options.global_id() + ".receiver", options.metrics),
+    : SamplesRelay(options),
       id_(options.global_id()),
       file_(options.data_path),
       clock_(options.clock),
@@ -75,7 +75,7 @@ Limiter::Limiter(const Options& options)
       ledger_(store_) {}
 
 void Limiter::configure(const Arguments& arguments) {
-  fanout().set_receivers(arguments.forward_to);
+  set_next(arguments.forward_to);
   overflow_.set_receivers(arguments.overflow_to);
   const MutexLock lock(mutex_);
   is_enforced_ = arguments.enforce;
@@ -116,7 +116,7 @@ Result<> Limiter::take(const MetricBatch& batch) {
   store_new_places();
   if (all_fit || !is_enforced_) {
     lock.unlock();
-    return fanout().receive(batch);
+    return pass_on(batch);
   }
   BatchSide within;
   BatchSide over;
@@ -127,7 +127,7 @@ Result<> Limiter::take(const MetricBatch& batch) {
       overflow_.has_receivers() ? pass_overflow(over.in_place_of(batch), markers) : 0;
   dropped_.add(static_cast<double>(batch.samples.size() + batch.histograms.size() - within.size() -
                                    overflowed));
-  return fanout().receive(within.in_place_of(batch));
+  return pass_on(within.in_place_of(batch));
 }
 
 // Returns the number of samples that were taken.

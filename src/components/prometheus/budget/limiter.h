@@ -6,8 +6,8 @@
 #include "component/component.h"
 #include "components/prometheus/budget/ledger.h"
 #include "components/prometheus/budget/place_notes.h"
+#include "components/shared/outgoing/storage/sample_route.h"
 #include "signals/metrics/active_series.h"
-#include "signals/metrics_receiver.h"
 
 namespace alloy {
 class StateCopies;
@@ -59,7 +59,7 @@ struct AccountInfo {
 };
 
 // All functions may be called from any thread.
-class Limiter final : public MetricsRelay, public CountTolerance {
+class Limiter final : public outgoing::SamplesRelay {
  public:
   explicit Limiter(const Options& options);
 
@@ -78,7 +78,6 @@ class Limiter final : public MetricsRelay, public CountTolerance {
   Result<> save();
 
   std::vector<AccountInfo> largest_accounts();
-  bool takes_inexact_counts() override { return fanout().takes_inexact_counts(); }
 
  private:
   Result<> take(const MetricBatch& batch) override;

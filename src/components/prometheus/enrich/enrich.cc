@@ -5,7 +5,7 @@
 #include "components/prometheus/enrich/target_table.h"
 #include "components/prometheus/shared/mapped_batch.h"
 #include "components/shared/cache_sweeps.h"
-#include "signals/metrics_receiver.h"
+#include "components/shared/outgoing/storage/sample_route.h"
 
 namespace alloy::prometheus::enrich {
 namespace {
@@ -71,16 +71,16 @@ struct Exports {
   }
 };
 
-class Receiver final : public MetricsRelay, public CountTolerance {
+class Receiver final : public outgoing::SamplesRelay {
  public:
-  Receiver(SeriesStore& store, MetricRegistry& metrics, std::string name)
-      : MetricsRelay(std::move(name), metrics),
-        cache_size_(
-            metrics.gauge("alloy_prometheus_target_cache_size", "Total size of targets cache")),
+  Receiver(const Options& component, SeriesStore& store)
+      : SamplesRelay(component),
+        cache_size_(component.metrics.gauge("alloy_prometheus_target_cache_size",
+                                            "Total size of targets cache")),
         cache_(store) {}
 
   void configure(const Arguments& arguments) {
-    fanout().set_receivers(arguments.forward_to);
+    set_next(arguments.forward_to);
     auto table = std::make_shared<const TargetTable>(arguments.targets, arguments.match(),
                                                      arguments.labels_to_copy);
     cache_size_.set(static_cast<double>(table->size()));
@@ -93,8 +93,6 @@ class Receiver final : public MetricsRelay, public CountTolerance {
     if (in_flight_ == 0) cache_.release_forgotten();
   }
 
-  bool takes_inexact_counts() override { return fanout().takes_inexact_counts(); }
-
  private:
   Result<> take(const MetricBatch& batch) override {
     MappedBatch mapped;
@@ -106,7 +104,7 @@ class Receiver final : public MetricsRelay, public CountTolerance {
     MetricBatch enriched = mapped.batch();
     enriched.delivery = batch.delivery;
     const RelabelledScope scope = mapped.scope();
-    auto result = fanout().receive(enriched);
+    auto result = pass_on(enriched);
     const MutexLock lock(mutex_);
     if (--in_flight_ == 0) cache_.release_forgotten();
     return result;
@@ -122,8 +120,7 @@ class Enrich final : public ComponentWith<Arguments, Exports> {
  public:
   explicit Enrich(Options options) : ComponentWith(std::move(options)) {
     auto& store = this->options().services.get<SeriesStore>();
-    receiver_ = std::make_shared<Receiver>(store, this->options().metrics,
-                                           this->options().global_id() + ".receiver");
+    receiver_ = std::make_shared<Receiver>(this->options(), store);
   }
   ~Enrich() override { receiver_->close(); }
 

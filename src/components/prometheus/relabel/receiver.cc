@@ -3,29 +3,32 @@
 
 namespace alloy::prometheus::relabel {
 
-Receiver::Receiver(SeriesStore& store, MetricRegistry& metrics, std::string name, LiveMetrics live)
-    : MetricsRelay(std::move(name), metrics),
-      live_(std::move(live)),
-      processed_(metrics.counter("alloy_prometheus_relabel_metrics_processed",
-                                 "Total number of metrics processed",
-                                 flow::examined(flow::metrics))),
-      written_(metrics.counter("alloy_prometheus_relabel_metrics_written",
-                               "Total number of metrics written", flow::kept(flow::metrics))),
-      hits_(metrics.counter("alloy_prometheus_relabel_cache_hits", "Total number of cache hits")),
-      misses_(
-          metrics.counter("alloy_prometheus_relabel_cache_misses", "Total number of cache misses")),
-      deletes_(metrics.counter("alloy_prometheus_relabel_cache_deletes",
-                               "Total number of cache deletes")),
-      size_(metrics.gauge("alloy_prometheus_relabel_cache_size", "Total size of relabel cache")),
+Receiver::Receiver(const Options& component, SeriesStore& store)
+    : SamplesRelay(component),
+      live_(component, store),
+      processed_(component.metrics.counter("alloy_prometheus_relabel_metrics_processed",
+                                           "Total number of metrics processed",
+                                           flow::examined(flow::metrics))),
+      written_(component.metrics.counter("alloy_prometheus_relabel_metrics_written",
+                                         "Total number of metrics written",
+                                         flow::kept(flow::metrics))),
+      hits_(component.metrics.counter("alloy_prometheus_relabel_cache_hits",
+                                      "Total number of cache hits")),
+      misses_(component.metrics.counter("alloy_prometheus_relabel_cache_misses",
+                                        "Total number of cache misses")),
+      deletes_(component.metrics.counter("alloy_prometheus_relabel_cache_deletes",
+                                         "Total number of cache deletes")),
+      size_(component.metrics.gauge("alloy_prometheus_relabel_cache_size",
+                                    "Total size of relabel cache")),
       cache_(store) {
-  metrics.counter("alloy_prometheus_relabel_cache_ttl_evictions",
-                  "Total number of cache entries evicted because their TTL expired");
+  component.metrics.counter("alloy_prometheus_relabel_cache_ttl_evictions",
+                            "Total number of cache entries evicted because their TTL expired");
   cache_.count_rules();
 }
 
 void Receiver::configure(RelabelRulesPointer rules,
                          std::vector<MetricsReceiverPointer> forward_to) {
-  fanout().set_receivers(std::move(forward_to));
+  set_next(std::move(forward_to));
   const MutexLock lock(mutex_);
   rules_ = rules;
   cache_.reset(std::move(rules));
@@ -46,8 +49,6 @@ Receiver::Cardinality Receiver::cardinality() {
   return result;
 }
 
-bool Receiver::takes_inexact_counts() { return fanout().takes_inexact_counts(); }
-
 Result<> Receiver::take(const MetricBatch& batch) {
   std::unique_ptr<MappedBatch> relabeled;
   {
@@ -66,7 +67,7 @@ Result<> Receiver::take(const MetricBatch& batch) {
   Result<> result;
   if (!out.empty()) {
     const RelabelledScope scope = relabeled->scope();
-    result = fanout().receive(out);
+    result = pass_on(out);
   }
 
   const MutexLock lock(mutex_);

@@ -9,15 +9,15 @@
 #include "base/mutex.h"
 #include "components/prometheus/shared/live_metrics.h"
 #include "components/prometheus/shared/mapped_batch.h"
-#include "signals/metrics_receiver.h"
+#include "components/shared/outgoing/storage/sample_route.h"
 #include "signals/relabel_cache.h"
 
 namespace alloy::prometheus::relabel {
 
-class Receiver final : public MetricsRelay, public CountTolerance {
+class Receiver final : public outgoing::SamplesRelay {
  public:
   // The metrics and their counters belong to the component; close() comes before they go.
-  Receiver(SeriesStore& store, MetricRegistry& metrics, std::string name, LiveMetrics live);
+  Receiver(const Options& component, SeriesStore& store);
 
   void configure(RelabelRulesPointer rules, std::vector<MetricsReceiverPointer> forward_to);
   // Gives up results that were not asked for since the call before the last.
@@ -29,7 +29,6 @@ class Receiver final : public MetricsRelay, public CountTolerance {
     size_t series = 0;
   };
   Cardinality cardinality();
-  bool takes_inexact_counts() override;
 
  private:
   Result<> take(const MetricBatch& batch) override;

@@ -112,9 +112,7 @@ Relabel::Relabel(Options options) : ComponentWith(std::move(options)) {}
 Result<> Relabel::update(Arguments arguments) {
   if (receiver_ == nullptr) {
     auto& store = options().services.get<SeriesStore>();
-    receiver_ =
-        std::make_shared<Receiver>(store, options().metrics, options().global_id() + ".receiver",
-                                   LiveMetrics(options(), store));
+    receiver_ = std::make_shared<Receiver>(options(), store);
   }
   const auto rules = std::make_shared<const RelabelRules>(std::move(arguments.rules));
   unused_max_ = arguments.cache_ttl > 0s ? arguments.cache_ttl : unused_max_default;

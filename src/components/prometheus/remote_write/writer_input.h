@@ -9,16 +9,19 @@
 #include "components/prometheus/remote_write/news_filter.h"
 #include "components/prometheus/remote_write/outbox.h"
 #include "components/prometheus/remote_write/series_tracker.h"
+#include "components/shared/outgoing/storage/sample_route.h"
 #include "components/shared/outgoing/writer_input.h"
 #include "signals/metrics_receiver.h"
 
 namespace alloy::prometheus::remote_write {
 
-class WriterInput final : public outgoing::WriterInput<MetricBatch, Outbox> {
+class WriterInput final : public outgoing::WriterInput<MetricBatch, Outbox>,
+                          public outgoing::LeadsSamplesToDestinations {
  public:
   // `program` has the metrics that all components share; null: none.
   WriterInput(std::string name, SeriesStore& store, MetricRegistry& own, MetricRegistry* program);
 
+  outgoing::OutputIdentity sample_destinations() const override { return destinations(); }
   // Shown every batch that comes in. Set before the first one does.
   void set_observer(std::function<void(const MetricBatch&)> observer) {
     observer_ = std::move(observer);

@@ -203,6 +203,11 @@ class EndpointSet {
       }
       owner_.share(*chosen.back(), group);
     }
+    // Those in front have to know of new destinations before the first batch can reach them.
+    OutputIdentity destinations;
+    for (const DurableQueue::Output& output : outputs) destinations.push_back(output.identity[0]);
+    auto* const stored = component_.services.find<StoredData>();
+    if (input_.set_destinations(destinations) && stored != nullptr) stored->note_new_destinations();
     return chosen;
   }
 

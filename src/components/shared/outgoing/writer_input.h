@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "base/mutex.h"
@@ -32,8 +33,17 @@ class WriterInput : public ExportedReceiver<Batch> {
   Outboxes outboxes() const {
     return with_outboxes([](const Outboxes& all) { return all; });
   }
+  // Returns whether they are others than before.
+  bool set_destinations(const OutputIdentity& destinations) {
+    const MutexLock lock(destinations_mutex_);
+    return std::exchange(destinations_, destinations) != destinations;
+  }
 
  protected:
+  OutputIdentity destinations() const {
+    const MutexLock lock(destinations_mutex_);
+    return destinations_;
+  }
   // Calls `use` with the outboxes, which stay the same meanwhile.
   template <class Use>
   auto with_outboxes(Use use) const {
@@ -48,6 +58,8 @@ class WriterInput : public ExportedReceiver<Batch> {
   DurableQueue* queue_ = nullptr;
   mutable SharedMutex outboxes_mutex_;  // It is held for reading while the outboxes are used.
   Outboxes outboxes_ GUARDED_BY(outboxes_mutex_);
+  mutable Mutex destinations_mutex_;
+  OutputIdentity destinations_ GUARDED_BY(destinations_mutex_);
 };
 
 }  // namespace alloy::outgoing

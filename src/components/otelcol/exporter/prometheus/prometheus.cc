@@ -7,10 +7,12 @@
 #include "base/mutex.h"
 #include "components/otelcol/exporter/prometheus/converter.h"
 #include "components/otelcol/shared/consumer.h"
+#include "components/otelcol/shared/destinations.h"
 #include "components/otelcol/shared/exporting/output_budget.h"
 #include "components/otelcol/shared/processing/converter_component.h"
 #include "components/otelcol/shared/processing/item_counts.h"
 #include "components/shared/cache_sweeps.h"
+#include "components/shared/outgoing/storage/sample_route.h"
 #include "signals/batch_target.h"
 #include "signals/otlp/batch_cost.h"
 
@@ -27,7 +29,9 @@ std::string_view tenant_of(const otlp::Batch& batch, const Arguments& arguments)
   return values == nullptr || values->empty() ? std::string_view() : values->front();
 }
 
-class Input final : public ExportedReceiver<otlp::Batch>, public otlp::ReadsClient {
+class Input final : public ExportedReceiver<otlp::Batch>,
+                    public otlp::ReadsClient,
+                    public LeadsToDestinations {
  public:
   explicit Input(const Options& options)
       : ExportedReceiver(options.global_id() + ".input"),
@@ -39,6 +43,7 @@ class Input final : public ExportedReceiver<otlp::Batch>, public otlp::ReadsClie
         limits_(OutputLimits::of(options.services)),
         times_(store_),
         fanout_(options.metrics),
+        route_(options),
         dropped_(options.metrics.counter("otelcol_exporter_prometheus_dropped_points_total",
                                          "Data points that Prometheus has no place for.",
                                          flow::lost(flow::metrics),
@@ -68,6 +73,7 @@ class Input final : public ExportedReceiver<otlp::Batch>, public otlp::ReadsClie
     return {};
   }
   void configure(Arguments arguments) {
+    route_.set(arguments.forward_to);
     fanout_.set_receivers(arguments.forward_to);
     arguments_.set(std::make_shared<const Arguments>(std::move(arguments)));
   }
@@ -75,6 +81,12 @@ class Input final : public ExportedReceiver<otlp::Batch>, public otlp::ReadsClie
     otlp::ClientKeys keys;
     keys.add_header(tenant_header(*arguments_.get()));
     return keys;
+  }
+  // They get the name of this input, which is all that earlier releases have stored of them.
+  outgoing::OutputIdentity destinations(otlp::Signal) const override {
+    outgoing::OutputIdentity all = route_.destinations();
+    for (outgoing::DestinationIdentity& each : all) each.name = name();
+    return all;
   }
 
  private:
@@ -132,6 +144,7 @@ class Input final : public ExportedReceiver<otlp::Batch>, public otlp::ReadsClie
   Mutex mutex_;
   SeriesTimes times_ GUARDED_BY(mutex_);
   MetricsFanout fanout_;
+  outgoing::SampleRoute route_;
   Counter& dropped_;
   Counter& late_;
   Counter& not_metrics_;

@@ -3,6 +3,7 @@
 #include "components/otelcol/receiver/prometheus/telemetry_writer.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/processing/converter_component.h"
+#include "components/shared/outgoing/storage/sample_route.h"
 #include "services/identity.h"
 #include "signals/metrics_receiver.h"
 
@@ -33,7 +34,9 @@ struct Exports {
   }
 };
 
-class Converter final : public ExportedReceiver<MetricBatch>, public CountTolerance {
+class Converter final : public ExportedReceiver<MetricBatch>,
+                        public CountTolerance,
+                        public outgoing::LeadsSamplesToDestinations {
  public:
   explicit Converter(const Options& options)
       : ExportedReceiver(options.global_id() + ".receiver"),
@@ -53,6 +56,9 @@ class Converter final : public ExportedReceiver<MetricBatch>, public CountTolera
     rules_ = arguments.collector_rules;
   }
   bool takes_inexact_counts() override { return true; }
+  outgoing::OutputIdentity sample_destinations() const override {
+    return outputs_.destinations(otlp::Signal::metrics);
+  }
 
  private:
   static Counter& counter_of_dropped(const Options& options, std::string_view reason) {

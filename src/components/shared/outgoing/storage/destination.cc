@@ -237,6 +237,15 @@ void match_by(Rule rule, Unmatched& former, Unmatched& next,
   }
 }
 
+// Returns the destinations without a match that a reader or an output leads to. One that is only
+// known by its name has no owner.
+OutputIdentity left_of(size_t index, const Unmatched& unmatched) {
+  OutputIdentity left;
+  for (const auto& [destination, indices] : unmatched)
+    if (contains(indices, index) && !destination.address.empty()) left.push_back(destination);
+  return left;
+}
+
 }  // namespace
 
 void DestinationIdentity::add_url(std::string_view url) {
@@ -429,6 +438,12 @@ std::vector<std::vector<size_t>> find_heirs(std::span<const std::string> former_
       next_left[each].push_back(output);
   }
   for (const Rule each : rules_of(rule)) match_by(each, former_left, next_left, heirs);
+  // An output passes a backlog to all its destinations, so none of them may have replaced another.
+  for (size_t reader = 0; reader < heirs.size() && rule != Inheritance::by_command; ++reader) {
+    std::erase_if(heirs[reader], [&](size_t output) {
+      return changes_owner(left_of(reader, former_left), left_of(output, next_left));
+    });
+  }
   return heirs;
 }
 

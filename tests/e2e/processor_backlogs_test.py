@@ -1,0 +1,150 @@
+"""Data that waits in a processor keeps to its tenant and to its own pipeline, whatever stands behind the processor."""
+import collections
+import gzip
+import signal
+import threading
+import unittest
+
+from http_targets import Quiet, Server
+from peers import Alloy, eventually
+from simulated_graph import block, output
+from stores import EXPORTER, FLAGS, SILENCE, SMALL_QUEUE, Client, StoreStory, endpoint, exporter, processor
+from tenants_test import for_tenant
+
+ITEMS = 8
+BATCH, ATTRIBUTES = "otelcol.processor.batch", "otelcol.processor.attributes"
+
+
+class Processors(StoreStory):
+
+    def start(self, config):
+        self.alloy = self.enter(Alloy(self.folder, config, FLAGS))
+
+
+class Twins(Processors):
+    """Two batch processors lead to one exporter, and the first through a filter that drops everything."""
+
+    def config(self, filtered="a", direct="b", module=None):
+        text = (exporter("e", self.backend.url("site"), SMALL_QUEUE)
+                + block("otelcol.processor.filter", "f", 'logs { log_record = ["true"] }\n' + output("logs", [f"{EXPORTER}.e.input"]))
+                + self.other.receiver(f"{BATCH}.{filtered}") + processor(BATCH, filtered, "logs", ["otelcol.processor.filter.f"]))
+        if direct:
+            text += self.client.receiver(f"{BATCH}.{direct}") + processor(BATCH, direct, "logs", [f"{EXPORTER}.e"])
+        return f'declare "both" {{\n{text}}}\nboth "{module}" {{ }}\n' if module else text
+
+    def store_backlog(self, **names):
+        self.client, self.other = Client("logs"), Client("logs")
+        self.start(self.config(**names))
+        self.other.send(1)
+        self.client.send(ITEMS)
+
+    def check_backlog(self):
+        self.assertEqual(self.check_arrivals({"site": self.client.acknowledged}, unordered=["site"]), 0)
+
+    def test_a_renamed_one_keeps_its_backlog(self):
+        self.store_backlog()
+        self.restart(self.config(direct="y"))
+        self.reload(self.config(direct="z"))
+        self.check_backlog()
+
+    def test_each_keeps_its_own_in_a_renamed_module(self):
+        self.store_backlog(module="x")
+        self.restart(self.config(module="y"))
+        self.reload(self.config(module="z"))
+        self.check_backlog()
+
+    def test_nobody_takes_a_backlog_that_may_be_of_another_pipeline(self):
+        self.store_backlog()
+        for names in ({"direct": None}, {"filtered": "y", "direct": "z"}):
+            self.restart(self.config(**names))
+            eventually(lambda: self.alloy.metric_sum("alloy_storage_unowned_items") == ITEMS - 2, what="the report")
+        self.restart(self.config())
+        self.check_backlog()
+
+    def test_a_renamed_one_gets_its_backlog_after_a_kill_during_the_reload(self):
+        self.store_backlog()
+        lingering = Client("spans")
+        self.backend.own_status = {"silent": SILENCE}
+        self.reload(self.config() + lingering.receiver(f"{EXPORTER}.s") + exporter("s", self.backend.url("silent")))
+        lingering.send(1)
+        eventually(lambda: ("silent", SILENCE) in self.backend.failures, what="a request that holds the next load up")
+        self.alloy.config_path.write_text(self.config(direct="z"))
+        self.alloy.child.send_signal(signal.SIGHUP)
+        eventually(lambda: self.alloy.log().count("finished complete graph evaluation") == 3, what="the updates")
+        self.client.send(1)
+        self.alloy.kill()
+        self.alloy.start()
+        self.backend.status = 200
+        eventually(lambda: set(self.backend.taken["site"]) == set(self.client.acknowledged), what="all items")
+
+
+class Tenants(Processors):
+
+    def check_that_former_tenant_gets_its_own(self, feed, behind, former, new, also=()):
+        """`behind` makes the components behind the batch processor for a tenant, and returns the id of the first too."""
+        client = Client(feed)
+
+        def config(tenant, timeout):
+            first, text = behind(tenant)
+            return (client.receiver(f"{BATCH}.b") + text + block(BATCH, "b", f'timeout = "{timeout}"\n'
+                    + output("metrics" if feed == "points" else "logs", [f"{first}.input"])))
+        self.backend.status = 200
+        self.start(config("a", "1h"))
+        client.send(ITEMS)
+        self.reload(config("b", "10ms"))
+        client.send(1)
+        eventually(lambda: self.backend.taken[new], what="the new tenant's item")
+        self.reload(config("a", "10ms"))
+        expected = {former: client.acknowledged[:ITEMS], new: client.acknowledged[ITEMS:], **dict.fromkeys(also, client.acknowledged)}
+        self.check_arrivals(expected, unordered=expected)
+
+    def test_behind_the_exporter_for_prometheus(self):
+        def behind(tenant):
+            header = f'headers = {{"X-Scope-OrgID" = "{tenant}"}}'
+            return "otelcol.exporter.prometheus.p", (
+                block("otelcol.exporter.prometheus", "p", "add_metric_suffixes = false\nforward_to = [prometheus.relabel.r.receiver]")
+                + block("prometheus.relabel", "r", "forward_to = [prometheus.remote_write.w.receiver]")
+                + block("prometheus.remote_write", "w", endpoint("prometheus.remote_write", self.backend.url("site"), header)))
+        self.check_that_former_tenant_gets_its_own("points", behind, "site/a", "site/b")
+
+    def test_behind_a_stage_that_sets_the_tenant(self):
+        def behind(tenant):
+            return "otelcol.exporter.loki.l", (
+                block("otelcol.exporter.loki", "l", "forward_to = [loki.process.p.receiver]")
+                + block("loki.process", "p", f'stage.tenant {{ value = "{tenant}" }}\nforward_to = [loki.write.w.receiver]')
+                + block("loki.write", "w", endpoint("loki.write", self.backend.url("site"))))
+        self.check_that_former_tenant_gets_its_own("logs", behind, "site/a", "site/b")
+
+    def test_behind_a_processor_with_another_output(self):
+        def behind(tenant):
+            return f"{ATTRIBUTES}.p", (
+                processor(ATTRIBUTES, "p", "logs", [f"{EXPORTER}.same", f"{EXPORTER}.changed"])
+                + exporter("same", self.backend.url("same")) + for_tenant(exporter("changed", self.backend.url("site")), tenant))
+        self.check_that_former_tenant_gets_its_own("logs", behind, "site/a", "site/b", also=["same"])
+
+    def test_connectors_give_no_series_to_the_next_tenant(self):
+        bodies, lock = collections.defaultdict(bytes), threading.Lock()
+
+        class Handler(Quiet):
+            def do_POST(self):
+                body = gzip.decompress(self.rfile.read(int(self.headers["Content-Length"])))
+                with lock:
+                    bodies[self.headers["X-Scope-OrgID"]] += body
+                self.answer(200, b"", "application/x-protobuf")
+        server, client = self.enter(Server(Handler)), Client("spans")
+
+        def config(tenant):
+            return (client.receiver("otelcol.connector.spanmetrics.s") + for_tenant(exporter("e", f"http://{server.address}"), tenant)
+                    + block("otelcol.connector.spanmetrics", "s", 'histogram {\nexplicit { }\n}\nmetrics_flush_interval = "50ms"\n'
+                            + output("metrics", [f"{EXPORTER}.e.input"])))
+        self.start(config("a"))
+        client.send(1, team="red")
+        eventually(lambda: b"spans_red" in bodies["a"], what="the first tenant's series")
+        self.reload(config("b"))
+        client.send(1, team="blue")
+        eventually(lambda: b"spans_blue" in bodies["b"], what="the second tenant's series")
+        self.assertNotIn(b"spans_red", bodies["b"])
+
+
+if __name__ == "__main__":
+    unittest.main()
