@@ -33,11 +33,15 @@ struct FileSearch {
   // A component that searches by itself sets this to tell whether a missing file would be a target.
   // Such targets have no labels.
   std::function<bool(const std::string& path)> would_find = {};
+  // All local.file_match had these patterns when the targets came, and may have others by now.
+  std::vector<TargetList> found_by = {};
 
   // Tells whether a target names the path.
   bool asks_for(const std::string& path) const;
   // Tells whether the component's own search or one of `patterns` would find a missing file.
   bool may_find(const std::string& path, const TargetList& patterns) const;
+  // Works like find_pattern(), but with the patterns of `found_by`.
+  bool had_pattern_for(const PositionKey& key) const;
   // Returns the pattern that would find a missing file, here or in a local.file_match of `table`.
   std::optional<Target> find_pattern(const PositionKey& key, const FileTable* table) const;
 };

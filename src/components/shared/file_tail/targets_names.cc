@@ -16,6 +16,14 @@ bool has_pattern_for(const Target& target, const std::string& path) {
   return matches(target.get(path_label)) && !matches(target.get(exclude_label));
 }
 
+std::optional<Target> find_in(const std::vector<TargetList>& lists, const PositionKey& key) {
+  for (const TargetList& patterns : lists)
+    for (const Target& target : patterns)
+      if (public_labels(target).describe() == key.labels && has_pattern_for(target, key.path))
+        return target;
+  return std::nullopt;
+}
+
 // Returns the text with which all paths of a pattern begin.
 std::string_view fixed_start(std::string_view pattern) {
   return pattern.starts_with('/') ? pattern.substr(0, pattern.find_first_of("*?[{\\")) : "";
@@ -46,15 +54,15 @@ bool FileSearch::may_find(const std::string& path, const TargetList& patterns) c
                              [&](const Target& each) { return has_pattern_for(each, path); });
 }
 
+bool FileSearch::had_pattern_for(const PositionKey& key) const {
+  return !has_patterns && find_in(found_by, key);
+}
+
 std::optional<Target> FileSearch::find_pattern(const PositionKey& key,
                                                const FileTable* table) const {
   if (would_find) return would_find(key.path) ? std::optional(Target()) : std::nullopt;
   if (!has_patterns && table == nullptr) return std::nullopt;
-  for (const TargetList& patterns : has_patterns ? std::vector{targets} : table->patterns())
-    for (const Target& target : patterns)
-      if (public_labels(target).describe() == key.labels && has_pattern_for(target, key.path))
-        return target;
-  return std::nullopt;
+  return find_in(has_patterns ? std::vector{targets} : table->patterns(), key);
 }
 
 // Returns the wanted targets, or nothing if they can't be determined at the moment.

@@ -143,7 +143,9 @@ void TailedTargets::take_over_marks(Labels& wanted, const HangingMounts& hanging
     if (wanted.contains(log)) continue;
     // begin_vanished() would otherwise go on from marks that have been handed on since.
     const bool has_vanished = !options_.marks->find(log).empty() && !inspect(log.path);
-    if (has_vanished || previous_->find_pattern(log, options_.table)) claim(log);
+    if (has_vanished || previous_->find_pattern(log, options_.table) ||
+        previous_->had_pattern_for(log))
+      claim(log);
   }
   if (!std::exchange(has_found_left_, true)) {
     for (const PositionKey& key : options_.table->find_left(*section, hanging)) {

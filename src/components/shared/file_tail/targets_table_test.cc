@@ -65,9 +65,12 @@ class Source {
     targets.reconcile(search_);
   }
   // Names a single file, as local.file_match does.
-  void ask_for_file(const std::string& path) {
+  void ask_for_file(const std::string& path, const std::string& pattern = {}) {
     const std::vector<Label> labels = {{"__path__", path}, {"job", "j"}};
     search_ = {.targets = TargetList({LabelSet::from_sorted(labels)})};
+    const std::vector<Label> former = {{"__path__", pattern}, {"job", "j"}};
+    if (!pattern.empty()) search_.found_by = {TargetList({LabelSet::from_sorted(former)})};
+    targets.announce([search = search_](const std::string& each) { return search.asks_for(each); });
     targets.reconcile(search_);
   }
   // Searches and lets time pass until the condition holds.
@@ -323,6 +326,19 @@ TEST_CASE("logs that have gone during a stop are also counted behind local.file_
   source.ask_for_file(folder.path + "/d.log");
   CHECK(source.targets.losses().vanished == 2);
   CHECK(source.read_until("two") == "two ");
+}
+
+TEST_CASE("a renamed component claims a missing log by the patterns that its targets came with") {
+  const TestFolder folder;
+  folder.write("one\n");
+  read_as(folder, "a", "one");
+  folder.write("two\n");
+  std::filesystem::rename(folder.log, folder.log + ".1");
+  FileTable table(folder.path);
+  Source source(folder, table, "b");
+  source.ask_for_file(folder.log + ".1", folder.log + "*");
+  CHECK(source.read_until("two") == "two ");
+  CHECK(!source.stored.marks->find_path(folder.log).empty());
 }
 
 TEST_CASE("the rest of a deleted file is counted by another component, or by the next run") {

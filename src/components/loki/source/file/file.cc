@@ -82,10 +82,12 @@ class SourceFile final : public AwaitingComponentWith<Arguments> {
 };
 
 Task<Result<>> SourceFile::update(Arguments arguments) {
+  auto search = arguments.search();
+  if (const auto* table = options().services.find<file_tail::FileTable>())
+    search.found_by = table->patterns();
   if (targets_ == nullptr) CO_TRY(co_await start(arguments.legacy_positions_file));
   if (given_ == nullptr) report_healthy("");
   fanout_.set_receivers(arguments.forward_to);
-  auto search = arguments.search();
   targets_->announce([search](const std::string& path) { return search.asks_for(path); });
   given_ = std::make_shared<const Given>(std::move(arguments), std::move(search));
   report_health();
