@@ -120,7 +120,6 @@ class TortureWriter:
         # Whether rotated files are named by a date instead of a number.
         self.has_dates = index % 3 == 2
         self.rotations = 0
-        self.replaced = []  # Descriptors of files that copies have replaced.
         self.path.touch()
 
     def actions(self):
@@ -223,14 +222,7 @@ class TortureWriter:
     def replace_with_longer(self):
         """As editors write: the old lines and a new one, under the old name by a rename."""
         new = self.path.with_name(self.path.name + ".tmp~")
-        text = self.path.read_text()
-        # A file that gets the inode of a short log and begins alike may as well be the next run of
-        # a job, which has to be read whole. No reader can tell, so this inode isn't freed yet.
-        if sum(len(line[0]) for line in re.finditer(r"file \d+ line (\d+) x*\n", text) if int(line[1]) in self.arrivals) < 1024:
-            self.replaced.append(os.open(self.path, os.O_RDONLY))
-            if len(self.replaced) > 4:
-                os.close(self.replaced.pop(0))
-        new.write_text(text + self.make_lines(1))
+        new.write_text(self.path.read_text() + self.make_lines(1))
         new.rename(self.path)
 
     def replace_with_new(self):
