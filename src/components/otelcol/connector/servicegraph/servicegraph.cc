@@ -367,6 +367,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     flushed_ = now;
     send_all(encode_all());
     if (kind != Flush::last) return;
+    waiting_.clear();
     series_.clear();
     series_count_ = series_bytes_ = 0;
   }

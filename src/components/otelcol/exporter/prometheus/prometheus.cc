@@ -82,10 +82,10 @@ class Input final : public ExportedReceiver<otlp::Batch>,
     keys.add_header(tenant_header(*arguments_.get()));
     return keys;
   }
-  // They get the name of this input, which is all that earlier releases have stored of them.
+  // Their names end in that of this input, which is all that earlier releases have stored of them.
   outgoing::OutputIdentity destinations(otlp::Signal) const override {
     outgoing::OutputIdentity all = route_.destinations();
-    for (outgoing::DestinationIdentity& each : all) each.name = name();
+    for (outgoing::DestinationIdentity& each : all) each.name += " " + name();
     return all;
   }
 

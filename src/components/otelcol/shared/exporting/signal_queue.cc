@@ -26,10 +26,10 @@ outgoing::OutputIdentity destinations_in(
 
 // Earlier releases didn't look beyond the inputs of otelcol.exporter.loki and .prometheus, and
 // stored only their names.
-std::string key_of_inputs(outgoing::OutputIdentity destinations) {
+outgoing::OutputIdentity as_released(outgoing::OutputIdentity destinations) {
   for (outgoing::DestinationIdentity& each : destinations)
-    if (each.name.ends_with(".input")) each = {.name = each.name};
-  return outgoing::reader_key_of(destinations);
+    if (each.name.ends_with(".input")) each = {.name = each.name.substr(each.name.rfind(' ') + 1)};
+  return destinations;
 }
 
 }  // namespace
@@ -187,15 +187,18 @@ void SignalQueue::settle(outgoing::Settling step) {
 std::vector<outgoing::DurableQueue::Output> SignalQueue::outputs_of(
     const Settings& settings) const {
   std::vector<outgoing::DurableQueue::Output> outputs;
+  std::vector<outgoing::OutputIdentity> released;
   for (const Output& output : settings.outputs) {
     const outgoing::OutputIdentity identity = output.destinations(options_.signal);
     outputs.push_back({.identity = identity,
                        .released_keys = {output.name, outgoing::released_exporter_key},
                        .logger = context_.logger,
                        .is_component = !settings.sender || settings.destinations});
-    if (std::string key = key_of_inputs(identity); key != outgoing::reader_key_of(identity))
-      outputs.back().released_keys.push_back(std::move(key));
+    released.push_back(as_released(identity));
   }
+  const std::vector<std::string> keys = outgoing::reader_keys_of(released);
+  for (size_t i = 0; i < outputs.size(); ++i)
+    if (released[i] != outputs[i].identity) outputs[i].released_keys.push_back(keys[i]);
   return outputs;
 }
 

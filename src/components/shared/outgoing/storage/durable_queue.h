@@ -153,11 +153,11 @@ class DurableQueue {
   std::shared_ptr<QueueStore> make_store(std::string folder) const;
   std::shared_ptr<Sender> make_sender(const Output& output, const std::string& key) const;
   void claim_folder();
-  // These five are in durable_queue_relatives.cc.
+  // These six are in durable_queue_relatives.cc.
   void take_over_former_folders();
   void take_over_from_relatives();
-  void take_over(const QueuePlace& relative, const std::string& folder,
-                 const std::vector<NextOutput>& next);
+  bool succeeds(const QueuePlace& relative) const;
+  void take_over(const std::string& folder, const std::vector<NextOutput>& next);
   void set_age(StoredData::Claim::Age age);
   void note_if_new();
   bool move_out(const std::string& key);

@@ -1,6 +1,7 @@
 // Takes over the backlogs that wait for a queue's destinations in other folders.
 #include <algorithm>
 #include <filesystem>
+#include <iterator>
 #include <utility>
 
 #include "base/contains.h"
@@ -65,10 +66,11 @@ void DurableQueue::take_over_from_relatives() {
       relatives.push_back(std::move(own));
   for (std::string& relative : relatives) {
     const QueuePlace sibling{std::move(relative), place_.inner};
+    if (leads_to_components_ && !succeeds(sibling)) continue;
     context_.stored->if_unclaimed(sibling.own(), [&] {
-      take_over(sibling, sibling.own(), next);
+      take_over(sibling.own(), next);
       for (const std::string& folder : sibling.other_folders(*context_.files))
-        take_over(sibling, folder, next);
+        take_over(folder, next);
     });
   }
   if (!is_new_ || !orphans_seen_) return;
@@ -76,15 +78,25 @@ void DurableQueue::take_over_from_relatives() {
   set_age(StoredData::Claim::Age::has_looked);
 }
 
+// Another pipeline to the same backend may filter or redact in another way.
+bool DurableQueue::succeeds(const QueuePlace& relative) const {
+  std::vector<std::string> keys;
+  context_.stored->if_unclaimed(relative.own(), [&] {
+    std::vector<std::string> folders = relative.other_folders(*context_.files);
+    folders.push_back(relative.own());
+    for (const std::string& folder : folders)
+      std::ranges::move(QueueStore::peek_reader_keys(*context_.files, folder),
+                        std::back_inserter(keys));
+  });
+  return std::ranges::any_of(keys, [&](const std::string& key) {
+    return context_.stored->is_successor(place_, relative.component, key);
+  });
+}
+
 // Takes the backlogs of this queue's destinations out of a folder that has no owner.
-void DurableQueue::take_over(const QueuePlace& relative, const std::string& folder,
-                             const std::vector<NextOutput>& next) {
+void DurableQueue::take_over(const std::string& folder, const std::vector<NextOutput>& next) {
   const std::vector<std::string> former = QueueStore::peek_reader_keys(*context_.files, folder);
   auto heirs = find_heirs(former, next, Inheritance::same_destination);
-  // Another pipeline to the same backend may filter or redact in another way.
-  for (size_t i = 0; i < former.size() && leads_to_components_; ++i)
-    if (!heirs[i].empty() && !context_.stored->is_successor(place_, relative.component, former[i]))
-      heirs[i].clear();
   if (folder == store_->folder() || std::ranges::all_of(heirs, &std::vector<size_t>::empty)) return;
   make_room_for_move(context_);
   const auto other = make_store(folder);
