@@ -92,7 +92,7 @@ class Tenants(Processors):
         self.start(config("a", "1h"))
         client.send(ITEMS)
         self.reload(config("b", "10ms"))
-        client.send(1)
+        client.send(1, team="blue")
         eventually(lambda: self.backend.taken[new], what="the new tenant's item")
         self.reload(config("a", "10ms"))
         expected = {former: client.acknowledged[:ITEMS], new: client.acknowledged[ITEMS:], **dict.fromkeys(also, client.acknowledged)}
@@ -102,7 +102,7 @@ class Tenants(Processors):
         def behind(tenant):
             header = f'headers = {{"X-Scope-OrgID" = "{tenant}"}}'
             return "otelcol.exporter.prometheus.p", (
-                block("otelcol.exporter.prometheus", "p", "add_metric_suffixes = false\nforward_to = [prometheus.relabel.r.receiver]")
+                block("otelcol.exporter.prometheus", "p", "include_target_info = false\nforward_to = [prometheus.relabel.r.receiver]")
                 + block("prometheus.relabel", "r", "forward_to = [prometheus.remote_write.w.receiver]")
                 + block("prometheus.remote_write", "w", endpoint("prometheus.remote_write", self.backend.url("site"), header)))
         self.check_that_former_tenant_gets_its_own("points", behind, "site/a", "site/b")
