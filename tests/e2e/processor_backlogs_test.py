@@ -8,8 +8,7 @@ import unittest
 from http_targets import Quiet, Server
 from peers import Alloy, eventually
 from simulated_graph import block, output
-from stores import EXPORTER, FLAGS, SILENCE, SMALL_QUEUE, Client, StoreStory, endpoint, exporter, processor
-from tenants_test import for_tenant
+from stores import EXPORTER, FLAGS, SILENCE, SMALL_QUEUE, Client, StoreStory, endpoint, exporter, for_tenant, processor
 
 ITEMS = 8
 BATCH, ATTRIBUTES = "otelcol.processor.batch", "otelcol.processor.attributes"
@@ -95,7 +94,7 @@ class Tenants(Processors):
         client.send(1, team="blue")
         eventually(lambda: self.backend.taken[new], what="the new tenant's item")
         self.reload(config("a", "10ms"))
-        expected = {former: client.acknowledged[:ITEMS], new: client.acknowledged[ITEMS:], **dict.fromkeys(also, client.acknowledged)}
+        expected = {former: client.acknowledged[:ITEMS], new: client.acknowledged[ITEMS:], **dict.fromkeys(also, sorted(client.acknowledged))}
         self.check_arrivals(expected, unordered=expected)
 
     def test_behind_the_exporter_for_prometheus(self):

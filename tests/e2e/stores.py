@@ -42,6 +42,10 @@ def exporter(label, url, queue=""):
                  'retry_on_failure {\ninitial_interval = "50ms"\nmax_interval = "300ms"\n}')
 
 
+def for_tenant(text, tenant):
+    return text.replace("client {\n", f'client {{\nheaders = {{"X-Scope-OrgID" = "{tenant}"}}\n', 1)
+
+
 def processor(kind, label, feed, outputs):
     return block(kind, label, PROCESSORS[kind].format(output(SIGNAL_OF[feed], [f"{one}.input" for one in outputs])))
 

@@ -4,15 +4,12 @@ import threading
 import unittest
 
 from peers import Alloy, eventually, free_port
-from stores import EXPORTER, FLAGS, PROCESSORS, SILENCE, Client, Store, StoreStory, all_stores, endpoint, exporter, processor
+from stores import (EXPORTER, FLAGS, PROCESSORS, SILENCE, Client, Store, StoreStory, all_stores, endpoint, exporter, for_tenant,
+                    processor)
 
 BALANCER = "otelcol.exporter.loadbalancing"
 FAILOVER = "otelcol.connector.failover"
 IDENTITY = "otelcol.exporter.otlphttp.e"
-
-
-def for_tenant(text, tenant):
-    return text.replace("client {\n", f'client {{\nheaders = {{"X-Scope-OrgID" = "{tenant}"}}\n', 1)
 
 
 def balancer(label, port):
