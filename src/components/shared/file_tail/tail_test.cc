@@ -51,7 +51,7 @@ TEST_CASE("a kill while a copied and truncated file is taken up loses none of wh
   folder.write("two\n");
   folder.rotate_by_copy();
   folder.let_time_pass(folder.log + ".1");
-  std::ofstream(folder.log + ".3") << "five\n";
+  std::ofstream(folder.log + ".5") << "five\n";
   folder.write("three\n");
   // The marks are saved as a kill would leave them in the middle of a search.
   const std::string marks = folder.path + "/read_marks";

@@ -115,25 +115,4 @@ std::optional<Window> DiskFolder::take_readable() {
   return window;
 }
 
-std::set<int> DiskFolder::counters() {
-  std::set<int> counters;
-  const RotationContext similar = around().with_similar_names();
-  for (const std::string& path : paths_) {
-    const std::string_view own = name_in(path);
-    const auto fits = [&](std::string_view name) {
-      return similar.fits(own, name_before_compression(name));
-    };
-    const auto listing = turn_.environment.directories.list(folder_of(path));
-    for (const DirectoryEntry& entry : similar.pick(*listing, own, fits))
-      if (const auto counter = counter_in(own, name_before_compression(entry.name)))
-        counters.insert(*counter);
-  }
-  return counters;
-}
-
-void DiskFolder::count_stray(const FoundFile& found) {
-  note_other_log(found);
-  count_lost(found, found.text_size(), "the numbers between it and the log's files are missing");
-}
-
 }  // namespace alloy::file_tail

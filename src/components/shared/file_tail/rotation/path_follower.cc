@@ -300,7 +300,6 @@ void PathFollower::check_content(WaitMode wait_mode) {
   if (last.is_untouched()) {
     // An unread file may have been copied and truncated unnoticed.
     if (last.size() > last.position() || is_modified) add_unseen();
-    check_emptied(files_.last());
   } else if ((is_modified || was_doubtful) && last.position() < header_bytes_max) {
     // The first rotation into a subfolder doesn't change this folder's time.
     if (last.position() >= usual_header_bytes &&

@@ -81,8 +81,6 @@ class PathFollower {
   void note_folder();
 
   void end_without_copy(LogFile& truncated, const Finding& finding);
-  void count_uncopied(const LogFile& truncated);
-  void check_emptied(LogFile& file);
   void mark_copies_as_read(const LogFile& file, int64_t before_ns);
   void note_outgrown_copies();
   void find_early_copies();

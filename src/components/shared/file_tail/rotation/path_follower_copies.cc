@@ -12,33 +12,15 @@ void PathFollower::end_without_copy(LogFile& truncated, const Finding& finding) 
     files_.count_lost(truncated, truncated.unread_before(),
                       "a file was truncated before it was read to its end");
   } else if (!finding.has_copies) {
-    count_uncopied(truncated);
+    // Lines may have arrived just before the truncation, which can't be detected.
+    ++turn_.counters.uncopied;
+    turn_.logger().warn(
+        "a file was truncated, and there is no copy of it: lines that came just before that are "
+        "lost",
+        {{"path", turn_.key.path}, {"position", truncated.position()}});
   }
   truncated.end_here();
   mark_copies_as_read(truncated, finding.copies_read_until_ns);
-}
-
-// Lines may have arrived just before the truncation, which can't be detected.
-void PathFollower::count_uncopied(const LogFile& truncated) {
-  ++turn_.counters.uncopied;
-  turn_.logger().warn(
-      "a file was truncated, and there is no copy of it: lines that came just before that are lost",
-      {{"path", turn_.key.path}, {"position", truncated.position()}});
-}
-
-// An empty file with a new time has been truncated, perhaps after lines that nobody has seen.
-void PathFollower::check_emptied(LogFile& file) {
-  const int64_t before = file.mark().modified_ns();
-  if (!file.is_untouched() || file.size() > 0 || before == 0 || before == file.modified_ns() ||
-      turn_.is_compressed())
-    return;
-  const auto is_other = [&](const FoundFile& copy) { return copy.info.inode != file.open_inode(); };
-  const bool has_copies =
-      std::ranges::any_of(folder_.find_similar(before, no_time_limit), is_other) ||
-      folder_.has_archives(before - 1);
-  if (folder_.is_cut_short()) return;
-  if (!has_copies) count_uncopied(file);
-  file.mark().set_modified_ns(file.modified_ns());
 }
 
 void PathFollower::mark_copies_as_read(const LogFile& file, int64_t before_ns) {

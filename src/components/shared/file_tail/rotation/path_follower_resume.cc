@@ -74,7 +74,7 @@ void PathFollower::resume_new_content(Finding finding, std::optional<FoundFile> 
                                       Copies& copies) {
   LogFile& last = files_.last();
   const bool is_gone = !finding.rest;
-  if (finding.rest && resume_in(last, *std::move(finding.rest), copies)) check_emptied(last);
+  if (finding.rest) resume_in(last, *std::move(finding.rest), copies);
   for (FoundFile& anew : finding.rewritten) {
     // The next search begins at this time, and late writes may be younger than the next file.
     int64_t begun = anew.info.modified_ns;

@@ -16,12 +16,6 @@ bool is_outside_of_scheme(std::string_view name) {
   return name.ends_with(".backup") || name.ends_with(".tmp");
 }
 
-std::optional<int> counter_of(std::string_view name, const Folder& folder) {
-  for (const std::string& own : folder.own_names())
-    if (const auto counter = counter_in(own, name)) return counter;
-  return std::nullopt;
-}
-
 // Tells whether the name is clearly a rotated one without relying on the proven name form.
 bool is_usually_rotated(std::string_view name, const Folder& folder) {
   return is_clearly_rotated(name, folder) && !has_proven_form(name, folder);
@@ -48,7 +42,7 @@ bool has_small_counter(std::string_view name, const Folder& folder) {
 }
 
 bool RotationEvidence::admits(const FoundFile& file) {
-  if (was_under_path(file)) return is_in_chain(file);
+  if (was_under_path(file)) return true;
   folder_.report_neighbour(file);
   return false;
 }
@@ -74,25 +68,6 @@ bool RotationEvidence::has_existed_beside(const FoundFile& file, bool has_clear_
   return shows_departure && !shows_rename(file.info) &&
          file.info.changed_ns + file_time_grain_ns <
              std::min(last->renamed->changed_ns, before_ns_);
-}
-
-// Rotations count in steps of one, so a chain of numbers leads from a rotated file to the live log
-// or to the last file. One number may be missing, as it is while the files are renamed. If the last
-// file is gone, the chain may lead to any other file.
-bool RotationEvidence::is_in_chain(const FoundFile& file) {
-  constexpr int step_max = 2;
-  const auto own = counter_of(name_before_compression(file.path), folder_);
-  if (!own || *own <= step_max) return true;
-  const std::optional<int> last = place() ? counter_of(place()->name, folder_) : std::nullopt;
-  std::set<int> counters = folder_.counters();
-  counters.insert({*own, last.value_or(*own)});
-  auto low = counters.find(*own);
-  auto high = low;
-  while (low != counters.begin() && *low - *std::prev(low) <= step_max) --low;
-  while (std::next(high) != counters.end() && *std::next(high) - *high <= step_max) ++high;
-  if (*low <= step_max || (last ? *last >= *low && *last <= *high : low != high)) return true;
-  folder_.count_stray(file);
-  return false;
 }
 
 bool RotationEvidence::is_alive(const FoundFile& file) {
@@ -130,10 +105,9 @@ bool RotationEvidence::was_under_path(const FoundFile& file) {
 // The times of an archive are those of its compression, so only its name can be compared.
 bool RotationEvidence::admits_archive(const FoundFile& archive) {
   const std::string_view name = name_before_compression(archive.path);
-  if (is_usually_rotated(name, folder_) || has_scheme(name)) return is_in_chain(archive);
+  if (is_usually_rotated(name, folder_) || has_scheme(name)) return true;
   // If the last file isn't found, a small counter suffices, since live logs aren't compressed.
-  if (!place() && folder_.proven_name().empty() && has_small_counter(name, folder_))
-    return is_in_chain(archive);
+  if (!place() && folder_.proven_name().empty() && has_small_counter(name, folder_)) return true;
   folder_.report_neighbour(archive);
   return false;
 }

@@ -39,7 +39,6 @@ class RotationEvidence {
 
   bool was_under_path(const FoundFile& file);
   bool has_existed_beside(const FoundFile& file, bool has_clear_name);
-  bool is_in_chain(const FoundFile& file);
   bool is_alive(const FoundFile& file);
   bool has_scheme(std::string_view name);
   const std::optional<Place>& place();

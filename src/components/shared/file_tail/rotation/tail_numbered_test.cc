@@ -351,67 +351,12 @@ TEST_CASE("a rotated file that was restored and rotated further isn't read again
   CHECK(read_as(".2").empty());
 }
 
-TEST_CASE("a numbered file is only taken if a chain of numbers leads to the log's own files") {
-  struct Row {
-    std::string_view steps;
-    std::string_view lines;
-  };
-  constexpr std::string_view next = "mv a.log a.log.7; echo two > a.log";
-  for (const std::string_view stray : {"true", "touch a.log.42", "gzip a.log.42"}) {
-    for (const Row& row : {
-             Row{"mv a.log a.log.1; gzip a.log.1", ""},
-             Row{"cp a.log a.log.1", ""},
-             Row{"rm a.log", ""},
-             Row{"NEXT; mv a.log a.log.8", "two "},
-             Row{"NEXT; mv a.log a.log.9", "two "},
-             Row{"NEXT; mv a.log a.log.6; gzip a.log.6", "two "},
-             Row{"NEXT; mv a.log a.log.1", "two "},
-             Row{"NEXT; mv a.log a.log.8; rm a.log.7; echo 3 > a.log; mv a.log a.log.9", "two 3 "},
-         }) {
-      INFO(stray, "; ", row.steps);
-      const TestFolder folder;
-      folder.write("one\n");
-      Run(folder).read();
-      const bool has_next = row.steps.starts_with("NEXT; ");
-      run_steps(folder, {"echo foreign > a.log.42", stray, has_next ? next : "true",
-                         row.steps.substr(has_next ? 6 : 0), "echo end > a.log"});
-      Run run(folder);
-      CHECK(run.read() == fmt::format("{}end ", row.lines));
-      // A file that is older than the last file's copy can't have followed it, so it is no loss.
-      if (!has_next) CHECK(run.tail->counters().lost_bytes == (row.steps[0] == 'c' ? 0U : 8U));
-      run_steps(folder, {"mv a.log a.log.0", "echo more > a.log"});
-      CHECK(run.read() == fmt::format("{}end more ", row.lines));
-    }
-  }
-}
-
-TEST_CASE("an empty log that is written and truncated unseen is counted, unless it has a copy") {
-  struct Row {
-    std::string_view steps;
-    std::string_view lines;
-    uint64_t uncopied;
-  };
-  for (const Row& row : {Row{"true", "", 0}, Row{": > a.log", "", 1},
-                         Row{"cp a.log elsewhere; : > a.log; mv a.log a.log.1", "", 1},
-                         Row{"cp a.log a.log.1; : > a.log", "one ", 0},
-                         Row{"cp a.log a.log.2; : > a.log; mv a.log a.log.1", "one ", 0}}) {
-    for (const bool is_running : {true, false}) {
-      INFO(row.steps, ", running: ", is_running);
-      const TestFolder folder;
-      folder.write("");
-      std::optional<Run> run(folder);
-      run->read();
-      if (!is_running) run.reset();
-      run_steps(folder,
-                {row.steps == "true" ? "true" : "echo one >> a.log", row.steps, ": >> a.log"});
-      if (!is_running) run.emplace(folder);
-      CHECK(run->read() == row.lines);
-      CHECK(run->tail->counters().uncopied == row.uncopied);
-      run.emplace(folder);
-      CHECK(run->read() == "");
-      CHECK(run->tail->counters().uncopied == 0);
-    }
-  }
+TEST_CASE("rotated files are read although their numbers have gaps, as those of hours do") {
+  const TestFolder folder;
+  folder.write("one\n");
+  Run(folder).read();
+  run_steps(folder, {"mv a.log a.log.06; echo two > a.log", "mv a.log a.log.12; echo end > a.log"});
+  CHECK(Run(folder).read() == "two end ");
 }
 
 }  // namespace alloy::file_tail
