@@ -1,6 +1,6 @@
 // otelcol.processor.transform changes telemetry with statements of OTTL.
+#include "components/otelcol/processor/transform/flattened_logs.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
-#include "components/otelcol/shared/processing/regroup.h"
 #include "components/otelcol/shared/processing/statement_errors.h"
 #include "components/otelcol/shared/processing/statement_processor.h"
 
@@ -127,39 +127,6 @@ struct Arguments {
   }
 };
 
-// Returns a request in which each record has a resource and a scope to itself.
-Result<std::string> flatten_logs(EditedBatch& logs) {
-  using Record = otlp::LogRecord;
-  Scratch& scratch = logs.scratch();
-  const auto root = otlp::Lazy<otlp::Telemetry<Record>>::create(scratch);
-  TRY(logs.visit(Level::log, [&](ottl::Context& context) -> Result<ottl::Verdict> {
-    const auto scope = otlp::Lazy<otlp::ScopeItems<Record>>::create(scratch);
-    scope.edit().scope = *context.scope;
-    scope.edit().schema_url = context.scope_schema_url.read();
-    scope.edit().items.push_back(scratch, *context.log);
-    const auto resource = otlp::Lazy<otlp::ResourceItems<Record>>::create(scratch);
-    resource.edit().resource = *context.resource;
-    resource.edit().schema_url = context.resource_schema_url.read();
-    resource.edit().scopes.push_back(scratch, scope);
-    root.edit().resources.push_back(scratch, resource);
-    return ottl::Verdict::keep;
-  }));
-  std::string encoded;
-  root.append_to(encoded, logs.budget().bytes_left());
-  logs.budget().add_written(encoded.size());
-  TRY(logs.budget().check());
-  return encoded;
-}
-
-Result<std::string> join_equal_resources(EditedBatch& logs, otlp::RequestBudget& budget) {
-  Regrouped<otlp::LogRecord> groups(logs.scratch(), budget);
-  TRY(logs.visit(Level::log, [&](ottl::Context& context) -> Result<ottl::Verdict> {
-    groups.scope_for(context).edit().items.push_back(context.scratch, *context.log);
-    return ottl::Verdict::keep;
-  }));
-  return groups.encoded();
-}
-
 class Transform final : public StatementProcessor<Arguments> {
  public:
   using StatementProcessor::StatementProcessor;
@@ -169,25 +136,22 @@ class Transform final : public StatementProcessor<Arguments> {
     const auto program = std::static_pointer_cast<const TransformProgram>(this->program());
     const std::span parts = program->parts(batch.signal);
     if (parts.empty()) return pass(batch);
-    EditedBatch edited(batch, options().clock);
-    if (batch.signal != Signal::logs || !program->flattens_logs) {
-      TRY(run_statements(parts, edited));
-      return pass(edited.result());
+    ottl::Tally tally(options().logger);
+    if (batch.signal == Signal::logs && program->flattens_logs) {
+      const auto edit = [&](EditedBatch& records) { return run_statements(parts, records, tally); };
+      TRY(const std::string joined, edit_flattened(batch, options().clock, edit));
+      otlp::Batch changed = batch;
+      changed.memory = nullptr;
+      changed.encoded = joined;
+      return pass(changed);
     }
-    TRY(const std::string flat, flatten_logs(edited));
-    otlp::Batch changed = batch;
-    changed.memory = nullptr;
-    changed.encoded = flat;
-    EditedBatch records(changed, options().clock);
-    TRY(run_statements(parts, records));
-    // The budget is that of the request, because the copies must not enlarge it.
-    TRY(const std::string joined, join_equal_resources(records, edited.budget()));
-    changed.encoded = joined;
-    return pass(changed);
+    EditedBatch edited(batch, options().clock);
+    TRY(run_statements(parts, edited, tally));
+    return pass(edited.result());
   }
 
-  Result<> run_statements(std::span<const StatementProgram::Part> parts, EditedBatch& edited) {
-    ottl::Tally tally(options().logger);
+  static Result<> run_statements(std::span<const StatementProgram::Part> parts, EditedBatch& edited,
+                                 ottl::Tally& tally) {
     for (const auto& [group, mode] : parts) {
       const auto run = [&](ottl::Context& context) -> Result<ottl::Verdict> {
         TRY(group.run(context, mode, tally));
