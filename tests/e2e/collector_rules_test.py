@@ -415,7 +415,7 @@ class Commands(RulesStory):
                 (SMALL.replace("[nop]", "[forward]") + "    logs/2: {receivers: [forward], exporters: [nop]}\n"
                  "    traces: {receivers: [forward], exporters: [nop]}\nconnectors: {forward: }", "different signals"),
                 (pipeline("metrics", writer % "bearertokenauth", extensions=["bearertokenauth: {filename: c.yaml, header: X-Key}"]),
-                 "only send a token from a file in the header Authorization"),
+                 "only send this token in the header Authorization"),
                 (pipeline("metrics", writer % "sigv4auth", extensions=["sigv4auth: {assume_role: {arn: a, sts_region: r}}"]),
                  "sts_region for exporter/prometheusremotewrite has no counterpart")]:
             status, said = self.check(text.replace("health_check,", ""))

@@ -9,6 +9,7 @@ import socket
 import time
 import unittest
 import unittest.mock
+import urllib.error
 import urllib.request
 
 from collector_files_test import OTLP, SPAN, Recorder, with_exporter
@@ -93,10 +94,20 @@ class Reading(RulesStory):
         self.assertIn("tokens[0] has no effect", said)
 
     def test_a_filter_refuses_an_expression_with_a_misspelt_name(self):
-        choice = "metrics: {include: {match_type: expr, expressions: ['MetricNam == \"a\"']}}"
-        status, said = self.check(SMALL.replace("batch", "filter").replace("logs", "metrics").replace("timeout: 1s", choice))
-        self.assertEqual(status, 1)
-        self.assertIn("unknown name MetricNam", said)
+        def check(expression):
+            choice = f"metrics: {{include: {{match_type: expr, expressions: ['{expression}']}}}}"
+            return self.check(SMALL.replace("batch", "filter").replace("logs", "metrics").replace("timeout: 1s", choice))
+        for name in ("MetricNam", "name", "body"):
+            status, said = check(f'{name} == "a"')
+            self.assertEqual(status, 1)
+            self.assertIn(f"unknown name {name}", said)
+        self.assertEqual(check('let n = lower(MetricName); n in ["a"] and not (n matches "b")')[0], 0)
+
+    def test_a_token_for_a_reserved_header_gets_a_warning(self):
+        status, said = self.check(pipeline("metrics", "prometheusremotewrite: {endpoint: 'http://a', auth: {authenticator: bearertokenauth}}",
+                                           extensions=["bearertokenauth: {token: t, header: Proxy-Authorization}"]).replace("health_check,", ""))
+        self.assertEqual(status, 0)
+        self.assertIn("can only send this token in the header Authorization", said)
 
 
 class Running(RulesStory):
@@ -169,6 +180,29 @@ class Running(RulesStory):
         record = record_of(1, b"12 <34>sold out")
         self.assertEqual((record["severityText"], values(record)),
                          ("crit", {"message": "<34>sold out", "priority": "34", "facility": "4", "facility_text": "auth"}))
+
+    def test_a_datagram_of_syslog_is_one_record(self):
+        port = free_port()
+        self.run_collector(pipeline("logs", self.to_file(), f"syslog: {{udp: {{listen_address: '127.0.0.1:{port}'}}, protocol: none}}"), NO_METRICS)
+        with socket.socket(type=socket.SOCK_DGRAM) as sender:
+            batches = eventually(lambda: sender.sendto(b"<11>Exception\n  at b\n", ("127.0.0.1", port)) and self.batches())
+        self.assertEqual(batches[0]["resourceLogs"][0]["scopeLogs"][0]["logRecords"][0]["body"], {"stringValue": "<11>Exception\n  at b"})
+
+    def run_processor(self, signal_name, processor):
+        self.run_collector(pipeline(signal_name, self.to_file(), processors=[processor]), NO_METRICS)
+
+    def test_flattened_records_may_share_a_large_resource(self):
+        self.run_processor("logs", "transform: {flatten_data: true, log_statements: ['set(resource.attributes[\"h\"], log.body)']}")
+        records = [{"body": {"stringValue": f"host{i % 5}"}} for i in range(8190)]
+        self.post("logs", {"resourceLogs": [{"resource": {"attributes": attributes(command="x" * 20_000)}, "scopeLogs": [{"logRecords": records}]}]})
+        self.assertEqual([(values(each["resource"])["h"], len(each["scopeLogs"][0]["logRecords"]))
+                          for each in eventually(self.batches)[0]["resourceLogs"]], [(f"host{i}", 1638) for i in range(5)])
+
+    def test_a_long_name_counts_for_each_point_of_its_metric(self):
+        self.run_processor("metrics", "filter: {metrics: {datapoint: ['IsMatch(metric.name, \"^.*_bucket$\")']}}")
+        metric = {"name": "n" * 1_000_000, "gauge": {"dataPoints": [{"asInt": 1}] * 10_000}}
+        with self.assertRaisesRegex(urllib.error.HTTPError, "400"):
+            self.post("metrics", {"resourceMetrics": [{"scopeMetrics": [{"metrics": [metric]}]}]})
 
     def test_the_time_of_a_files_change_has_its_permissions(self):
         self.write("a.txt", "").chmod(0o641)

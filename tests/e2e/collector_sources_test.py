@@ -90,7 +90,8 @@ class Sources(CollectorStory):
         text = config("nop", {}, auth={"authenticator": "bearertokenauth"})
         text = text.replace('"service": {', '"service": {"extensions": ["health_check", "bearertokenauth"], ')
         begin = "receivers:\n  otlp:\n    protocols:\n      http:\n"
-        for end, is_open in (("        auth: null\n", True), ("        auth:\n", False)):
+        for end, is_open in (("        auth: null\n", True), ("        auth:\n", False), ("        auth: # a\n# b\n", False),
+                             ("receivers::otlp::protocols::http::auth:\n", False)):
             with self.subTest(end):
                 self.run_collector(text + "\n# It names its extensions: [...]", NO_METRICS,
                                    f"--config={self.write('cut.yaml', begin + end)}")

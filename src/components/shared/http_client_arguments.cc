@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/reserved_headers.h"
 #include "base/text.h"
 
 namespace alloy {
@@ -20,27 +21,6 @@ net::Headers to_headers(const HeaderArguments& arguments) {
   }
   return headers;
 }
-
-// Headers that the client sets itself, or for which there are other arguments.
-constexpr std::array<std::string_view, 18> reserved_headers = {
-    "authorization",
-    "host",
-    "content-encoding",
-    "content-length",
-    "content-type",
-    "user-agent",
-    "connection",
-    "keep-alive",
-    "proxy-authenticate",
-    "proxy-authorization",
-    "www-authenticate",
-    "accept-encoding",
-    "x-prometheus-remote-write-version",
-    "x-prometheus-remote-read-version",
-    "x-prometheus-scrape-timeout-seconds",
-    "x-amz-date",
-    "x-amz-security-token",
-    "x-amz-content-sha256"};
 
 // Capitalises a header name as Go does: "content-type" becomes "Content-Type".
 std::string canonical_name(std::string name) {
@@ -57,10 +37,7 @@ std::string canonical_name(std::string name) {
 
 Result<> check_headers(const HeaderArguments& headers) {
   for (const auto& [name, values] : headers) {
-    const bool is_reserved = std::ranges::any_of(reserved_headers, [&](std::string_view reserved) {
-      return net::equals_ignoring_case(reserved, name);
-    });
-    if (is_reserved) {
+    if (is_reserved_header(name)) {
       return fail(fmt::format("setting header {} is not allowed", quote(canonical_name(name))));
     }
   }

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/contains.h"
+#include "base/text.h"
 #include "schema/find_field.h"
 
 namespace alloy::convert::otelcol {
@@ -189,15 +190,26 @@ bool is_or_has_guard(std::string_view key, const YamlNode& value) {
   });
 }
 
-}  // namespace
+// The tree doesn't tell a bare key from one with a written `null`.
+bool ends_in_bare_key(std::string_view text) {
+  std::string_view last;
+  for (const std::string_view line : split(text, '\n')) {
+    const std::string_view content =
+        trim(line.substr(0, std::min(line.find(" #"), line.find("\t#"))));
+    if (!content.empty() && !content.starts_with('#') && content != "..." && content != "---")
+      last = content;
+  }
+  return last.ends_with(':');
+}
 
-size_t shut_if_end_erases_guard(const YamlNode& earlier, YamlNode& source) {
+size_t shut_at_last_key(const YamlNode& earlier, YamlNode& source) {
   if (source.members.empty()) return 0;
   YamlMember& last = source.members.back();
+  nest_path(last);
   const YamlNode* const before = earlier.find(last.key);
   // The `auth` of an exporter lets nobody in.
   if (before == nullptr || last.key == "exporters") return 0;
-  if (!last.value.is_null()) return shut_if_end_erases_guard(*before, last.value);
+  if (!last.value.is_null()) return shut_at_last_key(*before, last.value);
   if (!is_or_has_guard(last.key, *before)) return 0;
   // An empty reference for `auth` would be an error, and earlier releases load this text.
   if (last.key == "auth")
@@ -205,6 +217,12 @@ size_t shut_if_end_erases_guard(const YamlNode& earlier, YamlNode& source) {
   else
     last.value.tag = empty_reference_tag;
   return last.line;
+}
+
+}  // namespace
+
+size_t shut_if_end_erases_guard(const YamlNode& earlier, std::string_view text, YamlNode& source) {
+  return ends_in_bare_key(text) ? shut_at_last_key(earlier, source) : 0;
 }
 
 GuardNames shut_where_guards_are_missing(std::vector<Component>& components,

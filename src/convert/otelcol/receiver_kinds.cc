@@ -38,6 +38,13 @@ void reshape_log_lines(Settings settings) {
 
 void reshape_syslog(Settings settings) { settings.if_given("tcp", reshape_log_lines); }
 
+// The Collector keeps a datagram whole, by a pattern that never matches.
+void keep_datagrams_whole(Settings settings) {
+  settings.if_given("udp", [](Settings udp) {
+    if (!udp.has("multiline")) udp.at("multiline").set("line_end_pattern", text_node(".^"));
+  });
+}
+
 void reshape_otlp_receiver(Settings settings) {
   settings.lift("protocols");
   settings.if_given("grpc", [](Settings grpc) { reshape_grpc_server(grpc, "localhost:4317"); });
@@ -256,7 +263,12 @@ constexpr Kind receivers[] = {
     {Section::receiver, "datadog", "otelcol.receiver.datadog", "mt", reshape_datadog_receiver},
     {Section::receiver, "splunkhec", "otelcol.receiver.splunkhec", "ml", reshape_splunk_receiver},
     {Section::receiver, "filelog", "otelcol.receiver.filelog", "l", reshape_log_lines},
-    {Section::receiver, "syslog", "otelcol.receiver.syslog", "l", reshape_syslog},
+    {.section = Section::receiver,
+     .type = "syslog",
+     .component = "otelcol.receiver.syslog",
+     .signals = "l",
+     .reshape = reshape_syslog,
+     .reshape_further = keep_datagrams_whole},
     {Section::receiver, "tcplog", "otelcol.receiver.tcplog", "l", reshape_log_lines},
     {Section::receiver, "fluentforward", "otelcol.receiver.fluentforward", "l", reshape_fluent},
     {.section = Section::receiver,

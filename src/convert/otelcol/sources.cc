@@ -126,13 +126,7 @@ Result<> merge_maps(YamlNode& map, YamlNode later, size_t depth = 0) {
   std::unordered_map<std::string, size_t> positions;
   for (size_t i = 0; i < map.members.size(); ++i) positions.emplace(map.members[i].key, i);
   for (YamlMember& member : later.members) {
-    if (const size_t at = member.key.find(key_separator); at != std::string::npos) {
-      YamlNode inner{.kind = YamlNode::Kind::map, .line = member.line};
-      inner.members.push_back(
-          {member.key.substr(at + key_separator.size()), member.line, std::move(member.value)});
-      member.key.resize(at);
-      member.value = std::move(inner);
-    }
+    nest_path(member);
     const auto [position, is_new] = positions.emplace(member.key, map.members.size());
     if (is_new) map.members.push_back({member.key, member.line, {}});
     YamlMember* const earlier = &map.members[position->second];
@@ -452,13 +446,23 @@ Result<> add_source(std::string name, std::string_view text, MergedSources& merg
   renumber(*tree, [before](size_t line) { return before + line; });
   if (const size_t second = line_of_second_document(text); second > 0)
     merged.diagnostics.add(Severity::warning, "only the first document is read", before + second);
-  const size_t cut = trim(text).ends_with(':') ? shut_if_end_erases_guard(merged.root, *tree) : 0;
+  const size_t cut = shut_if_end_erases_guard(merged.root, text, *tree);
   constexpr auto advice = "a guard ends without a value here; write null to remove it";
   if (cut > 0) merged.diagnostics.add(Severity::warning, advice, cut);
   return merge_maps(merged.root, *std::move(tree));
 }
 
 }  // namespace
+
+void nest_path(YamlMember& member) {
+  const size_t at = member.key.find(key_separator);
+  if (at == std::string::npos) return;
+  YamlNode inner{.kind = YamlNode::Kind::map, .line = member.line};
+  inner.members.push_back(
+      {member.key.substr(at + key_separator.size()), member.line, std::move(member.value)});
+  member.key.resize(at);
+  member.value = std::move(inner);
+}
 
 Result<MergedSources> merge_sources(std::span<const std::string> locations,
                                     std::span<const std::string> settings,

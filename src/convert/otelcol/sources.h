@@ -88,4 +88,7 @@ Result<MergedSources> merge_sources(std::span<const std::string> locations,
                                     std::span<const std::string> settings,
                                     const Providers& providers);
 
+// Turns the key `a::b` into `a`, with a map that has `b`.
+void nest_path(YamlMember& member);
+
 }  // namespace alloy::convert::otelcol

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/ascii.h"
+#include "base/formats/reserved_headers.h"
 #include "base/text.h"
 #include "convert/otelcol/kinds.h"
 #include "convert/otelcol/settings_reader.h"
@@ -79,7 +80,7 @@ void add_token(const Substitution& s, const YamlNode& bearer, Settings endpoint)
   const YamlNode* token = tokens.empty() ? bearer.find("token") : &tokens.front();
   const YamlNode& header = member_or_null(bearer, "header");
   const bool is_usual = header.text.empty() || ascii::lower(header.text) == "authorization";
-  if (!is_usual && !has_file && token != nullptr) {
+  if (!is_usual && !has_file && token != nullptr && !is_reserved_header(header.text)) {
     const std::string_view scheme = bearer.find("scheme") ? bearer.text_of("scheme") : "Bearer";
     const std::string_view whole = referenced_text(*token);
     const std::string value = fmt::format("{} {}", scheme, whole.empty() ? token->text : whole);
@@ -93,7 +94,7 @@ void add_token(const Substitution& s, const YamlNode& bearer, Settings endpoint)
   if (!has_file && token != nullptr) authorization.set("credentials", *token);
   if (!is_usual)
     s.diagnostics.add(Severity::warning,
-                      s.what + " can only send a token from a file in the header Authorization",
+                      s.what + " can only send this token in the header Authorization",
                       header.line);
 }
 

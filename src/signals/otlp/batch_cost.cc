@@ -1,7 +1,9 @@
 #include "signals/otlp/batch_cost.h"
 
 #include <algorithm>
+#include <array>
 
+#include "base/contains.h"
 #include "base/protobuf.h"
 #include "signals/otlp/request_budget.h"
 
@@ -19,6 +21,32 @@ size_t own_bytes(std::string_view message) {
   for (ProtobufReader fields(message); fields.next();) {
     if (fields.field() != inner_field) bytes += fields.whole_field().size();
   }
+  return bytes;
+}
+
+// Returns the size of the metrics' names, descriptions and metadata if each point had its own copy.
+size_t repeated_metric_bytes(std::string_view encoded) {
+  constexpr std::array own_fields = {1U, 2U, 3U, 12U};
+  size_t bytes = 0;
+  const auto visit_inner = [](std::string_view message, uint32_t field, const auto& visit) {
+    for (ProtobufReader fields(message); fields.next();)
+      if (fields.field() == field) visit(fields.bytes());
+  };
+  const auto add_metric = [&](std::string_view metric) {
+    size_t own = 0;
+    size_t points = 0;
+    for (ProtobufReader fields(metric); fields.next();) {
+      if (contains(own_fields, fields.field()))
+        own += fields.whole_field().size();
+      else
+        visit_inner(fields.bytes(), 1, [&](std::string_view) { ++points; });
+    }
+    bytes += own * points;
+  };
+  visit_inner(encoded, 1, [&](std::string_view resource) {
+    visit_inner(resource, inner_field,
+                [&](std::string_view scope) { visit_inner(scope, inner_field, add_metric); });
+  });
   return bytes;
 }
 
@@ -46,6 +74,8 @@ Result<> check_cost(const Batch& batch) {
   if (!budget.is_exceeded() &&
       batch.encoded.size() * batch.items / reads_per_copy > budget.bytes_left()) {
     budget.add_bytes(repeated_bytes(batch) / reads_per_copy);
+    if (batch.signal == Signal::metrics)
+      budget.add_bytes(repeated_metric_bytes(batch.encoded) / reads_per_copy);
   }
   return budget.check();
 }

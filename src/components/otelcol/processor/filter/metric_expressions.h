@@ -2,12 +2,14 @@
 //   MetricName == "requests" && Label("code") == "200"
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <string>
 #include <vector>
 
 #include <fmt/format.h>
 
+#include "base/contains.h"
 #include "base/text.h"
 #include "components/otelcol/shared/operators/expression_parser.h"
 #include "ottl/context.h"
@@ -59,6 +61,20 @@ class MetricExpressions {
   }
 
  private:
+  // Tells whether a name is a keyword, a function, a member or a variable of the expression itself.
+  static bool is_known(const std::vector<operators::Token>& tokens, size_t at) {
+    static const std::vector<std::string_view> keywords =
+        split("and or not in matches contains startsWith endsWith true false nil let if else", ' ');
+    const std::string& name = tokens[at].text;
+    if (contains(keywords, name) || tokens[at + 1].text == "(" || tokens[at + 1].text == ":" ||
+        (at > 0 && tokens[at - 1].text.ends_with('.')))
+      return true;
+    const auto declares = [&](const auto& first, const auto& second) {
+      return first.text == "let" && second.text == name;
+    };
+    return std::ranges::adjacent_find(tokens, declares) != tokens.end();
+  }
+
   // The operators of log receivers have this language, so a point is shown to it as a record.
   static Result<std::string> about_record(std::string_view text) {
     using Kind = operators::Token::Kind;
@@ -77,7 +93,7 @@ class MetricExpressions {
         ++i;
       } else if (word == "MetricName" || word == "MetricType") {
         result += word == "MetricName" ? "body " : "resource.type ";
-      } else if (word.front() >= 'A' && word.front() <= 'Z') {
+      } else if (tokens[i].kind == Kind::name && !is_known(tokens, i)) {
         // An unknown name would be nil, so a misspelt one in `include` would drop every metric.
         return fail("unknown name " + std::string(word));
       } else if (word == ")" && !closings.empty()) {
