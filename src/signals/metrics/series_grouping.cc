@@ -104,10 +104,7 @@ Result<> Grouping::validate() const {
 }
 
 bool Grouping::keeps(std::string_view label) const {
-  // `__tenant__` and `__tenant_id__` tell a writer whose a series is.
-  if (by)
-    return label.starts_with("__tenant") || contains(*by, label) ||
-           contains(labels_always_kept, label);
+  if (by) return contains(*by, label) || contains(labels_always_kept, label);
   return !without || !contains(*without, label);
 }
 

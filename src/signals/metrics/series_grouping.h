@@ -36,8 +36,7 @@ struct Grouping {
   std::optional<std::vector<std::string>> without;
 
   Result<> validate() const;
-  // A result always keeps its name, its bucket, its type and its unit. With `by`, it also keeps
-  // the labels that begin with `__tenant`.
+  // A result always keeps its name, its bucket, its type and its unit.
   bool keeps(std::string_view label) const;
 };
 

@@ -116,15 +116,6 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate keeps buckets apart and passes 
         Texts{{"h_bucket,le=1", "1"}, {"h_bucket,le=2", "3"}, {"s,job=j,quantile=0.5", "8"}});
 }
 
-TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate keeps tenants apart, unless it is told not to") {
-  REQUIRE(update("match = `g`\nby = []",
-                 "replica_label = `__r__`\nrule {\nmatch = `all`\nwithout = [`__tenant__`]\n}"));
-  harness.start();
-  scrape({{"g,__tenant__=a,pod=1", 1}, {"g,__tenant__=a,pod=2", 2}, {"g,__tenant__=b,pod=3", 4}});
-  scrape({{"all,__tenant__=a", 1}, {"all,__tenant__=b", 2}});
-  CHECK(next_interval() == Texts{{"g,__tenant__=a", "3"}, {"g,__tenant__=b", "4"}, {"all", "3"}});
-}
-
 TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate trusts metadata more than the name") {
   start();
   const SeriesRef series = series_named(store, "thread_count,pod=a");

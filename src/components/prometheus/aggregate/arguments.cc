@@ -23,7 +23,7 @@ Result<> Arguments::validate() const {
   if (max_series < 1 || max_series > series_max)
     return fail(fmt::format("max_series must be between 1 and {}", series_max));
   if (replica_label.empty()) return {};
-  if (!Grouping{.by = {}, .without = std::vector{replica_label}}.validate())
+  if (Grouping{.by = std::vector<std::string>(), .without = {}}.keeps(replica_label))
     return fail(
         fmt::format("replica_label can't be {}: results always keep it", quote(replica_label)));
   for (const RuleArguments& rule : rules) {

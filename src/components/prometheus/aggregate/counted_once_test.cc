@@ -100,26 +100,6 @@ TEST_CASE("what a source has pushed past the aggregation isn't made up for") {
     CHECK(lives_of(bench, name) == expected);
 }
 
-TEST_CASE("a pushed total that was silent before a restart doesn't go on, but loses nothing") {
-  Bench bench(1s);
-  bool has_backlog = false;
-  SUBCASE("since another component may have had it") { has_backlog = false; }
-  SUBCASE("unless its sender shows that it was only held up") { has_backlog = true; }
-  const int64_t began_ms = bench.now_ms();
-  int next = 0;
-  bench.pass(400, [&](int second) {
-    if (second == 100) bench.send(bench.aggregator->close_at_stop(Closings::Occasion::usual));
-    if (second == 100) bench.start();
-    if (second >= 50 && second < 100) return;
-    for (next = has_backlog ? next : second; next <= second; ++next)
-      bench.push_at(began_ms + int64_t{next} * 1000, {{"c_total,pod=a", std::min(next, 300)}});
-  });
-  CHECK(lives_of(bench, "c_total") == (has_backlog ? Lives{300} : Lives{49, 251}));
-  const History& history = bench.backend->histories.at("c_total");
-  CHECK(std::ranges::max(rates_of(history)) <= 1.3);
-  CHECK(std::ranges::count(history, began_ms + 70'000, &TimedValue::time_ms) == has_backlog);
-}
-
 TEST_CASE("the backlog of a replica doesn't count series again that have ended since") {
   Bench bench(1s);
   bench.arguments().replica_label = "r";

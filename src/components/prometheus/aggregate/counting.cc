@@ -120,24 +120,6 @@ void Table::restart_if_silent(InputNumber number, const Reading& sample) {
   if (is_silent(number, sample)) group_of(number).progress.must_restart = true;
 }
 
-// The former process or owner has run on without the series of this total, and only its sources
-// knew where they went. So another writer may have had that time, and the gap counts as late.
-void Table::restart_if_left_silent(InputNumber number, const Reading& sample) {
-  const Reading& last = inputs_[number].reading;
-  Group& group = group_of(number);
-  Progress& progress = group.progress;
-  const int64_t wait_ms = last.step_ms + timing_.delay_max_ms;
-  if (owned_since_ms_ - int64_t{last.arrived_s} * 1000 <= wait_ms || last.step_ms == 0 ||
-      last.has_ended || !group.is_total() ||
-      progress.written_ms <= std::max(progress.newest_ms, progress.sent_ms) + wait_ms ||
-      !is_silent(number, sample))
-    return;
-  progress.must_restart = true;
-  progress.is_open = false;
-  progress.began_ms = progress.before_stop_ms = never;
-  progress.sent_ms = std::clamp(owned_since_ms_, progress.sent_ms, sample.time_ms - 1);
-}
-
 Counted Table::count_now(InputNumber number, const Reading& sample, const Buckets* histogram,
                          Replica replica) {
   Reading& last = inputs_[number].reading;
@@ -188,8 +170,6 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
 
   if (sample.time_ms < first_time_ms_ && group.progress.sent_ms == never)
     group.progress.skip_until(first_time_ms_);
-
-  restart_if_left_silent(number, sample);
 
   Reading next = sample;
   next.step_ms = step_after(last, sample) & Reading::step_max_ms;

@@ -241,7 +241,6 @@ class Table {
   bool was_delivered(InputNumber number, const Reading& sample);
   bool is_silent(InputNumber number, const Reading& sample);
   void restart_if_silent(InputNumber number, const Reading& sample);
-  void restart_if_left_silent(InputNumber number, const Reading& sample);
   bool was_sent_otherwise(InputNumber number, const Reading& sample);
   Counted count_now(InputNumber number, const Reading& sample, const Buckets* histogram,
                     Replica replica);
