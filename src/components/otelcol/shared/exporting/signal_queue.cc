@@ -106,7 +106,7 @@ void SignalQueue::configure(Settings settings) {
   }
   if (!queue_.store()) open_place(settings);
   const MutexLock lock(mutex_);
-  if (context_.stored != nullptr) destinations_version_ = context_.stored->destinations_version();
+  const uint64_t version = context_.stored != nullptr ? context_.stored->destinations_version() : 0;
   const auto outputs = outputs_of(settings);
   const bool has_new_destination = settings.destination != settings_.destination;
   if (has_new_destination && context_.stored != nullptr) context_.stored->note_new_destinations();
@@ -118,6 +118,8 @@ void SignalQueue::configure(Settings settings) {
   std::swap(settings_, settings);
   gauges_->capacity = static_cast<double>(settings_.queue.queue_size);
   set_outputs(outputs);
+  // Senders read this without the lock, and the former ones must have been stopped by then.
+  destinations_version_ = version;
   std::exchange(reconfigured_, StopSource()).request_stop();
   admit_blocked();
 }
