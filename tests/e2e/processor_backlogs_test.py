@@ -52,11 +52,10 @@ class Twins(Processors):
         self.reload(self.config(module="z"))
         self.check_backlog()
 
-    def test_nobody_takes_a_backlog_that_may_be_of_another_pipeline(self):
+    def test_the_other_does_not_take_the_backlog_of_a_removed_one(self):
         self.store_backlog()
-        for names in ({"direct": None}, {"filtered": "y", "direct": "z"}):
-            self.restart(self.config(**names))
-            eventually(lambda: self.alloy.metric_sum("alloy_storage_unowned_items") == ITEMS - 2, what="the report")
+        self.restart(self.config(direct=None))
+        eventually(lambda: self.alloy.metric_sum("alloy_storage_unowned_items") == ITEMS - 2, what="the report")
         self.restart(self.config())
         self.check_backlog()
 

@@ -237,13 +237,19 @@ void match_by(Rule rule, Unmatched& former, Unmatched& next,
   }
 }
 
-// Returns the destinations without a match that a reader or an output leads to. One that is only
-// known by its name has no owner.
-OutputIdentity left_of(size_t index, const Unmatched& unmatched) {
-  OutputIdentity left;
-  for (const auto& [destination, indices] : unmatched)
-    if (contains(indices, index) && !destination.address.empty()) left.push_back(destination);
-  return left;
+// Tells whether the output has another tenant, or another account of the same backend, in the place
+// of one of the reader's destinations. A new backend gets a backlog as a new address does.
+bool replaces_owner(const Unmatched& former, size_t reader, const Unmatched& next, size_t output) {
+  for (const auto& [gone, readers] : former) {
+    for (const auto& [added, outputs] : next) {
+      if (!contains(readers, reader) || !contains(outputs, output)) continue;
+      const bool has_tenants = !gone.tenant.empty() && !added.tenant.empty();
+      if (has_same_address(gone, added) ? !has_same_owner(gone, added)
+                                        : has_tenants && gone.tenant != added.tenant)
+        return true;
+    }
+  }
+  return false;
 }
 
 }  // namespace
@@ -441,7 +447,7 @@ std::vector<std::vector<size_t>> find_heirs(std::span<const std::string> former_
   // An output passes a backlog to all its destinations, so none of them may have replaced another.
   for (size_t reader = 0; reader < heirs.size() && rule != Inheritance::by_command; ++reader) {
     std::erase_if(heirs[reader], [&](size_t output) {
-      return changes_owner(left_of(reader, former_left), left_of(output, next_left));
+      return replaces_owner(former_left, reader, next_left, output);
     });
   }
   return heirs;

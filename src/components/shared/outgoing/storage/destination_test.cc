@@ -179,6 +179,8 @@ TEST_CASE("an output gets no backlog if one of its destinations has replaced a t
     CHECK(heirs_of({{for_a, for_b}}, {{for_a}, {for_c}}, rule) == "0");
     CHECK(heirs_of({{for_a, for_b}}, {{for_a, destination_at("http://new/push", "b")}}, rule) ==
           "0");
+    CHECK(heirs_of({{for_a, for_b}}, {{for_a, destination_at("http://vendor/", "", "token")}},
+                   rule) == "0");
     CHECK(heirs_of({{for_a, {.name = "debug"}}}, {{for_a, for_c}}, rule) == "0");
   }
 }

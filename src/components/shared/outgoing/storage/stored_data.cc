@@ -18,12 +18,15 @@ bool is_late_module(std::string_view name) {
 
 std::string_view last_part_of(std::string_view path) { return path.substr(path.rfind('/') + 1); }
 
-// Returns the number of equal ids at the ends of two folders of components.
+// Returns the number of ids that two folders of components share, at equal distances from their
+// ends.
 size_t count_equal_ids(std::string_view left, std::string_view right) {
   const std::vector<std::string_view> ids = split(left, '/');
   const std::vector<std::string_view> others = split(right, '/');
-  const auto backwards = std::views::reverse(ids);
-  return std::ranges::mismatch(backwards, std::views::reverse(others)).in1 - backwards.begin();
+  size_t count = 0;
+  for (size_t back = 1; back <= std::min(ids.size(), others.size()); ++back)
+    count += ids[ids.size() - back] == others[others.size() - back];
+  return count;
 }
 
 }  // namespace
@@ -190,7 +193,7 @@ bool StoredData::is_successor(const QueuePlace& place, std::string_view former,
     if (find_heirs({&key, 1}, outputs, Inheritance::same_destination).front().empty()) continue;
     if (other.component == place.component)
       is_candidate = true;
-    else if (count_equal_ids(former, other.component) >= own_ids)
+    else if (count_equal_ids(former, other.component) > own_ids)
       return false;
   }
   return is_candidate;
