@@ -89,12 +89,12 @@ class Sources(CollectorStory):
     def test_a_source_that_is_cut_off_does_not_erase_the_guard_of_an_earlier_one(self):
         text = config("nop", {}, auth={"authenticator": "bearertokenauth"})
         text = text.replace('"service": {', '"service": {"extensions": ["health_check", "bearertokenauth"], ')
-        begin = "receivers:\n  otlp:\n    protocols:\n      http:\n"
-        for end, is_open in (("        auth: null\n", True), ("        auth:\n", False), ("        auth: # a\n# b\n", False),
+        begin = "receivers:\n  otlp:\n    protocols:\n      http:\n        "
+        for end, is_open in ((begin + "auth: null\n", True), (begin + "auth:\n", False), (begin + "auth: # a\n# b\n", False),
                              ("receivers::otlp::protocols::http::auth:\n", False)):
             with self.subTest(end):
                 self.run_collector(text + "\n# It names its extensions: [...]", NO_METRICS,
-                                   f"--config={self.write('cut.yaml', begin + end)}")
+                                   f"--config={self.write('cut.yaml', end)}")
                 self.assertEqual(eventually(self.anonymous_status), 200 if is_open else 401)
                 self.assertEqual("write null to remove it" in self.collector.log(), not is_open)
                 self.collector.stop()
