@@ -1,4 +1,4 @@
-"""Data that waits in a processor keeps to its tenant and to its own pipeline, whatever stands behind the processor."""
+"""Data that waits in a processor keeps to its tenant and to its own pipeline."""
 import collections
 import gzip
 import signal
@@ -11,7 +11,7 @@ from simulated_graph import block, output
 from stores import EXPORTER, FLAGS, SILENCE, SMALL_QUEUE, Client, StoreStory, endpoint, exporter, for_tenant, processor
 
 ITEMS = 8
-BATCH, ATTRIBUTES = "otelcol.processor.batch", "otelcol.processor.attributes"
+BATCH = "otelcol.processor.batch"
 
 
 class Processors(StoreStory):
@@ -78,47 +78,24 @@ class Twins(Processors):
 
 class Tenants(Processors):
 
-    def check_that_former_tenant_gets_its_own(self, feed, behind, former, new, also=()):
-        """`behind` makes the components behind the batch processor for a tenant, and returns the id of the first too."""
-        client = Client(feed)
+    def test_points_stay_with_their_tenant_behind_the_exporter_for_prometheus(self):
+        client, writer = Client("points"), "prometheus.remote_write"
 
         def config(tenant, timeout):
-            first, text = behind(tenant)
-            return (client.receiver(f"{BATCH}.b") + text + block(BATCH, "b", f'timeout = "{timeout}"\n'
-                    + output("metrics" if feed == "points" else "logs", [f"{first}.input"])))
+            header = f'headers = {{"X-Scope-OrgID" = "{tenant}"}}'
+            return (client.receiver(f"{BATCH}.b")
+                    + block(BATCH, "b", f'timeout = "{timeout}"\n' + output("metrics", ["otelcol.exporter.prometheus.p.input"]))
+                    + block("otelcol.exporter.prometheus", "p", "include_target_info = false\nforward_to = [prometheus.relabel.r.receiver]")
+                    + block("prometheus.relabel", "r", f"forward_to = [{writer}.w.receiver]")
+                    + block(writer, "w", endpoint(writer, self.backend.url("site"), header)))
         self.backend.status = 200
         self.start(config("a", "1h"))
         client.send(ITEMS)
         self.reload(config("b", "10ms"))
         client.send(1, team="blue")
-        eventually(lambda: self.backend.taken[new], what="the new tenant's item")
+        eventually(lambda: self.backend.taken["site/b"], what="the new tenant's item")
         self.reload(config("a", "10ms"))
-        expected = {former: client.acknowledged[:ITEMS], new: client.acknowledged[ITEMS:], **dict.fromkeys(also, sorted(client.acknowledged))}
-        self.check_arrivals(expected, unordered=expected)
-
-    def test_behind_the_exporter_for_prometheus(self):
-        def behind(tenant):
-            header = f'headers = {{"X-Scope-OrgID" = "{tenant}"}}'
-            return "otelcol.exporter.prometheus.p", (
-                block("otelcol.exporter.prometheus", "p", "include_target_info = false\nforward_to = [prometheus.relabel.r.receiver]")
-                + block("prometheus.relabel", "r", "forward_to = [prometheus.remote_write.w.receiver]")
-                + block("prometheus.remote_write", "w", endpoint("prometheus.remote_write", self.backend.url("site"), header)))
-        self.check_that_former_tenant_gets_its_own("points", behind, "site/a", "site/b")
-
-    def test_behind_a_stage_that_sets_the_tenant(self):
-        def behind(tenant):
-            return "otelcol.exporter.loki.l", (
-                block("otelcol.exporter.loki", "l", "forward_to = [loki.process.p.receiver]")
-                + block("loki.process", "p", f'stage.tenant {{ value = "{tenant}" }}\nforward_to = [loki.write.w.receiver]')
-                + block("loki.write", "w", endpoint("loki.write", self.backend.url("site"))))
-        self.check_that_former_tenant_gets_its_own("logs", behind, "site/a", "site/b")
-
-    def test_behind_a_processor_with_another_output(self):
-        def behind(tenant):
-            return f"{ATTRIBUTES}.p", (
-                processor(ATTRIBUTES, "p", "logs", [f"{EXPORTER}.same", f"{EXPORTER}.changed"])
-                + exporter("same", self.backend.url("same")) + for_tenant(exporter("changed", self.backend.url("site")), tenant))
-        self.check_that_former_tenant_gets_its_own("logs", behind, "site/a", "site/b", also=["same"])
+        self.check_arrivals({"site/a": client.acknowledged[:ITEMS], "site/b": client.acknowledged[ITEMS:]})
 
     def test_connectors_give_no_series_to_the_next_tenant(self):
         bodies, lock = collections.defaultdict(bytes), threading.Lock()

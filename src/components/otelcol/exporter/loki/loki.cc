@@ -61,18 +61,9 @@ class Input final : public ExportedReceiver<otlp::Batch>, public LeadsToDestinat
   }
   // They get the name of this input, which is all that earlier releases have stored of them.
   outgoing::OutputIdentity destinations(otlp::Signal) const override {
-    const outgoing::OutputIdentity found = route_.destinations();
-    outgoing::OutputIdentity all;
-    for (outgoing::DestinationIdentity writer : found) {
-      if (writer.address.empty()) continue;
-      writer.name = name();
-      all.push_back(writer);
-      // Lines may also reach the writer with any tenant that a stage sets.
-      for (const outgoing::DestinationIdentity& stage : found) {
-        writer.tenant = stage.tenant;
-        if (stage.address.empty() && !stage.tenant.empty()) all.push_back(writer);
-      }
-    }
+    outgoing::OutputIdentity all = route_.destinations();
+    std::erase_if(all, [](const auto& each) { return each.address.empty(); });
+    for (outgoing::DestinationIdentity& each : all) each.name = name();
     return all;
   }
 

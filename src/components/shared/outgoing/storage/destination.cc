@@ -237,21 +237,6 @@ void match_by(Rule rule, Unmatched& former, Unmatched& next,
   }
 }
 
-// Tells whether the output has another tenant, or another account of the same backend, in the place
-// of one of the reader's destinations. A new backend gets a backlog as a new address does.
-bool replaces_owner(const Unmatched& former, size_t reader, const Unmatched& next, size_t output) {
-  for (const auto& [gone, readers] : former) {
-    for (const auto& [added, outputs] : next) {
-      if (!contains(readers, reader) || !contains(outputs, output)) continue;
-      const bool has_tenants = !gone.tenant.empty() && !added.tenant.empty();
-      if (has_same_address(gone, added) ? !has_same_owner(gone, added)
-                                        : has_tenants && gone.tenant != added.tenant)
-        return true;
-    }
-  }
-  return false;
-}
-
 }  // namespace
 
 void DestinationIdentity::add_url(std::string_view url) {
@@ -444,12 +429,6 @@ std::vector<std::vector<size_t>> find_heirs(std::span<const std::string> former_
       next_left[each].push_back(output);
   }
   for (const Rule each : rules_of(rule)) match_by(each, former_left, next_left, heirs);
-  // An output passes a backlog to all its destinations, so none of them may have replaced another.
-  for (size_t reader = 0; reader < heirs.size() && rule != Inheritance::by_command; ++reader) {
-    std::erase_if(heirs[reader], [&](size_t output) {
-      return replaces_owner(former_left, reader, next_left, output);
-    });
-  }
   return heirs;
 }
 

@@ -172,19 +172,6 @@ TEST_CASE("the backlog of a processor follows the destinations behind its output
   CHECK(heirs_of({{for_a}}, {{for_b}, {for_a, destination_at("http://y")}}) == "1");
 }
 
-TEST_CASE("an output gets no backlog if one of its destinations has replaced a tenant") {
-  const auto for_c = destination_at("http://mimir/push", "c");
-  for (const Inheritance rule : {Inheritance::same_owner, Inheritance::same_destination}) {
-    CHECK(heirs_of({{for_a, for_b}}, {{for_a, for_c}}, rule) == "-");
-    CHECK(heirs_of({{for_a, for_b}}, {{for_a}, {for_c}}, rule) == "0");
-    CHECK(heirs_of({{for_a, for_b}}, {{for_a, destination_at("http://new/push", "b")}}, rule) ==
-          "0");
-    CHECK(heirs_of({{for_a, for_b}}, {{for_a, destination_at("http://vendor/", "", "token")}},
-                   rule) == "0");
-    CHECK(heirs_of({{for_a, {.name = "debug"}}}, {{for_a, for_c}}, rule) == "0");
-  }
-}
-
 TEST_CASE("a command gives a backlog to whom the user names") {
   CHECK(heirs_of({{for_a}}, {{for_b}}, Inheritance::by_command) == "0");
 }
