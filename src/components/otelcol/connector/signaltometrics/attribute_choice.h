@@ -86,8 +86,9 @@ class AttributeChoice {
   Result<otlp::Attributes> choose(const otlp::Attributes& attributes,
                                   ottl::Context& context) const {
     otlp::Attributes found;
-    const auto take = [&](std::string_view key, const Value& otherwise) {
-      if (const otlp::AnyValue* value = attributes.find(key)) {
+    const auto take = [&](std::string_view key, const otlp::AnyValue* value,
+                          const Value& otherwise) {
+      if (value != nullptr) {
         found.push_back(context.scratch, {key, *value});
       } else if (!otherwise.is_null()) {
         found.push_back(context.scratch, {key, any_value_of(otherwise, context.scratch)});
@@ -95,9 +96,13 @@ class AttributeChoice {
     };
     if (has_expressions_) {
       TRY(const auto defaults, defaults_by_key(context));
-      for (const auto& [key, otherwise] : defaults) take(key, *otherwise);
+      // The data may name as many keys as it has attributes, so these aren't searched for each.
+      std::map<std::string_view, const otlp::AnyValue*> values;
+      for (const otlp::KeyValue& pair : attributes) values.try_emplace(pair.key, &pair.value);
+      for (const auto& [key, otherwise] : defaults) take(key, values[key], *otherwise);
     } else {
-      for (const Entry& entry : entries_) take(entry.arguments.key, entry.arguments.default_value);
+      for (const auto& [each, keys] : entries_)
+        take(each.key, attributes.find(each.key), each.default_value);
     }
     return found;
   }
