@@ -182,9 +182,9 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   }
 
   // Removes the resources that were used longest ago, whose counts have just been sent.
-  void evict_surplus() REQUIRES(mutex_) {
+  void evict_surplus(ResourcesBySender& all) REQUIRES(mutex_) {
     std::vector<uint64_t> uses;
-    for (const auto& [sender, resources] : resources_) {
+    for (const auto& [sender, resources] : all) {
       for (const auto& [key, metrics] : resources) uses.push_back(metrics.last_use);
     }
     const int64_t surplus = std::ssize(uses) - arguments_.resource_metrics_cache_size;
@@ -195,7 +195,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     Counter& evicted = options().metrics.counter(
         "otelcol_connector_spanmetrics_evicted_series_total",
         "Series that were forgotten because there are too many resources.");
-    for (auto& [sender, resources] : resources_) {
+    for (auto& [sender, resources] : all) {
       std::erase_if(resources, [&](const auto& each) {
         const bool goes = each.second.last_use < kept_from;
         if (goes) evicted.add(static_cast<double>(each.second.size()));
@@ -369,12 +369,12 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     if (ends_series) {
       ended.swap(resources_);
       sizes_ = {};
-    } else {
-      uses_at_flush_ = uses_;
     }
+    uses_at_flush_ = uses_;
+    ResourcesBySender& flushed = ends_series ? ended : resources_;
     // Spans may come between two batches. The arguments stay, as they change on the same strand,
     // and so do the senders.
-    for (auto& [sender, resources] : ends_series ? ended : resources_) {
+    for (auto& [sender, resources] : flushed) {
       Report report = begin_report(arguments_, resources, kind);
       while (const size_t points = report.make_batch(resources)) {
         lock.unlock();
@@ -382,8 +382,8 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
         lock.lock();
       }
     }
-    if (ends_series) return;
-    evict_surplus();
+    if (arguments_.is_delta()) return;
+    evict_surplus(flushed);
     count_sizes();
   }
 
