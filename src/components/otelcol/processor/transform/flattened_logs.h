@@ -9,7 +9,7 @@
 namespace alloy::otelcol::transform {
 
 // The copies may be far larger than the batch, so `edit` gets them in pieces. Returns the encoded
-// result, in which equal resources and scopes are joined.
+// result, in which resources and scopes are joined as by Regrouped, whatever their schemas are.
 Result<std::string> edit_flattened(const otlp::Batch& logs, Clock& clock,
                                    const std::function<Result<>(EditedBatch&)>& edit);
 

@@ -98,7 +98,7 @@ class StoredData final : public LoadObserver {
   // component.
   bool has_former_owner(const QueuePlace& place, const std::string& key) const;
   // Tells whether the queue at `place` stands for the processor that has left a backlog in the
-  // folder `former`. It must be the only new one that leads there, or the one with the nearest id.
+  // folder `former`. It must be new, and no new one may have a nearer id. Several may tie.
   bool is_successor(const QueuePlace& place, std::string_view former, const std::string& key) const;
   // Returns the names of the readers in a component's queues.
   std::set<std::string> reader_keys_in(std::string_view component_id) const;
