@@ -12,6 +12,7 @@ import urllib.request
 
 import peers
 from peers import ALLOY, BUSY, Process, Story, eventually, free_port
+from stores import Backend, Client
 
 SMALL = """receivers:
   otlp:
@@ -257,6 +258,26 @@ exporters:
                           for scope in resource["scopeLogs"] for record in scope["logRecords"])
         expected = [["a17", "b17"], ["a9"], ["a17", "a9"], ["b9"]]
         eventually(lambda: self.assertEqual([bodies(name) for name in names], expected) is None)
+
+    def test_refused_requests_are_sent_again_with_the_same_file(self):
+        backend, client = self.enter(Backend()), Client("logs")
+        backend.status = 400
+        site = self.write("site", backend.url("private_name"))
+        self.run_collector(f"""
+receivers: {{otlp: {{protocols: {{http: {{endpoint: "127.0.0.1:{client.port}"}}}}}}}}
+exporters: {{otlp_http/out: {{endpoint: "${{file:{site}}}", retry_on_failure: {{initial_interval: 10ms}}}}}}
+service: {{pipelines: {{logs: {{receivers: [otlp], exporters: [otlp_http/out]}}}}}}
+""", NO_METRICS)
+        client.leave(lambda: backend.failures)
+        self.assertEqual(self.collector.stop(), 0)
+        folder, = (self.folder / "data/refused").iterdir()
+        backend.status = 200
+        done = subprocess.run([ALLOY, "tools", "storage", "send", f"--storage.path={self.folder}/data",
+                               f"--through={folder.name}", f"refused/{folder.name}", self.config],
+                              capture_output=True, text=True, timeout=60 * BUSY, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(backend.taken["private_name"], client.acknowledged)
+        self.assertNotIn("private_name", done.stderr)
 
     def test_a_component_that_cannot_be_built_is_named_without_the_values_of_variables(self):
         self.write("c.yaml", """receivers:

@@ -7,9 +7,12 @@
 
 #include <fmt/format.h>
 
+#include "app/collector/log_outputs.h"
+#include "app/collector_config.h"
 #include "app/commands/commands.h"
 #include "app/output/text_table.h"
 #include "app/program.h"
+#include "app/reference_mask.h"
 #include "app/storage/component_folders.h"
 #include "app/storage/config_excerpt.h"
 #include "app/storage/refused_folders.h"
@@ -19,6 +22,8 @@
 #include "components/shared/incoming/held_files.h"
 #include "components/shared/outgoing/storage/queue_place.h"
 #include "components/shared/outgoing/storage/served_by.h"
+#include "runtime/controller.h"
+#include "syntax/parser.h"
 
 namespace alloy::app {
 namespace {
@@ -185,6 +190,33 @@ Result<int> return_held_lines(const StorageOptions& options, const Invocation& c
   return 0;
 }
 
+// A file in our own language may have any name.
+bool is_collector_file(std::string_view path, const runtime::ConfigSource& source) {
+  return (path.ends_with(".yaml") || path.ends_with(".yml")) && source.files.size() == 1 &&
+         !syntax::parse_file(source.files.front());
+}
+
+// Sets `run` up as `alloy otel` does. The translated text has the values of references, so neither
+// its lines nor these values may be printed.
+Result<runtime::ConfigSource> translate_collector_file(const std::string& path,
+                                                       ReferenceMask& references, RunOptions& run) {
+  TRY(CollectorConfig config,
+      read_collector_config({.locations = {"file:" + path}}, CollectorCheck::text));
+  references.add(config.replacements);
+  run.source = {.stability = Stability::experimental,
+                .community_components = true,
+                .references = &references};
+  run.source.restate = [describe = std::move(config.describe)](runtime::LoadFailure& failure) {
+    failure.message.clear();
+    for (const syntax::Diagnostic& error : std::exchange(failure.diagnostics, {}))
+      failure.message += (failure.message.empty() ? "" : "\n") + describe(error);
+  };
+  run.write_log = [&references, log = std::make_shared<LogOutputs>()](std::string_view line) {
+    log->write(references.apply_to_log(line));
+  };
+  return std::move(config.source);
+}
+
 Result<int> send_folder(StorageOptions options, const Invocation& call) {
   const fs::path storage = options.run.storage_path;
   const std::string& folder = call.arguments[0];
@@ -192,7 +224,11 @@ Result<int> send_folder(StorageOptions options, const Invocation& call) {
   if (component_name_of(options.through) != component_name_of(folder))
     return fail(fmt::format("{} can't send the data of {}: it is another kind of component",
                             options.through, folder));
+  ReferenceMask references;
   TRY(auto whole, runtime::read_config(config_path));
+  if (is_collector_file(config_path, whole)) {
+    TRY(whole, translate_collector_file(config_path, references, options.run));
+  }
   TRY(auto excerpt, excerpt_for(std::move(whole), options.through));
   if (has_held_lines(storage, folder)) return return_held_lines(options, call);
   if (has_refused(file_tail::deadly_lines_name, storage, folder))
