@@ -344,6 +344,17 @@ TEST_CASE("every lock is one that the compiler checks") {
   }
 }
 
+TEST_CASE("whoever forwards samples tells where they go") {
+  for (const auto& file : project()) {
+    if (!is_code(file.path) || !file.path.starts_with("src/components/") || is_test(file.path) ||
+        file.path.ends_with("/sample_route.h"))
+      continue;
+    const std::string code = code_of(file);
+    if (code.contains("MetricsRelay") || code.contains("Relay<MetricBatch"))
+      FAIL_CHECK(fmt::format("{}: derive from outgoing::SamplesRelay", file.path));
+  }
+}
+
 TEST_CASE("a mutex is idle unless an annotation names it") {
   using Names = std::vector<std::string>;
   CHECK(idle_mutexes(" Mutex a_; int n_ GUARDED_BY(a_); SerialMutex c_;") == Names{});
