@@ -8,7 +8,8 @@ import unittest
 from http_targets import Quiet, Server
 from peers import Alloy, eventually
 from simulated_graph import block, output
-from stores import EXPORTER, FLAGS, SILENCE, SMALL_QUEUE, Client, StoreStory, endpoint, exporter, for_tenant, processor
+from stores import (EXPORTER, FLAGS, SIGNAL_OF, SILENCE, SMALL_QUEUE, Client, StoreStory, endpoint, exporter, for_tenant,
+                    processor)
 
 ITEMS = 8
 BATCH = "otelcol.processor.batch"
@@ -78,16 +79,13 @@ class Twins(Processors):
 
 class Tenants(Processors):
 
-    def test_points_stay_with_their_tenant_behind_the_exporter_for_prometheus(self):
-        client, writer = Client("points"), "prometheus.remote_write"
+    def check_that_former_tenant_gets_its_own(self, feed, first, behind):
+        """`behind` makes the components behind the batch processor for a tenant, and `first` is the id of the first."""
+        client = Client(feed)
 
         def config(tenant, timeout):
-            header = f'headers = {{"X-Scope-OrgID" = "{tenant}"}}'
-            return (client.receiver(f"{BATCH}.b")
-                    + block(BATCH, "b", f'timeout = "{timeout}"\n' + output("metrics", ["otelcol.exporter.prometheus.p.input"]))
-                    + block("otelcol.exporter.prometheus", "p", "include_target_info = false\nforward_to = [prometheus.relabel.r.receiver]")
-                    + block("prometheus.relabel", "r", f"forward_to = [{writer}.w.receiver]")
-                    + block(writer, "w", endpoint(writer, self.backend.url("site"), header)))
+            return (client.receiver(f"{BATCH}.b") + behind(tenant)
+                    + block(BATCH, "b", f'timeout = "{timeout}"\n' + output(SIGNAL_OF[feed], [f"{first}.input"])))
         self.backend.status = 200
         self.start(config("a", "1h"))
         client.send(ITEMS)
@@ -96,6 +94,37 @@ class Tenants(Processors):
         eventually(lambda: self.backend.taken["site/b"], what="the new tenant's item")
         self.reload(config("a", "10ms"))
         self.check_arrivals({"site/a": client.acknowledged[:ITEMS], "site/b": client.acknowledged[ITEMS:]})
+
+    def test_points_stay_with_their_tenant_behind_the_exporter_for_prometheus(self):
+        writer = "prometheus.remote_write"
+        self.check_that_former_tenant_gets_its_own("points", "otelcol.exporter.prometheus.p", lambda tenant: (
+            block("otelcol.exporter.prometheus", "p", "include_target_info = false\nforward_to = [prometheus.relabel.r.receiver]")
+            + block("prometheus.relabel", "r", f"forward_to = [{writer}.w.receiver]")
+            + block(writer, "w", endpoint(writer, self.backend.url("site"), f'headers = {{"X-Scope-OrgID" = "{tenant}"}}'))))
+
+    def test_records_stay_with_the_tenant_that_a_stage_sets(self):
+        self.check_that_former_tenant_gets_its_own("logs", "otelcol.exporter.loki.l", lambda tenant: (
+            block("otelcol.exporter.loki", "l", "forward_to = [loki.process.p.receiver]")
+            + block("loki.process", "p", f'stage.tenant {{ value = "{tenant}" }}\nforward_to = [loki.write.w.receiver]')
+            + block("loki.write", "w", endpoint("loki.write", self.backend.url("site")))))
+
+    def test_the_backlog_of_failover_waits_for_its_account_although_the_standby_stays(self):
+        client, failover = Client("points"), "otelcol.connector.failover"
+
+        def config(user):
+            levels = "".join(f"priority_level {{\n{output('metrics', [f'{EXPORTER}.{label}.input'])}\n}}\n" for label in ("e", "standby"))
+            return (client.receiver(f"{failover}.f") + block(failover, "f", 'retry_interval = "100ms"\n' + levels)
+                    + exporter("e", self.backend.url(user).replace("//", f"//{user}:secret@"))
+                    + exporter("standby", self.backend.url("standby")))
+        self.backend.own_status = {"standby": 503}
+        self.start(config("ann"))
+        client.send(ITEMS)
+        self.reload(config("bob"))
+        self.backend.status = 200
+        client.send(1, team="blue")
+        eventually(lambda: self.backend.taken["bob"], what="the new account's item")
+        self.restart(config("ann"))
+        self.check_arrivals({"ann": client.acknowledged[:ITEMS], "bob": client.acknowledged[ITEMS:]})
 
     def test_connectors_give_no_series_to_the_next_tenant(self):
         bodies, lock = collections.defaultdict(bytes), threading.Lock()

@@ -8,6 +8,7 @@
 
 #include "components/otelcol/shared/branch_number.h"
 #include "components/otelcol/shared/processing/batch_parts.h"
+#include "components/shared/outgoing/storage/served_by.h"
 #include "components/shared/outgoing/storage/stored_data.h"
 #include "wire/otlp_json.h"
 
@@ -204,14 +205,14 @@ otlp::ClientKeys Outputs::client_keys(otlp::Signal signal) const {
 }
 
 outgoing::OutputIdentity Outputs::destinations(otlp::Signal signal) const {
-  outgoing::OutputIdentity all;
+  std::vector<outgoing::OutputIdentity> all;
   for (size_t i = 0; i < otlp::signal_count; ++i) {
     const auto made = static_cast<otlp::Signal>(i);
     if (made != signal && has(signal)) continue;
     for (const ConsumerPointer& consumer : next_of(made))
-      std::ranges::move(destinations_of(*consumer, made), std::back_inserter(all));
+      all.push_back(destinations_of(*consumer, made));
   }
-  return all;
+  return outgoing::join_outputs(std::move(all));
 }
 
 void publish(const LiveDebugging::Channel& channel, const otlp::Batch& batch) {

@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "base/ascii.h"
+#include "components/shared/outgoing/storage/served_by.h"
 
 namespace alloy::otelcol::connector_failover {
 namespace {
@@ -56,16 +57,22 @@ otlp::ClientKeys Levels::client_keys() const {
   return keys;
 }
 
-// Any level may get the backlog, so it only goes on if all tenants stay the same.
+// Any level may get the backlog, so it only goes on if all tenants stay the same, and no account
+// takes the place of another.
 outgoing::OutputIdentity Levels::destinations(Signal signal) const {
   outgoing::OutputIdentity all;
   for (const Outputs& level : outputs_)
     std::ranges::move(level.destinations(signal), std::back_inserter(all));
+  std::erase_if(all, outgoing::is_owner_on_the_way);
   std::set<std::string> tenants;
-  for (const outgoing::DestinationIdentity& each : all) tenants.insert(each.tenant);
-  tenants.erase("");
+  std::set<std::string> accounts;
+  for (const outgoing::DestinationIdentity& each : all) {
+    if (!each.tenant.empty()) tenants.insert(each.tenant);
+    if (!each.account.empty()) accounts.insert(each.account);
+  }
   for (outgoing::DestinationIdentity& each : all)
     each.tenant = fmt::format("{}", fmt::join(tenants, ", "));
+  for (const std::string& account : accounts) all.push_back(outgoing::account_on_the_way(account));
   return all;
 }
 

@@ -7,6 +7,7 @@
 
 #include "components/otelcol/shared/branch_number.h"
 #include "components/otelcol/shared/processing/flow_signal.h"
+#include "components/shared/outgoing/storage/served_by.h"
 
 namespace alloy::otelcol::connector_routing {
 namespace {
@@ -57,11 +58,10 @@ otlp::ClientKeys RouteTable::client_keys() const {
 }
 
 outgoing::OutputIdentity RouteTable::destinations(Signal signal) const {
-  outgoing::OutputIdentity all;
+  std::vector<outgoing::OutputIdentity> all;
   for (const auto& route : routes_)
-    if (route->outputs.has(signal))
-      std::ranges::move(route->outputs.destinations(signal), std::back_inserter(all));
-  return all;
+    if (route->outputs.has(signal)) all.push_back(route->outputs.destinations(signal));
+  return outgoing::join_outputs(std::move(all));
 }
 
 Result<> RouteTable::receive(const otlp::Batch& batch) {

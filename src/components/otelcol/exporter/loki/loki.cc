@@ -7,6 +7,7 @@
 #include "components/otelcol/shared/processing/converter_component.h"
 #include "components/otelcol/shared/processing/item_counts.h"
 #include "components/shared/outgoing/storage/line_route.h"
+#include "components/shared/outgoing/storage/served_by.h"
 #include "components/shared/outgoing/storage/stored_data.h"
 #include "signals/log_batch_builder.h"
 #include "signals/otlp/batch_cost.h"
@@ -62,8 +63,14 @@ class Input final : public ExportedReceiver<otlp::Batch>, public LeadsToDestinat
   // They get the name of this input, which is all that earlier releases have stored of them.
   outgoing::OutputIdentity destinations(otlp::Signal) const override {
     outgoing::OutputIdentity all = route_.destinations();
-    std::erase_if(all, [](const auto& each) { return each.address.empty(); });
-    for (outgoing::DestinationIdentity& each : all) each.name = name();
+    const auto is_writer = [](const auto& each) { return !each.address.empty(); };
+    // With several writers, it isn't known which of them are behind a stage that sets the tenant.
+    const bool has_one_writer = std::ranges::count_if(all, is_writer) == 1;
+    std::erase_if(all, [&](const auto& each) {
+      return !is_writer(each) && !(has_one_writer && outgoing::is_owner_on_the_way(each));
+    });
+    for (outgoing::DestinationIdentity& each : all)
+      if (is_writer(each)) each.name = name();
     return all;
   }
 

@@ -5,6 +5,7 @@
 #include "components/otelcol/shared/processing/converter_component.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "components/shared/outgoing/storage/line_route.h"
+#include "components/shared/outgoing/storage/served_by.h"
 #include "signals/otlp/messages.h"
 #include "signals/otlp/request_budget.h"
 
@@ -38,8 +39,11 @@ class Converter final : public ExportedReceiver<LogBatch>,
         clock_(options.clock),
         outputs_(options) {}
   void configure(const Arguments& arguments) { outputs_.set(arguments.output); }
+  // Held lines of earlier releases were stored without the owners further on, and must still match.
   outgoing::OutputIdentity line_destinations() const override {
-    return outputs_.destinations(otlp::Signal::logs);
+    outgoing::OutputIdentity all = outputs_.destinations(otlp::Signal::logs);
+    std::erase_if(all, outgoing::is_owner_on_the_way);
+    return all;
   }
 
  private:

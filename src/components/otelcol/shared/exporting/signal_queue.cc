@@ -25,8 +25,9 @@ outgoing::OutputIdentity destinations_in(
 }
 
 // Earlier releases didn't look beyond the inputs of otelcol.exporter.loki and .prometheus, and
-// stored only their names.
+// stored only their names. They stored no owners on the way.
 outgoing::OutputIdentity as_released(outgoing::OutputIdentity destinations) {
+  std::erase_if(destinations, outgoing::is_owner_on_the_way);
   for (outgoing::DestinationIdentity& each : destinations)
     if (each.name.ends_with(".input")) each = {.name = each.name.substr(each.name.rfind(' ') + 1)};
   return destinations;

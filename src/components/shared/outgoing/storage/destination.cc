@@ -27,6 +27,8 @@ constexpr std::string_view key_mark = "destinations ";
 constexpr std::string_view released_digest_mark = " sha256:";  // No URL contains a space.
 // This character separates the digest of a token file from the digest of the other secrets.
 constexpr char token_file_mark = '/';
+// It sorts behind the names of destinations.
+constexpr const char* owner_on_the_way_name = "~owner";
 constexpr std::string_view unknown_token = "?";
 constexpr std::string_view owner_to_come_mark = "<in ";
 constexpr std::string_view empty_file_mark = "<in the empty file ";
@@ -237,6 +239,21 @@ void match_by(Rule rule, Unmatched& former, Unmatched& next,
   }
 }
 
+// Tells whether some former destinations and some of the next ones have no match.
+bool are_both_left(Unmatched former, Unmatched next) {
+  std::vector<std::vector<size_t>> no_readers;
+  for (const Rule each : rules_of(Inheritance::same_owner))
+    match_by(each, former, next, no_readers);
+  return !former.empty() && !next.empty();
+}
+
+Unmatched owners_on_the_way_in(std::string_view key) {
+  Unmatched owners;
+  for (const KnownDestination& each : parse_reader_key(key))
+    if (is_owner_on_the_way(each)) owners.try_emplace(each);
+  return owners;
+}
+
 }  // namespace
 
 void DestinationIdentity::add_url(std::string_view url) {
@@ -281,6 +298,25 @@ void DestinationIdentity::add_secret(std::string_view text) {
   if (text.empty()) return;
   const std::string before = secret.substr(0, secret.find(token_file_mark));
   secret.replace(0, before.size(), sha256_hex(before + std::string(text)).substr(0, 10));
+}
+
+DestinationIdentity tenant_on_the_way(std::string tenant) {
+  return {.name = owner_on_the_way_name, .tenant = std::move(tenant)};
+}
+
+DestinationIdentity account_on_the_way(std::string account) {
+  return {.name = owner_on_the_way_name, .account = std::move(account)};
+}
+
+bool is_owner_on_the_way(const DestinationIdentity& each) {
+  return each.name == owner_on_the_way_name && each.address.empty();
+}
+
+OutputIdentity join_outputs(std::vector<OutputIdentity> outputs) {
+  OutputIdentity all;
+  for (OutputIdentity& output : outputs) std::ranges::move(output, std::back_inserter(all));
+  if (outputs.size() > 1) std::erase_if(all, is_owner_on_the_way);
+  return all;
 }
 
 std::string owner_to_come_in(std::string_view missing_file) {
@@ -330,9 +366,10 @@ std::vector<std::string> reader_keys_of(std::span<const OutputIdentity> outputs)
 std::string describe_reader(std::string_view key) {
   std::vector<std::string> texts;
   for (const KnownDestination& each : parse_reader_key(key)) {
-    std::string& text = texts.emplace_back(each.address.empty() ? each.name : each.address);
-    if (!each.tenant.empty()) text += " for the tenant " + each.tenant;
-    if (!each.account.empty()) text += " as " + each.account;
+    const bool is_new = texts.empty() || !is_owner_on_the_way(each);
+    if (is_new) texts.push_back(each.address.empty() ? each.name : each.address);
+    if (!each.tenant.empty()) texts.back() += " for the tenant " + each.tenant;
+    if (is_new && !each.account.empty()) texts.back() += " as " + each.account;
   }
   return fmt::format("{}", fmt::join(texts, " and "));
 }
@@ -371,12 +408,7 @@ bool has_replacement(const std::vector<std::string>& former, const std::vector<s
         if (!each.is_released) all.try_emplace(each);
     return all;
   };
-  Unmatched former_left = destinations_in(former);
-  Unmatched next_left = destinations_in(next);
-  std::vector<std::vector<size_t>> no_readers;
-  for (const Rule each : rules_of(Inheritance::same_owner))
-    match_by(each, former_left, next_left, no_readers);
-  return !former_left.empty() && !next_left.empty();
+  return are_both_left(destinations_in(former), destinations_in(next));
 }
 
 bool changes_owner(const OutputIdentity& former, const OutputIdentity& next) {
@@ -421,14 +453,21 @@ std::vector<std::vector<size_t>> find_heirs(std::span<const std::string> former_
       is_taken[output] = true;
     }
     if (!heirs[reader].empty()) continue;
-    for (const KnownDestination& each : parse_reader_key(key)) former_left[each].push_back(reader);
+    for (const KnownDestination& each : parse_reader_key(key))
+      if (!is_owner_on_the_way(each)) former_left[each].push_back(reader);
   }
   for (size_t output = 0; output < next.size() && !former_left.empty(); ++output) {
     if (is_taken[output]) continue;
     for (const KnownDestination& each : parse_reader_key(next[output].key))
-      next_left[each].push_back(output);
+      if (!is_owner_on_the_way(each)) next_left[each].push_back(output);
   }
   for (const Rule each : rules_of(rule)) match_by(each, former_left, next_left, heirs);
+  for (size_t reader = 0; reader < heirs.size() && rule != Inheritance::by_command; ++reader) {
+    std::erase_if(heirs[reader], [&](size_t output) {
+      return are_both_left(owners_on_the_way_in(former_keys[reader]),
+                           owners_on_the_way_in(next[output].key));
+    });
+  }
   return heirs;
 }
 

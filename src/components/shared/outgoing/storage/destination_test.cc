@@ -172,6 +172,22 @@ TEST_CASE("the backlog of a processor follows the destinations behind its output
   CHECK(heirs_of({{for_a}}, {{for_b}, {for_a, destination_at("http://y")}}) == "1");
 }
 
+TEST_CASE("a backlog stays behind if an owner on its way is replaced") {
+  const DestinationIdentity ann = account_on_the_way("ann");
+  const DestinationIdentity bob = account_on_the_way("bob");
+  CHECK(heirs_of({{for_a, ann}}, {{for_a, bob}}) == "-");
+  CHECK(heirs_of({{for_a, ann}}, {{for_a, bob}}, Inheritance::same_destination) == "-");
+  CHECK(heirs_of({{for_a, ann}}, {{for_b, ann}}) == "-");
+  CHECK(heirs_of({{for_a, ann}}, {{for_a, ann, bob}}) == "0");
+  CHECK(heirs_of({{for_a, ann, bob}}, {{for_a, bob}}) == "0");
+  CHECK(heirs_of({{for_a}}, {{for_a, ann}}) == "0");
+  CHECK(heirs_of({{for_a, account_on_the_way(owner_to_come_in("/user"))}}, {{for_a, ann}}) == "0");
+  CHECK(heirs_of({join_outputs({{for_a, ann}, {for_b}})},
+                 {join_outputs({{for_a, bob}, {for_b}})}) == "0");
+  CHECK(describe_reader(reader_key_of({destination_at("http://x"), tenant_on_the_way("a")})) ==
+        "http://x for the tenant a");
+}
+
 TEST_CASE("a command gives a backlog to whom the user names") {
   CHECK(heirs_of({{for_a}}, {{for_b}}, Inheritance::by_command) == "0");
 }

@@ -11,12 +11,6 @@
 namespace alloy::outgoing {
 namespace {
 
-constexpr const char* stage_name = "stage";
-
-bool is_stage(const DestinationIdentity& each) {
-  return each.name == stage_name && each.address.empty();
-}
-
 OutputIdentity destinations_behind(const LineRoute::Next& next) {
   std::set<DestinationIdentity> all;
   for (const LogsReceiverPointer& receiver : next.receivers) {
@@ -24,7 +18,7 @@ OutputIdentity destinations_behind(const LineRoute::Next& next) {
     if (leading != nullptr)
       std::ranges::move(leading->line_destinations(), std::inserter(all, all.end()));
   }
-  for (const std::string& tenant : next.tenants) all.insert({.name = stage_name, .tenant = tenant});
+  for (const std::string& tenant : next.tenants) all.insert(tenant_on_the_way(tenant));
   return {all.begin(), all.end()};
 }
 
@@ -32,10 +26,10 @@ OutputIdentity destinations_behind(const LineRoute::Next& next) {
 // removing such a stage therefore also replaces the destination.
 std::string route_key_of(const OutputIdentity& all) {
   OutputIdentity writers = all;
-  std::erase_if(writers, is_stage);
+  std::erase_if(writers, is_owner_on_the_way);
   for (DestinationIdentity& writer : writers)
     for (const DestinationIdentity& each : all)
-      if (is_stage(each)) writer.add_tenant(each.tenant);
+      if (is_owner_on_the_way(each)) writer.add_tenant(each.tenant);
   return reader_key_of(writers);
 }
 

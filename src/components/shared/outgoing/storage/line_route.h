@@ -36,7 +36,7 @@ class LineRoute {
   // be able to forward lines during the call.
   void announce(const Next& next) const;
   void set(Next next);
-  // A tenant that a stage sets appears in the result as a destination without an address.
+  // A tenant that a stage sets appears in the result as an owner on the way (served_by.h).
   OutputIdentity destinations() const;
   // Returns the destinations in the form in which they are stored; see has_replacement().
   std::string key() const;

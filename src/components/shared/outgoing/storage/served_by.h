@@ -21,6 +21,16 @@ bool has_replacement(const std::vector<std::string>& former, const std::vector<s
 // data that a processor still holds may go to any other successor.
 bool changes_owner(const OutputIdentity& former, const OutputIdentity& next);
 
+// Some owners don't show in any one destination: a stage may set the tenant, and any level of
+// `failover` may get the whole backlog. Such an owner is listed beside the destinations. It makes
+// no output an heir, and an output in which another has taken its place inherits nothing.
+DestinationIdentity tenant_on_the_way(std::string tenant);
+DestinationIdentity account_on_the_way(std::string account);
+bool is_owner_on_the_way(const DestinationIdentity& each);
+// Returns the destinations of outputs that share a backlog. An owner on the way to one of them must
+// not keep it from the others.
+OutputIdentity join_outputs(std::vector<OutputIdentity> outputs);
+
 // These functions return a placeholder for a tenant or account whose file is missing or empty. Data
 // goes to the first owner that the file names. While the file is missing, nothing is sent, so a
 // former owner is kept instead.
