@@ -13,7 +13,6 @@
 #include "components/otelcol/shared/processing/item_counts.h"
 #include "components/shared/cache_sweeps.h"
 #include "components/shared/outgoing/storage/sample_route.h"
-#include "components/shared/outgoing/storage/served_by.h"
 #include "signals/batch_target.h"
 #include "signals/otlp/batch_cost.h"
 
@@ -86,8 +85,7 @@ class Input final : public ExportedReceiver<otlp::Batch>,
   // Their names end in that of this input, which is all that earlier releases have stored of them.
   outgoing::OutputIdentity destinations(otlp::Signal) const override {
     outgoing::OutputIdentity all = route_.destinations();
-    for (outgoing::DestinationIdentity& each : all)
-      if (!outgoing::is_owner_on_the_way(each)) each.name += " " + name();
+    for (outgoing::DestinationIdentity& each : all) each.name += " " + name();
     return all;
   }
 

@@ -41,9 +41,7 @@ class Converter final : public ExportedReceiver<LogBatch>,
   void configure(const Arguments& arguments) { outputs_.set(arguments.output); }
   // Held lines of earlier releases were stored without the owners further on, and must still match.
   outgoing::OutputIdentity line_destinations() const override {
-    outgoing::OutputIdentity all = outputs_.destinations(otlp::Signal::logs);
-    std::erase_if(all, outgoing::is_owner_on_the_way);
-    return all;
+    return outgoing::without_owners_on_the_way(outputs_.destinations(otlp::Signal::logs));
   }
 
  private:

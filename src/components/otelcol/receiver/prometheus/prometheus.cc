@@ -4,6 +4,7 @@
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/processing/converter_component.h"
 #include "components/shared/outgoing/storage/sample_route.h"
+#include "components/shared/outgoing/storage/served_by.h"
 #include "services/identity.h"
 #include "signals/metrics_receiver.h"
 
@@ -57,7 +58,8 @@ class Converter final : public ExportedReceiver<MetricBatch>,
   }
   bool takes_inexact_counts() override { return true; }
   outgoing::OutputIdentity sample_destinations() const override {
-    return outputs_.destinations(otlp::Signal::metrics);
+    // The samples may have other receivers too, which share their backlog.
+    return outgoing::without_owners_on_the_way(outputs_.destinations(otlp::Signal::metrics));
   }
 
  private:

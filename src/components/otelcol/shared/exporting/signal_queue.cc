@@ -25,9 +25,8 @@ outgoing::OutputIdentity destinations_in(
 }
 
 // Earlier releases didn't look beyond the inputs of otelcol.exporter.loki and .prometheus, and
-// stored only their names. They stored no owners on the way.
-outgoing::OutputIdentity as_released(outgoing::OutputIdentity destinations) {
-  std::erase_if(destinations, outgoing::is_owner_on_the_way);
+// stored only their names.
+outgoing::OutputIdentity with_names_of_inputs(outgoing::OutputIdentity destinations) {
   for (outgoing::DestinationIdentity& each : destinations)
     if (each.name.ends_with(".input")) each = {.name = each.name.substr(each.name.rfind(' ') + 1)};
   return destinations;
@@ -197,11 +196,15 @@ std::vector<outgoing::DurableQueue::Output> SignalQueue::outputs_of(
                        .released_keys = {output.name, outgoing::released_exporter_key},
                        .logger = context_.logger,
                        .is_component = !settings.sender || settings.destinations});
-    released.push_back(as_released(identity));
+    released.push_back(identity);
   }
-  const std::vector<std::string> keys = outgoing::reader_keys_of(released);
-  for (size_t i = 0; i < outputs.size(); ++i)
-    if (released[i] != outputs[i].identity) outputs[i].released_keys.push_back(keys[i]);
+  // Each step goes back to the identities that an earlier release has stored.
+  for (const auto step : {outgoing::without_owners_on_the_way, with_names_of_inputs}) {
+    for (outgoing::OutputIdentity& each : released) each = step(std::move(each));
+    const std::vector<std::string> keys = outgoing::reader_keys_of(released);
+    for (size_t i = 0; i < outputs.size(); ++i)
+      if (released[i] != outputs[i].identity) outputs[i].released_keys.push_back(keys[i]);
+  }
   return outputs;
 }
 

@@ -61,7 +61,7 @@ bool has_destinations(std::string_view key) {
   return key.starts_with(key_mark) && key.contains('\t');
 }
 
-std::vector<KnownDestination> parse_reader_key(std::string_view key) {
+std::vector<KnownDestination> parse_lines_of_key(std::string_view key) {
   const std::vector<std::string_view> lines = split(key, '\n');
   if (!has_destinations(key)) {
     KnownDestination released{.is_released = true};
@@ -83,6 +83,13 @@ std::vector<KnownDestination> parse_reader_key(std::string_view key) {
       each.secret.resize(mark);
     }
   }
+  return destinations;
+}
+
+// Leaves out the owners on the way, which are matched with nothing.
+std::vector<KnownDestination> parse_reader_key(std::string_view key) {
+  std::vector<KnownDestination> destinations = parse_lines_of_key(key);
+  std::erase_if(destinations, is_owner_on_the_way);
   return destinations;
 }
 
@@ -239,19 +246,19 @@ void match_by(Rule rule, Unmatched& former, Unmatched& next,
   }
 }
 
-// Tells whether some former destinations and some of the next ones have no match.
-bool are_both_left(Unmatched former, Unmatched next) {
-  std::vector<std::vector<size_t>> no_readers;
-  for (const Rule each : rules_of(Inheritance::same_owner))
-    match_by(each, former, next, no_readers);
-  return !former.empty() && !next.empty();
-}
-
-Unmatched owners_on_the_way_in(std::string_view key) {
-  Unmatched owners;
-  for (const KnownDestination& each : parse_reader_key(key))
-    if (is_owner_on_the_way(each)) owners.try_emplace(each);
-  return owners;
+// An owner that a missing file has yet to name neither replaces another, nor is replaced.
+bool has_other_owner_on_the_way(std::string_view key, std::span<const std::string> others) {
+  const auto owners_in = [](std::string_view each_key) {
+    std::set<KnownDestination> owners;
+    for (const KnownDestination& each : parse_lines_of_key(each_key))
+      if (is_owner_on_the_way(each) && !each.account.contains(owner_to_come_mark))
+        owners.insert(each);
+    return owners;
+  };
+  const std::set<KnownDestination> former = owners_in(key);
+  std::set<KnownDestination> next;
+  for (const std::string& other : others) next.merge(owners_in(other));
+  return !std::ranges::includes(former, next) && !std::ranges::includes(next, former);
 }
 
 }  // namespace
@@ -312,11 +319,15 @@ bool is_owner_on_the_way(const DestinationIdentity& each) {
   return each.name == owner_on_the_way_name && each.address.empty();
 }
 
+OutputIdentity without_owners_on_the_way(OutputIdentity destinations) {
+  std::erase_if(destinations, is_owner_on_the_way);
+  return destinations;
+}
+
 OutputIdentity join_outputs(std::vector<OutputIdentity> outputs) {
   OutputIdentity all;
   for (OutputIdentity& output : outputs) std::ranges::move(output, std::back_inserter(all));
-  if (outputs.size() > 1) std::erase_if(all, is_owner_on_the_way);
-  return all;
+  return outputs.size() > 1 ? without_owners_on_the_way(std::move(all)) : all;
 }
 
 std::string owner_to_come_in(std::string_view missing_file) {
@@ -365,7 +376,7 @@ std::vector<std::string> reader_keys_of(std::span<const OutputIdentity> outputs)
 
 std::string describe_reader(std::string_view key) {
   std::vector<std::string> texts;
-  for (const KnownDestination& each : parse_reader_key(key)) {
+  for (const KnownDestination& each : parse_lines_of_key(key)) {
     const bool is_new = texts.empty() || !is_owner_on_the_way(each);
     if (is_new) texts.push_back(each.address.empty() ? each.name : each.address);
     if (!each.tenant.empty()) texts.back() += " for the tenant " + each.tenant;
@@ -389,6 +400,7 @@ std::string released_reader_key(std::string_view name, std::string_view url, siz
 }
 
 bool is_served_by(std::string_view key, std::span<const std::string> others) {
+  if (has_other_owner_on_the_way(key, others)) return false;
   std::vector<KnownDestination> served;
   for (const std::string& other : others)
     std::ranges::move(parse_reader_key(other), std::back_inserter(served));
@@ -408,7 +420,12 @@ bool has_replacement(const std::vector<std::string>& former, const std::vector<s
         if (!each.is_released) all.try_emplace(each);
     return all;
   };
-  return are_both_left(destinations_in(former), destinations_in(next));
+  Unmatched former_left = destinations_in(former);
+  Unmatched next_left = destinations_in(next);
+  std::vector<std::vector<size_t>> no_readers;
+  for (const Rule each : rules_of(Inheritance::same_owner))
+    match_by(each, former_left, next_left, no_readers);
+  return !former_left.empty() && !next_left.empty();
 }
 
 bool changes_owner(const OutputIdentity& former, const OutputIdentity& next) {
@@ -453,19 +470,17 @@ std::vector<std::vector<size_t>> find_heirs(std::span<const std::string> former_
       is_taken[output] = true;
     }
     if (!heirs[reader].empty()) continue;
-    for (const KnownDestination& each : parse_reader_key(key))
-      if (!is_owner_on_the_way(each)) former_left[each].push_back(reader);
+    for (const KnownDestination& each : parse_reader_key(key)) former_left[each].push_back(reader);
   }
   for (size_t output = 0; output < next.size() && !former_left.empty(); ++output) {
     if (is_taken[output]) continue;
     for (const KnownDestination& each : parse_reader_key(next[output].key))
-      if (!is_owner_on_the_way(each)) next_left[each].push_back(output);
+      next_left[each].push_back(output);
   }
   for (const Rule each : rules_of(rule)) match_by(each, former_left, next_left, heirs);
   for (size_t reader = 0; reader < heirs.size() && rule != Inheritance::by_command; ++reader) {
     std::erase_if(heirs[reader], [&](size_t output) {
-      return are_both_left(owners_on_the_way_in(former_keys[reader]),
-                           owners_on_the_way_in(next[output].key));
+      return has_other_owner_on_the_way(former_keys[reader], {&next[output].key, 1});
     });
   }
   return heirs;

@@ -181,7 +181,11 @@ TEST_CASE("a backlog stays behind if an owner on its way is replaced") {
   CHECK(heirs_of({{for_a, ann}}, {{for_a, ann, bob}}) == "0");
   CHECK(heirs_of({{for_a, ann, bob}}, {{for_a, bob}}) == "0");
   CHECK(heirs_of({{for_a}}, {{for_a, ann}}) == "0");
-  CHECK(heirs_of({{for_a, account_on_the_way(owner_to_come_in("/user"))}}, {{for_a, ann}}) == "0");
+  const DestinationIdentity unknown = account_on_the_way(owner_to_come_in("/user"));
+  CHECK(heirs_of({{for_a, unknown}}, {{for_a, ann, bob}}) == "0");
+  CHECK(heirs_of({{for_a, ann, bob}}, {{for_a, ann, unknown}}) == "0");
+  CHECK(is_served_by(reader_key_of({for_a, ann}), std::vector{reader_key_of({for_a})}));
+  CHECK_FALSE(is_served_by(reader_key_of({for_a, ann}), std::vector{reader_key_of({for_a, bob})}));
   CHECK(heirs_of({join_outputs({{for_a, ann}, {for_b}})},
                  {join_outputs({{for_a, bob}, {for_b}})}) == "0");
   CHECK(describe_reader(reader_key_of({destination_at("http://x"), tenant_on_the_way("a")})) ==

@@ -25,8 +25,7 @@ OutputIdentity destinations_behind(const LineRoute::Next& next) {
 // A stage's tenant overrides the writer's, so it becomes part of the writer's identity. Adding or
 // removing such a stage therefore also replaces the destination.
 std::string route_key_of(const OutputIdentity& all) {
-  OutputIdentity writers = all;
-  std::erase_if(writers, is_owner_on_the_way);
+  OutputIdentity writers = without_owners_on_the_way(all);
   for (DestinationIdentity& writer : writers)
     for (const DestinationIdentity& each : all)
       if (is_owner_on_the_way(each)) writer.add_tenant(each.tenant);

@@ -27,6 +27,7 @@ bool changes_owner(const OutputIdentity& former, const OutputIdentity& next);
 DestinationIdentity tenant_on_the_way(std::string tenant);
 DestinationIdentity account_on_the_way(std::string account);
 bool is_owner_on_the_way(const DestinationIdentity& each);
+OutputIdentity without_owners_on_the_way(OutputIdentity destinations);
 // Returns the destinations of outputs that share a backlog. An owner on the way to one of them must
 // not keep it from the others.
 OutputIdentity join_outputs(std::vector<OutputIdentity> outputs);
