@@ -27,8 +27,9 @@ def source(path: str) -> File:
 def files(program: Program) -> Tree:
     tree: Tree = {
         "bin/alloy": File(program.content, 0o755),
-        "share/doc/alloy/copyright": source("LICENSE"),
-        "share/doc/alloy/examples/quickstart.alloy": source("examples/quickstart.alloy")}
+        "share/doc/alloy/copyright": source("LICENSE")}
+    for example in sorted(path.name for path in (TOP / "examples").iterdir() if path.is_file()):
+        tree[f"share/doc/alloy/examples/{example}"] = source(f"examples/{example}")
     if program.parts:
         tree["share/doc/alloy/CONTENTS"] = File(list_of_contents(program).encode())
         tree["share/doc/alloy/LICENSES"] = File(contents.licence_texts(program.parts).encode())
