@@ -117,6 +117,13 @@ class Changes(Story):
             eventually(lambda: f"node={name} err=" in self.alloy.log(), what=name)
         self.assertEqual(self.alloy.reload(config + UNRELATED), (200, "config reloaded\n"))
 
+    def test_a_component_in_a_module_counts_for_the_probe_of_all(self):
+        self.write("")
+        self.alloy = self.enter(Alloy(self.folder, f'declare "inner" {{\n{self.local_file()}}}\ninner "i" {{ }}\n', KEEP))
+        (self.folder / "content").unlink()
+        eventually(lambda: http(self.alloy.url("/-/healthy?all")) == (500, "unhealthy components: local.file\n"), what="the probe")
+        self.assertEqual(http(self.alloy.url("/-/healthy"))[0], 200)
+
     def test_a_local_value_that_fails_makes_its_users_unhealthy(self):
         self.write('[{"a": "first"}]')
         user = 'discovery.relabel "r" {\ntargets = locals.same\n}\n'

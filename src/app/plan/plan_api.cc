@@ -4,6 +4,7 @@
 #include "app/plan/eval_api.h"
 #include "app/plan/owner_proof.h"
 #include "app/plan/plan.h"
+#include "component/components_within.h"
 #include "runtime/nodes/node_health.h"
 #include "services/pages/api_answers.h"
 #include "services/pages/flow_counts.h"
@@ -12,22 +13,13 @@
 namespace alloy::app::plan {
 namespace {
 
-void add_running(const runtime::Controller& controller, const std::string& module_id,
-                 Running& running) {
-  const auto components = controller.list_components(module_id);
-  if (!components) return;
-  for (const ComponentInfo& info : *components) {
-    running[info.global_id()].has_ended = info.health.state == HealthState::exited &&
-                                          info.health.message != runtime::switched_off_words;
-    for (const std::string& inner : info.created_module_ids)
-      add_running(controller, inner, running);
-  }
-}
-
 Running find_running(const PlanContext& context) {
   const runtime::Controller& controller = *context.controller;
   Running running;
-  add_running(controller, "", running);
+  for (const ComponentInfo& info : components_within(controller, "")) {
+    running[info.global_id()].has_ended = info.health.state == HealthState::exited &&
+                                          info.health.message != runtime::switched_off_words;
+  }
   for (auto& [id, component] : running) component.reader_keys = context.stored.reader_keys_in(id);
   pages::FlowSink sink;
   controller.collect_component_metrics(sink);

@@ -1,5 +1,6 @@
 #include "app/testing/tested_config.h"
 
+#include "component/components_within.h"
 #include "component/registry.h"
 
 namespace alloy::app::testing {
@@ -21,16 +22,6 @@ class CheckedBlock final : public runtime::ConfiguredService {
 Task<> load_into(runtime::Controller* controller, runtime::ConfigSource source,
                  runtime::LoadResult* result) {
   *result = co_await controller->load(std::move(source));
-}
-
-void add_ids(const runtime::Controller& controller, const std::string& module,
-             std::vector<std::string>& ids) {
-  const auto components = controller.list_components(module);
-  if (!components) return;
-  for (const ComponentInfo& info : *components) {
-    ids.push_back(info.global_id());
-    for (const std::string& inner : info.created_module_ids) add_ids(controller, inner, ids);
-  }
 }
 
 }  // namespace
@@ -87,7 +78,8 @@ runtime::LoadResult TestedConfig::load(const runtime::ConfigSource& source) {
 
 std::vector<std::string> TestedConfig::component_ids() const {
   std::vector<std::string> ids;
-  add_ids(*controller_, "", ids);
+  for (const ComponentInfo& info : components_within(*controller_, ""))
+    ids.push_back(info.global_id());
   return ids;
 }
 

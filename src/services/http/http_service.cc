@@ -8,6 +8,7 @@
 
 #include "base/mutex.h"
 #include "cluster/gossip/http_transport.h"
+#include "component/components_within.h"
 #include "net/http/server/http_server.h"
 #include "net/url.h"
 #include "services/http/browser_guard.h"
@@ -45,15 +46,13 @@ ServerResponse not_ready() {
 
 // Names the kinds of unhealthy components of the root module, as often as they occur. Probes
 // restart the program on this answer, which helps against no outage of a server, so these count
-// only with
-// `?all`.
+// only with `?all`. So do the components in modules, which Grafana Alloy leaves out.
 ServerResponse health(const ComponentDirectory* directory, const ServerRequest& request) {
   std::vector<std::string> unhealthy;
   if (directory != nullptr && !query_parameter(request.query, "all")) {
     unhealthy = directory->unhealthy_components();
   } else if (directory != nullptr) {
-    for (ComponentInfo& component :
-         directory->list_components("").value_or(std::vector<ComponentInfo>()))
+    for (ComponentInfo& component : components_within(*directory, ""))
       if (component.health.state == HealthState::unhealthy)
         unhealthy.push_back(std::move(component.name));
     for (ComponentInfo& block : directory->unhealthy_blocks())

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "component/components_within.h"
 #include "component/named_components.h"
 
 namespace alloy::pages {
@@ -12,19 +13,6 @@ namespace {
 
 // The maximum age of a logged problem.
 constexpr Duration problem_age_max = 5min;
-
-// The components of a module and of all modules in it.
-void add_components(const ComponentDirectory& directory, std::string_view module_id,
-                    std::vector<ComponentState>& out) {
-  auto found = directory.list_components(module_id);
-  if (!found) return;  // It is gone since.
-  for (ComponentInfo& info : *found) {
-    const std::vector<std::string> modules = info.created_module_ids;
-    std::string id = info.global_id();
-    out.push_back({.info = std::move(info), .id = std::move(id)});
-    for (const std::string& module : modules) add_components(directory, module, out);
-  }
-}
 
 // The key is the component that scrapes the targets.
 std::map<std::string, TargetCounts, std::less<>> count_targets(const ScrapedTargets* all) {
@@ -174,15 +162,17 @@ Task<> ProgramWatch::run(StopToken stop) {
 ProgramState ProgramWatch::find_state() {
   ProgramState state;
   state.time = sources_.clock.wall();
-  if (const auto* directory = sources_.components())
-    add_components(*directory, "", state.components);
+  const auto add = [&](std::vector<ComponentInfo> found) {
+    for (ComponentInfo& info : found) {
+      std::string id = info.global_id();
+      state.components.push_back({.info = std::move(info), .id = std::move(id)});
+    }
+  };
+  if (const auto* directory = sources_.components()) add(components_within(*directory, ""));
   if (const auto* directory = sources_.remote_components())
-    add_components(*directory, "remotecfg", state.components);
-  for (const auto* directory : {sources_.components(), sources_.remote_components()}) {
-    if (directory == nullptr) continue;
-    for (const ComponentInfo& block : directory->unhealthy_blocks())
-      state.components.push_back({.info = block, .id = block.global_id()});
-  }
+    add(components_within(*directory, "remotecfg"));
+  for (const auto* directory : {sources_.components(), sources_.remote_components()})
+    if (directory != nullptr) add(directory->unhealthy_blocks());
   RatesByComponent rates = meter_.measure();
   std::map<std::string, LogLine, std::less<>> problems;
   if (sources_.log != nullptr)
