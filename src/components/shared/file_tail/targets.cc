@@ -289,7 +289,14 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_vanished(
 void TailedTargets::begin_rotated_away(const FileSearch& search, const HangingMounts& hanging,
                                        std::vector<std::shared_ptr<Tail>>& vanished) {
   const TargetList patterns = patterns_of(search);
-  std::vector<std::string> gone = find_passed_logs(search, patterns, hanging);
+  const std::vector<std::string> passed = find_passed_logs(search, patterns, hanging);
+  if (!passed.empty()) {
+    options_.logger.warn(
+        "logs seem to have been created and rotated away since the last run; they aren't read, "
+        "because nothing shows whether they would have been targets, and with which labels",
+        {{"files", passed.size()}, {"first", passed.front()}});
+  }
+  std::vector<std::string> gone;
   for (const auto& [key, position] : options_.positions->all()) {
     if (hanging.concern(key.path) || find_target(key) || inspect(key.path)) continue;
     const std::vector<ReadMark> marks = options_.marks->find(key);
@@ -312,12 +319,13 @@ void TailedTargets::begin_rotated_away(const FileSearch& search, const HangingMo
         environment_, key, series_of(key, public_labels(*pattern)), settings_of(key.path)));
     retired_.emplace(key, vanished.back());
   }
-  if (gone.empty()) return;
-  options_.logger.warn(
-      "logs have gone or been rotated away since the last run, and may have unread lines",
-      {{"files", gone.size()}, {"first", gone.front()}});
+  if (!gone.empty()) {
+    options_.logger.warn(
+        "logs have gone or been rotated away since the last run, and may have unread lines",
+        {{"files", gone.size()}, {"first", gone.front()}});
+  }
   const MutexLock lock(mutex_);
-  losses_.vanished += gone.size();
+  losses_.vanished += passed.size() + gone.size();
 }
 
 void TailedTargets::forget(const std::shared_ptr<Tail>& tail) {

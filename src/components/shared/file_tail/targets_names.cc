@@ -154,8 +154,16 @@ std::vector<std::string> TailedTargets::find_passed_logs(const FileSearch& searc
   for (const Target& target : patterns)
     folders.insert(folder_of(std::string(target.get(path_label))));
   std::erase_if(folders, [&](const std::string& folder) { return hanging.concern(folder); });
+  // Relabelling may give the files of a local.file_match to other components, or drop them. So it
+  // did with a file that was there during the last run, unless that was left out for its age.
+  const bool may_be_relabelled = !search.has_patterns && !patterns.empty();
+  const auto has_age = [](const Target& pattern) { return !pattern.get(age_max_label).empty(); };
+  const int64_t born_min = may_be_relabelled && std::ranges::none_of(patterns, has_age)
+                               ? options_.marks->new_since_ns()
+                               : 0;
   const auto is_known = [&](const std::string& log) {
-    return !options_.marks->find_path(log).empty() || inspect(log);
+    return !options_.marks->find_path(log).empty() || inspect(log) ||
+           (may_be_relabelled && options_.table->knows(log));
   };
   const auto is_searched = [&](const std::string& path) { return search.may_find(path, patterns); };
   const int64_t since = options_.marks->last_run_ns();
@@ -166,7 +174,8 @@ std::vector<std::string> TailedTargets::find_passed_logs(const FileSearch& searc
     for (const DirectoryEntry& entry : *listing) {
       const std::string path = folder + entry.name;
       if (entry.is_link || environment_.is_target(path)) continue;
-      if (const auto info = inspect(path); !info || info->modified_ns <= since) continue;
+      const auto info = inspect(path);
+      if (!info || info->modified_ns <= since || info->born_ns < born_min) continue;
       const std::string plain(name_before_compression(path));
       std::vector<std::string> logs;
       if (plain != entry.name) logs.push_back(folder + plain);

@@ -328,6 +328,29 @@ TEST_CASE("logs that have gone during a stop are also counted behind local.file_
   CHECK(source.read_until("two") == "two ");
 }
 
+TEST_CASE("logs that relabelling has dropped or given to another component aren't counted") {
+  const TestFolder folder;
+  std::ofstream(folder.path + "/dropped.log") << "old\n";
+  folder.let_time_pass();
+  folder.write("one\n");
+  read_as(folder, "a", "one");
+  FileTable table(folder.path);
+  const auto other = table.add({*ReadMarks::open(folder.path + "/marks of another"),
+                                [](const std::string&) { return false; }});
+  REQUIRE(other->marks->add({folder.path + "/given.log", "{}"}, Inode(), Head(), 0));
+  folder.let_time_pass();
+  for (const std::string name : {"/dropped.log", "/given.log", "/unknown.log"}) {
+    std::ofstream(folder.path + name, std::ios::app) << "two\n";
+    std::filesystem::rename(folder.path + name, folder.path + name + ".1");
+  }
+  const std::string pattern = folder.path + "/*.log";
+  const auto own =
+      table.add_patterns(TargetList({Target(std::vector<Label>{{"__path__", pattern}})}));
+  Source source(folder, table, "a");
+  source.ask_for_file(folder.log);
+  CHECK(source.targets.losses().vanished == 1);
+}
+
 TEST_CASE("a renamed component claims a missing log by the patterns that its targets came with") {
   const TestFolder folder;
   folder.write("one\n");

@@ -146,7 +146,8 @@ std::vector<Unread> find_all_unread(const ReadHistory& history, const Window& wi
     if (!known || (!is_packed && folder.is_excluded(file))) return std::nullopt;
     // A file that begins with what was read needs no other evidence.
     if (*known >= header_bytes_max ||
-        (*known > 0 && is_clearly_rotated(name_before_compression(file.path), folder)))
+        (*known > 0 && is_clearly_rotated(name_before_compression(file.path), folder) &&
+         !has_lone_counter(file, folder)))
       return known;
     // A file with an old birth time or mtime has no new lines; at most it has got a new inode.
     const bool is_old =

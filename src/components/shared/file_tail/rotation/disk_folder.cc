@@ -168,7 +168,8 @@ bool DiskFolder::has_content_of_log(const FoundFile& found, const std::vector<Re
 // matches, a copy needs a fitting name, and a plain copy must have been written all at once.
 bool DiskFolder::may_be_copy(const FoundFile& file, const Identity& text) {
   return text.print.end() >= header_bytes_max ||
-         is_clearly_rotated(name_before_compression(file.path), *this) ||
+         (is_clearly_rotated(name_before_compression(file.path), *this) &&
+          !has_lone_counter(file, *this)) ||
          (looks_like_copy(file) && !is_banner(text, file));
 }
 
@@ -278,7 +279,8 @@ bool DiskFolder::is_of_other_log(const FoundFile& found) {
                                        is_clearly_rotated_name(own, name, proven_name());
   };
   if (std::ranges::any_of(own_names(), is_past_of) &&
-      (found.info.changed_ns > found.info.modified_ns || !is_being_written(found)))
+      (found.info.changed_ns > found.info.modified_ns || !is_being_written(found)) &&
+      !is_beyond_count(found, *this))
     return false;
   const std::optional<ReadMark> last = turn_.state.current();
   if (!table->is_of_other_log(found, {turn_.marks(), paths_, last ? last->inode() : Inode()}))
@@ -295,6 +297,11 @@ void DiskFolder::note_other_log(const FoundFile& found) {
   constexpr size_t noted_max = 64;
   other_logs_.emplace(found.info.born_ns, found.path);
   if (other_logs_.size() > noted_max) other_logs_.erase(other_logs_.begin());
+}
+
+void DiskFolder::count_doubtful(const FoundFile& found) {
+  if (!is_packed(found) && turn_.environment.is_target(found.path)) return;
+  count_lost(found, found.text_size(), unproven_reason);
 }
 
 void DiskFolder::report_neighbour(const FoundFile& found) {
@@ -409,7 +416,8 @@ void DiskFolder::count_unattributed(const KnownFile& last, const Window& window,
     };
     const auto is_doubtful = [&](std::string_view other) {
       const std::string_view name = name_before_compression(other);
-      return (is_hinted(name) || similar.fits(own, name)) && !is_clearly_rotated(name, *this);
+      return (is_hinted(name) || similar.fits(own, name)) &&
+             (!is_clearly_rotated(name, *this) || counter_in(own, name));
     };
     const auto pick = [&](const Listing& listing) {
       if (!has_hint) return similar.pick(listing, own, is_doubtful);
@@ -421,6 +429,9 @@ void DiskFolder::count_unattributed(const KnownFile& last, const Window& window,
     const auto is_in_window = [&](const FoundFile& file) {
       const FileInfo& info = file.info;
       if (info.born_ns < window.after_ns || is_named_after_other(file.path)) return false;
+      if (is_clearly_rotated(name_before_compression(file.path), *this) &&
+          !has_lone_counter(file, *this))
+        return false;
       if (is_packed(file)) return info.modified_ns > window.written_ns;
       // Unfinished archives are no loss, and count_unknown_archives() counts app.log.1.xz.
       const std::string_view name = name_in(file.path);

@@ -44,11 +44,13 @@ class DiskFolder final : public Folder {
   std::optional<FoundFile> find_copy(
       const CopyWanted& wanted, const std::function<bool(const FoundFile&)>& is_alike) override;
   std::vector<FoundFile> find_between(int64_t after_ns, int64_t before_ns) override;
+  std::vector<Counter> counters() override;
   bool is_read_elsewhere(const FoundFile& found) override;
   bool is_excluded(const FoundFile& found) override;
   bool is_being_written(const FoundFile& found) override;
   void report_neighbour(const FoundFile& found) override;
   void note_other_log(const FoundFile& found) override;
+  void count_doubtful(const FoundFile& found) override;
   void count_unattributed(const KnownFile& last, const Window& window,
                           const UnreadPart& part) override;
   bool has_archives(int64_t written_after_ns) override;

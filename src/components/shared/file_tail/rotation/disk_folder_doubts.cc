@@ -43,6 +43,22 @@ std::vector<FoundFile> DiskFolder::list_rotated() const {
   return files;
 }
 
+std::vector<Counter> DiskFolder::counters() {
+  std::vector<Counter> counters;
+  const RotationContext context = around();
+  for (const std::string& path : paths_) {
+    const std::string_view own = name_in(path);
+    const auto fits = [&](std::string_view name) {
+      return context.fits(own, name_before_compression(name));
+    };
+    const auto listing = context.directories.list(folder_of(path));
+    for (const DirectoryEntry& entry : context.pick(*listing, own, fits))
+      if (const auto counter = counter_in(own, name_before_compression(entry.name)))
+        counters.push_back(*counter);
+  }
+  return counters;
+}
+
 // A subfolder may hold the logs of another host or tenant. It is trusted if the log's last file was
 // rotated into it. Its name is enough only while no rotation has put a file beside the log.
 bool DiskFolder::is_in_foreign_folder(const std::string& path) const {

@@ -66,6 +66,11 @@ std::vector<TargetList> FileTable::patterns() const {
   return alive;
 }
 
+bool FileTable::knows(const std::string& path) const {
+  return std::ranges::any_of(
+      sections(), [&](const auto& section) { return !section->marks->find_path(path).empty(); });
+}
+
 bool FileTable::is_of_other_log(const FoundFile& file, const Log& log) const {
   return std::ranges::any_of(sections(), [&](const auto& section) {
     ReadMarks& marks = *section->marks;

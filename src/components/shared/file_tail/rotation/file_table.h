@@ -89,6 +89,8 @@ class FileTable {
   };
   // Tells whether the file, which may be compressed, is known as that of another log. Blocks.
   bool is_of_other_log(const FoundFile& file, const Log& log) const;
+  // Tells whether any running component has marks for the path.
+  bool knows(const std::string& path) const;
 
   // A component that ends takes its metrics with it, so another one counts its last losses.
   void leave_lost_bytes(uint64_t bytes) { lost_bytes_ += bytes; }

@@ -42,6 +42,8 @@ class Folder {
   virtual std::optional<FoundFile> find_copy(
       const CopyWanted& wanted, const std::function<bool(const FoundFile&)>& is_alike) = 0;
   virtual std::vector<FoundFile> find_between(int64_t after_ns, int64_t before_ns) = 0;
+  // Returns the counters in the names of the log's rotated files and archives.
+  virtual std::vector<Counter> counters() = 0;
   // Tells whether the file is left to a target of its own, or another target reads it.
   virtual bool is_read_elsewhere(const FoundFile& found) = 0;
   // Tells whether the configuration excludes the file, or gives it to another log.
@@ -52,6 +54,8 @@ class Folder {
   virtual void report_neighbour(const FoundFile& found) = 0;
   // Excludes a file from later searches, which may not know how the log is rotated.
   virtual void note_other_log(const FoundFile&) {}
+  // Warns about a file that may as well be another log, and counts it as lost.
+  virtual void count_doubtful(const FoundFile&) {}
   // Warns about files that may have been rotated since `last` without proof, and counts their
   // unread bytes as lost.
   virtual void count_unattributed(const KnownFile& last, const Window& window,

@@ -1,6 +1,7 @@
 #include "components/shared/file_tail/rotation/rotated_files.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include "components/shared/file_tail/rotation/archives.h"
 
@@ -8,6 +9,7 @@ namespace alloy::file_tail {
 namespace {
 
 constexpr std::string_view decimal_digits = "0123456789";
+constexpr size_t counter_digits_max = 3;
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool has_digit(std::string_view text) { return std::ranges::any_of(text, is_digit); }
@@ -209,7 +211,6 @@ bool is_rotated_name(std::string_view original, std::string_view name) {
 
 bool is_clearly_rotated_name(std::string_view original, std::string_view name,
                              std::string_view proven) {
-  constexpr size_t counter_digits_max = 3;
   if (has_form_of(original, proven, name)) return true;
   if (!is_rotated_name(original, name)) return false;
   if (is_supervised_name(original, name)) return true;
@@ -245,6 +246,17 @@ bool is_similar_name(std::string_view original, std::string_view name) {
   // A word behind the stem makes the name of another log, as in app-error.log.1.
   if (is_separator(behind.front())) behind.remove_prefix(1);
   return name.starts_with(original) || is_digit(behind.front());
+}
+
+std::optional<Counter> counter_in(std::string_view original, std::string_view name) {
+  const auto added = additions_to(original, name);
+  if (!added || has_digit(added->first)) return std::nullopt;
+  const std::string_view number = added->second.substr(added->second.find_first_of(decimal_digits));
+  std::string_view rest = number;
+  Counter counter{.digits = skip_digits(rest)};
+  if (counter.digits > counter_digits_max || has_digit(rest)) return std::nullopt;
+  std::from_chars(number.data(), rest.data(), counter.value);
+  return counter;
 }
 
 bool have_same_scheme(std::string_view left, std::string_view right) {

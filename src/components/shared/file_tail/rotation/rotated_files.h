@@ -65,6 +65,12 @@ bool has_form_of(std::string_view original, std::string_view proven, std::string
 // Tells whether a number has been added to the log's name in any way: app.log00001, app.log.1.old,
 // 20240131-app.log, app.20240131. Such a file is worth a look at its content.
 bool is_similar_name(std::string_view original, std::string_view name);
+// A counter is the only number that has been added to the log's name, and has at most three digits.
+struct Counter {
+  int value = 0;
+  size_t digits = 0;
+};
+std::optional<Counter> counter_in(std::string_view original, std::string_view name);
 // Tells whether two names differ only as those of one rotation do: in their digits.
 bool have_same_scheme(std::string_view left, std::string_view right);
 // Returns the names that a file may have had before its rotation.

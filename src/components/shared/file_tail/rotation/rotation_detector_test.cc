@@ -89,6 +89,12 @@ class MemoryFolder final : public Folder {
     }
     return found;
   }
+  std::vector<Counter> counters() override {
+    std::vector<Counter> counters;
+    for (const File& file : files_)
+      if (const auto counter = counter_in("log", file.name)) counters.push_back(*counter);
+    return counters;
+  }
   bool is_read_elsewhere(const FoundFile& found) override { return found.path == "log.99"; }
   bool has_archives(int64_t) override { return false; }
   bool is_excluded(const FoundFile& found) override { return found.path == "log.98"; }

@@ -21,7 +21,46 @@ bool is_usually_rotated(std::string_view name, const Folder& folder) {
   return is_clearly_rotated(name, folder) && !has_proven_form(name, folder);
 }
 
+// One number may be missing between those of a rotation, as it is while the files are renamed.
+constexpr int counter_step_max = 2;
+
+std::optional<Counter> counter_of(std::string_view name, const Folder& folder) {
+  for (const std::string& own : folder.own_names())
+    if (const auto counter = counter_in(own, name)) return counter;
+  return std::nullopt;
+}
+
+// Returns the counter of a file that may have been created under its name.
+std::optional<Counter> unproven_counter(const FoundFile& file, const Folder& folder) {
+  if (compression_by_name(file.path) == Compression::none && shows_rename(file.info))
+    return std::nullopt;
+  const auto counter = counter_of(name_before_compression(file.path), folder);
+  return counter && counter->value > counter_step_max ? counter : std::nullopt;
+}
+
+// Returns the highest number that a rotation can have given, if it has counted on from `reached`.
+int counted_up_to(int reached, std::vector<Counter> counters) {
+  std::ranges::sort(counters, {}, &Counter::value);
+  for (const Counter& each : counters)
+    if (each.value <= reached + counter_step_max) reached = std::max(reached, each.value);
+  return reached;
+}
+
 }  // namespace
+
+bool is_beyond_count(const FoundFile& file, Folder& folder) {
+  const auto own = unproven_counter(file, folder);
+  return own && own->value > counted_up_to(0, folder.counters());
+}
+
+// Hours and days have gaps, but always the same number of digits.
+bool has_lone_counter(const FoundFile& file, Folder& folder) {
+  if (!is_beyond_count(file, folder)) return false;
+  const Counter own = *unproven_counter(file, folder);
+  return std::ranges::none_of(folder.counters(), [&](const Counter& other) {
+    return other.value != own.value && other.digits == own.digits;
+  });
+}
 
 bool has_proven_form(std::string_view name, const Folder& folder) {
   const std::string proven = folder.proven_name();
@@ -42,7 +81,7 @@ bool has_small_counter(std::string_view name, const Folder& folder) {
 }
 
 bool RotationEvidence::admits(const FoundFile& file) {
-  if (was_under_path(file)) return true;
+  if (was_under_path(file)) return !is_stray(file);
   folder_.report_neighbour(file);
   return false;
 }
@@ -68,6 +107,29 @@ bool RotationEvidence::has_existed_beside(const FoundFile& file, bool has_clear_
   return shows_departure && !shows_rename(file.info) &&
          file.info.changed_ns + file_time_grain_ns <
              std::min(last->renamed->changed_ns, before_ns_);
+}
+
+// Tells whether a file such as app.log.42 may as well be another log, and reports it then. If no
+// rotation has counted up to its number, that can only be an hour or a day. No later rotation
+// renames such files, so the last file's ctime says when the next one can have begun.
+bool RotationEvidence::is_stray(const FoundFile& file) {
+  const auto own = unproven_counter(file, folder_);
+  if (!own) return false;
+  const std::optional<Place>& last = place();
+  const auto before = last ? counter_of(last->name, folder_) : std::nullopt;
+  if (own->value <= counted_up_to(before ? before->value : 0, folder_.counters())) return false;
+  const bool is_plain = file.packed == nullptr;
+  const bool shows_departure = is_plain && last && last->renamed && shows_rename(*last->renamed);
+  const bool is_too_old = shows_departure && !last_.is_untouched() &&
+                          file.info.born_ns + file_time_grain_ns < last->renamed->changed_ns;
+  const bool has_width = before ? before->digits == own->digits : !has_lone_counter(file, folder_);
+  if (!is_too_old && has_width && (shows_departure || !is_plain || !is_alive(file))) return false;
+  folder_.note_other_log(file);
+  if (is_too_old)
+    folder_.report_neighbour(file);
+  else
+    folder_.count_doubtful(file);
+  return true;
 }
 
 bool RotationEvidence::is_alive(const FoundFile& file) {
@@ -105,9 +167,10 @@ bool RotationEvidence::was_under_path(const FoundFile& file) {
 // The times of an archive are those of its compression, so only its name can be compared.
 bool RotationEvidence::admits_archive(const FoundFile& archive) {
   const std::string_view name = name_before_compression(archive.path);
-  if (is_usually_rotated(name, folder_) || has_scheme(name)) return true;
+  if (is_usually_rotated(name, folder_) || has_scheme(name)) return !is_stray(archive);
   // If the last file isn't found, a small counter suffices, since live logs aren't compressed.
-  if (!place() && folder_.proven_name().empty() && has_small_counter(name, folder_)) return true;
+  if (!place() && folder_.proven_name().empty() && has_small_counter(name, folder_))
+    return !is_stray(archive);
   folder_.report_neighbour(archive);
   return false;
 }

@@ -17,6 +17,10 @@ bool is_clearly_rotated(std::string_view name, const Folder& folder);
 bool has_proven_form(std::string_view name, const Folder& folder);
 // Tells whether a rotated name has at most two digits, unlike one with a port.
 bool has_small_counter(std::string_view name, const Folder& folder);
+// Tells whether a file shows no rename, and no rotation has counted up to its number.
+bool is_beyond_count(const FoundFile& file, Folder& folder);
+// Tells whether, in addition, no other rotated file has a number like it.
+bool has_lone_counter(const FoundFile& file, Folder& folder);
 
 class RotationEvidence {
  public:
@@ -39,6 +43,7 @@ class RotationEvidence {
 
   bool was_under_path(const FoundFile& file);
   bool has_existed_beside(const FoundFile& file, bool has_clear_name);
+  bool is_stray(const FoundFile& file);
   bool is_alive(const FoundFile& file);
   bool has_scheme(std::string_view name);
   const std::optional<Place>& place();

@@ -351,12 +351,79 @@ TEST_CASE("a rotated file that was restored and rotated further isn't read again
   CHECK(read_as(".2").empty());
 }
 
-TEST_CASE("rotated files are read although their numbers have gaps, as those of hours do") {
+TEST_CASE("a rotated file that is unpacked into a target isn't read again, even with a new time") {
   const TestFolder folder;
-  folder.write("one\n");
-  Run(folder).read();
-  run_steps(folder, {"mv a.log a.log.06; echo two > a.log", "mv a.log a.log.12; echo end > a.log"});
-  CHECK(Run(folder).read() == "two end ");
+  folder.write(many("a"));
+  Run run(folder);
+  run.environment.find_target = [&](const PositionKey& log) {
+    return log == folder.key() ? run.tail : nullptr;
+  };
+  run.read();
+  run_steps(folder, {"mv a.log a.log.1; gzip a.log.1; echo one > a.log"});
+  run.read();
+  run.clock.advance(20s);
+  run.read();
+  std::ofstream unpacked(folder.log + ".1");
+  unpacked << many("a").substr(0, 1200) << std::flush;
+  const auto rotated = run.make_tail(PositionKey{folder.log + ".1", "{}"});
+  run.read();
+  run.read_with(*rotated);
+  unpacked << many("a").substr(1200);
+  unpacked.close();
+  run.read();
+  CHECK(brief(run.read_with(*rotated)) == "[a] one ");
+  run_steps(folder, {"echo late >> a.log.1"});
+  CHECK(brief(run.read_with(*rotated)) == "[a] one late ");
+}
+
+TEST_CASE("rotated files are read although their numbers have gaps, as those of hours do") {
+  for (const std::string_view numbers : {"06 12", "18 00", "1 4", "9 10", "100 103"}) {
+    for (const std::string_view rotate : {"mv a.log $f", "mv a.log $f; gzip $f", "cp a.log $f",
+                                          "cp a.log $f; gzip $f", "mv a.log $f; touch $f"}) {
+      INFO(numbers, ": ", rotate);
+      const TestFolder folder;
+      folder.write("one\n");
+      Run(folder).read();
+      run_steps(folder,
+                {fmt::format("set {}; f=a.log.$1; {}", numbers, rotate), "echo two > a.log",
+                 fmt::format("set {}; f=a.log.$2; {}", numbers, rotate), "echo end > a.log"});
+      Run run(folder);
+      CHECK(run.read() == "two end ");
+      CHECK(run.tail->counters().lost_bytes == 0);
+    }
+  }
+}
+
+TEST_CASE("a neighbour with a number that no rotation has given is not read") {
+  for (const std::string_view rotate : {"mv a.log a.log.1", "mv a.log a.log.1; gzip a.log.1",
+                                        "cp a.log a.log.1", "rm a.log", "true"}) {
+    for (const std::string_view then : {"true", "echo foreign >> a.log.42", "gzip a.log.42"}) {
+      for (const bool is_running : {true, false}) {
+        INFO(rotate, ", ", then, ", running: ", is_running);
+        const TestFolder folder;
+        folder.write("one\n");
+        std::optional<Run> run(folder);
+        run->read();
+        run->collector->lines.clear();
+        if (!is_running) run.reset();
+        run_steps(folder, {"echo foreign > a.log.42", rotate, "echo two > a.log", then});
+        if (!is_running) run.emplace(folder);
+        CHECK(run->read() == "two ");
+        run_steps(folder, {"mv a.log a.log.0", "echo three > a.log"});
+        CHECK(run->read() == "two three ");
+      }
+    }
+  }
+}
+
+TEST_CASE("a numbered neighbour with the log's banner is no copy, and is counted") {
+  const TestFolder folder;
+  folder.write("banner\n");
+  Run run(folder);
+  run.read();
+  run_steps(folder, {"printf 'banner\\nforeign\\n' > a.log.42", "echo one >> a.log"});
+  CHECK(run.read() == "banner one ");
+  CHECK(run.tail->counters().lost_bytes == 8);
 }
 
 }  // namespace alloy::file_tail

@@ -94,17 +94,31 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
   return {.content_read = read};
 }
 
-// A rotated file that was restored or moved to another volume keeps its text and its time.
-bool is_restored(const FoundFile& found, const Turn& turn) {
+// A rotated file that was unpacked, restored or moved to another volume keeps its text. A short
+// text must also have kept its time, because a job may print it again.
+Takeover take_over_restored(const FoundFile& found, const Turn& turn) {
   const FileInfo& info = found.info;
-  if (info.born_ns <= info.modified_ns || !is_past_of_a_target(turn)) return false;
+  const std::shared_ptr<Tail> log = find_log(turn);
+  const bool is_recreated = info.born_ns > std::min(info.modified_ns, turn.marks().new_since_ns());
+  if (!is_recreated || log == nullptr || !is_past_of_a_target(turn)) return {};
   std::string beginning(Head::size_max, '\0');
-  if (found.bytes().read(beginning.data(), beginning.size(), 0) <= 0) return false;
-  return std::ranges::any_of(turn.marks().find_beginning(beginning), [&](ReadMark mark) {
-    return mark.modified_ns() == info.modified_ns && mark.offset() == info.size &&
-           has_content_of(found, mark.identity()) &&
-           std::ranges::count(turn.marks().find_inode(mark.inode(), turn.key.labels), mark) > 0;
-  });
+  if (found.bytes().read(beginning.data(), beginning.size(), 0) <= 0) return {};
+  Takeover takeover;
+  for (const ReadMark mark : turn.marks().find_beginning(beginning)) {
+    if (mark.labels_key() != ReadMarks::key_of(turn.key.labels) || mark.offset() < info.size ||
+        info.born_ns <= mark.modified_ns())
+      continue;
+    const bool is_long = info.size >= int64_t{Head::size_max};
+    if (mark.offset() == info.size && has_content_of(found, mark.identity()) &&
+        (mark.modified_ns() == info.modified_ns ||
+         (is_long && turn.marks().has_path(mark, log->key().path))))
+      return {.content_read = info.size};
+    // The file can only be compared once it is complete.
+    takeover.has_to_wait |= is_long && mark.is_finished() &&
+                            Duration(file_time_now() - info.changed_ns) < GrowthWatch::wait_max &&
+                            has_writer(found.file.get()) != false;
+  }
+  return takeover;
 }
 
 }  // namespace
@@ -177,10 +191,8 @@ Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, Gro
     return mark.head().empty() || mark.is_only_known() || !is_same_file(found, mark) ||
            own.has(mark);
   });
-  if (marks.empty() && !turn.is_compressed() && is_restored(found, turn))
-    return {.content_read = found.info.size};
-  const bool may_be_read =
-      turn.is_compressed() && (turn.settings->is_compressed_target || turn.state.current());
+  if (marks.empty() && !turn.is_compressed()) return take_over_restored(found, turn);
+  const bool may_be_read = turn.settings->is_compressed_target || turn.state.current();
   if (marks.empty()) return may_be_read ? take_over_content(found, turn, growth) : Takeover();
   // Unfinished marks belong to targets of an earlier run, which must not read the file again if
   // they return. They are marked as finished first, in case of a kill.
