@@ -300,6 +300,10 @@ bool Tail::read_file(LogFile& file, ReadBuffers& buffers, int& budget) {
     turn_.report_once("left alone, since it is compressed", "no decompression is configured");
     file.end_here();
   }
+  if (is_plain && file.position() == 0 && file.size() > 0 &&
+      (!is_at_path(file.open_inode()) || is_past_of_a_target(turn_)) &&
+      is_being_shredded(file.descriptor()))
+    file.end_here();
   while (true) {
     switch (file.read_some(buffers, *series_, turn_.counters)) {
       case LogFile::Progress::more:

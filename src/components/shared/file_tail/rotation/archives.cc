@@ -231,6 +231,23 @@ bool is_archive(int descriptor) {
                              [&](auto beginning) { return text.starts_with(beginning); });
 }
 
+bool is_being_shredded(int descriptor) {
+  std::string text(Head::size_max, '\0');
+  const ssize_t size = ::pread(descriptor, text.data(), text.size(), 0);
+  text.resize(static_cast<size_t>(std::max<ssize_t>(size, 0)));
+  const auto is_noise = [](unsigned char c) { return c > 0 && c < 0x1b && (c < '\t' || c > '\r'); };
+  if (std::ranges::none_of(text, is_noise)) return false;
+  const auto info = inspect(descriptor);
+  std::error_code ignored;
+  const std::string path =
+      std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(descriptor), ignored);
+  return info && std::ranges::any_of(endings, [&](const Ending& ending) {
+           const auto archive = open_found(path + std::string(ending.text));
+           return archive && archive->info.born_ns >= info->born_ns &&
+                  !Head::of(ArchiveReader(*archive).beginning()).matches(descriptor);
+         });
+}
+
 ArchiveReader::ArchiveReader(Archive archive)
     : archive_(std::move(archive)),
       source_(ByteSource::create(archive_.file.file.get(), archive_.compression)),

@@ -42,6 +42,8 @@ Compression compression_by_name(std::string_view path);
 
 // Tells whether a file begins like one in a common compression format.
 bool is_archive(int descriptor);
+// Tells whether noise has replaced a file's text beside its archive, as with logrotate's `shred`.
+bool is_being_shredded(int descriptor);
 
 // Reads the content of an archive.
 class ArchiveReader final : private ByteSource {

@@ -361,6 +361,23 @@ TEST_CASE("a rotated file stays known as long as it exists") {
   CHECK(run.read_with(*run.make_tail(PositionKey{folder.log + ".1", "{}"})) == all);
 }
 
+TEST_CASE("the noise with which a compressed file's original is shredded is not read") {
+  for (const bool is_running : {true, false}) {
+    const TestFolder folder;
+    folder.write(many("a"));
+    std::optional<Run> run(folder);
+    run->read();
+    run->collector->lines.clear();
+    if (!is_running) run.reset();
+    folder.write("one\n");
+    rename_aside(folder);
+    folder.write("two\n");
+    run_program(fmt::format("gzip -k {0}.1 && shred -n 1 {0}.1", folder.log));
+    if (!is_running) run.emplace(folder);
+    CHECK(run->read() == "one two ");
+  }
+}
+
 TEST_CASE("a compressed file that is a target is left alone") {
   const TestFolder folder;
   folder.write("one\n");

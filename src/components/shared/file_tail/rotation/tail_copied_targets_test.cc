@@ -285,6 +285,26 @@ TEST_CASE("a short copy is left to its log, however late that is truncated") {
   CHECK(run.read() == "one two ");
 }
 
+TEST_CASE("a copy that is removed with its log isn't read because the log's target ends first") {
+  const TestFolder folder;
+  folder.write("one\n");
+  Run run(folder);
+  std::shared_ptr<Tail> log = run.tail;
+  run.environment.find_target = [&](const PositionKey& key) {
+    return key.path == folder.log ? log : nullptr;
+  };
+  run.read();
+  folder.let_time_pass();
+  fs::copy_file(folder.log, folder.log + ".1");
+  const auto copy = run.make_tail(PositionKey{folder.log + ".1", "{}"});
+  run.read_with(*copy);
+  log = nullptr;
+  copy->retire(*inspect(folder.log + ".1"));
+  ReadBuffers buffers;
+  CHECK(copy->work(buffers).is_over);
+  CHECK(run.collector->lines == "one ");
+}
+
 TEST_CASE("a log that waits for a similar one loses no file that was rotated meanwhile") {
   const TestFolder folder;
   const PositionKey key{folder.path + "/a-5433.log", "{}"};

@@ -121,6 +121,30 @@ Takeover take_over_restored(const FoundFile& found, const Turn& turn) {
   return takeover;
 }
 
+bool has_to_await(const std::shared_ptr<Tail>& log, const FoundFile& found, Turn& turn,
+                  GrowthWatch& growth) {
+  // A known file such as db-5433.log that was truncated needn't wait for db.log.
+  const auto is_it = [&](ReadMark own) { return !is_other_file(found.info, own.identity()); };
+  if (std::ranges::any_of(turn.marks().find(turn.key), is_it) && !is_past_of_a_target(turn))
+    return false;
+  // The log's target ignores an archive until the uncompressed original is gone.
+  const bool is_unfinished =
+      turn.is_compressed()
+          ? inspect(folder_of(found.path) += name_before_compression(found.path)).has_value()
+          : is_copy_of_log(found, *log);
+  if (is_unfinished && (is_certain_copy(found, turn, *log) ||
+                        growth.is_growing(found.info, GrowthWatch::wait_max, turn.now()))) {
+    growth.forget_look();
+    return true;
+  }
+  const bool is_old =
+      found.info.changed_ns < turn.marks().new_since_ns() &&
+      std::ranges::none_of(turn.marks().find_inode(found.info.inode), &ReadMark::is_possible_copy);
+  if (is_old || growth.is_seen_by(*log, found.info)) return false;
+  turn.environment.wake(log);
+  return true;
+}
+
 }  // namespace
 
 bool GrowthWatch::is_growing(const FileInfo& file, Duration timeout, SteadyTime now) {
@@ -147,33 +171,14 @@ bool is_past_of_a_target(const Turn& turn) {
 
 bool awaits_its_log(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
   const std::shared_ptr<Tail> log = find_log(turn);
+  if (log != nullptr) return growth.awaits_log = has_to_await(log, found, turn, growth);
+  // If both targets are removed, the log's may end first. The file stays for the log's next reader.
+  if (turn.state.is_retired() && growth.awaits_log) return true;
   // No search has reported this file yet, and the search that does will report its log too.
   const auto has_marks = [&](const std::string& path) {
     return !turn.marks().find({path, turn.key.labels}).empty();
   };
-  if (log == nullptr)
-    return turn.state.is_lingering() &&
-           std::ranges::any_of(original_paths(turn.key.path), has_marks);
-  // A known file such as db-5433.log that was truncated needn't wait for db.log.
-  const auto is_it = [&](ReadMark own) { return !is_other_file(found.info, own.identity()); };
-  if (std::ranges::any_of(turn.marks().find(turn.key), is_it) && !is_past_of_a_target(turn))
-    return false;
-  // The log's target ignores an archive until the uncompressed original is gone.
-  const bool is_unfinished =
-      turn.is_compressed()
-          ? inspect(folder_of(found.path) += name_before_compression(found.path)).has_value()
-          : is_copy_of_log(found, *log);
-  if (is_unfinished && (is_certain_copy(found, turn, *log) ||
-                        growth.is_growing(found.info, GrowthWatch::wait_max, turn.now()))) {
-    growth.forget_look();
-    return true;
-  }
-  const bool is_old =
-      found.info.changed_ns < turn.marks().new_since_ns() &&
-      std::ranges::none_of(turn.marks().find_inode(found.info.inode), &ReadMark::is_possible_copy);
-  if (is_old || growth.is_seen_by(*log, found.info)) return false;
-  turn.environment.wake(log);
-  return true;
+  return turn.state.is_lingering() && std::ranges::any_of(original_paths(turn.key.path), has_marks);
 }
 
 Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, GrowthWatch& growth) {

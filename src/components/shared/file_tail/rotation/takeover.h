@@ -23,6 +23,7 @@ class GrowthWatch {
 
   // The plain file that has the content of the watched archive, and is still being read.
   std::optional<ReadMark> original;
+  bool awaits_log = false;  // This is the last answer of awaits_its_log().
 
  private:
   struct Watched {
