@@ -132,6 +132,15 @@ bool RotationEvidence::is_stray(const FoundFile& file) {
   return true;
 }
 
+// Tells whether the name is the first of a row along which the last file has been moved on. The
+// rotation gives that name to the log, so it is no worker's, whoever still writes to the file.
+bool RotationEvidence::has_pushed_last(std::string_view name) {
+  const auto own = counter_of(name, folder_);
+  const auto last = place() ? counter_of(place()->name, folder_) : std::nullopt;
+  return own && last && own->value <= 1 && own->value < last->value && has_scheme(name) &&
+         last->value <= counted_up_to(own->value, folder_.counters());
+}
+
 bool RotationEvidence::is_alive(const FoundFile& file) {
   return file.info.modified_ns - file_time_grain_ns > before_ns_ || folder_.is_being_written(file);
 }
@@ -151,7 +160,13 @@ bool RotationEvidence::was_under_path(const FoundFile& file) {
   const std::optional<Place>& last = place();
   const bool is_live = is_alive(file);
   const bool is_form_known = last || !folder_.proven_name().empty();
-  if (!is_clear) return !is_live && (is_form_known ? has_scheme(name) : shows_rename(info));
+  if (!is_clear && is_live) {
+    if (has_pushed_last(name)) return true;
+    // A writer that notices the rotation late leaves the same traces as a worker that has ended.
+    if (last && has_scheme(name) && !folder_.is_being_written(file)) folder_.count_doubtful(file);
+    return false;
+  }
+  if (!is_clear) return is_form_known ? has_scheme(name) : shows_rename(info);
   // A dated file that was never renamed, and is still being written, is a log of its own.
   const auto is_behind = [&](const std::string& own) { return name.starts_with(own); };
   if (!last && is_live && !shows_rename(info) &&

@@ -416,6 +416,28 @@ TEST_CASE("a neighbour with a number that no rotation has given is not read") {
   }
 }
 
+TEST_CASE("a passed file with a proven name is read or counted although it was written to late") {
+  struct Row {
+    std::string_view names;
+    std::string_view lines;
+    uint64_t lost;
+  };
+  for (const Row& row : {Row{"a.2.log a.1.log", "two late end ", 0},
+                         Row{"a.log.2.old a.log.1.old", "two late end ", 0},
+                         Row{"a.log00001 a.log00002", "end ", 9}}) {
+    CAPTURE(row.names);
+    const TestFolder folder;
+    folder.write("one\n");
+    Run(folder).read();
+    run_steps(folder, {fmt::format("set {}; mv a.log $1; echo two > a.log; mv a.log $2; "
+                                   "echo end > a.log; sleep 0.05; echo late >> $2",
+                                   row.names)});
+    Run run(folder);
+    CHECK(run.read() == row.lines);
+    CHECK(run.tail->counters().lost_bytes == row.lost);
+  }
+}
+
 TEST_CASE("a numbered neighbour with the log's banner is no copy, and is counted") {
   const TestFolder folder;
   folder.write("banner\n");
