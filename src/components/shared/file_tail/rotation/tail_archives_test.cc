@@ -378,6 +378,33 @@ TEST_CASE("the noise with which a compressed file's original is shredded is not 
   }
 }
 
+TEST_CASE("an archive repeats nothing because its temporary name was a target before a kill") {
+  const TestFolder folder;
+  folder.write(many("a"));
+  Run run(folder);
+  run.read();
+  rename_aside(folder);
+  folder.write("one\n");
+  run.read();
+  run_program(fmt::format("gzip < {0}.1 > {0}.1.tmp", folder.log));
+  const auto draft = run.make_tail(PositionKey{folder.log + ".1.tmp", "{}"});
+  run.read_with(*draft);
+  run_program(fmt::format("mv {0}.1.tmp {0}.1.gz && rm {0}.1", folder.log));
+  ReadMark mark = *draft->current();
+  mark.set_head(Head::of_file(open_file(folder.log + ".1.gz")->get(), 100));
+  // A target that is killed leaves its mark, with the beginning of its missing file.
+  run.open_files.remove(mark);
+  const auto settings = std::make_shared<const TailSettings>(
+      TailSettings{.read = {.encoding = "", .compression = Compression::gz},
+                   .is_compressed_target = [](const std::string&) { return true; }});
+  const auto archive =
+      std::make_shared<Tail>(run.environment, PositionKey{folder.log + ".1.gz", "{}"},
+                             run.store.intern(LabelBuilder().labels()), settings);
+  archive->open();
+  CHECK(brief(run.read_with(*archive)) == "[a] one ");
+  CHECK(archive->has_begun());
+}
+
 TEST_CASE("a compressed file that is a target is left alone") {
   const TestFolder folder;
   folder.write("one\n");

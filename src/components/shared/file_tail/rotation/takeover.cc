@@ -197,13 +197,15 @@ Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, Gro
            own.has(mark);
   });
   if (marks.empty() && !turn.is_compressed()) return take_over_restored(found, turn);
-  const bool may_be_read = turn.settings->is_compressed_target || turn.state.current();
-  if (marks.empty()) return may_be_read ? take_over_content(found, turn, growth) : Takeover();
   // Unfinished marks belong to targets of an earlier run, which must not read the file again if
   // they return. They are marked as finished first, in case of a kill.
   for (ReadMark& mark : marks)
     if (!mark.is_finished()) mark.set_finished();
-  return {.read = marks.back()};
+  // The target of an archive's temporary name has left it alone, and knows nothing of its text.
+  if (!marks.empty() && (marks.back().offset() > 0 || !turn.is_compressed()))
+    return {.read = marks.back()};
+  const bool may_be_read = turn.settings->is_compressed_target || turn.state.current();
+  return may_be_read ? take_over_content(found, turn, growth) : Takeover();
 }
 
 }  // namespace alloy::file_tail
