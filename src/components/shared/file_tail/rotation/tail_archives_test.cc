@@ -405,6 +405,29 @@ TEST_CASE("an archive repeats nothing because its temporary name was a target be
   CHECK(archive->has_begun());
 }
 
+TEST_CASE("the compressed copy of a short log that has grown since repeats nothing") {
+  const TestFolder folder;
+  folder.write("one\n");
+  Run run(folder);
+  run.environment.find_target = [&](const PositionKey& key) {
+    return key == folder.key() ? run.tail : nullptr;
+  };
+  run.read();
+  folder.let_time_pass();
+  run_program(fmt::format("gzip < {0} > {0}.1.gz", folder.log));
+  folder.write("two\n");
+  const auto settings = std::make_shared<const TailSettings>(
+      TailSettings{.read = {.encoding = "", .compression = Compression::gz},
+                   .is_compressed_target = [](const std::string&) { return true; }});
+  const auto archive =
+      std::make_shared<Tail>(run.environment, PositionKey{folder.log + ".1.gz", "{}"},
+                             run.store.intern(LabelBuilder().labels()), settings);
+  archive->open();
+  run.read();
+  CHECK(run.read_with(*archive) == "one two ");
+  CHECK(archive->has_begun());
+}
+
 TEST_CASE("a compressed file that is a target is left alone") {
   const TestFolder folder;
   folder.write("one\n");

@@ -64,6 +64,17 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
   const std::vector<ReadMark> marks = turn.marks().find_beginning(archive.beginning());
   const std::shared_ptr<Tail> log = find_log(turn);
   const bool may_grow = is_written == true || age < GrowthWatch::wait_max;
+  // No mark recognises a short copy of a log that has grown since, so the log itself is compared.
+  if (log != nullptr && archive.beginning().size() < Head::size_max && !archive.has_failed() &&
+      is_past_of_a_target(turn)) {
+    const FoundFile text = archive.content();
+    if (text.info.size > 0 && is_copy_of_log(text, *log)) {
+      const Tail::Durable sent = log->durable();
+      if (sent.bytes >= text.info.size && log->is_at_path(sent.inode))
+        return {.content_read = text.info.size};
+      return {.has_to_wait = true};
+    }
+  }
   if (marks.empty()) return {.has_to_wait = archive.has_failed() && may_grow};
   if (is_written == true && log != nullptr) return {.has_to_wait = true};
   const FoundFile content = archive.content(turn.environment.is_stopped);
