@@ -21,9 +21,11 @@ std::vector<ReadMark> marks_of(const FoundFile& file, ReadMarks& marks) {
   ArchiveReader archive(file);
   std::vector<ReadMark> found = marks.find_beginning(archive.beginning());
   std::erase_if(found, [&](ReadMark mark) {
+    // The mark is only read once, because its reader moves it on meanwhile.
+    const Identity read = mark.identity();
     // Logs may begin alike, so a partial match of the content only counts if the name matches too.
-    return !archive.has_content_of(mark.identity()) ||
-           (archive.content().info.size > mark.print().end() &&
+    return !archive.has_content_of(read) ||
+           (archive.content().info.size > read.print.end() &&
             !marks.has_path(mark, path_before_compression(file.path)));
   });
   return found;

@@ -1,6 +1,7 @@
 #include "components/shared/file_tail/rotation/rotation_evidence.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "components/shared/file_tail/rotation/archives.h"
@@ -58,7 +59,8 @@ bool has_lone_counter(const FoundFile& file, Folder& folder) {
   if (!is_beyond_count(file, folder)) return false;
   const Counter own = *unproven_counter(file, folder);
   return std::ranges::none_of(folder.counters(), [&](const Counter& other) {
-    return other.value != own.value && other.digits == own.digits;
+    const int distance = std::abs(other.value - own.value);
+    return distance > 0 && (distance <= counter_step_max || other.digits == own.digits);
   });
 }
 

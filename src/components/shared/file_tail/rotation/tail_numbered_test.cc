@@ -394,6 +394,15 @@ TEST_CASE("rotated files are read although their numbers have gaps, as those of 
   }
 }
 
+TEST_CASE("the copies of an empty log are read if their numbers begin at 9") {
+  const TestFolder folder;
+  folder.write("");
+  Run(folder).read();
+  run_steps(folder, {"echo one > a.log; cp a.log a.log.10", "echo two > a.log; cp a.log a.log.9",
+                     "echo end > a.log"});
+  CHECK(Run(folder).read() == "one two end ");
+}
+
 TEST_CASE("a neighbour with a number that no rotation has given is not read") {
   for (const std::string_view rotate : {"mv a.log a.log.1", "mv a.log a.log.1; gzip a.log.1",
                                         "cp a.log a.log.1", "rm a.log", "true"}) {

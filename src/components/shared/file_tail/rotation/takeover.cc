@@ -86,6 +86,8 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
     if (mark.is_only_known()) continue;
     const bool is_of_log = log != nullptr && turn.marks().has_path(mark, log->key().path);
     const bool is_related = is_of_log || turn.marks().has_path(mark, plain_path);
+    // The mark's reader may move it beyond what is compared here.
+    const int64_t offset = mark.offset();
     const int64_t end = mark.print().end();
     // Logs may share a header, so a file with an unrelated name needs a longer match.
     const int64_t part_min = log != nullptr ? header_bytes_max : int64_t{Head::size_max};
@@ -95,8 +97,8 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
       continue;
     const bool is_open = open_files.has(mark);
     const bool is_current = is_of_log && log->current() == mark && log->is_at_path(mark.inode());
-    if (mark.offset() >= content.info.size || (!is_open && end >= int64_t{Head::size_max}))
-      read = std::max(read, mark.offset());
+    if (offset >= content.info.size || (!is_open && end >= int64_t{Head::size_max}))
+      read = std::max(read, offset);
     else if (is_open && (!is_current || is_copy_of_log(content, *log)))
       growth.original = mark;
   }
