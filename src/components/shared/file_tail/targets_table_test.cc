@@ -330,7 +330,7 @@ TEST_CASE("logs that have gone during a stop are also counted behind local.file_
 
 TEST_CASE("logs that relabelling has dropped or given to another component aren't counted") {
   const TestFolder folder;
-  std::ofstream(folder.path + "/dropped.log") << "old\n";
+  std::ofstream(folder.path + "/dropped") << "old\n";
   folder.let_time_pass();
   folder.write("one\n");
   read_as(folder, "a", "one");
@@ -339,6 +339,7 @@ TEST_CASE("logs that relabelling has dropped or given to another component aren'
                                 [](const std::string&) { return false; }});
   REQUIRE(other->marks->add({folder.path + "/given.log", "{}"}, Inode(), Head(), 0));
   folder.let_time_pass();
+  std::filesystem::rename(folder.path + "/dropped", folder.path + "/dropped.log");
   for (const std::string name : {"/dropped.log", "/given.log", "/unknown.log"}) {
     std::ofstream(folder.path + name, std::ios::app) << "two\n";
     std::filesystem::rename(folder.path + name, folder.path + name + ".1");
