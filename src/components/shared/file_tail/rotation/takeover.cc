@@ -64,6 +64,17 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
   const std::vector<ReadMark> marks = turn.marks().find_beginning(archive.beginning());
   const std::shared_ptr<Tail> log = find_log(turn);
   const bool may_grow = is_written == true || age < GrowthWatch::wait_max;
+  // No mark recognises a short copy of a log that has grown since, so the log itself is compared.
+  if (log != nullptr && archive.beginning().size() < Head::size_max && !archive.has_failed() &&
+      is_past_of_a_target(turn)) {
+    const FoundFile text = archive.content();
+    if (text.info.size > 0 && is_copy_of_log(text, *log)) {
+      const Tail::Durable sent = log->durable();
+      if (sent.bytes >= text.info.size && log->is_at_path(sent.inode))
+        return {.content_read = text.info.size};
+      return {.has_to_wait = true};
+    }
+  }
   if (marks.empty()) return {.has_to_wait = archive.has_failed() && may_grow};
   if (is_written == true && log != nullptr) return {.has_to_wait = true};
   const FoundFile content = archive.content(turn.environment.is_stopped);
@@ -75,6 +86,8 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
     if (mark.is_only_known()) continue;
     const bool is_of_log = log != nullptr && turn.marks().has_path(mark, log->key().path);
     const bool is_related = is_of_log || turn.marks().has_path(mark, plain_path);
+    // The mark's reader may move it beyond what is compared here.
+    const int64_t offset = mark.offset();
     const int64_t end = mark.print().end();
     // Logs may share a header, so a file with an unrelated name needs a longer match.
     const int64_t part_min = log != nullptr ? header_bytes_max : int64_t{Head::size_max};
@@ -84,8 +97,8 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
       continue;
     const bool is_open = open_files.has(mark);
     const bool is_current = is_of_log && log->current() == mark && log->is_at_path(mark.inode());
-    if (mark.offset() >= content.info.size || (!is_open && end >= int64_t{Head::size_max}))
-      read = std::max(read, mark.offset());
+    if (offset >= content.info.size || (!is_open && end >= int64_t{Head::size_max}))
+      read = std::max(read, offset);
     else if (is_open && (!is_current || is_copy_of_log(content, *log)))
       growth.original = mark;
   }
@@ -94,17 +107,55 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
   return {.content_read = read};
 }
 
-// A rotated file that was restored or moved to another volume keeps its text and its time.
-bool is_restored(const FoundFile& found, const Turn& turn) {
+// A rotated file that was unpacked, restored or moved to another volume keeps its text. A short
+// text must also have kept its time, because a job may print it again.
+Takeover take_over_restored(const FoundFile& found, const Turn& turn) {
   const FileInfo& info = found.info;
-  if (info.born_ns <= info.modified_ns || !is_past_of_a_target(turn)) return false;
+  const std::shared_ptr<Tail> log = find_log(turn);
+  const bool is_recreated = info.born_ns > std::min(info.modified_ns, turn.marks().new_since_ns());
+  if (!is_recreated || log == nullptr || !is_past_of_a_target(turn)) return {};
   std::string beginning(Head::size_max, '\0');
-  if (found.bytes().read(beginning.data(), beginning.size(), 0) <= 0) return false;
-  return std::ranges::any_of(turn.marks().find_beginning(beginning), [&](ReadMark mark) {
-    return mark.modified_ns() == info.modified_ns && mark.offset() == info.size &&
-           has_content_of(found, mark.identity()) &&
-           std::ranges::count(turn.marks().find_inode(mark.inode(), turn.key.labels), mark) > 0;
-  });
+  if (found.bytes().read(beginning.data(), beginning.size(), 0) <= 0) return {};
+  Takeover takeover;
+  for (const ReadMark mark : turn.marks().find_beginning(beginning)) {
+    if (mark.labels_key() != ReadMarks::key_of(turn.key.labels) || mark.offset() < info.size ||
+        info.born_ns <= mark.modified_ns())
+      continue;
+    const bool is_long = info.size >= int64_t{Head::size_max};
+    if (mark.offset() == info.size && has_content_of(found, mark.identity()) &&
+        (mark.modified_ns() == info.modified_ns ||
+         (is_long && turn.marks().has_path(mark, log->key().path))))
+      return {.content_read = info.size};
+    // The file can only be compared once it is complete.
+    takeover.has_to_wait |= is_long && mark.is_finished() &&
+                            Duration(file_time_now() - info.changed_ns) < GrowthWatch::wait_max &&
+                            has_writer(found.file.get()) != false;
+  }
+  return takeover;
+}
+
+bool has_to_await(const std::shared_ptr<Tail>& log, const FoundFile& found, Turn& turn,
+                  GrowthWatch& growth) {
+  // A known file such as db-5433.log that was truncated needn't wait for db.log.
+  const auto is_it = [&](ReadMark own) { return !is_other_file(found.info, own.identity()); };
+  if (std::ranges::any_of(turn.marks().find(turn.key), is_it) && !is_past_of_a_target(turn))
+    return false;
+  // The log's target ignores an archive until the uncompressed original is gone.
+  const bool is_unfinished =
+      turn.is_compressed()
+          ? inspect(folder_of(found.path) += name_before_compression(found.path)).has_value()
+          : is_copy_of_log(found, *log);
+  if (is_unfinished && (is_certain_copy(found, turn, *log) ||
+                        growth.is_growing(found.info, GrowthWatch::wait_max, turn.now()))) {
+    growth.forget_look();
+    return true;
+  }
+  const bool is_old =
+      found.info.changed_ns < turn.marks().new_since_ns() &&
+      std::ranges::none_of(turn.marks().find_inode(found.info.inode), &ReadMark::is_possible_copy);
+  if (is_old || growth.is_seen_by(*log, found.info)) return false;
+  turn.environment.wake(log);
+  return true;
 }
 
 }  // namespace
@@ -133,33 +184,14 @@ bool is_past_of_a_target(const Turn& turn) {
 
 bool awaits_its_log(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
   const std::shared_ptr<Tail> log = find_log(turn);
+  if (log != nullptr) return growth.awaits_log = has_to_await(log, found, turn, growth);
+  // If both targets are removed, the log's may end first. The file stays for the log's next reader.
+  if (turn.state.is_retired() && growth.awaits_log) return true;
   // No search has reported this file yet, and the search that does will report its log too.
   const auto has_marks = [&](const std::string& path) {
     return !turn.marks().find({path, turn.key.labels}).empty();
   };
-  if (log == nullptr)
-    return turn.state.is_lingering() &&
-           std::ranges::any_of(original_paths(turn.key.path), has_marks);
-  // A known file such as db-5433.log that was truncated needn't wait for db.log.
-  const auto is_it = [&](ReadMark own) { return !is_other_file(found.info, own.identity()); };
-  if (std::ranges::any_of(turn.marks().find(turn.key), is_it) && !is_past_of_a_target(turn))
-    return false;
-  // The log's target ignores an archive until the uncompressed original is gone.
-  const bool is_unfinished =
-      turn.is_compressed()
-          ? inspect(folder_of(found.path) += name_before_compression(found.path)).has_value()
-          : is_copy_of_log(found, *log);
-  if (is_unfinished && (is_certain_copy(found, turn, *log) ||
-                        growth.is_growing(found.info, GrowthWatch::wait_max, turn.now()))) {
-    growth.forget_look();
-    return true;
-  }
-  const bool is_old =
-      found.info.changed_ns < turn.marks().new_since_ns() &&
-      std::ranges::none_of(turn.marks().find_inode(found.info.inode), &ReadMark::is_possible_copy);
-  if (is_old || growth.is_seen_by(*log, found.info)) return false;
-  turn.environment.wake(log);
-  return true;
+  return turn.state.is_lingering() && std::ranges::any_of(original_paths(turn.key.path), has_marks);
 }
 
 Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, GrowthWatch& growth) {
@@ -177,16 +209,16 @@ Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, Gro
     return mark.head().empty() || mark.is_only_known() || !is_same_file(found, mark) ||
            own.has(mark);
   });
-  if (marks.empty() && !turn.is_compressed() && is_restored(found, turn))
-    return {.content_read = found.info.size};
-  const bool may_be_read =
-      turn.is_compressed() && (turn.settings->is_compressed_target || turn.state.current());
-  if (marks.empty()) return may_be_read ? take_over_content(found, turn, growth) : Takeover();
+  if (marks.empty() && !turn.is_compressed()) return take_over_restored(found, turn);
   // Unfinished marks belong to targets of an earlier run, which must not read the file again if
   // they return. They are marked as finished first, in case of a kill.
   for (ReadMark& mark : marks)
     if (!mark.is_finished()) mark.set_finished();
-  return {.read = marks.back()};
+  // The target of an archive's temporary name has left it alone, and knows nothing of its text.
+  if (!marks.empty() && (marks.back().offset() > 0 || !turn.is_compressed()))
+    return {.read = marks.back()};
+  const bool may_be_read = turn.settings->is_compressed_target || turn.state.current();
+  return may_be_read ? take_over_content(found, turn, growth) : Takeover();
 }
 
 }  // namespace alloy::file_tail
