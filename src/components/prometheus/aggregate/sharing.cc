@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/contains.h"
 #include "component/singleton_host.h"
 #include "services/cluster/cluster_service.h"
 
@@ -202,9 +203,9 @@ Task<bool> Sharing::deposit(std::string state, StopToken stop) {
     if (life_ != deposit.head.life || workers_.is_cut_off() != cut_off_since_.has_value())
       co_return false;
     const std::vector<std::string>& workers = workers_.ring().names();
-    // The others take no copies from a node that has said goodbye, but get its totals.
-    const bool has_left = mode_ == Mode::clustered && waited < pause_max &&
-                          !std::ranges::binary_search(workers, deposit.head.owner);
+    // A node that leaves needs no copies. The others get its totals, with these results as sent.
+    const bool leaves = stop.stop_requested() || !contains(workers, deposit.head.owner);
+    const bool has_left = mode_ == Mode::clustered && waited < pause_max && leaves;
     cluster::Losses::Names silent;
     cluster::Losses::Names present;
     for (const std::string& node : workers)
@@ -218,9 +219,8 @@ Task<bool> Sharing::deposit(std::string state, StopToken stop) {
     may_be_replaced = mode_ == Mode::singleton && waited > pause_max && is_smaller;
     if (waited > healthy_wait_max)
       component_.host.set_outage("the results wait for a node that doesn't answer" + last_error_);
-    if (!deposit.unsent.empty() &&
-        co_await component_.clock.sleep(round_interval, stop) == Wake::stopped)
-      co_return false;
+    if (!deposit.unsent.empty() && stop.stop_requested()) co_return false;
+    if (!deposit.unsent.empty()) co_await component_.clock.sleep(round_interval, stop);
   }
   // Totals that have come back after so long may have been sent further by others.
   co_return adoptions_ == adoptions || component_.clock.steady() - began <= pause_max;

@@ -432,6 +432,21 @@ TEST_CASE_FIXTURE(Fixture, "of nodes that stop together, none takes itself for t
   CHECK((sent() == before));
 }
 
+TEST_CASE_FIXTURE(Fixture, "a node that leaves sends the results whose copies are still missing") {
+  set_unreachable({"c"});
+  pass(3);
+  set_unreachable({});
+  set_members({"b", "c"});
+  set_ring("a", {"b", "c"});
+  nodes.pop_front();
+  check_totals();
+  const MutexLock lock(network.mutex);
+  for (const auto& [name, points] : network.backend) {
+    for (int64_t time_ms = began_ms + 4000; time_ms < points.rbegin()->first; time_ms += 2000)
+      CHECK_MESSAGE(points.contains(time_ms), name);
+  }
+}
+
 TEST_CASE_FIXTURE(Fixture, "a node that wakes from a pause doesn't go on with its former totals") {
   AggregateNode& sleeper = nodes.back();
   sleeper.is_paused = true;
