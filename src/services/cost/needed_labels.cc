@@ -4,7 +4,9 @@
 
 #include "base/contains.h"
 #include "services/cost/usage.h"
+#include "signals/metrics_receiver.h"
 #include "signals/relabel.h"
+#include "values/capsule.h"
 
 namespace alloy::cost {
 namespace {
@@ -28,6 +30,17 @@ std::string_view text_argument(const Object& block, std::string_view name) {
   return value != nullptr && value->is_string() ? value->as_string() : std::string_view();
 }
 
+// The writers of logs and profiles change labels in no other way.
+void add_external_labels(const Value& arguments, WriterChanges& changes) {
+  const Value* map =
+      arguments.is_object() ? arguments.as_object()->find("external_labels") : nullptr;
+  if (map == nullptr || !map->is_object()) return;
+  for (const auto& [name, value] : map->as_object()->members()) {
+    const Label label{name, text_argument(*map->as_object(), name)};
+    changes.note({}, {&label, 1});
+  }
+}
+
 }  // namespace
 
 NeededLabels::NeededLabels(std::span<const ComponentDirectory* const> directories, Signal signal) {
@@ -44,14 +57,46 @@ void NeededLabels::add_module(const ComponentDirectory& directory, std::string_v
     const bool has_other_signal = contains(usual_families, family) && family != otlp_family &&
                                   family != usual_families[static_cast<size_t>(signal)];
     if (has_other_signal || info.role == Role::source || info.role == Role::other) continue;
-    if (const auto values = directory.values_of(info.global_id()))
-      add_argument("", values->arguments, readers_.emplace_back(Reader{info.global_id()}));
+    const auto values = directory.values_of(info.global_id());
+    if (!values) continue;
+    Reader& reader = readers_.emplace_back(Reader{info.global_id()});
+    add_argument("", values->arguments, reader);
+    if (signal != Signal::metrics) add_external_labels(values->arguments, writer_changes_);
+    if (!values->exports.is_object()) continue;
+    for (const auto& [name, value] : values->exports.as_object()->members()) {
+      if (!value.is_capsule()) continue;
+      reader.inputs.push_back(value.as_capsule());
+      const auto* input = dynamic_cast<const Handle<MetricsReceiver>*>(value.as_capsule().get());
+      auto* writer = input ? dynamic_cast<ChangesLabels*>(input->target().get()) : nullptr;
+      if (writer != nullptr) writer->add_changes_to(writer_changes_);
+    }
   }
 }
 
+// Receivers are compared as values, so it doesn't matter through which modules they were passed.
+void NeededLabels::keep_those_behind(std::string_view id) {
+  const auto first = std::ranges::find(readers_, id, &Reader::id);
+  std::vector<CapsulePointer> open;
+  if (first != readers_.end()) open = first->outputs;
+  while (!open.empty()) {
+    const CapsulePointer output = std::move(open.back());
+    open.pop_back();
+    const auto is_output = [&](const CapsulePointer& input) { return input->equals(*output); };
+    for (Reader& reader : readers_) {
+      if (reader.is_reached || std::ranges::none_of(reader.inputs, is_output)) continue;
+      reader.is_reached = true;
+      open.insert(open.end(), reader.outputs.begin(), reader.outputs.end());
+    }
+  }
+  std::erase_if(readers_, [](const Reader& reader) { return !reader.is_reached; });
+}
+
 void NeededLabels::add_argument(std::string_view name, const Value& value, Reader& reader) {
-  // These name labels that are copied from targets, or removed.
-  if (name == "targets" || name == "without") return;
+  // These name labels that are copied from targets, removed or added, or they name no labels.
+  constexpr std::array<std::string_view, 5> unread = {"targets", "without", "external_labels",
+                                                      "url", "headers"};
+  if (contains(unread, name)) return;
+  if (value.is_capsule()) reader.outputs.push_back(value.as_capsule());
   if (value.is_string() && !value.as_string().empty()) {
     reader.texts += value.as_string() + '\n';
     if (name.contains("label")) named_.insert(value.as_string());
@@ -71,7 +116,10 @@ void NeededLabels::add_argument(std::string_view name, const Value& value, Reade
   });
   for (const auto& [key, member] : block.members()) {
     if (may_be_map) reader.texts += key + '\n';
-    if (key != "target_label" || action != name_of(RelabelAction::replace))
+    // In a relabelling rule, these are about values, or about labels that are removed.
+    const bool is_about_values =
+        block.find("source_labels") != nullptr && (key == "regex" || key == "replacement");
+    if (!is_about_values && (key != "target_label" || action != name_of(RelabelAction::replace)))
       add_argument(key, member, reader);
   }
 }

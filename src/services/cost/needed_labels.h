@@ -12,6 +12,7 @@
 
 #include "component/directory.h"
 #include "services/cost/labels.h"
+#include "services/cost/writer_changes.h"
 #include "text/patterns/regular_expression.h"
 
 namespace alloy::cost {
@@ -20,16 +21,24 @@ class NeededLabels {
  public:
   NeededLabels(std::span<const ComponentDirectory* const> directories, Signal signal);
 
+  // Forgets the components that get no data from this one. It comes before any question.
+  void keep_those_behind(std::string_view id);
+
   // Returns the id of a component that may read the label or attribute, or an empty text.
   std::string_view by_whom(std::string_view label);
   // Returns the values of the arguments that have "label" in their names.
   const std::set<std::string>& named() const { return named_; }
+  size_t components_count() const { return readers_.size(); }
+  const WriterChanges& writer_changes() const { return writer_changes_; }
 
  private:
   struct Reader {
     std::string id;
     std::string texts = {};
     std::vector<RegularExpression> patterns = {};  // It reads the labels whose names match.
+    std::vector<CapsulePointer> inputs = {};
+    std::vector<CapsulePointer> outputs = {};
+    bool is_reached = false;
   };
 
   void add_module(const ComponentDirectory& directory, std::string_view module_id, Signal signal);
@@ -37,6 +46,7 @@ class NeededLabels {
 
   std::vector<Reader> readers_;
   std::set<std::string> named_;
+  WriterChanges writer_changes_;
   std::map<std::string, std::string_view, std::less<>> answers_;
 };
 

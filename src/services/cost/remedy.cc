@@ -90,6 +90,7 @@ std::string aggregate_text(const Grouping& grouping, const Branch& branch) {
     }
   }
   return fmt::format("// In a {} in front of the writer:\n", named::aggregator) +
+         "// Several collectors need clustering there, or a label of their own in each result.\n" +
          comment_about("The sum of these is unlikely to mean anything", meaningless) +
          comment_about("These are added as gauges, unless their sender or `type` says otherwise",
                        gauges) +
