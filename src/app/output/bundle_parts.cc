@@ -9,7 +9,8 @@
 
 namespace alloy::app {
 
-SupportBundleParts bundle_parts(const BundledProgram& program) {
+std::optional<SupportBundleParts> bundle_parts(const BundledProgram& program) {
+  if (program.options.disable_support_bundle) return std::nullopt;
   return SupportBundleParts{
       .version = std::string(version().version),
       .components =

@@ -21,6 +21,7 @@ struct BundledProgram {
   LogSink& log;
 };
 
-SupportBundleParts bundle_parts(const BundledProgram& program);
+// Returns nothing if support bundles are disabled.
+std::optional<SupportBundleParts> bundle_parts(const BundledProgram& program);
 
 }  // namespace alloy::app

@@ -10,6 +10,8 @@
 #include "components/prometheus/aggregate/aggregator.h"
 #include "components/prometheus/aggregate/sharing.h"
 #include "components/prometheus/aggregate/state_file.h"
+#include "services/cost/meter.h"
+#include "services/cost/needed_labels.h"
 
 namespace alloy::prometheus::aggregate {
 namespace {
@@ -50,6 +52,7 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
  private:
   Sharing::Mode mode() const;
   std::string find_doubts(std::span<const std::string> about_results);
+  void check_removed_labels();
   Duration overlap() const;
   Task<> restore(Duration interval, Duration stale_after);
   Task<> send(Aggregator::Closed closed, StopToken stop);
@@ -58,6 +61,7 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
   const std::shared_ptr<Aggregator> aggregator_;
   std::unique_ptr<Sharing> sharing_;  // Null if the program has no cluster.
   bool is_clustered_ = false;
+  bool has_replica_label_ = false;
   bool is_restored_ = false;
   Moment moment_ = Moment::running;
   std::optional<Duration> overlap_max_;
@@ -67,6 +71,9 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
   std::string hidden_rule_;  // The match of a rule that can never apply.
   std::set<std::pair<std::string, bool>> logged_guesses_;
   std::set<uint64_t> saved_names_;
+  Aggregator::RemovedLabels checked_labels_;
+  SteadyTime next_check_;
+  std::vector<std::string> label_doubts_;
   std::string last_doubts_;
   std::string last_problem_;
 };
@@ -89,6 +96,7 @@ Task<Result<>> Aggregate::update(Arguments arguments) {
     rules.push_back(std::make_shared<const Rule>(std::move(rule)));
   }
   hidden_rule_.clear();
+  next_check_ = {};
   std::set<std::string_view> matches;
   for (const RuleArguments& rule : arguments.rules) {
     if (matches.insert(rule.match).second) continue;
@@ -98,6 +106,7 @@ Task<Result<>> Aggregate::update(Arguments arguments) {
   }
   aggregator_->configure(std::move(rules), arguments);
   is_clustered_ = arguments.clustering.enabled;
+  has_replica_label_ = !arguments.replica_label.empty();
   overlap_max_ = arguments.max_overlap;
   if (!std::exchange(is_restored_, true))
     co_await restore(arguments.interval, arguments.stale_after);
@@ -198,7 +207,7 @@ Task<> Aggregate::send(Aggregator::Closed closed, StopToken stop) {
     const bool may_send =
         co_await sharing_->deposit(std::exchange(closed.state, {}), std::move(stop));
     if (!may_send)
-      sharing_->drop_results(closed.results.remove([](const Series&) { return true; }));
+      sharing_->drop_results(closed.results.remove([](const Series&, int64_t) { return true; }));
     if (!sharing_->is_replaceable()) closed.state = aggregator_->state();
   }
   const Result<> saved = co_await save(std::move(closed.state));
@@ -235,19 +244,18 @@ std::string Aggregate::find_doubts(std::span<const std::string> about_results) {
   };
   for (const std::string& doubt : about_results) warn(doubt);
   if (sharing_ && mode() == Sharing::Mode::off && sharing_->has_other_members() &&
-      aggregator_->has_shared_targets()) {
+      aggregator_->has_shared_sources()) {
     warn(
-        "the targets are shared with other nodes, but clustering isn't enabled here: the nodes "
-        "overwrite each other's results unless each has a label of its own");
+        "other nodes may get the same targets or senders, but clustering isn't enabled here: the "
+        "nodes overwrite each other's results unless each has a label of its own");
   }
   if (!has_found_totals_ && overlap() > 0s) {
     warn(
         "no totals were stored at the start: unless the storage folder lasts or clustering is "
         "enabled here, a rollout can't hand the totals over, and rates are too low after it");
   }
-  if (const std::string label = aggregator_->summed_replica_label(); !label.empty())
-    warn(fmt::format(
-        "a rule adds up over {0}, so replicas count twice: set replica_label = \"{0}\"", label));
+  check_removed_labels();
+  for (const std::string& doubt : label_doubts_) warn(doubt);
   if (!guesses.empty() && guesses.front().is_doubtful)
     doubts += fmt::format("; {} doesn't behave like a {}: give its rule a type",
                           guesses.front().metric, guesses.front().type);
@@ -255,6 +263,33 @@ std::string Aggregate::find_doubts(std::span<const std::string> about_results) {
     doubts += fmt::format("; the second rule for {} gets no samples", hidden_rule_);
   last_doubts_ = doubts;
   return doubts;
+}
+
+// The components behind this one change without notice. A large configuration is read less often.
+void Aggregate::check_removed_labels() {
+  constexpr size_t doubts_max = 10;
+  const SteadyTime began = clock().steady();
+  const auto former = std::exchange(checked_labels_, aggregator_->removed_labels());
+  if (former == checked_labels_ && began < next_check_) return;
+  label_doubts_.clear();
+  const auto* const meter = options().services.find<cost::Meter>();
+  const bool asks = meter != nullptr && !checked_labels_.empty();
+  cost::NeededLabels needed(asks ? meter->components() : cost::Meter::Components(),
+                            cost::Signal::metrics);
+  const size_t components = needed.components_count();
+  needed.keep_those_behind(options().global_id());
+  for (const auto& [label, match] : checked_labels_) {
+    if (label_doubts_.size() == doubts_max) break;
+    if (!has_replica_label_ && (label == "__replica__" || label == "prometheus_replica")) {
+      label_doubts_.push_back(fmt::format(
+          "a rule adds up over {0}, so replicas count twice: set replica_label = \"{0}\"", label));
+    } else if (const std::string_view reader = needed.by_whom(label); !reader.empty()) {
+      label_doubts_.push_back(fmt::format(
+          "the rule for {} adds up over the label {}, which {} reads: let the rule keep it", match,
+          label, reader));
+    }
+  }
+  next_check_ = began + 5s + static_cast<int64_t>(components) * 100ms;
 }
 
 Task<Result<>> Aggregate::save(std::string records) {

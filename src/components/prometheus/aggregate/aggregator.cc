@@ -50,6 +50,7 @@ Aggregator::Aggregator(const Options& options)
       store_(options.services.get<SeriesStore>()),
       clock_(options.clock),
       memory_(options.services.find<MemoryBudget>()),
+      all_claims_(options.services.find<ResultClaims>()),
       live_(options, store_),
       absorbed_(options.metrics.counter("alloy_prometheus_aggregate_replaced_samples_total",
                                         "Samples that a rule has matched and not passed on.",
@@ -78,6 +79,9 @@ void Aggregator::configure(std::vector<RulePointer> rules, const Arguments& argu
   set_next(arguments.forward_to);
   const MutexLock lock(mutex_);
   begin_batch();
+  const auto former_claims = std::exchange(claims_, {});  // Those that stay must live on.
+  for (const MetricsReceiverPointer& next : arguments.forward_to)
+    if (all_claims_ != nullptr) claims_.push_back(all_claims_->of(next.get()));
   if (std::exchange(replica_label_, arguments.replica_label) != arguments.replica_label ||
       !std::ranges::equal(rules, table_.rules().rules(), [](const auto& one, const auto& other) {
         return one->key == other->key && one->keeps_input == other->keeps_input;
@@ -89,7 +93,7 @@ void Aggregator::configure(std::vector<RulePointer> rules, const Arguments& argu
     matched_rules_.clear();
     viewed_ms_ = 0;
     rules_problem_.clear();
-    summed_replica_label_.clear();
+    removed_labels_.clear();
     rules_changed_ms_ = now_ms_;
     added_rules_.clear();
     const bool is_reload = inputs_max_ != 0;
@@ -275,7 +279,8 @@ void Aggregator::sort_out_samples(const MetricBatch& batch, const Scrape& scrape
     }
   }
   absorbed_.add(static_cast<double>(absorbed));
-  has_shared_targets_ = has_shared_targets_ || (has_matched && scrape.facts.is_shared);
+  if (has_matched && (scrape.facts.is_shared || scrape.facts.previous_push_ms != nullptr))
+    has_shared_sources_ = true;
 }
 
 void Aggregator::prefetch_after(std::span<const Sample> samples, const Sample& sample) {
@@ -315,9 +320,10 @@ Aggregator::Place Aggregator::look_up(const Series& series) {
   matched_rules_.insert(rule->key);
   Place place{.generation = series.generation(), .is_matched = 1, .is_passed = rule->keeps_input};
 
-  const Replica replica = take_replica_label(*rule);
+  const Replica replica = take_replica_label();
   result_.reset(labels_);
   rule->reduce(result_);
+  note_removed_labels(*rule);
   const uint64_t id = stable_hash(labels_, stable_hash(result_.labels()));
   InputNumber input = table_.find_input(id);
   const uint64_t gathering_id = current_batch_facts().may_be_partial && is_histogram_part(labels_)
@@ -348,14 +354,8 @@ Aggregator::Place Aggregator::look_up(const Series& series) {
   return place;
 }
 
-Replica Aggregator::take_replica_label(const Rule& rule) {
-  if (replica_label_.empty()) {
-    for (const Label& label : labels_) {
-      const bool is_usual = label.name == "__replica__" || label.name == "prometheus_replica";
-      if (is_usual && !rule.grouping.keeps(label.name)) summed_replica_label_ = label.name;
-    }
-    return 0;
-  }
+Replica Aggregator::take_replica_label() {
+  if (replica_label_.empty()) return 0;
   const auto label = std::ranges::find(labels_, std::string_view(replica_label_), &Label::name);
   if (label == labels_.end()) return 0;
   const Replica replica = static_cast<Replica>(stable_hash({&*label, 1})) | 1U;
@@ -479,11 +479,6 @@ std::string Aggregator::take_samples_for_others() {
   return std::exchange(for_others_, {});
 }
 
-bool Aggregator::has_shared_targets() {
-  const MutexLock lock(mutex_);
-  return has_shared_targets_;
-}
-
 void Aggregator::set_mixed_cluster(bool is_mixed) {
   const MutexLock lock(mutex_);
   table_.set_may_lose_targets(is_mixed, to_unix_milliseconds(clock_.wall()));
@@ -495,6 +490,7 @@ void Aggregator::shut_down() {
   table_.clear();
   places_.clear();
   muted_.clear();
+  claims_.clear();
 }
 
 }  // namespace alloy::prometheus::aggregate

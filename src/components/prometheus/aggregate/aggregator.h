@@ -13,6 +13,7 @@
 #include "components/prometheus/aggregate/results.h"
 #include "components/prometheus/aggregate/rule_views.h"
 #include "components/prometheus/shared/live_metrics.h"
+#include "components/prometheus/shared/result_claims.h"
 #include "components/shared/outgoing/storage/sample_route.h"
 
 namespace alloy::prometheus::aggregate {
@@ -41,10 +42,12 @@ class Aggregator final : public outgoing::SamplesRelay {
   Result<> send(Results& results);
   std::string state();
   std::vector<GuessedType> guessed_types();
-  // Tells whether a rule has matched a series from a scrape that shares its targets in a cluster.
-  bool has_shared_targets();
-  // Returns a label that a rule adds up over although it usually marks replicas, or an empty text.
-  std::string summed_replica_label();
+  // Tells whether a rule has matched a series that may go to another node next: a pushed one, or
+  // one from a scrape that shares its targets in a cluster.
+  bool has_shared_sources();
+  // The key is a label that a rule has removed from a series, and the value is that rule's match.
+  using RemovedLabels = std::map<std::string, std::string, std::less<>>;
+  RemovedLabels removed_labels();
   std::vector<RuleView> rule_views();
   std::set<uint64_t> misleading_names();
   void restore_misleading_names(std::set<uint64_t> names);
@@ -114,7 +117,8 @@ class Aggregator final : public outgoing::SamplesRelay {
   Place find(const Series& series) REQUIRES(mutex_);
   bool leads_to(const Series& series, InputNumber input) REQUIRES(mutex_);
   Place look_up(const Series& series) REQUIRES(mutex_);
-  Replica take_replica_label(const Rule& rule) REQUIRES(mutex_);
+  Replica take_replica_label() REQUIRES(mutex_);
+  void note_removed_labels(const Rule& rule) REQUIRES(mutex_);
   Kind declared_kind(const Series& series) const;
   void count_sample(const Series& series, Place place, Reading sample, const Buckets* histogram,
                     const Scrape& scrape) REQUIRES(mutex_);
@@ -136,12 +140,16 @@ class Aggregator final : public outgoing::SamplesRelay {
   Closed close_with(const Closings& closings) REQUIRES(mutex_);
   bool has_passed(const Series& series) REQUIRES(mutex_);
   void report_contested() REQUIRES(mutex_);
-  std::string withhold_contested(Results& results) REQUIRES(mutex_);
+  // For each series, this says until when its samples are withheld.
+  using Withheld = std::unordered_map<const Series*, int64_t>;
+  std::string withhold_contested(Results& results, const Closings& closings) REQUIRES(mutex_);
+  bool claim(const Group& group, Withheld& withheld) REQUIRES(mutex_);
   std::string write_state() REQUIRES(mutex_);
 
   SeriesStore& store_;
   Clock& clock_;
-  MemoryBudget* const memory_;  // Null if there is no limit.
+  MemoryBudget* const memory_;      // Null if there is no limit.
+  ResultClaims* const all_claims_;  // It may be null.
   const LiveMetrics live_;
   Counter& absorbed_;
   Counter& duplicates_;
@@ -160,7 +168,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   std::vector<Place> places_ GUARDED_BY(mutex_);                 // The index is the slot.
   std::vector<ReplicaPlace> replica_places_ GUARDED_BY(mutex_);  // The same, if there are replicas.
   std::string replica_label_ GUARDED_BY(mutex_);
-  std::string summed_replica_label_ GUARDED_BY(mutex_);
+  RemovedLabels removed_labels_ GUARDED_BY(mutex_);
   std::string rules_problem_ GUARDED_BY(mutex_);
   std::unordered_set<uint64_t> matched_rules_ GUARDED_BY(mutex_);  // It contains their keys.
   // The places by the former rules. Each is ended by the next sample of its series.
@@ -174,6 +182,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   // Says when a series with the labels of a result has last passed. The key is its uid.
   std::unordered_map<uint64_t, int64_t> contested_ GUARDED_BY(mutex_);
   std::string contested_problem_ GUARDED_BY(mutex_);
+  std::vector<std::shared_ptr<ResultClaims::OfReceiver>> claims_ GUARDED_BY(mutex_);
   size_t inputs_max_ GUARDED_BY(mutex_) = 0;
   int64_t called_ms_ GUARDED_BY(mutex_);  // The last call of close_intervals().
   int64_t closed_ms_ GUARDED_BY(mutex_);  // The last one that returned something.
@@ -185,7 +194,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   bool has_ended_inputs_ GUARDED_BY(mutex_) = false;
   bool has_room_ GUARDED_BY(mutex_) = true;
   bool has_refused_ GUARDED_BY(mutex_) = false;
-  bool has_shared_targets_ GUARDED_BY(mutex_) = false;
+  bool has_shared_sources_ GUARDED_BY(mutex_) = false;
   std::string for_others_ GUARDED_BY(mutex_);
   RecordWriter writer_ GUARDED_BY(mutex_);
   std::vector<Label> labels_ GUARDED_BY(mutex_);

@@ -100,6 +100,19 @@ TEST_CASE("what a source has pushed past the aggregation isn't made up for") {
     CHECK(lives_of(bench, name) == expected);
 }
 
+TEST_CASE("a total begins at zero after a series with its labels has passed") {
+  Bench bench(1s);
+  bench.arguments().stale_after = 10s;
+  bench.configure();
+  bench.pass(60, [&](int second) {
+    bench.push({{"c_total,pod=a", second + (second > 5 ? 100'000 : 0)}});
+    if (second == 20) bench.push_at(bench.now_ms() + 1, {{"c_total", 7}});
+  });
+  const History& history = bench.backend->histories.at("c_total");
+  CHECK(history.back().time_ms > bench.now_ms() - 5000);
+  CHECK(history.back().value < 60);
+}
+
 TEST_CASE("the backlog of a replica doesn't count series again that have ended since") {
   Bench bench(1s);
   bench.arguments().replica_label = "r";
