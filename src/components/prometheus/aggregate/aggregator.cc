@@ -389,8 +389,9 @@ void Aggregator::count_sample(const Series& series, Place place, Reading sample,
     const int64_t pushed_ms = (*scrape.facts.previous_push_ms)(sent_series(series));
     if (scraped_ms < pushed_ms && pushed_ms < sample.time_ms)
       count_or_keep(place.input, Reading::end_of_whole(pushed_ms), nullptr);
-    scraped_ms = std::max(scraped_ms, sample.time_ms);
   }
+  // A result may only turn out to be a total later, as by its first histogram.
+  if (scrape.facts.previous_push_ms != nullptr) scraped_ms = std::max(scraped_ms, sample.time_ms);
   if (Group& group = table_.group_of(place.input); group.asks_type || group.disputed_s != 0) {
     group.asks_type = false;
     table_.declare(group, declared_kind(series), now_ms_);

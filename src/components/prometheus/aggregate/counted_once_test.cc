@@ -100,6 +100,24 @@ TEST_CASE("what a source has pushed past the aggregation isn't made up for") {
     CHECK(lives_of(bench, name) == expected);
 }
 
+TEST_CASE("a pushed histogram loses nothing if its first sample on another node is overtaken") {
+  Bench owner(1s);
+  Bench other(1s);
+  other.aggregator->place_groups([](uint64_t) { return false; }, [](uint64_t) { return true; });
+  int64_t previous_ms = INT64_MIN;
+  const BatchFacts::PreviousTime previous = [&](const Series&) { return previous_ms; };
+  const SeriesRef kept = sample_text::series_named(other.store, "h,pod=a");
+  owner.pass(12, [&](int second) {
+    if (second < 4) return owner.push_histogram("h,pod=a", owner.now_ms(), one_bucket(second, 3));
+    const BatchTargetScope scope(nullptr, nullptr, {.previous_push_ms = &previous});
+    other.push_histogram("h,pod=a", owner.now_ms(), one_bucket(second, 3));
+    previous_ms = owner.now_ms();
+    const std::string records = other.aggregator->take_samples_for_others();
+    if (second > 4) owner.aggregator->take_records(records);
+  });
+  CHECK(owner.backend->histories.at("h").back().value == 11);
+}
+
 TEST_CASE("a total begins at zero after a series with its labels has passed") {
   Bench bench(1s);
   bench.arguments().stale_after = 10s;
