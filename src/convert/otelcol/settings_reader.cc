@@ -100,6 +100,18 @@ void SettingsReader::read_member(const YamlMember& member, const Schema& schema,
   if (field.is_ours && wiring_ == Wiring::by_name &&
       find_missing_setting(component_, member.key).fate == MissingSetting::Fate::left_out)
     return report_missing(member);
+  // Configurations with mistakes in these run with releases that leave them out.
+  const bool was_left_out = member.key == "response_headers" ||
+                            (member.key == "cors" && !component_.starts_with("receiver/"));
+  if (!was_left_out || wiring_ != Wiring::as_collector) return read_field(member, field, into);
+  SourceReader lenient;
+  SettingsReader(lenient, diagnostics_, component_, find_handler_, wiring_, used_)
+      .read_field(member, field, into);
+  for (const auto& [line, what] : lenient.errors())
+    diagnostics_.add(Severity::warning, what + "; it is left out", line);
+}
+
+void SettingsReader::read_field(const YamlMember& member, const Field& field, Draft& into) const {
   if (field.kind == FieldKind::attribute) return read_attribute(member, field, into);
   if (field.kind == FieldKind::blocks) return read_blocks(member.value, field, into);
   const MemberType& type = without_optional(*field.type);

@@ -42,6 +42,7 @@ class SettingsReader {
 
  private:
   void read_member(const YamlMember& member, const Schema& schema, Draft& into) const;
+  void read_field(const YamlMember& member, const Field& field, Draft& into) const;
   void read_section(YamlNode map, const Field& field, Draft& into) const;
   void report_missing(const YamlMember& member) const;
   void read_attribute(const YamlMember& member, const Field& field, Draft& into) const;
