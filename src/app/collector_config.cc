@@ -74,7 +74,6 @@ Result<CollectorConfig> translate_and_check(const convert::otelcol::MergedSource
       .warnings = translation.warnings(),
       .replacements = translation.replacements(),
       .guards = translation.guards(),
-      .has_unfinished_source = merged.has_unfinished_source,
       .log_paths = translation.log_paths(),
       .describe = [translation](const syntax::Diagnostic& mistake) {
         return translation.describe(mistake.range.start.line, mistake.message);
@@ -213,15 +212,18 @@ Result<YamlNode> read_collector_tree(const CollectorSources& sources) {
   return std::move(merged.root);
 }
 
-Result<CollectorConfig> read_collector_config(const CollectorSources& sources,
-                                              CollectorCheck check) {
+Result<convert::otelcol::MergedSources> read_collector_sources(const CollectorSources& sources) {
   if (sources.locations.empty())
     return fail("at least one config flag must be provided", ErrorKind::invalid);
   TRY(auto merged, convert::otelcol::merge_sources(sources.locations, sources.settings,
                                                    real_providers(sources.stop)));
-  merged.former_guards = sources.former_guards;
   convert::otelcol::apply_feature_gates(merged.root, sources.feature_gates, merged.diagnostics);
   include_scrape_config_files(merged);
+  return merged;
+}
+
+Result<CollectorConfig> make_collector_config(convert::otelcol::MergedSources merged,
+                                              CollectorCheck check) {
   const std::string wal_directory = take_wal_directory(merged.root);
   auto config = translate_and_check(merged, check, OwnTelemetry::pushed);
   if (!config) {

@@ -17,7 +17,6 @@ struct CollectorSources {
   std::vector<std::string> locations;  // The values of --config.
   std::vector<std::string> settings;   // The values of --set.
   std::vector<std::string> feature_gates;
-  convert::otelcol::GuardNames former_guards = {};
   StopToken stop = {};  // It ends downloads.
 };
 
@@ -25,8 +24,7 @@ struct CollectorConfig {
   runtime::ConfigSource source;
   std::vector<std::string> warnings;
   std::vector<convert::otelcol::Replacement> replacements;  // The source has their values.
-  convert::otelcol::GuardNames guards;
-  bool has_unfinished_source = false;  // Only then do the former guards matter.
+  convert::otelcol::KnownGuards guards;
   std::string wal_directory;  // An exporter names this as a lasting place. It may be empty.
   std::vector<std::string> log_paths;
   // Returns an error in the source as one at its place in the YAML.
@@ -37,8 +35,11 @@ struct CollectorConfig {
 // own, so it is for the time before the real one starts.
 enum class CollectorCheck : unsigned char { text, trial_load };
 
-// Blocks. The error has a line for each error, with its place in the YAML.
-Result<CollectorConfig> read_collector_config(const CollectorSources& sources,
+// Blocks.
+Result<convert::otelcol::MergedSources> read_collector_sources(const CollectorSources& sources);
+
+// The error has a line for each error, with its place in the YAML.
+Result<CollectorConfig> make_collector_config(convert::otelcol::MergedSources merged,
                                               CollectorCheck check);
 
 // Blocks. Returns the merged sources, in which references are as they were written.

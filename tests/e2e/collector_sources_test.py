@@ -1,15 +1,24 @@
 """Checks what `alloy otel` shows and lets in when its sources and references change, hang or are cut off."""
 import http.server
 import json
+import re
 import signal
 import threading
 import unittest
 import urllib.error
 
 from collector_test import NO_METRICS, CollectorStory
-from peers import eventually, free_port
+from peers import ALLOY, Process, eventually, free_port
 
 LOGS = {"resourceLogs": [{"scopeLogs": [{"logRecords": [{"body": {"stringValue": "sold"}}]}]}]}
+BASE = """extensions: {bearertokenauth: {token: abcdefghij}}
+exporters: {nop: }
+service: {extensions: [health_check, bearertokenauth], pipelines: {logs: {receivers: [otlp], exporters: [nop]}}}
+"""
+HTTP = "receivers:\n  otlp:\n    protocols:\n      http:\n"
+ADDRESS = "        endpoint: 127.0.0.1:${env:PORT}\n"
+GUARD = "        include_metadata: true\n        auth:\n          authenticator: bearertokenauth\n"
+SET_ADDRESS = "--set=receivers.otlp.protocols.http.endpoint=127.0.0.1:${env:PORT}"
 
 
 def config(exporter, settings, value="plain", **server):
@@ -105,6 +114,80 @@ class Sources(CollectorStory):
         except urllib.error.HTTPError as refused:
             return refused.code
         return 200
+
+    def load(self, name, text):
+        """Returns once the reload has succeeded or failed."""
+        def ends():
+            return len(re.findall("config reloaded|failed to reload config", self.collector.log()))
+        before = ends()
+        self.write(name, text)
+        self.collector.child.send_signal(signal.SIGHUP)
+        eventually(lambda: ends() > before, step=0.002)
+
+    def is_open(self):
+        try:
+            return self.anonymous_status() == 200
+        except OSError:
+            return False
+
+    def check_every_prefix(self, name, text, first=0):
+        """The file gets longer, as when it is written. Then each cut comes right after the whole."""
+        for size in range(first, len(text) + 1):
+            self.load(name, text[:size])
+            self.assertFalse(self.is_open(), text[:size])
+        for size in range(first, len(text), 3):
+            self.load(name, text)
+            self.load(name, text[:size])
+            self.assertFalse(self.is_open(), text[:size])
+
+    def test_no_prefix_of_an_overlay_opens_the_guard_of_the_last_load(self):
+        self.run_collector(BASE + HTTP + ADDRESS, NO_METRICS, f"--config={self.write('cut.yaml', HTTP + GUARD)}", SET_ADDRESS)
+        self.check_every_prefix("cut.yaml", "# Newer.\n" + HTTP + GUARD)
+        self.load("cut.yaml", HTTP + "        cors: {}\n")
+        self.assertEqual(self.collector.stop(), 0)
+        self.run_collector(BASE + HTTP + ADDRESS, NO_METRICS, f"--config={self.folder}/cut.yaml", SET_ADDRESS)
+        self.assertFalse(self.is_open())
+        self.load("cut.yaml", HTTP + "        auth: null\n")
+        self.assertTrue(self.is_open())
+
+    def test_no_prefix_of_the_only_file_opens_the_guard_of_the_last_load(self):
+        self.run_collector(BASE + HTTP + GUARD, NO_METRICS, SET_ADDRESS)
+        self.check_every_prefix("c.yaml", BASE + HTTP + GUARD)
+
+    def test_no_prefix_of_a_referenced_section_opens_the_guard_of_the_last_load(self):
+        section = self.write("cut.yaml", ADDRESS + GUARD)
+        self.run_collector(BASE + HTTP + f"        ${{file:{section}}}", NO_METRICS, SET_ADDRESS)
+        self.check_every_prefix("cut.yaml", ADDRESS + GUARD)
+        self.collector.stop()
+        self.run_collector(BASE + HTTP + f"        ${{file:{self.write('cut.yaml', ADDRESS + GUARD)}}}", NO_METRICS)
+        # Without its address, the server would take the default port.
+        self.check_every_prefix("cut.yaml", ADDRESS + GUARD, len(ADDRESS))
+
+    def test_no_prefix_opens_the_guard_of_an_earlier_source_at_the_first_start(self):
+        guarded, cut = f"        ${{file:{self.write('guard.yaml', GUARD)}}}\n", self.folder / "cut.yaml"
+        cases = [(GUARD, HTTP + GUARD, [f"--config={cut}"]), (guarded, HTTP + "        cors: {}", [f"--config={cut}"]),
+                 (GUARD, GUARD, [f"--config=yaml:{HTTP}        ${{file:{cut}}}"])]
+        for base, text, flags in cases:
+            self.port = free_port()
+            command = ["env", f"PORT={self.port}", ALLOY, "otel", f"--config={self.write('c.yaml', BASE + HTTP + base)}", *flags,
+                       NO_METRICS, SET_ADDRESS, "--set=extensions.health_check.endpoint=127.0.0.1:0"]
+            for size in range(len(text)):
+                cut.write_text(text[:size])
+                name = f"{self.port}-{size}"
+                with Process([*command, f"--storage.path={self.folder}/{name}"], self.folder, name) as collector:
+                    eventually(lambda: "Alloy is running" in collector.log() or not collector.alive(), step=0.005)
+                    self.assertFalse(self.is_open(), text[:size])
+
+    def test_a_guard_can_be_deleted_where_its_file_goes_on(self):
+        self.run_collector(HTTP + ADDRESS + GUARD + BASE, NO_METRICS, f"--config={self.write('more.yaml', 'connectors:')}")
+        self.assertFalse(self.is_open())
+        self.load("c.yaml", HTTP + ADDRESS + BASE)
+        self.assertTrue(self.is_open())
+
+    def test_mistakes_in_the_cors_of_an_extension_are_warnings(self):
+        self.run_collector(config("nop", {}), NO_METRICS, "--set=extensions.health_check.cors={origins: [a], max_age: long}",
+                           "--set=extensions.health_check.response_headers=[a]")
+        self.assertRegex(self.collector.log(), "level=warn.*no counterpart of ..origins")
 
 
 if __name__ == "__main__":

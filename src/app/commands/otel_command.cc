@@ -53,12 +53,9 @@ FlagSet collector_flags(OtelOptions& o) {
           {"disable-reporting", &o.run.disable_reporting, "Do not report the use of components"}};
 }
 
-Result<CollectorConfig> read_first_config(const OtelOptions& options) {
-  return read_collector_config(options.sources, CollectorCheck::trial_load);
-}
-
 Result<int> validate_collector(const OtelOptions& options, const Invocation& call) {
-  TRY(const CollectorConfig config, read_first_config(options));
+  TRY(auto merged, read_collector_sources(options.sources));
+  TRY(const auto config, make_collector_config(std::move(merged), CollectorCheck::trial_load));
   bool fails = false;
   for (const std::string& warning : config.warnings) {
     const bool is_mistake = convert::otelcol::is_tolerated_mistake(warning);
@@ -68,28 +65,38 @@ Result<int> validate_collector(const OtelOptions& options, const Invocation& cal
   return fails ? 1 : 0;
 }
 
-// Keeps the names of the guards on disk: the next start may find a source empty, and then has to
+// Keeps the names of the guards on disk: the next start may find a source cut off, and then has to
 // know what is missing.
 class StoredGuards {
  public:
-  using Names = convert::otelcol::GuardNames;
+  using Names = convert::otelcol::KnownGuards;
 
   StoredGuards(const std::string& storage_path, std::vector<std::string>& warnings)
       : path_(storage_path + "/guards") {
     const std::string text = read_file(path_).value_or("");
     if (text.contains('\0'))
       warnings.push_back(path_ + " is damaged, so a lost guard goes unnoticed");
-    for (const std::string_view line : split(text, '\n'))
-      if (!line.empty()) names_.emplace(line);
+    for (const std::string_view line : split(text, '\n')) {
+      const size_t end = std::min(line.find('\t'), line.size());
+      if (!line.empty())
+        names_.emplace(line.substr(0, end), line.substr(std::min(end + 1, line.size())));
+    }
   }
 
-  const Names& names() const { return names_; }
+  bool are_all_in(const Names& names) const {
+    return std::ranges::all_of(names_,
+                               [&](const auto& each) { return names.contains(each.first); });
+  }
+  Result<CollectorConfig> make_config(convert::otelcol::MergedSources merged) const {
+    merged.former_guards.insert(names_.begin(), names_.end());
+    return make_collector_config(std::move(merged), CollectorCheck::text);
+  }
 
   Result<> replace(Names names) {
     before_ = std::exchange(names_, std::move(names));
     if (names_ == before_) return {};
     std::string text;
-    for (const std::string& name : names_) text += name + '\n';
+    for (const auto& [name, digests] : names_) text += fmt::format("{}\t{}\n", name, digests);
     return replace_private_file(path_, text);
   }
 
@@ -124,7 +131,9 @@ struct Reading {
 };
 
 Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
-  TRY(std::optional<CollectorConfig> first, read_first_config(options));
+  TRY(auto merged, read_collector_sources(options.sources));
+  TRY(std::optional<CollectorConfig> first,
+      make_collector_config(merged, CollectorCheck::trial_load));
   RunOptions run = options.run;
   run.listen_address = options.ui_address;
   run.listens = !options.ui_address.empty();
@@ -149,7 +158,10 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
   }
   run.storage_path = storage ? storage->path() : options.storage_path;
   StoredGuards guards(run.storage_path, warnings);
-  if (first->has_unfinished_source && !guards.names().empty()) first.reset();
+  if (!guards.are_all_in(first->guards)) {
+    TRY(first, guards.make_config(merged));
+  }
+  merged = {};
   ReferenceMask references;
   run.source.references = &references;
   LogOutputs log;
@@ -160,8 +172,8 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
     const MutexLock lock(reading.mutex);
     std::optional<CollectorConfig> config = std::exchange(reading.first, std::nullopt);
     if (!config) {
-      sources.former_guards = guards.names();
-      TRY(config, read_collector_config(sources, CollectorCheck::text));
+      TRY(auto newest, read_collector_sources(sources));
+      TRY(config, guards.make_config(std::move(newest)));
     }
     if (const auto stored = guards.replace(config->guards); !stored)
       reading.warnings.push_back("the list of guards isn't kept: " + stored.error().message());

@@ -1,16 +1,21 @@
 #include "convert/otelcol/missing_guards.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include "base/ascii.h"
 #include "base/contains.h"
 #include "base/text.h"
 #include "schema/find_field.h"
 
 namespace alloy::convert::otelcol {
 namespace {
+
+using GuardNames = std::set<std::string>;
 
 std::vector<const Field*> flat_fields(std::span<const Field> fields) {
   std::vector<const Field*> flat;
@@ -62,6 +67,31 @@ std::string find_idle_authenticator(const YamlNode& root,
     if (serves_servers && std::ranges::none_of(root.members, uses_it)) return origin.second;
   }
   return "";
+}
+
+bool has_reference(const YamlNode& node) {
+  return (node.text.starts_with("${") && node.text.ends_with('}')) ||
+         std::ranges::any_of(node.members, has_reference, &YamlMember::value);
+}
+
+bool find_path_to(const YamlNode& wanted, const YamlNode& node, KeyPath& path) {
+  for (const YamlMember& member : node.members) {
+    path.push_back(member.key);
+    if (&member.value == &wanted || find_path_to(wanted, member.value, path)) return true;
+    path.pop_back();
+  }
+  return false;
+}
+
+void add_guards_below(const YamlNode& node, const std::string& prefix, KnownGuards& guards) {
+  constexpr std::string_view keys[] = {"auth", "client_ca_file", "client_ca_pem", "secret"};
+  if (prefix.size() > key_path_bytes_max) return;
+  for (const YamlMember& member : node.members) {
+    if (!contains(keys, member.key))
+      add_guards_below(member.value, prefix + member.key + ": ", guards);
+    else if (member.value.is_map() || !member.value.text.empty())
+      guards.emplace(prefix + member.key, "");
+  }
 }
 
 struct DraftedBlock {
@@ -132,30 +162,76 @@ GuardNames guards_of_servers(const DraftedBlock& block) {
 struct ServerReview {
   MergedSources& sources;
   std::string idle_authenticator;
-  GuardNames guards = {};  // These are of all servers: two on other hosts may share a port.
+  KnownGuards guards = {};  // These are of all servers: two on other hosts may share a port.
+  GuardNames removed = {};  // These former guards are gone by choice.
+  bool has_shut = false;
+
+  // A guard that an earlier source or load had is only gone if no text may be cut off before it.
+  std::string find_cut_guard(const DraftedBlock& server) {
+    KeyPath path;
+    // The settings of Cloudflare's server are below `logs`.
+    const YamlNode* const logs = server.settings.find("logs");
+    find_path_to(logs != nullptr ? *logs : server.settings, sources.root, path);
+    const std::string written = fmt::format("{}", fmt::join(path, ": "));
+    for (const std::string& owner : {server.name, server.port_name(), written}) {
+      const std::string prefix = owner + ": ";
+      for (auto each = sources.former_guards.lower_bound(prefix);
+           each != sources.former_guards.end() && each->first.starts_with(prefix); ++each) {
+        const std::string guard = each->first.substr(prefix.size());
+        if (guards.contains(each->first) || guards.contains(server.name + ": " + guard)) continue;
+        KeyPath place = path;
+        for (const std::string_view key : split(guard, ':')) place.emplace_back(trim(key));
+        if (const ConfigText* cut = find_cut_text(sources.texts, place, each->second))
+          return fmt::format(
+              "{} is gone, and {} may have been cut off before it; write null to "
+              "remove it, or end that text with a line \"...\"",
+              guard, cut->name);
+        removed.insert(each->first);
+      }
+    }
+    return "";
+  }
 
   // Returns an empty text if the server may run as it is written.
   std::string reason_to_shut(const DraftedBlock& server) {
+    if (std::string reason = find_cut_guard(server); !reason.empty()) return reason;
+    constexpr std::string_view advice = "write {} for what is meant to be empty";
     GuardNames own;
     server.add_guards(own);
-    // The settings of Cloudflare's server are below `logs`.
     const bool is_incomplete =
         has_lost_base(&server.settings) || has_lost_base(server.settings.find("logs"));
     if (is_empty_reference(&server.settings) || (is_incomplete && own.empty()) ||
         has_lost_tls(server.settings))
-      return "a reference for a whole section is empty";
-    if (!sources.has_unfinished_source) return "";
-    for (const std::string& prefix : {server.name + ": ", server.port_name() + ": "}) {
-      for (const std::string& former : sources.former_guards)
-        if (former.starts_with(prefix) && !guards.contains(former))
-          return fmt::format("a source {} and {} is gone",
-                             sources.has_empty_source ? "is empty" : "ends without a value",
-                             former.substr(prefix.size()));
-    }
+      return fmt::format(
+          "a reference for its section is empty, or erased by the last key of a "
+          "later source; {}",
+          advice);
     if (!sources.has_empty_source || idle_authenticator.empty() || !own.empty() ||
         !server.name.starts_with("receiver/") || !find_field(server.schema, nullptr, "auth"))
       return "";
-    return fmt::format("a source is empty and nothing uses {}", idle_authenticator);
+    return fmt::format("a source is empty and nothing uses {}; {}", idle_authenticator, advice);
+  }
+
+  // A text may also be cut off before a server, which the next load then finds without its guard.
+  KnownGuards guards_to_remember() const {
+    KnownGuards all;
+    bool keeps_former = has_shut;
+    for (const auto& [name, digests] : sources.former_guards) {
+      // The names of written guards begin with a section. Each load finds them again.
+      const std::string_view owner = std::string_view(name).substr(0, name.find(": "));
+      const size_t slash = owner.find('/');
+      if (guards.contains(name) || removed.contains(name) ||
+          (slash == std::string_view::npos && !owner.contains("port ")))
+        continue;
+      all.emplace(name, digests);
+      if (slash == std::string_view::npos) continue;
+      const KeyPath component = {fmt::format("{}s", owner.substr(0, slash)),
+                                 std::string(owner.substr(slash + 1))};
+      keeps_former |= find_cut_text(sources.texts, component, digests) != nullptr;
+    }
+    if (!keeps_former) all.clear();
+    all.insert(guards.begin(), guards.end());
+    return all;
   }
 
   // Returns false if a server can only be shut by leaving its receiver out.
@@ -168,11 +244,10 @@ struct ServerReview {
     const std::string reason =
         find_field(block.schema, nullptr, "tls") ? reason_to_shut(block) : "";
     if (reason.empty()) return true;
-    sources.diagnostics.add(
-        Severity::warning,
-        fmt::format("{} refuses every client, because {}; write {{}} for what is meant to be empty",
-                    block.name, reason),
-        block.settings.line);
+    has_shut = true;
+    sources.diagnostics.add(Severity::warning,
+                            fmt::format("{} refuses every client, because {}", block.name, reason),
+                            block.settings.line);
     const std::vector<const Field*> fields = flat_fields(block.schema.fields);
     const auto guard = std::ranges::find_if(fields, &Field::is_guard);
     if (guard == fields.end()) return false;
@@ -182,52 +257,33 @@ struct ServerReview {
   }
 };
 
-bool is_or_has_guard(std::string_view key, const YamlNode& value) {
-  constexpr std::string_view keys[] = {"auth", "authenticator", "client_ca_file", "secret"};
-  if (contains(keys, key) && !value.is_null()) return true;
-  return std::ranges::any_of(value.members, [](const YamlMember& member) {
-    return is_or_has_guard(member.key, member.value);
-  });
-}
-
-// The tree doesn't tell a bare key from one with a written `null`.
-bool ends_in_bare_key(std::string_view text) {
-  std::string_view last;
-  for (const std::string_view line : split(text, '\n')) {
-    const std::string_view content =
-        trim(line.substr(0, std::min(line.find(" #"), line.find("\t#"))));
-    if (!content.empty() && !content.starts_with('#') && content != "..." && content != "---")
-      last = content;
-  }
-  return last.ends_with(':');
-}
-
-size_t shut_at_last_key(const YamlNode& earlier, YamlNode& source) {
-  if (source.members.empty()) return 0;
-  YamlMember& last = source.members.back();
-  nest_path(last);
-  const YamlNode* const before = earlier.find(last.key);
-  // The `auth` of an exporter lets nobody in.
-  if (before == nullptr || last.key == "exporters") return 0;
-  if (!last.value.is_null()) return shut_at_last_key(*before, last.value);
-  if (!is_or_has_guard(last.key, *before)) return 0;
-  // An empty reference for `auth` would be an error, and earlier releases load this text.
-  if (last.key == "auth")
-    source.tag = lost_base_tag;
-  else
-    last.value.tag = empty_reference_tag;
-  return last.line;
-}
-
 }  // namespace
 
-size_t shut_if_end_erases_guard(const YamlNode& earlier, std::string_view text, YamlNode& source) {
-  return ends_in_bare_key(text) ? shut_at_last_key(earlier, source) : 0;
+void mark_erasing_end(const YamlNode& earlier, YamlNode& source) {
+  if (source.members.empty()) return;
+  YamlMember& last =
+      source.members[static_cast<size_t>(last_member(source) - source.members.data())];
+  nest_path(last);
+  const YamlNode* const before = earlier.find(last.key);
+  if (before == nullptr || last.key == "auth") return;  // An empty reference for it is an error.
+  mark_erasing_end(*before, last.value);
+  const std::string& text = last.value.text;
+  const bool is_half_key = last.value.line > last.line && !text.empty() &&
+                           ascii::is_letter(text[0]) && !text.contains('/');
+  const bool is_cut =
+      last.value.is_null() || is_half_key || (text.starts_with('$') && !text.contains('}'));
+  if (is_cut && has_reference(*before)) last.value.tag = empty_reference_tag;
 }
 
-GuardNames shut_where_guards_are_missing(std::vector<Component>& components,
-                                         const CollectorConverter::Origins& origins,
-                                         Catalogue catalogue, MergedSources& sources) {
+void add_written_guards(const YamlNode& tree, const KeyPath& path, KnownGuards& guards) {
+  std::string prefix;
+  for (const std::string& key : path) prefix += key + ": ";
+  add_guards_below(tree, prefix, guards);
+}
+
+KnownGuards shut_where_guards_are_missing(std::vector<Component>& components,
+                                          const CollectorConverter::Origins& origins,
+                                          Catalogue catalogue, MergedSources& sources) {
   ServerReview servers{sources, find_idle_authenticator(sources.root, origins)};
   std::vector<std::pair<std::string, DraftedBlock>> blocks;  // Each has the id of its component.
   for (Component& component : components) {
@@ -237,16 +293,16 @@ GuardNames shut_where_guards_are_missing(std::vector<Component>& components,
     const auto& [section, id] = origin->second;
     const DraftedBlock block{fmt::format("{}/{}", name_of(section), id), component.name, *schema,
                              component.arguments, *sources.root.find(key_of(section))->find(id)};
-    servers.guards.merge(guards_of_servers(block));
+    const KeyPath path = {std::string(key_of(section)), id};
+    for (const std::string& name : guards_of_servers(block))
+      servers.guards[name] += digests_around(sources.texts, path);
     blocks.emplace_back(component.id(), block);
   }
   std::set<std::string> left_out;
   for (const auto& [id, block] : blocks)
     if (!servers.review(block)) left_out.insert(id);
   std::erase_if(components, [&](const Component& each) { return left_out.contains(each.id()); });
-  if (sources.has_unfinished_source)
-    servers.guards.insert(sources.former_guards.begin(), sources.former_guards.end());
-  return std::move(servers.guards);
+  return servers.guards_to_remember();
 }
 
 }  // namespace alloy::convert::otelcol

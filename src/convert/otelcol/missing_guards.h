@@ -1,5 +1,5 @@
-// Shuts the servers whose guard may belong in a part of the configuration that has turned out
-// empty, such as a file that is being written.
+// Shuts the servers whose guard may belong in a part of the configuration that is empty or
+// cut off, such as a file that is being written.
 #pragma once
 
 #include <vector>
@@ -9,13 +9,16 @@
 
 namespace alloy::convert::otelcol {
 
-// If the last key of a source has no value and erases a guard of the `earlier` sources, it counts
-// as an empty reference, which shuts the server. Returns the line of such a key, or 0.
-size_t shut_if_end_erases_guard(const YamlNode& earlier, std::string_view text, YamlNode& source);
+// Adds the guards in a tree that stands at the path, under names such as "receivers: zipkin: auth".
+void add_written_guards(const YamlNode& tree, const KeyPath& path, KnownGuards& guards);
+
+// A reference that a later source replaces is never read, so nobody knows its guards. If a text
+// does that with a key or half a key at its open end, the section counts as an empty reference.
+void mark_erasing_end(const YamlNode& earlier, YamlNode& source);
 
 // Warns of each server that it shuts. Returns the `former_guards` for the next load.
-GuardNames shut_where_guards_are_missing(std::vector<Component>& components,
-                                         const CollectorConverter::Origins& origins,
-                                         Catalogue catalogue, MergedSources& sources);
+KnownGuards shut_where_guards_are_missing(std::vector<Component>& components,
+                                          const CollectorConverter::Origins& origins,
+                                          Catalogue catalogue, MergedSources& sources);
 
 }  // namespace alloy::convert::otelcol

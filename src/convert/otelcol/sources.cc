@@ -12,13 +12,10 @@
 #include "convert/otelcol/environment.h"
 #include "convert/otelcol/missing_guards.h"
 #include "convert/source_file.h"
-#include "text/saved_text.h"
 #include "values/stdlib/yaml_scalar.h"
 
 namespace alloy::convert::otelcol {
 namespace {
-
-constexpr std::string_view key_separator = "::";
 
 // Returns "env" of "env:NAME". A single letter is a drive of Windows to the Collector.
 std::string_view scheme_of(std::string_view location) {
@@ -85,12 +82,6 @@ bool is_reference(const YamlNode& node) {
   return node.is_scalar() && !node.text.empty() && reference_length(node.text) == node.text.size();
 }
 
-// A file that is being written may have been cut off there.
-bool ends_without_value(const YamlNode& node) {
-  if (!node.members.empty()) return ends_without_value(node.members.back().value);
-  return node.items.empty() ? node.is_null() : ends_without_value(node.items.back());
-}
-
 // A reference has this tag if a later source adds to it.
 constexpr std::string_view extended_tag = "!extended";
 
@@ -148,13 +139,18 @@ class References {
       : providers_(providers),
         diagnostics_(merged.diagnostics),
         replacements_(merged.replacements),
-        has_unfinished_source_(merged.has_unfinished_source) {}
+        texts_(merged.texts),
+        former_guards_(merged.former_guards) {}
 
   void replace_in(YamlNode& node, size_t depth = 0) {
     for (YamlNode& item : node.items) replace_in(item, depth);
     for (YamlMember& member : node.members) {
       report(check_unmarked(member.key), member.line);
+      path_.push_back(member.key);
+      path_bytes_ += member.key.size() + 1;
       replace_in(member.value, depth);
+      path_bytes_ -= path_.back().size() + 1;
+      path_.pop_back();
     }
     if (depth > 0 && node.is_null()) node.tag = referenced_null_tag;
     if (!node.is_scalar() || has_too_many_) return;
@@ -173,6 +169,8 @@ class References {
       }
       if (node.text.empty() || (is_extended && !node.is_map())) node.tag = empty_reference_tag;
       keep_sections(node, later);
+      if (is_extended && path_bytes_ <= key_path_bytes_max)
+        add_written_guards(node, path_, former_guards_);
       if (is_extended) report(merge_maps(node, std::move(later)), line);
     }
     report(check_unmarked(node.text), line);
@@ -208,14 +206,18 @@ class References {
     TRY(const std::string text, look_up(node.text, line, depth));
     const std::string reference = replacements_.back().reference;
     auto parsed = read_source_file(text);
+    if (parsed && parsed->is_map() && path_bytes_ <= key_path_bytes_max &&
+        !reference.starts_with("${env:")) {
+      ConfigText& added = texts_.emplace_back(reference, text, ConfigText::Origin::file, *parsed);
+      added.place = path_;
+      added.line = line;
+    }
     const bool is_text = !parsed || (parsed->is_null() && !text.empty() && text != "null") ||
                          (parsed->is_scalar() && is_string(*parsed));
     node = is_text ? YamlNode{.kind = YamlNode::Kind::scalar, .text = text, .tag = "!"}
                    : *std::move(parsed);
     // A password may look like a list or a map. A setting that takes a text finds it here.
     if (node.is_list() || node.is_map()) node.text = text;
-    if (node.is_map() && !reference.starts_with("${env:"))
-      has_unfinished_source_ |= ends_without_value(node);
     const bool has_more_text = node.is_scalar() && !is_text && node.text != trim(text);
     renumber(node, [line](size_t) { return line; });
     replace_in(node, depth + 1);
@@ -336,32 +338,14 @@ class References {
   const Providers& providers_;
   Diagnostics& diagnostics_;
   std::vector<Replacement>& replacements_;
-  bool& has_unfinished_source_;
+  std::vector<ConfigText>& texts_;
+  KnownGuards& former_guards_;
+  KeyPath path_;
+  size_t path_bytes_ = 0;
   size_t count_ = 0;
   size_t bytes_ = 0;
   bool has_too_many_ = false;
 };
-
-// Returns the first line of a second document that isn't empty, or 0.
-size_t line_of_second_document(std::string_view bytes) {
-  const std::string text = decode_saved_text(bytes).text;
-  bool has_begun = false;
-  bool has_ended = false;
-  size_t number = 0;
-  for (std::string_view line : split(text, '\n')) {
-    ++number;
-    const std::string_view first = trim(line.substr(0, 4), " \t\r");
-    if (line.size() >= 3 && line.starts_with(first) && (first == "---" || first == "...")) {
-      has_ended = has_begun;
-      line.remove_prefix(first.size());
-    }
-    line = trim(line);
-    if (line.empty() || line.starts_with('#') || line.starts_with('%')) continue;
-    if (has_ended) return number;
-    has_begun = true;
-  }
-  return 0;
-}
 
 // Returns "b" of "b:80" and of "http://a@b/c", and an empty text for what is no address.
 std::string_view host_of(std::string_view address) {
@@ -432,13 +416,15 @@ void append_texts(const YamlNode& node, std::string& out) {
     append_texts(member.value, out += member.key + '\n');
 }
 
-Result<> add_source(std::string name, std::string_view text, MergedSources& merged) {
+Result<> add_source(std::string name, std::string_view text, ConfigText::Origin origin,
+                    MergedSources& merged) {
   auto tree = read_source_file(text);
   if (!tree) return fail(fmt::format("{}: {}", name, tree.error().message()));
   if (!tree->is_map() && !tree->is_null())
     return fail(fmt::format("{}: a configuration must be a map", name));
+  ConfigText& added = merged.texts.emplace_back(name, text, origin, *tree);
   const size_t before = merged.lines.add(std::move(name), text);
-  merged.has_unfinished_source |= ends_without_value(*tree);
+  added.line = before + 1;
   if (tree->is_null()) {
     merged.has_empty_source = true;
     merged.diagnostics.add(Severity::warning, "this source is empty", before + 1);
@@ -446,27 +432,17 @@ Result<> add_source(std::string name, std::string_view text, MergedSources& merg
   renumber(*tree, [before](size_t line) { return before + line; });
   if (const size_t second = line_of_second_document(text); second > 0)
     merged.diagnostics.add(Severity::warning, "only the first document is read", before + second);
-  const size_t cut = shut_if_end_erases_guard(merged.root, text, *tree);
-  constexpr auto advice = "a guard ends without a value here; write null to remove it";
-  if (cut > 0) merged.diagnostics.add(Severity::warning, advice, cut);
+  add_written_guards(merged.root, {}, merged.former_guards);
+  if (added.has_open_value) mark_erasing_end(merged.root, *tree);
   return merge_maps(merged.root, *std::move(tree));
 }
 
 }  // namespace
 
-void nest_path(YamlMember& member) {
-  const size_t at = member.key.find(key_separator);
-  if (at == std::string::npos) return;
-  YamlNode inner{.kind = YamlNode::Kind::map, .line = member.line};
-  inner.members.push_back(
-      {member.key.substr(at + key_separator.size()), member.line, std::move(member.value)});
-  member.key.resize(at);
-  member.value = std::move(inner);
-}
-
 Result<MergedSources> merge_sources(std::span<const std::string> locations,
                                     std::span<const std::string> settings,
                                     const Providers& providers) {
+  using enum ConfigText::Origin;
   MergedSources merged;
   size_t number = 0;
   for (const std::string& location : locations) {
@@ -474,7 +450,8 @@ Result<MergedSources> merge_sources(std::span<const std::string> locations,
     const auto text =
         retrieve(scheme_of(location).empty() ? "file:" + location : location, providers);
     if (!text) return fail(fmt::format("{}: {}", name, text.error().message()));
-    TRY(add_source(std::move(name), text->value_or(""), merged));
+    const bool is_file = !location.starts_with("env:") && !location.starts_with("yaml:");
+    TRY(add_source(std::move(name), text->value_or(""), is_file ? file : command_line, merged));
   }
   for (const std::string_view setting : settings) {
     const size_t equals = setting.find('=');
@@ -482,13 +459,17 @@ Result<MergedSources> merge_sources(std::span<const std::string> locations,
       return fail(fmt::format("--set {}: missing equal sign", quote(setting)));
     const std::string_view key = trim(setting.substr(0, equals));
     std::string text;
-    for (const char c : key) text += c == '.' ? key_separator : std::string_view(&c, 1);
+    for (const char c : key) text += c == '.' ? "::" : std::string_view(&c, 1);
     text += fmt::format(": {}", trim(setting.substr(equals + 1)));
-    TRY(add_source(fmt::format("--set {}", key), text, merged));
+    TRY(add_source(fmt::format("--set {}", key), text, command_line, merged));
   }
   std::string written;
   append_texts(merged.root, written);
   References(providers, merged).replace_in(merged.root);
+  KnownGuards kept;
+  add_written_guards(merged.root, {}, kept);
+  std::erase_if(merged.former_guards, [&](const auto& each) { return kept.contains(each.first); });
+  std::ranges::stable_sort(merged.texts, {}, &ConfigText::line);
   add_elements_and_hosts(merged.replacements);
   // A host may be called like a component, whose name messages have to show.
   merged.forget_values_in(written);

@@ -3,14 +3,15 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
-#include <set>
 #include <span>
 #include <string>
 #include <vector>
 
 #include "base/error.h"
 #include "convert/diagnostics.h"
+#include "convert/otelcol/open_texts.h"
 #include "convert/otelcol/reference_index.h"
 #include "text/yaml.h"
 
@@ -61,7 +62,8 @@ struct Replacement {
   size_t line = 0;
 };
 
-using GuardNames = std::set<std::string>;  // "receiver/otlp: http: auth"
+// Maps a name such as "receiver/otlp: http: auth" to the digests of the texts that last had it.
+using KnownGuards = std::map<std::string, std::string>;
 
 struct MergedSources {
   YamlNode root;
@@ -71,8 +73,9 @@ struct MergedSources {
   ReferenceIndex references;  // It has the replacements.
   std::string shown_texts;    // All that forget_values_in() has got.
   bool has_empty_source = false;
-  bool has_unfinished_source = false;  // It is empty, or its last key has no value.
-  GuardNames former_guards;            // The caller adds those of the last load (missing_guards.h).
+  std::vector<ConfigText> texts;  // These are the sources and the referenced files.
+  // It has the guards that a later source has erased. The caller adds those of the last load.
+  KnownGuards former_guards;
 
   // Takes away the replacements whose value this text has, because that text is shown anyway.
   void forget_values_in(std::string_view shown);
@@ -87,8 +90,5 @@ struct MergedSources {
 Result<MergedSources> merge_sources(std::span<const std::string> locations,
                                     std::span<const std::string> settings,
                                     const Providers& providers);
-
-// Turns the key `a::b` into `a`, with a map that has `b`.
-void nest_path(YamlMember& member);
 
 }  // namespace alloy::convert::otelcol

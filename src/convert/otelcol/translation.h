@@ -22,7 +22,7 @@ class Translation {
                                     OwnTelemetry own = OwnTelemetry::pushed);
 
   const std::string& text() const { return text_; }
-  const GuardNames& guards() const { return guards_; }
+  const KnownGuards& guards() const { return guards_; }
   const std::vector<Replacement>& replacements() const { return sources_.replacements; }
   // Returns the places for the log, which no block of the text can name.
   const std::vector<std::string>& log_paths() const { return log_paths_; }
@@ -45,7 +45,7 @@ class Translation {
 
   MergedSources sources_;
   CollectorConverter::Origins origins_;
-  GuardNames guards_;
+  KnownGuards guards_;
   std::string text_;
   std::vector<std::string> log_paths_;
 };

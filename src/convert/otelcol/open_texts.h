@@ -1,0 +1,51 @@
+// Tells whether a setting may be missing because a source or a referenced file has been cut off.
+//
+// YAML has no end mark, so the beginning of a file mostly looks complete. But a cut only loses the
+// end: a text is done with a section as soon as a key outside of that section follows.
+#pragma once
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "text/yaml.h"
+
+namespace alloy::convert::otelcol {
+
+using KeyPath = std::vector<std::string>;
+
+// No server has a longer path. Long keys would otherwise be copied for everything below them.
+inline constexpr size_t key_path_bytes_max = 1024;
+
+struct ConfigText {
+  // A flag or a variable comes in one piece, but a shell may have left a value out of it.
+  enum class Origin : unsigned char { file, command_line };
+  ConfigText(std::string shown, std::string_view bytes, Origin origin, YamlNode parsed);
+
+  std::string name;
+  YamlNode tree;
+  KeyPath place = {};  // A referenced file stands for the value at this place.
+  size_t line = 0;     // It is the first line of a source, or that of the reference.
+  std::string digest;  // It stands for the name and the content.
+  bool has_open_end = false;
+  bool has_open_value = false;  // Its last value has no closing mark and is no written null.
+};
+
+// Returns a text whose rest might still set the value at the path, unless a later one decides on
+// it. The texts are in the order of their lines. Those in `whole_digests` are known to be complete.
+const ConfigText* find_cut_text(std::span<const ConfigText> texts, const KeyPath& path,
+                                std::string_view whole_digests);
+
+// Returns the digests of the texts that may set something at the path or below it.
+std::string digests_around(std::span<const ConfigText> texts, const KeyPath& path);
+
+// Returns the first line of a second document that isn't empty, or 0.
+size_t line_of_second_document(std::string_view bytes);
+
+// Returns the member that has been written last.
+const YamlMember* last_member(const YamlNode& map);
+
+// Turns the key `a::b` into `a`, with a map that has `b`.
+void nest_path(YamlMember& member);
+
+}  // namespace alloy::convert::otelcol
