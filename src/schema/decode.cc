@@ -230,7 +230,7 @@ Evaluated<void> BodyDecoder::decode_statement(const syntax::AttributeStatement& 
   if (!decoded) {
     return std::unexpected(locate(*attribute.value, *value, decoded.error(), evaluation));
   }
-  if (found.field->is_guard) settle_guard(found, *attribute.value, evaluation.scope);
+  if (found.field->is_guard) settle_guard(found, *attribute.value, evaluation);
   return {};
 }
 

@@ -9,6 +9,8 @@
 #include "schema/encode.h"
 #include "schema/member_access.h"
 #include "syntax/dynamic_block.h"
+#include "syntax/parts.h"
+#include "values/secret.h"
 
 namespace alloy {
 namespace {
@@ -147,10 +149,50 @@ void shut_block(const Schema& schema, const std::function<void*()>& outer,
   }
 }
 
+bool turns_out_empty(const syntax::Expression& part, const Evaluation& evaluation) {
+  if (part.kind == syntax::ExpressionKind::literal) return false;
+  const auto value = evaluate(part, evaluation);
+  if (!value) return false;
+  if (const SecretText* secret = value->secret()) return secret->text().empty();
+  return value->is_string() && value->as_string().empty();
+}
+
+// Returns the last operand of a sum, or the argument that a format ends with.
+const syntax::Expression* end_of_text(const syntax::Expression& text) {
+  if (const auto* sum = syntax::as<syntax::BinaryExpression>(text)) return sum->right;
+  const auto* call = syntax::as<syntax::CallExpression>(text);
+  if (call == nullptr || call->arguments.size() < 2) return nullptr;
+  const auto* format = syntax::as<syntax::LiteralExpression>(*call->arguments.front());
+  const size_t verb = format == nullptr ? std::string_view::npos : format->text.rfind("/%");
+  return verb != std::string_view::npos && verb + 4 == format->text.size() ? call->arguments.back()
+                                                                           : nullptr;
+}
+
+// A path that has lost its last segment covers all its neighbours, so it counts as empty.
+void clear_cut_paths(const syntax::Expression& expression, const Evaluation& evaluation,
+                     std::vector<std::string>& paths) {
+  for (const syntax::Expression* part : syntax::parts_of(expression))
+    clear_cut_paths(*part, evaluation, paths);
+  const syntax::Expression* const end = end_of_text(expression);
+  if (end == nullptr || !turns_out_empty(*end, evaluation)) return;
+  const auto path = evaluate(expression, evaluation);
+  if (path && path->is_string() && path->as_string().ends_with('/'))
+    std::ranges::replace(paths, path->as_string(), std::string());
+}
+
 }  // namespace
+
+bool has_empty_part(const syntax::Expression& text, const Evaluation& evaluation) {
+  return std::ranges::any_of(syntax::parts_of(text), [&](const syntax::Expression* part) {
+    return turns_out_empty(*part, evaluation) || has_empty_part(*part, evaluation);
+  });
+}
 
 EmptyChoice empty_choice_of(const syntax::Expression& expression, const Scope* scope) {
   if (const auto* literal = syntax::as<syntax::LiteralExpression>(expression)) {
+    if (literal->text != "null" && scope != nullptr &&
+        scope->resolve({&text_has_gap_name, 1}).value.type() == ValueType::boolean)
+      return EmptyChoice::none;
     constexpr std::string_view empty_literals[] = {"null", "\"\"", "``"};
     return contains(empty_literals, literal->text) ? EmptyChoice::literal : EmptyChoice::none;
   }
@@ -166,7 +208,8 @@ EmptyChoice empty_choice_of(const syntax::Expression& expression, const Scope* s
   return is_literal->as_boolean() ? EmptyChoice::literal : EmptyChoice::left_out;
 }
 
-Value empty_choices_of(syntax::Body declared, syntax::Body given, const Scope& user) {
+Value empty_choices_of(syntax::Body declared, const Scope& declarer, syntax::Body given,
+                       const Scope& user) {
   std::vector<Object::Member> choices;
   for (const syntax::Statement* statement : declared) {
     const auto* block = syntax::as<syntax::BlockStatement>(*statement);
@@ -175,7 +218,7 @@ Value empty_choices_of(syntax::Body declared, syntax::Body given, const Scope& u
     if (const auto* value = expression_named(given, block->label)) {
       choice = empty_choice_of(*value, &user);
     } else if (const auto* otherwise = expression_named(block->body, "default")) {
-      if (empty_choice_of(*otherwise, nullptr) == EmptyChoice::none) choice = EmptyChoice::none;
+      if (empty_choice_of(*otherwise, &declarer) == EmptyChoice::none) choice = EmptyChoice::none;
     }
     if (choice != EmptyChoice::none)
       choices.push_back(
@@ -185,11 +228,15 @@ Value empty_choices_of(syntax::Body declared, syntax::Body given, const Scope& u
 }
 
 void settle_guard(const FoundField& guard, const syntax::Expression& expression,
-                  const Scope& scope) {
+                  const Evaluation& evaluation) {
   const MemberType& type = *guard.field->type;
   void* content = type.optional->get(guard.member());
   if (content == nullptr) content = type.optional->emplace(guard.member());
-  if (is_zero(*type.element, content) && empty_choice_of(expression, &scope) != EmptyChoice::none)
+  // The only guard that is a list is that of the paths which need credentials, or need none.
+  if (type.element->kind == MemberKind::list)
+    clear_cut_paths(expression, evaluation, *static_cast<std::vector<std::string>*>(content));
+  if (is_zero(*type.element, content) &&
+      empty_choice_of(expression, &evaluation.scope) != EmptyChoice::none)
     set_zero(type, guard.member());
 }
 

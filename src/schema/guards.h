@@ -14,7 +14,7 @@
 #include "schema/fields.h"
 #include "schema/find_field.h"
 #include "syntax/ast.h"
-#include "values/scope.h"
+#include "values/evaluate.h"
 
 namespace alloy {
 
@@ -30,11 +30,17 @@ EmptyChoice empty_choice_of(const syntax::Expression& expression, const Scope* s
 // A module's scope has a variable of this name, which no expression can spell.
 inline constexpr std::string_view empty_choices_name = "empty choices";
 // Returns its value for the body of a `declare`, and the body of the block that uses it.
-Value empty_choices_of(syntax::Body declared, syntax::Body given, const Scope& user);
+Value empty_choices_of(syntax::Body declared, const Scope& declarer, syntax::Body given,
+                       const Scope& user);
+
+// Tells whether a text is put together from parts of which one has turned out empty.
+bool has_empty_part(const syntax::Expression& text, const Evaluation& evaluation);
+// The scope of a module whose text has such a part has this variable: its "" may be that part.
+inline constexpr std::string_view text_has_gap_name = "text has gap";
 
 // Gives a guard that has just been decoded from the expression its meaning, if it is empty.
 void settle_guard(const FoundField& guard, const syntax::Expression& expression,
-                  const Scope& scope);
+                  const Evaluation& evaluation);
 
 // Is called for the content of a dynamic block that has generated nothing by accident. If it has a
 // guard, the struct gets the block all the same, with its defaults and with empty guards.

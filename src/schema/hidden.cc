@@ -61,7 +61,7 @@ Value shown_part(const MemberType* type, Secrecy secrecy, const Value& value) {
 
 Value shown_value(const Field& field, const Value& value) {
   return shown_part(field.type, field.secrecy,
-                    field.name == "headers" ? hide_credentials(value) : value);
+                    field.name.ends_with("headers") ? hide_credentials(value) : value);
 }
 
 Value shown_value(Secrecy secrecy, const Value& value) {

@@ -328,6 +328,24 @@ class Language(DoorStory):
         self.assertEqual(alloy.reload(with_default)[0], 200)
         self.assert_open([door for door in self.doors if door.guard != "auth"], False)
 
+    def test_an_empty_part_of_a_modules_text_is_no_literal(self):
+        self.doors = [door for door in self.doors if door.guard != "auth"]
+        plain = 'declare "m" {\n%s}' % self.each('"%[1]s"', None)
+        with_default = 'declare "m" {\nargument "a" {\noptional = true\ndefault = "%%[1]s"\n}\n%s}' % self.each("argument.a.value", None)
+        config = 'import.string "i" { content = string.format(%s, %s) }\ni.m "a" { }'
+        for text, part, is_open in ((plain, UNSET, False), (with_default, UNSET, False), (plain, '""', True)):
+            with self.subTest(part), Alloy(self.folder, config % (json.dumps(text), part), ["--stability.level=experimental"], patience=60):
+                self.assert_open(self.doors, is_open)
+
+    def test_an_exempt_path_that_has_lost_its_end_exempts_nothing(self):
+        config = 'http {\nauth {\nbasic {\nusername = "me"\npassword = "a"\n}\nfilter {\npaths = ["/-/ready", %s]\nauthenticate_matching_paths = false\n}\n}\n}'
+        alloy = self.run_with("")
+        for path, status in ((f'"/" + {UNSET}', 401), (f'{UNSET} + "/-/"', 200), (f'string.format("/-/%s", {UNSET})', 401),
+                             (f'string.format("%s/-/", {UNSET})', 200), (f'"/-/" + {UNSET}', 401), (f'"/-/healthy" + {UNSET}', 200)):
+            alloy.config_path.write_text(config % path)
+            alloy.child.send_signal(signal.SIGHUP)
+            eventually(lambda: http(alloy.url("/-/healthy"))[0] == status, what=path)
+
     def test_the_guards_of_the_http_block(self):
         tls = f'tls {{\n cert_file = "{self.certificate.cert}"\n key_file = "{self.certificate.key}"\n%s = %s\n'
         basic = 'auth {\n basic {\n username = "me"\n'
@@ -454,7 +472,7 @@ class Yaml(DoorStory):
         collector = self.start(*flags)
         self.assert_open(guarded, False)
         self.assert_open(unguarded, True)
-        self.assertIn("a source is empty and auth is gone", collector.log())
+        self.assertIn(f"auth is gone, and {self.empty} may have been cut off", collector.log())
         self.empty.write_text("{}")
         self.hang_up(collector)
         self.assert_open(doors, True)
@@ -471,11 +489,13 @@ class Yaml(DoorStory):
             self.empty.write_text(json.dumps(config))
         overlay(lambda door: {"authenticator": "bearertokenauth"} if door.guard == "auth" else str(self.certificate.cert))
         collector = self.start(*flags)
-        overlay(lambda door: None)
-        self.hang_up(collector)
-        self.assert_open([door for door in doors if not door.is_tls], False)
         for door in doors:
-            self.assertRegex(collector.log(), f"{door.label}[^\n]* ends without a value and (tls: )?{door.guard} is gone")
+            path = [door.component.split(".")[1] + "s", *door.yaml_path.split("/"), *["tls"] * door.is_tls, door.guard]
+            path[1] += "/" + door.label
+            self.empty.write_text("::".join(path) + ":")
+            self.hang_up(collector)
+            self.assertRegex(collector.log(), f"{door.label}[^\n]* because (tls: )?{door.guard} is gone")
+            self.assert_open([door] * (not door.is_tls), False)
 
     def test_a_guard_of_an_empty_source_stays_with_its_port(self):
         doors = [door for door in self.doors if door.yaml_path and door.guard == "auth" and ".receiver." in door.component]
@@ -542,7 +562,8 @@ class Yaml(DoorStory):
         beginning = f"endpoint: 127.0.0.1:{door.port}\n"
         self.empty.write_text(beginning + "auth: {authenticator: bearertokenauth}\n")
         collector = self.start(flag)
-        for end, is_open in (("cors:", False), ("cors:\n  allowed_origins:\n  - ", False), ("cors: {}", True)):
+        for end, is_open in (("cors:", False), ("cors:\n  allowed_origins:\n  - ", False), ("cors: {}", False),
+                             ("cors: {}\n...\n", True)):
             self.empty.write_text(beginning + end)
             self.hang_up(collector)
             self.assert_open([door], is_open)

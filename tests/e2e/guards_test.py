@@ -121,6 +121,11 @@ otelcol.auth.oauth2 "token" {{
   endpoint_params = {{"assertion" = ["PRIVATE"]}}
 }}
 
+otelcol.extension.health_check "check" {{
+  endpoint         = "127.0.0.1:{free_port()}"
+  response_headers = {{"Set-Cookie" = "PRIVATE"}}
+}}
+
 prometheus.exporter.self "own" {{ }}
 
 prometheus.scrape "own" {{
@@ -143,7 +148,8 @@ prometheus.remote_write "out" {{
         eventually(lambda: "api_key=" in alloy.log(), 60, "a failed request in the log")
         shown = {"log": alloy.log()}
         for path in ["/api/v1/configuration"] + [f"/api/v0/web/components/{name}" for name in (
-                "otelcol.auth.basic.users", "otelcol.auth.oauth2.token", "prometheus.remote_write.out")]:
+                "otelcol.auth.basic.users", "otelcol.auth.oauth2.token", "prometheus.remote_write.out",
+                "otelcol.extension.health_check.check")]:
             status, shown[path] = http(alloy.url(path))
             self.assertEqual(status, 200, path)
         query = urllib.request.Request(alloy.url("/graphql"), b'{"query":"{components{arguments}}"}',

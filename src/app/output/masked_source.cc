@@ -114,7 +114,7 @@ class Masker {
           mask(*attribute->value);
         } else if (field->secrecy == Secrecy::url) {
           mask_url(*attribute->value);
-        } else if (attribute->name.name == "headers") {
+        } else if (attribute->name.name.ends_with("headers")) {
           mask_headers(*attribute->value);
         }
         mask_declared_secrets(*attribute->value);

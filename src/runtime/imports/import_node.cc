@@ -3,6 +3,7 @@
 #include "base/formats/url_credentials.h"
 #include "base/text.h"
 #include "runtime/reload/preparation.h"
+#include "schema/guards.h"
 #include "syntax/parser.h"
 
 namespace alloy::runtime {
@@ -172,6 +173,7 @@ Task<std::expected<void, ImportNode::Rejection>> ImportNode::load(ConfigSource c
   }
   const auto variables = std::make_shared<ModuleVariables>();
   variables->set("module_path", Value::string(content.module_path));
+  if (source_->has_gap()) variables->set(std::string(text_has_gap_name), Value::boolean(true));
   module_content.variables = variables;
 
   std::shared_ptr<Module> imported;

@@ -6,6 +6,7 @@
 #include "runtime/graph/blocks.h"
 #include "runtime/imports/component_import.h"
 #include "runtime/reload/config_watch.h"
+#include "schema/guards.h"
 
 namespace alloy::runtime {
 namespace {
@@ -29,12 +30,20 @@ class StringSource final : public ImportSource {
   Task<std::expected<ConfigSource, Failure>> evaluate(BlockContext context) override {
     auto arguments = decode_import<StringArguments>(context);
     if (!arguments) co_return std::unexpected(std::move(arguments).error());
+    has_gap_ = std::ranges::any_of(context.block->body, [&](const syntax::Statement* statement) {
+      const auto* content = syntax::as<syntax::AttributeStatement>(*statement);
+      return content != nullptr && has_empty_part(*content->value, context.evaluation());
+    });
     co_return config_from_text(std::string(context.block->label), arguments->content.value, "");
   }
+  bool has_gap() const override { return has_gap_; }
   Task<> run(std::function<Task<>(ConfigSource)>, std::function<void(const Error&)>,
              StopToken stop) override {
     co_await wait_for_stop(std::move(stop));
   }
+
+ private:
+  std::atomic<bool> has_gap_ = false;
 };
 
 enum class Detector : unsigned char { fsnotify, poll };

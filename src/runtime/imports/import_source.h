@@ -28,6 +28,8 @@ class ImportSource {
   virtual bool has_task() const { return true; }
   // Tells whether the content comes from a server.
   virtual bool is_remote() const { return false; }
+  // Tells whether the content has been put together with a part that is empty.
+  virtual bool has_gap() const { return false; }
 };
 
 // Makes the source for a block name such as "import.file", or returns null for an unknown name.

@@ -62,8 +62,9 @@ Task<Outcome> CustomNode::evaluate(BlockContext context) {
   }
   const auto variables = std::make_shared<ModuleVariables>(source.scope->variables());
   variables->set("module_path", Value::string(source.scope->module_path()));
-  variables->set(std::string(empty_choices_name),
-                 empty_choices_of(source.block->body, context.block->body, *context.scope));
+  variables->set(
+      std::string(empty_choices_name),
+      empty_choices_of(source.block->body, *variables, context.block->body, *context.scope));
   const auto inner = find_or_make_module();
   const bool is_first = inner->structure() == nullptr;
   auto loaded = co_await inner->load({.statements = statements_of(source.block->body, source.file),
