@@ -253,6 +253,30 @@ class TailedLines(StageStory):
         eventually(lambda: "innocent" in self.sink.lines)
         self.assertEqual(alloy.metric_sum("loki_source_file_lost_bytes_total"), len(self.LINE) + 1)
 
+    def check_that_held_lines_of_other_files_are_spared(self, stages):
+        others = [self.folder / f"{number}.log" for number in range(8)]
+        for other in others:
+            other.write_text(other.name + "\n")
+        self.file.write_text(self.LINE + "\n")
+        targets = ", ".join(f'{{__path__ = "{file}"}}' for file in [*others[:4], self.file, *others[4:]])
+        alloy = Alloy(self.folder, self.SOURCE.replace('{__path__ = "%s"}', targets) + self.config(stages, self.sink.url),
+                      ["--stability.level=experimental"], wrap=["env", "GOMEMLIMIT=100MiB"])
+        self.addCleanup(alloy.__exit__)
+        for deaths in (1, 2):
+            alloy.start_only()
+            eventually(lambda: len(list((alloy.storage / "crashes").iterdir())) >= deaths, 30)
+            alloy.kill()
+            self.assertEqual(len(list((alloy.storage / "crashes").iterdir())), deaths)
+        alloy.start()
+        eventually(lambda: set(self.sink.lines) == {other.name for other in others})
+        eventually(lambda: alloy.metric_sum("loki_source_file_lost_bytes_total") == len(self.LINE) + 1)
+
+    def test_a_held_line_is_set_aside_without_those_of_other_files(self):
+        self.check_that_held_lines_of_other_files_are_spared(HeldLines.JOIN % "300ms" + self.DEADLY)
+
+    def test_a_new_line_is_set_aside_without_the_held_ones_of_other_files(self):
+        self.check_that_held_lines_of_other_files_are_spared(self.DEADLY + HeldLines.JOIN % "300ms")
+
     def check_that_a_last_record_is_set_aside(self, stages, source):
         alloy = self.die_twice(f"{self.LINE}\n", stages, source, line_note=2).start()
         eventually(lambda: "a line has ended the program twice, and is not sent" in alloy.log())

@@ -1,5 +1,6 @@
 #include "base/linux/crash_note.h"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <csignal>
@@ -19,6 +20,7 @@ constexpr int tick_signal = SIGVTALRM;
 constexpr Duration tick_interval = 2ms;
 constexpr Duration step_time_max = 10s;
 constexpr size_t signal_stack_bytes = 64 << 10;
+constexpr size_t notes_max = 1024;
 
 // This function is async-signal-safe.
 uint64_t resident_bytes_now() {
@@ -92,37 +94,32 @@ struct WatchingExecutor {
 // Signal handlers take no context, so they find theirs in static members.
 class CrashNote::Step {
  public:
-  explicit Step(const CrashNote& note) : note_(note) {
+  using Notes = std::vector<std::shared_ptr<const CrashNote>>;
+
+  explicit Step(const CrashNote& note) : own_{note.shared_from_this()} {
     current = this;
     WatchedThread::tick_every(tick_interval);
   }
   ~Step() {
     WatchedThread::tick_every(0s);
     current = nullptr;
-    if (is_noted_) note_.store(note_.crashes_);
+    take_back();
   }
   Step(const Step&) = delete;
   Step& operator=(const Step&) = delete;
 
   static inline thread_local std::atomic<Step*> current = nullptr;
 
-  using Notes = std::vector<std::shared_ptr<const CrashNote>>;
-  Notes notes() const {
-    Notes all = others_ == nullptr ? Notes() : *others_;
-    all.push_back(note_.weak_from_this().lock());
-    return all;
-  }
-  void share_blame(Notes others, std::move_only_function<void()>& work) {
-    const Notes* const outer = others_;
-    if (outer != nullptr) others.insert(others.end(), outer->begin(), outer->end());
+  const Notes& notes() const { return *blamed_; }
+  // Work that goes on running away is noted again at the next tick.
+  void blame_on(const Notes& notes, std::move_only_function<void()>& work) {
+    const Notes* const outer = blamed_.exchange(&notes);
+    take_back();
     const auto leave = [&](Step*) {
-      others_ = outer;
-      if (!is_noted_.exchange(false)) return;
-      note_.store(note_.crashes_);
-      for (const auto& other : others) other->store(other->crashes_);
+      blamed_ = outer;
+      take_back();
     };
     const std::unique_ptr<Step, decltype(leave)> at_end(this, leave);
-    others_ = &others;
     work();
   }
 
@@ -158,24 +155,28 @@ class CrashNote::Step {
     const uint64_t resident = resident_bytes_now();
     if (step->first_resident_ == 0) step->first_resident_ = resident;
     step->time_ += tick_interval * (1 + info->si_overrun);
-    if (resident > step->first_resident_ + step->note_.growth_bytes_max_ ||
+    if (resident > step->first_resident_ + step->own_.front()->growth_bytes_max_ ||
         step->time_ > step_time_max)
       step->blame();
     errno = saved;
   }
   void blame() {
-    if (is_noted_.exchange(true)) return;
-    note_.store(note_.crashes_ + note_.weight_);
-    if (const Notes* const others = others_)
-      for (const auto& other : *others) other->store(other->crashes_ + other->weight_);
+    if (noted_ != nullptr) return;
+    noted_ = blamed_.load();
+    for (const auto& note : *noted_) note->store(note->crashes_ + note->weight_);
+  }
+  void take_back() {
+    if (noted_ == nullptr) return;
+    for (const auto& note : *noted_) note->store(note->crashes_);
+    noted_ = nullptr;
   }
 
   static inline std::array<struct sigaction, NSIG> former_actions = {};
-  const CrashNote& note_;
-  std::atomic<const Notes*> others_ = nullptr;
+  const Notes own_;
+  std::atomic<const Notes*> blamed_ = &own_;
   uint64_t first_resident_ = 0;
   Duration time_ = 0s;
-  std::atomic<bool> is_noted_ = false;
+  std::atomic<const Notes*> noted_ = nullptr;
 };
 
 CrashNote::CrashNote(std::string folder, uint64_t id, uint64_t growth_bytes_max)
@@ -215,8 +216,33 @@ AnyExecutor CrashNote::watching(const std::shared_ptr<const CrashNote>& note, An
   return WatchingExecutor{note, std::move(strand)};
 }
 
+Suspects Suspects::of_this_thread() {
+  Suspects found;
+  if (const CrashNote::Step* const step = CrashNote::Step::current)
+    found.notes_.assign(step->notes().begin(), step->notes().end());
+  return found;
+}
+
+void Suspects::add_notes(const Suspects& others) {
+  std::erase_if(notes_, [](const auto& weak) { return weak.expired(); });
+  for (const auto& note : others.notes_) {
+    const auto is_same = [&](const auto& own) {
+      return !own.owner_before(note) && !note.owner_before(own);
+    };
+    if (notes_.size() < notes_max && std::ranges::none_of(notes_, is_same)) notes_.push_back(note);
+  }
+}
+
+void Suspects::watch(std::move_only_function<void()> work) const {
+  CrashNote::Step* const step = CrashNote::Step::current;
+  if (step == nullptr) return work();
+  CrashNote::Step::Notes live;
+  for (const auto& weak : notes_)
+    if (auto note = weak.lock()) live.push_back(std::move(note));
+  step->blame_on(live, work);
+}
+
 void DeferredWork::note_held() {
-  constexpr size_t notes_max = 1024;
   const CrashNote::Step* const step = CrashNote::Step::current;
   if (step == nullptr) return;
   const MutexLock lock(mutex_);
@@ -236,7 +262,11 @@ void DeferredWork::watch(std::move_only_function<void()> work) {
     has_notes_ = !live.empty();
   }
   if (live.empty()) return work();
-  live.front()->watch([&] { CrashNote::Step::current.load()->share_blame(live, work); });
+  live.front()->watch([&] {
+    CrashNote::Step& step = *CrashNote::Step::current;
+    live.insert(live.end(), step.notes().begin(), step.notes().end());
+    step.blame_on(live, work);
+  });
 }
 
 }  // namespace alloy

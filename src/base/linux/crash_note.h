@@ -13,6 +13,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/mutex.h"
 #include "base/task.h"
@@ -38,6 +39,7 @@ class CrashNote : public std::enable_shared_from_this<CrashNote> {
 
  private:
   friend class DeferredWork;
+  friend class Suspects;
   class Step;
   void store(uint64_t crashes) const;
 
@@ -46,6 +48,27 @@ class CrashNote : public std::enable_shared_from_this<CrashNote> {
   const uint64_t growth_bytes_max_;
   uint64_t crashes_ = 0;
   std::atomic<uint64_t> weight_ = 1;
+};
+
+// The notes of the work that has brought a piece of data. Inside DeferredWork::run(), they keep a
+// crash from counting against the other data that the component holds.
+class Suspects {
+ public:
+  static Suspects of_this_thread();
+  void add(const Suspects& others) {
+    if (!others.notes_.empty()) add_notes(others);
+  }
+  // A crash in the work only counts against these. The work may change this object.
+  template <class Work>
+  void blame_for(Work work) const {
+    watch(std::ref(work));
+  }
+
+ private:
+  void add_notes(const Suspects& others);
+  void watch(std::move_only_function<void()> work) const;
+
+  std::vector<std::weak_ptr<const CrashNote>> notes_;
 };
 
 // A component that holds data and processes it later or on another thread runs that work here. A

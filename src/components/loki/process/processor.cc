@@ -75,7 +75,7 @@ std::unique_ptr<Run> Processor::take_run(Installed& installed) {
   return run;
 }
 
-Result<> Processor::process(const LogBatch& batch) {
+Result<> Processor::process(const LogBatch& batch, const Suspects& suspects) {
   if (batch.delivery != nullptr) {
     std::unique_ptr<Refused> refused;
     {
@@ -110,13 +110,14 @@ Result<> Processor::process(const LogBatch& batch) {
     if (live_.is_watched()) show("IN", batch.entries);
     run = take_run(*installed);
     run->begin(batch.delivery);
-    installed->pipeline->process(batch, *run);
+    run->work_for(suspects, [&] { installed->pipeline->process(batch, *run); });
     const auto next = installed->pipeline->deadline();
     if (next && !announced_flush_ && wake_) wake_();
     if (next) deferred_.note_held();
     announced_flush_ = next;
   }
-  auto result = send(*run, batch);
+  Result<> result;
+  run->all_suspects.blame_for([&] { result = send(*run, batch); });
   run->delivery = nullptr;
   run->released.clear();
   const MutexLock lock(mutex_);
@@ -216,7 +217,7 @@ Result<> Processor::release_due() {
   if (!run->out.empty()) {
     if (live_.is_watched()) show("OUT", run->out);
     const LogBatch out{.entries = run->out, .delivery = joined(nullptr, std::move(run->released))};
-    result = pass_on(out);
+    run->all_suspects.blame_for([&] { result = pass_on(out); });
     if (!result) remember(keep(out, nullptr));
   }
   run->released.clear();

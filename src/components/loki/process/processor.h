@@ -59,11 +59,12 @@ class Processor final : public LinesRelay {
 
   Result<> take(const LogBatch& batch) override {
     Result<> result;
-    deferred_.run([&] { result = process(batch); });
+    const Suspects suspects = Suspects::of_this_thread();
+    deferred_.run([&] { result = process(batch, suspects); });
     return result;
   }
   bool send_held() override;
-  Result<> process(const LogBatch& batch);
+  Result<> process(const LogBatch& batch, const Suspects& suspects);
   Result<> release_due();
   Result<> send_refused_flushes();
   std::unique_ptr<Run> take_run(Installed& installed) REQUIRES(mutex_);

@@ -31,6 +31,7 @@ HeldLine::HeldLine(const Line& line, const DeliveryPointer& delivery, Run& run)
     }
     return *long_texts_.emplace_back(shared);
   };
+  suspects = run.suspects;
   labels_ = copy_of(line.labels.get(), keep);
   metadata_ = copy_of(line.metadata, keep);
   parsed_ = copy_of(line.parsed, keep);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "base/linux/crash_note.h"
 #include "components/loki/process/batch_budget.h"
 #include "components/loki/process/line.h"
 #include "components/shared/line_holds.h"
@@ -23,6 +24,7 @@ class Run {
   void begin(DeliveryPointer of_batch) {
     out.clear();
     released.clear();
+    suspects = all_suspects = {};
     origin = {};
     has_delayed_lines = false;
     scratch.reset();
@@ -50,6 +52,14 @@ class Run {
     return value.as_text(scratch);
   }
 
+  // Runs the stages for some lines, so that a crash counts against these and no others.
+  void work_for(Suspects of_lines, auto work) {
+    all_suspects.add(of_lines);
+    std::swap(suspects, of_lines);
+    suspects.blame_for(work);
+    std::swap(suspects, of_lines);
+  }
+
   // Another line, for stages that make lines; gives it back when it is destroyed.
   class BorrowedLine {
    public:
@@ -75,6 +85,8 @@ class Run {
   std::vector<LogEntry> out;              // The lines that have come through.
   DeliveryPointer delivery;               // The delivery of the batch.
   std::vector<DeliveryPointer> released;  // The deliveries of lines that were held back earlier.
+  Suspects suspects;                      // They have brought the line that is in the stages.
+  Suspects all_suspects;                  // They have brought the lines of `out`.
   LineOrigin origin;                      // It belongs to the line that is in the stages.
   bool has_delayed_lines = false;         // In a flush, an earlier stage has kept lines for later.
 
@@ -97,6 +109,8 @@ class HeldLine {
   size_t bytes() const { return text_.size() + memory_.bytes(); }
   // Copies it into `line`, its texts into the memory of the run, and hands over its delivery.
   void restore(Line& line, const NameTable& names, Run& run);
+
+  Suspects suspects;
 
  private:
   void copy_to(Line& line, const NameTable& names, Run& run) const;

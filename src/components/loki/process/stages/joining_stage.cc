@@ -18,7 +18,8 @@ void JoiningStage::flush(SteadyTime now, Run& run) {
 
 void JoiningStage::set_head(Joiner::Group& group, Line& line, Run& run) {
   const std::string_view text = std::exchange(line.text, "");
-  group.head = std::make_unique<HeldLine>(line, nullptr, run);
+  const auto former = std::exchange(group.head, std::make_unique<HeldLine>(line, nullptr, run));
+  if (former != nullptr) group.head->suspects.add(former->suspects);
   line.text = text;
   size_t bytes = bytes_of(line.labels.get()) + bytes_of(line.metadata);
   line.extracted.for_each([&](std::string_view, const ExtractedValue& value) {
@@ -28,6 +29,7 @@ void JoiningStage::set_head(Joiner::Group& group, Line& line, Run& run) {
 }
 
 void JoiningStage::append(Joiner::Group& group, const Joiner::Part& part, Run& run) {
+  group.head->suspects.add(run.suspects);
   if (!joiner_.append(group, part, run.steady())) release(group, run);
 }
 
@@ -45,9 +47,11 @@ void JoiningStage::release(Joiner::Group& group, Run& run) {
   Run::BorrowedLine line(run);
   group.head->restore(*line, names_, run);
   line->text = run.scratch.keep(joined.text);
-  if (!run.budget.is_exceeded()) complete(*line);
   const LineOrigin outer = std::exchange(run.origin, {.parts = joined.deliveries});
-  pass(*line, run);
+  run.work_for(std::exchange(group.head->suspects, {}), [&] {
+    if (!run.budget.is_exceeded()) complete(*line);
+    pass(*line, run);
+  });
   run.origin = outer;
   release_holds(std::move(joined.deliveries), run.delivery, run.released);
 }

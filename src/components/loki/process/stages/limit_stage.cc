@@ -131,11 +131,12 @@ class WaitingLimitStage final : public Stage {
       Run::BorrowedLine line(run);
       const auto before = static_cast<ptrdiff_t>(run.released.size());
       held_.front().restore(*line, context_names_, run);
+      Suspects suspects = std::move(held_.front().suspects);
       held_.pop_front();
       // A later stage may hold the line again.
       const std::vector holds(run.released.begin() + before, run.released.end());
       run.origin = {.parts = holds};
-      pass(*line, run);
+      run.work_for(std::move(suspects), [&] { pass(*line, run); });
       run.origin = {};
     }
     if (held_.empty()) return;
