@@ -198,6 +198,13 @@ class Running(RulesStory):
         self.assertEqual([(values(each["resource"])["h"], len(each["scopeLogs"][0]["logRecords"]))
                           for each in eventually(self.batches)[0]["resourceLogs"]], [(f"host{i}", 1638) for i in range(5)])
 
+    def test_flattened_records_keep_their_schemas(self):
+        self.run_processor("logs", "transform: {flatten_data: true, log_statements: ['set(log.body, \"a\")']}")
+        self.post("logs", {"resourceLogs": [{"schemaUrl": outer, "scopeLogs": [{"schemaUrl": inner, "logRecords": [{}]} for inner in "xy"]}
+                                            for outer in "ab"]})
+        self.assertEqual([each["schemaUrl"] + scope["schemaUrl"] for each in eventually(self.batches)[0]["resourceLogs"]
+                          for scope in each["scopeLogs"]], ["ax", "ay", "bx", "by"])
+
     def test_a_long_name_counts_for_each_point_of_its_metric(self):
         self.run_processor("metrics", "filter: {metrics: {datapoint: ['IsMatch(metric.name, \"^.*_bucket$\")']}}")
         metric = {"name": "n" * 1_000_000, "gauge": {"dataPoints": [{"asInt": 1}] * 10_000}}

@@ -69,7 +69,7 @@ class FlattenedLogs {
   // The budget is that of the request, because the copies must not enlarge it.
   Result<std::string> joined(EditedBatch& records) const {
     otlp::RequestBudget budget(logs_.encoded.size());
-    Regrouped<LogRecord> groups(records.scratch(), budget);
+    Regrouped<LogRecord> groups(records.scratch(), budget, Schemas::apart);
     const size_t scratch_max = budget.bytes_left();
     TRY(records.visit(ottl::Level::log, [&](ottl::Context& record) -> Result<ottl::Verdict> {
       if (record.scratch.bytes() > scratch_max) budget.add_written(record.scratch.bytes());
