@@ -469,7 +469,10 @@ Result<MergedSources> merge_sources(std::span<const std::string> locations,
   KnownGuards kept;
   add_written_guards(merged.root, {}, kept);
   std::erase_if(merged.former_guards, [&](const auto& each) { return kept.contains(each.first); });
-  std::ranges::stable_sort(merged.texts, {}, &ConfigText::line);
+  const auto order_of = [](const ConfigText& text) {
+    return std::pair(text.line, text.place.size());
+  };
+  std::ranges::sort(merged.texts, {}, order_of);
   add_elements_and_hosts(merged.replacements);
   // A host may be called like a component, whose name messages have to show.
   merged.forget_values_in(written);
