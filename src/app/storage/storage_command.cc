@@ -200,8 +200,8 @@ bool is_collector_file(std::string_view path, const runtime::ConfigSource& sourc
 // its lines nor these values may be printed.
 Result<runtime::ConfigSource> translate_collector_file(const std::string& path,
                                                        ReferenceMask& references, RunOptions& run) {
-  TRY(CollectorConfig config,
-      read_collector_config({.locations = {"file:" + path}}, CollectorCheck::text));
+  TRY(auto merged, read_collector_sources({.locations = {"file:" + path}}));
+  TRY(CollectorConfig config, make_collector_config(std::move(merged), CollectorCheck::text));
   references.add(config.replacements);
   run.source = {.stability = Stability::experimental,
                 .community_components = true,
