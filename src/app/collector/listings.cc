@@ -128,9 +128,8 @@ Result<std::string> print_collector_config(const CollectorSources& sources,
   if (mode != "redacted" && mode != "unredacted")
     return fail("--mode must be redacted or unredacted");
   if (format != "yaml" && format != "json") return fail("--format must be yaml or json");
-  const auto config = read_collector_sources(sources).and_then([](auto merged) {
-    return make_collector_config(std::move(merged), CollectorCheck::trial_load);
-  });
+  TRY(auto merged, read_collector_sources(sources));
+  const auto config = make_collector_config(std::move(merged), CollectorCheck::trial_load);
   if (!config && options.validates) return std::unexpected(config.error());
   TRY(YamlNode tree, read_collector_tree(sources));
   if (mode == "redacted") {
