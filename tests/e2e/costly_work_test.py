@@ -9,7 +9,6 @@ import subprocess
 import unittest
 import urllib.error
 import urllib.request
-from concurrent.futures import ThreadPoolExecutor
 
 from entrance_test import post
 from http_targets import CountingTarget
@@ -262,22 +261,6 @@ class CostlyWork(Story):
                             if name.startswith("otelcol_exporter_loki_entries_processed")] == [8000] * 4, 60)
         self.assertEqual(alloy.metric_sum("otelcol_processor_rejected_items_total"), 0)
         self.assertEqual(alloy.metric_sum("alloy_data_lost_total"), 0)
-
-    def test_edits_that_grow_their_batches_fit_the_memory_limit_together(self):
-        port, count = free_port(), 4000
-        resource = {"attributes": [{"key": "k", "value": {"stringValue": "x" * 11_000}}]}
-        body = json.dumps({"resourceLogs": [{"resource": resource, "scopeLogs": [{"logRecords": [{}] * count}]}]}).encode()
-        pipeline = ('otelcol.processor.transform "#" {\nstatements { log = [`set(log.body, resource.attributes["k"])`] }\n'
-                    'output { logs = [otelcol.processor.batch.#.input] }\n}\n'
-                    'otelcol.processor.batch "#" {\noutput { logs = [otelcol.exporter.nop.end.input] }\n}\n')
-        config = (RECEIVER % (port, "logs", "otelcol.processor.transform.a.input, otelcol.processor.transform.b")
-                  + pipeline.replace("#", "a") + pipeline.replace("#", "b") + 'otelcol.exporter.nop "end" { }')
-        alloy = self.enter(Alloy(self.folder, config, ["--stability.level=experimental"], wrap=["env", "GOMEMLIMIT=200MiB"]))
-        push = urllib.request.Request(f"http://127.0.0.1:{port}/v1/logs", body, {"Content-Type": "application/json"})
-        with ThreadPoolExecutor() as clients:
-            list(clients.map(lambda _: eventually(lambda: urllib.request.urlopen(push, timeout=120 * BUSY).status, 120), range(4)))
-        eventually(lambda: alloy.metric_sum("alloy_batch_passed_log_records_total") == 8 * count, 60)
-        self.assertLess(peak_bytes(alloy.child.pid), 200 << 20)
 
     def test_a_computed_text_is_charged_before_it_is_parsed(self):
         alloy = self.enter(Alloy(self.folder, "", ["--stability.level=experimental"]))

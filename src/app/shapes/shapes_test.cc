@@ -10,6 +10,7 @@
 
 #include "app/shapes/request_shapes.h"
 #include "app/shapes/shaped_components.h"
+#include "base/contains.h"
 #include "base/linux/heap.h"
 #include "base/system/is_sanitized.h"
 #include "base/testing/test_variable.h"
@@ -216,7 +217,14 @@ TEST_CASE("Shapes: no processor or connector makes more of a request than its bu
 TEST_CASE("Shapes: no processor or connector takes a small memory limit for one request" *
           doctest::skip(is_sanitized)) {
   otlp::RequestBudget::set_memory_limit(small_memory_limit);
-  check_registry(std::not_fn(is_otlp_exporter), processor_arguments(), small_memory_trial);
+  // These still follow the usual budget, since the small one would refuse requests that fit.
+  constexpr std::string_view exempt[] = {"batch", "spanlogs", "spanmetrics"};
+  ShapedArguments arguments = processor_arguments();
+  for (const std::string_view name : exempt) arguments.erase(name);
+  const auto is_wanted = [&](const ComponentType& type) {
+    return !is_otlp_exporter(type) && !contains(exempt, type.name.substr(type.name.rfind('.') + 1));
+  };
+  check_registry(is_wanted, arguments, small_memory_trial);
   otlp::RequestBudget::set_memory_limit(0);
 }
 

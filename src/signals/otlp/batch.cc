@@ -8,7 +8,6 @@
 #include "signals/otlp/any_value.h"
 #include "signals/otlp/field_table.h"
 #include "signals/otlp/request_budget.h"
-#include "signals/otlp/split_each.h"
 
 namespace alloy::otlp {
 namespace {
@@ -237,13 +236,8 @@ size_t count(Shape shape, std::string_view message) {
 // the items that fit.
 class Splitter {
  public:
-  struct Limits {
-    size_t first_items = SIZE_MAX;
-    size_t items = SIZE_MAX;
-    size_t bytes = SIZE_MAX;
-  };
-  Splitter(Limits limits, size_t message_bytes, std::function<void(Part)> take)
-      : limits_(limits), budget_(message_bytes), take_(std::move(take)) {}
+  Splitter(size_t first_items_max, size_t items_max, const RequestBudget& budget)
+      : first_items_max_(first_items_max), items_max_(items_max), budget_(budget) {}
 
   // `number` is the field's in the message around it; the outermost has none.
   void add(Shape shape, std::string_view message, uint32_t number = 0) {
@@ -254,16 +248,13 @@ class Splitter {
     for (ProtobufReader reader(message); reader.next();) {
       if (!is_part(field_shape(fields, reader))) open_[level].around += reader.whole_field();
     }
-    bytes_ += open_[level].around.size();
     for (ProtobufReader reader(message); reader.next();) {
       const Shape field = field_shape(fields, reader);
       if (!is_part(field)) continue;
       if (is_item(field)) {
         // Each part repeats its resource. Beyond the budget, the rest stays together.
-        const bool is_full =
-            items_ == limits_.first_items || (items_ > 0 && bytes_ >= limits_.bytes);
-        if (is_full && !budget_.is_exceeded()) finish();
-        bytes_ += reader.whole_field().size();
+        if (items_ == (parts_.empty() ? first_items_max_ : items_max_) && !budget_.is_exceeded())
+          finish();
         open_[level].parts += reader.whole_field();
         ++items_;
       } else {
@@ -273,8 +264,9 @@ class Splitter {
     close(level);
   }
 
-  void end() {
+  std::vector<Part> take() {
     if (items_ > 0) finish();
+    return std::move(parts_);
   }
 
  private:
@@ -310,20 +302,18 @@ class Splitter {
   }
   void finish() {
     for (size_t level = open_.size() - 1; level > 0; --level) fold(level);
-    Part part{open_[0].around + open_[0].parts, std::exchange(items_, 0)};
-    budget_.add_written(part.encoded.size());
+    parts_.push_back({open_[0].around + open_[0].parts, items_});
+    budget_.add_repeated(parts_.back().encoded.size());
     open_[0].parts.clear();
-    bytes_ = 0;
-    limits_.first_items = limits_.items;
-    take_(std::move(part));
+    items_ = 0;
   }
 
-  Limits limits_;
+  const size_t first_items_max_;
+  const size_t items_max_;
   RequestBudget budget_;
-  const std::function<void(Part)> take_;
   size_t items_ = 0;
-  size_t bytes_ = 0;
   std::vector<Level> open_;
+  std::vector<Part> parts_;
 };
 
 }  // namespace
@@ -366,19 +356,9 @@ std::vector<Part> split(Signal signal, std::string_view encoded, size_t items_ma
 
 std::vector<Part> split(Signal signal, std::string_view encoded, size_t first_items_max,
                         size_t items_max) {
-  std::vector<Part> parts;
-  Splitter splitter({.first_items = first_items_max, .items = items_max}, encoded.size(),
-                    [&](Part part) { parts.push_back(std::move(part)); });
+  Splitter splitter(first_items_max, items_max, RequestBudget(encoded.size()));
   splitter.add(shape_of(signal), encoded);
-  splitter.end();
-  return parts;
-}
-
-void split_each(Signal signal, std::string_view encoded, size_t bytes_min,
-                std::function<void(Part)> take) {
-  Splitter splitter({.bytes = bytes_min}, encoded.size(), std::move(take));
-  splitter.add(shape_of(signal), encoded);
-  splitter.end();
+  return splitter.take();
 }
 
 }  // namespace alloy::otlp

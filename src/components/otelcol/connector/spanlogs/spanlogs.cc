@@ -145,7 +145,7 @@ class SpanLogs final : public Processor<Arguments> {
       }
       record_.clear();
       record.append_to(record_);
-      if (!budget_.add_written(record_.size())) return;
+      if (!budget_.add_repeated(record_.size())) return;
       if (scope_.size() > Offer::bytes_without_turn()) Offer::wait_for_turn();
       protobuf::append_bytes_field(scope_, 2, record_);
       ++size_;

@@ -85,12 +85,7 @@ TEST_CASE("otelcol.processor.groupbyattrs waits for its turn before it makes man
   CHECK(!has_waited(1000));
   CHECK(has_waited(15'000));
   Offer::set_memory_limit(0);
-  size_t bytes = 0;
-  for (const std::string& piece : groups.consumer().take()) {
-    CHECK(piece.size() < 3 << 20);
-    bytes += piece.size();
-  }
-  CHECK(bytes > 500 * (15'000 + 1000));
+  CHECK(groups.consumer().take().back().size() > 500 * 15'000);
 }
 
 }  // namespace otelcol

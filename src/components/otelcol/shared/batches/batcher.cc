@@ -110,12 +110,9 @@ void Batcher::close(OpenBatches::iterator batch) {
   auto kept = std::make_unique<KeptBatch>(closed.file, Delivery::join(std::move(closed.unsafe)));
   queue::Log& log = *options_.log;
   uint64_t sequence = 0;
-  // A file that is sent from stays in memory, so there are fewer of the large ones.
-  const size_t unwritten_max =
-      std::min(rules_.unwritten_max, 1 + batch_bytes_max / (file.bytes().size() + 1));
   // The files don't keep their order through a loss of power, and the log does.
   if (file.is_safe() && file.safety() == BatchFile::Safety::from_kill &&
-      log.can_share(unwritten_max)) {
+      log.can_share(rules_.unwritten_max)) {
     sequence = log.share({.header = {.info = info},
                           .payload = std::move(head),
                           .shared = file.bytes(),

@@ -4,9 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/consumer.h"
-#include "signals/otlp/split_each.h"
-
 namespace alloy::otelcol {
 namespace {
 
@@ -20,15 +17,6 @@ constexpr size_t part_numbers_max = 32 << 10;
 // components may have taken the whole.
 bool is_too_large(const Result<>& taken) {
   return !taken && taken.error().is_too_large() && !taken.error().refused_items();
-}
-
-// The number of a part gives way to that of the whole.
-std::unexpected<Error> with_refused_total(Error error, size_t items) {
-  constexpr std::string_view before_number = "; items that were not passed on: ";
-  const std::string_view why = error.message();
-  std::string message =
-      fmt::format("{}{}{}", why.substr(0, why.find(before_number)), before_number, items);
-  return std::unexpected(std::move(error).with_refused_items(items, std::move(message)));
 }
 
 struct Halving {
@@ -86,32 +74,6 @@ Result<> pass_part(const DeliveryPointer& whole, PartName name,
   return {};
 }
 
-Result<> pass_made(Outputs& outputs, const otlp::Batch& batch) {
-  constexpr size_t piece_bytes = 2 << 20;
-  const bool has_grown =
-      Offer::has_waited() && batch.encoded.size() > 2 * Offer::terms().batch_bytes;
-  if (!has_grown || batch.encoded.size() <= 2 * piece_bytes) return outputs.receive(batch);
-  Result<> all;
-  size_t number = 0;
-  size_t refused_items = 0;
-  otlp::split_each(batch.signal, batch.encoded, piece_bytes, [&](otlp::Part piece) {
-    if (!all && all.error().kind() != ErrorKind::invalid) return;
-    const auto memory = std::make_shared<std::string>(std::move(piece.encoded));
-    Result<> taken = pass_part(batch.delivery, {&outputs, ++number}, [&](DeliveryPointer own) {
-      // A client that is refused now would send the earlier pieces again.
-      if (own && number > 1 && own->admit() == Admit::within_size)
-        own->set_admit(Admit::beyond_size);
-      return outputs.receive({batch.signal, *memory, piece.items, std::move(own), batch.client,
-                              batch.is_stored, memory});
-    });
-    if (taken) return;
-    refused_items += taken.error().refused_items().value_or(piece.items);
-    all = std::move(taken);
-  });
-  if (all || all.error().kind() != ErrorKind::invalid) return all;
-  return with_refused_total(std::move(all).error(), refused_items);
-}
-
 Offer::Terms terms_of_whole(const otlp::Batch& batch) {
   return {.batch_bytes = batch.encoded.size(),
           .may_be_halved = batch.items > 1 && (!batch.delivery || batch.delivery->is_stored())};
@@ -123,7 +85,13 @@ Result<> halve_if_too_large(Result<> taken, Receiver<otlp::Batch>& next, const o
   Halving halving{.refused_items = may_halve ? 0 : batch.items};
   if (may_halve) taken = receive_halves(next, batch, 1, halving);
   if (taken || taken.error().kind() != ErrorKind::invalid) return taken;
-  return with_refused_total(std::move(taken).error(), halving.refused_items);
+  // The number of a half gives way to that of the whole.
+  constexpr std::string_view before_number = "; items that were not passed on: ";
+  const std::string_view why = taken.error().message();
+  std::string message = fmt::format("{}{}{}", why.substr(0, why.find(before_number)), before_number,
+                                    halving.refused_items);
+  return std::unexpected(
+      std::move(taken).error().with_refused_items(halving.refused_items, std::move(message)));
 }
 
 }  // namespace alloy::otelcol

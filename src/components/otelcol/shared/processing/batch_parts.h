@@ -11,8 +11,6 @@
 
 namespace alloy::otelcol {
 
-class Outputs;
-
 struct PartName {
   const void* receiver = nullptr;
   size_t number = 0;
@@ -21,10 +19,6 @@ struct PartName {
 // Calls `send` with the delivery of the part, unless that has been taken.
 Result<> pass_part(const DeliveryPointer& whole, PartName name,
                    const std::function<Result<>(DeliveryPointer)>& send);
-
-// Passes on what a processor has made. A batch that has grown so much that it had to take its turn
-// goes in pieces, because the next components keep copies of it beyond that turn.
-Result<> pass_made(Outputs& outputs, const otlp::Batch& batch);
 
 // Returns the terms for the first offer of a batch, whose result goes to halve_if_too_large().
 Offer::Terms terms_of_whole(const otlp::Batch& batch);

@@ -58,8 +58,6 @@ size_t Offer::bytes_without_turn() {
   return limit / limit_fraction + terms().batch_bytes * otlp::RequestBudget::growth_max;
 }
 
-bool Offer::has_waited() { return innermost_offer != nullptr && innermost_offer->has_waited_; }
-
 void Offer::wait_for_turn() {
   if (innermost_offer == nullptr || std::exchange(innermost_offer->has_waited_, true)) return;
   GrowthTurn& turn = growth_turn();

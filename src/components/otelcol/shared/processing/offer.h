@@ -33,7 +33,6 @@ class Offer {
   static size_t bytes_without_turn();
   // The turn lasts until the offer ends, so it also covers the work of the next components.
   static void wait_for_turn();
-  static bool has_waited();
 
  private:
   const Terms terms_;

@@ -16,7 +16,6 @@
 #include <utility>
 
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/processing/batch_parts.h"
 #include "components/otelcol/shared/processing/data_error.h"
 #include "components/otelcol/shared/processing/item_counts.h"
 #include "signals/otlp/batch_cost.h"
@@ -130,7 +129,7 @@ Result<> Processor<ArgumentsType>::pass(const otlp::Batch& batch) {
   counts_.add_outgoing(batch);
   const auto before = outside().time;
   const auto start = SteadyClock::now();
-  auto received = pass_made(outputs_, batch);
+  auto received = outputs_.receive(batch);
   outside() = {.time = before + (SteadyClock::now() - start), .has_failed = !received};
   return received;
 }
