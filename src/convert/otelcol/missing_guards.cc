@@ -167,7 +167,7 @@ struct ServerReview {
   bool has_shut = false;
 
   // A guard that an earlier source or load had is only gone if no text may be cut off before it.
-  std::string find_cut_guard(const DraftedBlock& server) {
+  std::string find_cut_guard(const DraftedBlock& server, GuardNames& gone) const {
     KeyPath path;
     // The settings of Cloudflare's server are below `logs`.
     const YamlNode* const logs = server.settings.find("logs");
@@ -186,15 +186,15 @@ struct ServerReview {
               "{} is gone, and {} may have been cut off before it; write null to "
               "remove it, or end that text with a line \"...\"",
               guard, cut->name);
-        removed.insert(each->first);
+        gone.insert(each->first);
       }
     }
     return "";
   }
 
   // Returns an empty text if the server may run as it is written.
-  std::string reason_to_shut(const DraftedBlock& server) {
-    if (std::string reason = find_cut_guard(server); !reason.empty()) return reason;
+  std::string reason_to_shut(const DraftedBlock& server, GuardNames& gone) const {
+    if (std::string reason = find_cut_guard(server, gone); !reason.empty()) return reason;
     constexpr std::string_view advice = "write {} for what is meant to be empty";
     GuardNames own;
     server.add_guards(own);
@@ -241,9 +241,14 @@ struct ServerReview {
                                  [&](const DraftedBlock& inner) { return review(inner); });
     }
     // Every server that can have a guard can have TLS.
+    GuardNames gone;
     const std::string reason =
-        find_field(block.schema, nullptr, "tls") ? reason_to_shut(block) : "";
-    if (reason.empty()) return true;
+        find_field(block.schema, nullptr, "tls") ? reason_to_shut(block, gone) : "";
+    // A server that is shut still has its former guards for the next load.
+    if (reason.empty()) {
+      removed.merge(gone);
+      return true;
+    }
     has_shut = true;
     sources.diagnostics.add(Severity::warning,
                             fmt::format("{} refuses every client, because {}", block.name, reason),
