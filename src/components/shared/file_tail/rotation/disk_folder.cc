@@ -329,7 +329,11 @@ std::optional<FoundFile> DiskFolder::unpack_rest(const KnownFile& file, const Fi
     ArchiveReader reader(archive.file);
     if (!reader.has_content_of(file.identity) || !may_be_copy(archive.file, file.identity))
       continue;
-    if (!is_it(reader.content(environment.is_stopped)) && !environment.is_stopped()) continue;
+    FoundFile content = reader.content(environment.is_stopped);
+    // The text is older than its archive, however long the compression took.
+    if (archive.file.info.is_birth_known)
+      content.info.born_ns = std::min(content.info.born_ns, archive.file.info.born_ns);
+    if (!is_it(content) && !environment.is_stopped()) continue;
     const int64_t from =
         turn_.settings->read.reads_earlier ? 0 : file.position - file.unsettled_bytes;
     auto unpacked = reader.unpack(from, environment.data_folder, environment.is_stopped);

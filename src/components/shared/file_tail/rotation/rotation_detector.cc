@@ -77,6 +77,15 @@ bool add_rewritten(const ReadHistory& history, const KnownFile& file,
   return true;
 }
 
+// Tells whether the archive was made of a later file than the plain one, and doesn't continue it.
+bool is_of_later_file(const FoundFile& archive, const FoundFile& plain) {
+  const bool is_later =
+      archive.kept_time_ns != 0
+          ? archive.kept_time_ns > std::max(plain.info.born_ns, plain.info.modified_ns)
+          : archive.info.born_ns > plain.info.changed_ns;
+  return is_later && !is_beginning_of(plain, archive.bytes());
+}
+
 // Finds the copy or archive that has the rest of a known file. If only a header was read, all files
 // of the log match, and the oldest one that isn't another known file is chosen.
 std::optional<FoundFile> find_rest(const ReadHistory& history, const KnownFile& file,
@@ -106,8 +115,11 @@ std::optional<FoundFile> find_rest(const ReadHistory& history, const KnownFile& 
   if (!copy && std::exchange(wanted.size_min, file.position) > file.position)
     copy = folder.find_copy(wanted, is_copy);
   if (history.is_compressed || file.is_untouched()) return copy;
-  // Older files are compressed first.
+  // Older files are usually compressed first, but one may have been left out, or more rotations may
+  // have come since the copy was opened.
+  const bool is_recent = copy && has_time && copy->info.born_ns > wanted.since_ns;
   auto unpacked = folder.unpack_rest(file, [&](const FoundFile& found) {
+    if (is_recent && is_of_later_file(found, *copy)) return false;
     return !(copy && is_beginning_of(found, copy->bytes())) && is_it(found);
   });
   return unpacked ? std::move(unpacked) : std::move(copy);

@@ -102,6 +102,30 @@ TEST_CASE("the rest of a file is in the compressed copy that was made before it 
   }
 }
 
+TEST_CASE("a later archive with the same header hides no plain copy") {
+  for (const bool is_restarted : {false, true}) {
+    for (const std::string compress : {"gzip a.log.1", "gzip < a.log.1 > a.log.1.gz; rm a.log.1"}) {
+      CAPTURE(is_restarted);
+      CAPTURE(compress);
+      const TestFolder folder;
+      folder.write("head\n");
+      std::optional<Run> run(folder);
+      CHECK(run->read() == "head ");
+      run->collector->lines.clear();
+      if (is_restarted) run.reset();
+      folder.write("one\n");
+      folder.rotate_by_copy();
+      folder.write("head\ntwo\n");
+      fs::rename(folder.log + ".1", folder.log + ".2");
+      folder.rotate_by_copy();
+      run_program("cd " + folder.path + "; " + compress);
+      folder.write("head\nthree\n");
+      if (is_restarted) run.emplace(folder);
+      CHECK(run->read() == "one head two head three ");
+    }
+  }
+}
+
 TEST_CASE("the rest of a short file is read after it was compressed under its own name") {
   const TestFolder folder;
   folder.write("one\n");
