@@ -157,34 +157,32 @@ bool turns_out_empty(const syntax::Expression& part, const Evaluation& evaluatio
   return value->is_string() && value->as_string().empty();
 }
 
-// Returns the last operand of a sum, or the argument that a format ends with.
-const syntax::Expression* end_of_text(const syntax::Expression& text) {
-  if (const auto* sum = syntax::as<syntax::BinaryExpression>(text)) return sum->right;
-  const auto* call = syntax::as<syntax::CallExpression>(text);
-  if (call == nullptr || call->arguments.size() < 2) return nullptr;
-  const auto* format = syntax::as<syntax::LiteralExpression>(*call->arguments.front());
-  const size_t verb = format == nullptr ? std::string_view::npos : format->text.rfind("/%");
-  return verb != std::string_view::npos && verb + 4 == format->text.size() ? call->arguments.back()
-                                                                           : nullptr;
+bool has_empty_part(const syntax::Expression& whole, const Evaluation& evaluation) {
+  return std::ranges::any_of(syntax::parts_of(whole), [&](const syntax::Expression* part) {
+    return turns_out_empty(*part, evaluation) || has_empty_part(*part, evaluation);
+  });
 }
 
-// A path that has lost its last segment covers all its neighbours, so it counts as empty.
-void clear_cut_paths(const syntax::Expression& expression, const Evaluation& evaluation,
-                     std::vector<std::string>& paths) {
-  for (const syntax::Expression* part : syntax::parts_of(expression))
-    clear_cut_paths(*part, evaluation, paths);
-  const syntax::Expression* const end = end_of_text(expression);
-  if (end == nullptr || !turns_out_empty(*end, evaluation)) return;
-  const auto path = evaluate(expression, evaluation);
-  if (path && path->is_string() && path->as_string().ends_with('/'))
-    std::ranges::replace(paths, path->as_string(), std::string());
+std::string text_of(const syntax::Expression& part, const Evaluation& evaluation) {
+  const auto value = evaluate(part, evaluation);
+  if (!value) return "";
+  if (const SecretText* secret = value->secret()) return std::string(secret->text());
+  return value->is_string() ? std::string(value->as_string()) : "";
 }
 
 }  // namespace
 
-bool has_empty_part(const syntax::Expression& text, const Evaluation& evaluation) {
+bool has_empty_quotation(const syntax::Expression& text, const Evaluation& evaluation) {
+  const auto is_empty = [&](const auto* part) { return turns_out_empty(*part, evaluation); };
+  const auto* sum = syntax::as<syntax::BinaryExpression>(text);
+  if (sum != nullptr && is_empty(sum->right) && text_of(*sum->left, evaluation).ends_with('"'))
+    return true;
+  const auto* call = syntax::as<syntax::CallExpression>(text);
+  if (call != nullptr && std::ranges::any_of(call->arguments, is_empty) &&
+      text_of(*call->arguments.front(), evaluation).contains("\"%"))
+    return true;
   return std::ranges::any_of(syntax::parts_of(text), [&](const syntax::Expression* part) {
-    return turns_out_empty(*part, evaluation) || has_empty_part(*part, evaluation);
+    return has_empty_quotation(*part, evaluation);
   });
 }
 
@@ -232,9 +230,10 @@ void settle_guard(const FoundField& guard, const syntax::Expression& expression,
   const MemberType& type = *guard.field->type;
   void* content = type.optional->get(guard.member());
   if (content == nullptr) content = type.optional->emplace(guard.member());
-  // The only guard that is a list is that of the paths which need credentials, or need none.
-  if (type.element->kind == MemberKind::list)
-    clear_cut_paths(expression, evaluation, *static_cast<std::vector<std::string>*>(content));
+  // The only guard that is a list is that of the paths which need credentials, or need none. A path
+  // of which only "/" is left would cover all others, so it counts as empty.
+  if (type.element->kind == MemberKind::list && has_empty_part(expression, evaluation))
+    std::ranges::replace(*static_cast<std::vector<std::string>*>(content), "/", "");
   if (is_zero(*type.element, content) &&
       empty_choice_of(expression, &evaluation.scope) != EmptyChoice::none)
     set_zero(type, guard.member());

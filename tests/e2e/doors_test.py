@@ -333,15 +333,17 @@ class Language(DoorStory):
         plain = 'declare "m" {\n%s}' % self.each('"%[1]s"', None)
         with_default = 'declare "m" {\nargument "a" {\noptional = true\ndefault = "%%[1]s"\n}\n%s}' % self.each("argument.a.value", None)
         config = 'import.string "i" { content = string.format(%s, %s) }\ni.m "a" { }'
-        for text, part, is_open in ((plain, UNSET, False), (with_default, UNSET, False), (plain, '""', True)):
+        for text, part, is_open in ((plain, UNSET, False), (with_default, UNSET, False), (plain, '""', True),
+                                    (plain, f'coalesce({UNSET}, "")', False), (plain.replace("%[1]s", "") + "//%s", UNSET, True)):
             with self.subTest(part), Alloy(self.folder, config % (json.dumps(text), part), ["--stability.level=experimental"], patience=60):
                 self.assert_open(self.doors, is_open)
 
-    def test_an_exempt_path_that_has_lost_its_end_exempts_nothing(self):
+    def test_an_exempt_path_of_which_only_the_root_is_left_exempts_nothing(self):
         config = 'http {\nauth {\nbasic {\nusername = "me"\npassword = "a"\n}\nfilter {\npaths = ["/-/ready", %s]\nauthenticate_matching_paths = false\n}\n}\n}'
         alloy = self.run_with("")
-        for path, status in ((f'"/" + {UNSET}', 401), (f'{UNSET} + "/-/"', 200), (f'string.format("/-/%s", {UNSET})', 401),
-                             (f'string.format("%s/-/", {UNSET})', 200), (f'"/-/" + {UNSET}', 401), (f'"/-/healthy" + {UNSET}', 200)):
+        for path, status in ((f'"/" + {UNSET}', 401), (f'{UNSET} + "/-/"', 200), (f'string.format("/%s", {UNSET})', 401),
+                             (f'string.format("%s/-/", {UNSET})', 200), (f'file.path_join("/", {UNSET})', 401),
+                             (f'"/-/healthy" + {UNSET}', 200)):
             alloy.config_path.write_text(config % path)
             alloy.child.send_signal(signal.SIGHUP)
             eventually(lambda: http(alloy.url("/-/healthy"))[0] == status, what=path)

@@ -32,7 +32,7 @@ class StringSource final : public ImportSource {
     if (!arguments) co_return std::unexpected(std::move(arguments).error());
     has_gap_ = std::ranges::any_of(context.block->body, [&](const syntax::Statement* statement) {
       const auto* content = syntax::as<syntax::AttributeStatement>(*statement);
-      return content != nullptr && has_empty_part(*content->value, context.evaluation());
+      return content != nullptr && has_empty_quotation(*content->value, context.evaluation());
     });
     co_return config_from_text(std::string(context.block->label), arguments->content.value, "");
   }
