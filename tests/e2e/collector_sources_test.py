@@ -178,6 +178,13 @@ class Sources(CollectorStory):
                     eventually(lambda: "Alloy is running" in collector.log() or not collector.alive(), step=0.005)
                     self.assertFalse(self.is_open(), text[:size])
 
+    def test_an_overlay_that_ends_in_a_bare_key_keeps_the_guard_of_a_later_path(self):
+        beginning = HTTP + ADDRESS + "exporters:\n"
+        whole = beginning + "  nop: {}\nreceivers::otlp::protocols::http::auth::authenticator: bearertokenauth\n"
+        self.run_collector(BASE, NO_METRICS, f"--config={self.write('cut.yaml', whole)}", "--set=exporters.nop={}")
+        self.load("cut.yaml", beginning)
+        self.assertEqual(self.anonymous_status(), 401)
+
     def test_a_guard_can_be_deleted_where_its_file_goes_on(self):
         self.run_collector(HTTP + ADDRESS + GUARD + BASE, NO_METRICS, f"--config={self.write('more.yaml', 'connectors:')}")
         self.assertFalse(self.is_open())

@@ -55,6 +55,7 @@ ConfigText::ConfigText(std::string shown, std::string_view bytes, Origin origin,
   }
   has_open_end = origin == Origin::file ? !first.starts_with('{') && last != "..."
                                         : last.empty() || last.ends_with(':');
+  ends_in_bare_key = has_open_end && (last.ends_with(':') || last == "-");
   const bool is_value_closed =
       last.contains(':') &&
       (last.ends_with(" null") || std::string_view("~\"']}").contains(last.back()));
@@ -70,7 +71,9 @@ const ConfigText* find_cut_text(std::span<const ConfigText> texts, const KeyPath
     if (std::ranges::mismatch(text.place, path).in1 != text.place.end()) continue;
     const Statement statement = statement_on(text.tree, std::span(path).subspan(text.place.size()),
                                              text.has_open_end, text);
-    if (statement == Statement::may_follow && !whole_digests.contains(text.digest)) cut = &text;
+    // A text that has clearly been cut off may go back to any section by a key with "::".
+    const bool may_follow = statement == Statement::may_follow || text.ends_in_bare_key;
+    if (may_follow && !whole_digests.contains(text.digest)) cut = &text;
     // An empty text sets nothing.
     if (statement == Statement::made && !text.tree.is_null()) cut = nullptr;
   }
