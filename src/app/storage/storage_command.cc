@@ -214,6 +214,7 @@ Result<runtime::ConfigSource> translate_collector_file(const std::string& path,
   run.write_log = [&references, log = std::make_shared<LogOutputs>()](std::string_view line) {
     log->write(references.apply_to_log(line));
   };
+  run.listens = false;
   return std::move(config.source);
 }
 

@@ -65,14 +65,18 @@ outgoing::OutputIdentity Levels::destinations(Signal signal) const {
     std::ranges::move(level.destinations(signal), std::back_inserter(all));
   std::erase_if(all, outgoing::is_owner_on_the_way);
   std::set<std::string> tenants;
-  std::set<std::string> accounts;
+  std::multiset<std::string> accounts;
   for (const outgoing::DestinationIdentity& each : all) {
     if (!each.tenant.empty()) tenants.insert(each.tenant);
     if (!each.account.empty()) accounts.insert(each.account);
   }
   for (outgoing::DestinationIdentity& each : all)
     each.tenant = fmt::format("{}", fmt::join(tenants, ", "));
-  for (const std::string& account : accounts) all.push_back(outgoing::account_on_the_way(account));
+  // Equal accounts are numbered, since another may take the place of one of them.
+  for (auto each = accounts.begin(); each != accounts.end(); ++each) {
+    const auto number = std::distance(accounts.lower_bound(*each), each);
+    all.push_back(outgoing::account_on_the_way(fmt::format("{} {}", *each, number)));
+  }
   return all;
 }
 
