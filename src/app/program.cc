@@ -36,7 +36,6 @@
 #include "component/load_stop.h"
 #include "component/registry.h"
 #include "components/prometheus/scrape/scrape_buffers.h"
-#include "components/prometheus/shared/result_claims.h"
 #include "components/pyroscope/shared/profiles_thread.h"
 #include "components/shared/exporter/scrape_thread.h"
 #include "components/shared/file_tail/rotation/file_table.h"
@@ -110,7 +109,6 @@ class Program {
     services_.add<SeriesStore>(series_);
     services_.add<SharedHttpClients>(http_clients_);
     services_.add<prometheus::scrape::ScrapeBuffers>(scrape_buffers_);
-    services_.add<prometheus::ResultClaims>(result_claims_);
     services_.add<LiveDebugging>(live_debugging_);
     services_.add<Identity>(identity_);
     services_.add<OwnLogs>(own_logs_);
@@ -152,6 +150,7 @@ class Program {
   Task<> follow_reloads();
   Task<> finish_one_shot_run();
   static Task<Result<>> reload(Program* self);
+  std::optional<SupportBundleParts> support_bundle();
   const RunOptions& options_;
   const std::string config_path_;
   const OneShotRun* const one_shot_run_;
@@ -191,7 +190,6 @@ class Program {
       std::max(1U, std::thread::hardware_concurrency()), real_clock()};
   const std::shared_ptr<void> buffers_are_tidied_ =
       memory_.on_rest([this] { scrape_buffers_.tidy(); });
-  prometheus::ResultClaims result_claims_;
   Identity identity_;
   ClusterService cluster_{cluster_options(options_.cluster, executor_, cluster_tls_), executor_,
                           real_clock(), logger_.with({{"service", "cluster"}})};
@@ -224,8 +222,7 @@ class Program {
        .cluster_transport = std::bind_front(&ClusterService::handle, &cluster_),
        .is_clustered = options_.cluster.enabled,
        .cluster = &cluster_,
-       .support_bundle = bundle_parts(
-           {options_, controller_, remote_controller_, cluster_, metrics_, *log_sink_}),
+       .support_bundle = support_bundle(),
        .version = std::string(version().version),
        .graphql = graphql_options(options_),
        .page_files = pages::embedded_files(),
@@ -479,6 +476,11 @@ Task<Result<>> Program::reload(Program* self) {
   Error error(describe_load_failure(loaded.error(), self->config_path_), ErrorKind::invalid);
   self->logger_.error("failed to reload config", {{"err", error}});
   co_return std::unexpected(std::move(error));
+}
+
+std::optional<SupportBundleParts> Program::support_bundle() {
+  if (options_.disable_support_bundle) return std::nullopt;
+  return bundle_parts({options_, controller_, remote_controller_, cluster_, metrics_, *log_sink_});
 }
 
 }  // namespace

@@ -1,14 +1,11 @@
-"""Tests that aggregations, and the savings of the page Cost, allow for the labels that components on the way read or set."""
+"""Tests that aggregations, and the savings of the page Cost, allow for the labels that components on the way read."""
 import json
 import time
 import unittest
-import urllib.error
-import urllib.parse
 import urllib.request
 
-from http_targets import Quiet, Server, Sink
+from http_targets import Sink
 from peers import Alloy, Story, eventually, free_port
-from totals_test import post
 from write_requests import write
 
 READ = ("namespace", "node", "org", "owner_id", "team", "zone")
@@ -80,60 +77,6 @@ loki.relabel "logs" {
     source_labels = ["pod"]
     target_label  = "name"
   }
-}
-"""
-
-WRITER = """
-prometheus.receive_http "in" {
-  http {
-    listen_address = "127.0.0.1"
-    listen_port    = %d
-  }
-  forward_to = [prometheus.aggregate.a.receiver]
-}
-prometheus.aggregate "a" {
-  interval   = "1s"
-  forward_to = [prometheus.remote_write.out.receiver]
-  %s
-}
-prometheus.remote_write "out" {
-  external_labels = {"cluster" = "east"}
-  endpoint {
-    url = "%s"
-    write_relabel_config {
-      source_labels = ["node"]
-      target_label  = "host"
-    }
-    write_relabel_config {
-      action      = "labelmap"
-      regex       = "k8s_(.+)"
-    }
-    write_relabel_config {
-      action = "labeldrop"
-      regex  = "uid"
-    }
-    write_relabel_config {
-      source_labels = ["__name__"]
-      regex         = "old"
-      target_label  = "__name__"
-      replacement   = "new"
-    }
-    queue_config { batch_send_deadline = "100ms" }
-  }
-}
-"""
-
-LOGS = """
-loki.source.api "in" {
-  http {
-    listen_address = "127.0.0.1"
-    listen_port    = %d
-  }
-  forward_to = [loki.write.out.receiver]
-}
-loki.write "out" {
-  external_labels = {"job" = "fleet"}
-  endpoint { url = "http://%s/push" }
 }
 """
 
@@ -221,46 +164,6 @@ class NeededLabels(Story):
         eventually(lambda: all(doubt in alloy.log() for doubt in doubts), 60, "the log")
         self.assertEqual(alloy.reload(TENANTS % (port, '"__tenant__", "namespace"', sink.write_url))[0], 200)
         eventually(lambda: health() == "sent the results", 60, "the end of the warning")
-
-    def test_no_stage_selects_by_an_external_label(self):
-        class Handler(Quiet):
-            def do_POST(self):
-                self.rfile.read(int(self.headers["Content-Length"]))
-                self.answer(200, b"")
-        port = free_port()
-        alloy = self.enter(Alloy(self.folder, LOGS % (port, self.enter(Server(Handler)).address)))
-        ask(alloy, "")
-        streams = [{"stream": labels, "values": [[str(time.time_ns()), "line"]]} for labels in ({"job": "own"}, {"pod": "a"})]
-        post(f"http://127.0.0.1:{port}/loki/api/v1/push", json.dumps({"streams": streams}).encode(), {"Content-Type": "application/json"})
-        eventually(lambda: ask(alloy, "?signal=logs")["total"]["series"] == 2, 60, "the streams")
-        self.assertEqual([offer["match"] for offer in ask(alloy, "/savings?signal=logs")["list"]["items"]], ['{__service__="own"}'])
-
-    def test_savings_allow_for_what_the_writer_does_to_labels(self):
-        sink = self.enter(Sink())
-        port = free_port()
-        alloy = self.enter(Alloy(self.folder, WRITER % (port, "", sink.write_url), ["--stability.level=experimental"]))
-        series = [{"__name__": name, "node": node, "k8s_app": node, "pod": node + pod, "uid": node + pod}
-                  for name in ("queue", "old") for node in "ab" for pod in "123"]
-        wait_until_counted(alloy, port, series)
-
-        offers = [offer for offer in ask(alloy, "/savings")["list"]["items"] if offer["without"]]
-        self.assertEqual([(offer["match"], offer["without"], offer["after"]["series"]) for offer in offers], [("queue", ["pod"], 2)])
-        tried = ask(alloy, "/try?match=queue&without=pod,host,app,cluster")
-        for label in ("host", "app", "cluster"):
-            self.assertIn(f'// "{label}" stays', tried["text"])
-        for match in ("new", 'queue{cluster="east"}'):
-            with self.assertRaises(urllib.error.HTTPError) as refusal:
-                ask(alloy, f"/try?match={urllib.parse.quote(match)}&without=pod")
-            self.assertIn(b"the writer behind it sets that label", refusal.exception.read())
-        self.assertEqual(ask(alloy, "/try?match=new&action=drop")["after"]["series"], 0)
-
-        self.assertEqual(alloy.reload(WRITER % (port, offers[0]["text"], sink.write_url))[0], 200)
-
-        def results():
-            push(port, series)
-            with sink.lock:
-                return [samples[-1][1] for labels, samples in sink.series.items() if "pod" not in dict(labels)]
-        eventually(lambda: results() == [3, 3], 60, "the promised series")
 
     def test_no_saving_removes_a_label_that_a_component_reads(self):
         sink = self.enter(Sink())

@@ -9,8 +9,7 @@
 
 namespace alloy::app {
 
-std::optional<SupportBundleParts> bundle_parts(const BundledProgram& program) {
-  if (program.options.disable_support_bundle) return std::nullopt;
+SupportBundleParts bundle_parts(const BundledProgram& program) {
   return SupportBundleParts{
       .version = std::string(version().version),
       .components =

@@ -21,7 +21,6 @@ struct BundledProgram {
   LogSink& log;
 };
 
-// Returns nothing if support bundles are disabled.
-std::optional<SupportBundleParts> bundle_parts(const BundledProgram& program);
+SupportBundleParts bundle_parts(const BundledProgram& program);
 
 }  // namespace alloy::app

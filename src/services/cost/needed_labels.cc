@@ -4,7 +4,6 @@
 
 #include "base/contains.h"
 #include "services/cost/usage.h"
-#include "signals/metrics_receiver.h"
 #include "signals/relabel.h"
 #include "values/capsule.h"
 
@@ -30,17 +29,6 @@ std::string_view text_argument(const Object& block, std::string_view name) {
   return value != nullptr && value->is_string() ? value->as_string() : std::string_view();
 }
 
-// The writers of logs and profiles change labels in no other way.
-void add_external_labels(const Value& arguments, WriterChanges& changes) {
-  const Value* map =
-      arguments.is_object() ? arguments.as_object()->find("external_labels") : nullptr;
-  if (map == nullptr || !map->is_object()) return;
-  for (const auto& [name, value] : map->as_object()->members()) {
-    const Label label{name, text_argument(*map->as_object(), name)};
-    changes.note({}, {&label, 1});
-  }
-}
-
 }  // namespace
 
 NeededLabels::NeededLabels(std::span<const ComponentDirectory* const> directories, Signal signal) {
@@ -61,15 +49,9 @@ void NeededLabels::add_module(const ComponentDirectory& directory, std::string_v
     if (!values) continue;
     Reader& reader = readers_.emplace_back(Reader{info.global_id()});
     add_argument("", values->arguments, reader);
-    if (signal != Signal::metrics) add_external_labels(values->arguments, writer_changes_);
     if (!values->exports.is_object()) continue;
-    for (const auto& [name, value] : values->exports.as_object()->members()) {
-      if (!value.is_capsule()) continue;
-      reader.inputs.push_back(value.as_capsule());
-      const auto* input = dynamic_cast<const Handle<MetricsReceiver>*>(value.as_capsule().get());
-      auto* writer = input ? dynamic_cast<ChangesLabels*>(input->target().get()) : nullptr;
-      if (writer != nullptr) writer->add_changes_to(writer_changes_);
-    }
+    for (const auto& [name, value] : values->exports.as_object()->members())
+      if (value.is_capsule()) reader.inputs.push_back(value.as_capsule());
   }
 }
 
@@ -93,8 +75,8 @@ void NeededLabels::keep_those_behind(std::string_view id) {
 
 void NeededLabels::add_argument(std::string_view name, const Value& value, Reader& reader) {
   // These name labels that are copied from targets, removed or added, or they name no labels.
-  constexpr std::array<std::string_view, 5> unread = {"targets", "without", "external_labels",
-                                                      "url", "headers"};
+  constexpr std::array<std::string_view, 6> unread = {"targets", "without", "external_labels",
+                                                      "url",     "headers", "basic_auth"};
   if (contains(unread, name)) return;
   if (value.is_capsule()) reader.outputs.push_back(value.as_capsule());
   if (value.is_string() && !value.as_string().empty()) {

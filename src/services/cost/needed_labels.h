@@ -12,7 +12,6 @@
 
 #include "component/directory.h"
 #include "services/cost/labels.h"
-#include "services/cost/writer_changes.h"
 #include "text/patterns/regular_expression.h"
 
 namespace alloy::cost {
@@ -29,7 +28,6 @@ class NeededLabels {
   // Returns the values of the arguments that have "label" in their names.
   const std::set<std::string>& named() const { return named_; }
   size_t components_count() const { return readers_.size(); }
-  const WriterChanges& writer_changes() const { return writer_changes_; }
 
  private:
   struct Reader {
@@ -46,7 +44,6 @@ class NeededLabels {
 
   std::vector<Reader> readers_;
   std::set<std::string> named_;
-  WriterChanges writer_changes_;
   std::map<std::string, std::string_view, std::less<>> answers_;
 };
 

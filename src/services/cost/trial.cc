@@ -13,22 +13,15 @@
 namespace alloy::cost {
 namespace {
 
-using Origin = WriterChanges::Origin;
-
 // The default interval of prometheus.aggregate.
 constexpr double result_interval_seconds = 60;
 constexpr size_t candidates_max = 200;
 
-// Tells whether a label may tell replicas or tenants apart.
-bool is_sender_label(std::string_view name) {
-  return name.ends_with("replica") || name.starts_with("__");
-}
-
 // Is shown everything that its remedy may match. Its views belong to the tables.
 class Trial {
  public:
-  Trial(Remedy remedy, const Usage& usage, NeededLabels& needed)
-      : saving_{std::move(remedy)}, readers_(usage, saving_.remedy.signal), needed_(needed) {}
+  Trial(Remedy remedy, const Usage& usage)
+      : saving_{std::move(remedy)}, readers_(usage, saving_.remedy.signal) {}
 
   void add_item(std::span<const Label> labels, const Amount& amount);
   void add_attribute(std::span<const Label> labels, const Amount& amount);
@@ -41,21 +34,14 @@ class Trial {
     using Branch::Branch;
     Result<SeriesSelector> rule = SeriesSelector::parse(selector_text(matchers));
     bool spares_up = false;
-    std::string_view unseen_label = {};  // The selector relies on what a writer does to it.
   };
 
   TriedBranch& branch_of(std::span<const Label> labels);
   bool takes(TriedBranch& branch, std::span<const Label> labels) const;
-  Origin origin_of(const Branch& branch, const Label& label) const {
-    return branch.family == otlp_family ? Origin::data : needed_.writer_changes().origin_of(label);
-  }
   void add_result(const Branch& branch, std::span<const Label> labels, const Amount& amount);
-  Remedy remedy_for(const Branch& branch) const;
 
   Saving saving_;
   Readers readers_;
-  NeededLabels& needed_;
-  Names added_;  // A writer adds these labels, which the grouping would remove.
   std::map<std::pair<std::string_view, size_t>, TriedBranch> branches_;
   std::unordered_set<uint64_t> results_;
   // A label's value is empty once it has had two.
@@ -90,13 +76,6 @@ void Trial::add_item(std::span<const Label> labels, const Amount& amount) {
   if (!is_taken || (remedy.grouping && remedy.signal != Signal::metrics)) saving_.after += amount;
   if (!is_taken) return;
   readers_.add_labels(labels);
-  // Only the rule that drops series stands in the writer, and sees their labels as they leave.
-  for (const Matcher& matcher : branch.matchers) {
-    if (branch.family == "prometheus" && !remedy.grouping) break;
-    const Origin origin = origin_of(branch, {matcher.label, value_of(labels, matcher.label)});
-    if (origin == Origin::changed || (origin == Origin::added && !matcher.accepts("")))
-      branch.unseen_label = matcher.label;
-  }
   if (remedy.signal != Signal::metrics) return;
   if (std::exchange(last_branch_, &branch) != &branch) last_labels_.clear();
   last_labels_.resize(labels.size());
@@ -107,10 +86,6 @@ void Trial::add_item(std::span<const Label> labels, const Amount& amount) {
         is_about_sending(name))
       continue;
     if (name == metric_name_label) branch.metrics.insert(value);
-    if (origin_of(branch, labels[i]) == Origin::added) {
-      if (remedy.grouping && !remedy.grouping->keeps(name)) added_.insert(name);
-      continue;
-    }
     branch.labels.insert(name);
     std::string_view& known = values_.try_emplace(name, value).first->second;
     if (known != value) known = {};
@@ -126,8 +101,7 @@ void Trial::add_result(const Branch& branch, std::span<const Label> labels, cons
   double removed = 0;
   for (const Label& label : labels) {
     const bool is_ours = is_about_sending(label.name);
-    const bool is_kept = is_ours || saving_.remedy.grouping->keeps(label.name) ||
-                         origin_of(branch, label) == Origin::added;
+    const bool is_kept = is_ours || saving_.remedy.grouping->keeps(label.name);
     if (is_kept) hash += hash_of(label);
     if (is_ours ||
         (is_otlp && (label.name.starts_with(resource_prefix) || label.name.starts_with("__"))))
@@ -153,18 +127,6 @@ void Trial::add_attribute(std::span<const Label> labels, const Amount& amount) {
       std::max(saving_.after.bytes_per_second - amount.bytes_per_second, 0.0);
 }
 
-// Results that differ only in a label that a writer removes would collide in the backend.
-Remedy Trial::remedy_for(const Branch& branch) const {
-  Remedy remedy = saving_.remedy;
-  if (branch.family != "prometheus" || !remedy.grouping || !remedy.grouping->without) return remedy;
-  for (const std::string& label : needed_.writer_changes().removed()) {
-    if (!is_sender_label(label) && remedy.grouping->keeps(label) && label != "le" &&
-        !branch.labels.contains(label) && needed_.by_whom(label).empty())
-      remedy.grouping->without->push_back(label);
-  }
-  return remedy;
-}
-
 Result<Saving> Trial::finish() {
   const Remedy& remedy = saving_.remedy;
   const bool is_metrics = remedy.signal == Signal::metrics;
@@ -180,13 +142,7 @@ Result<Saving> Trial::finish() {
           "// This takes all data that passes, not only that for {}.\n"
           "// If a label decides where data goes, select by that label too.\n",
           selector_text({matcher}));
-  for (const std::string_view label : added_)
-    head += fmt::format("// {} stays, because the writer adds it.\n", quote(label));
   for (auto& [key, branch] : branches_) {
-    if (!branch.unseen_label.empty())
-      return fail(
-          fmt::format("the rule can't select by {}, because the writer behind it sets that label",
-                      quote_abridged(branch.unseen_label)));
     if (branch.matchers.empty() && (is_metrics || !remedy.grouping))
       return fail("match needs a label of the data, since rules don't see where it goes");
     if (branch.family == "prometheus" && remedy.grouping && !branch.rule)
@@ -195,7 +151,7 @@ Result<Saving> Trial::finish() {
     if (branch.spares_up && !remedy.grouping)
       branch.matchers.push_back(
           {std::string(metric_name_label), LogSelector::Operation::not_equal, "up", {}});
-    TRY(const std::string text, text_of(remedy_for(branch), branch));
+    TRY(const std::string text, text_of(remedy, branch));
     saving_.text += (saving_.text.empty() ? head : "\n") + text;
     readers_.add_branch(branch);
     for (const std::string_view label : branch.labels)
@@ -203,8 +159,7 @@ Result<Saving> Trial::finish() {
   }
   Names removed = saving_.removed;
   if (remedy.grouping && remedy.grouping->without)
-    for (const std::string& label : *remedy.grouping->without)
-      if (!added_.contains(label)) removed.insert(label);
+    removed.insert(remedy.grouping->without->begin(), remedy.grouping->without->end());
   saving_.breaks = remedy.grouping ? readers_.broken_without(removed) : readers_.broken_by_drop();
   return saving_;
 }
@@ -215,8 +170,8 @@ std::vector<std::string> Trial::spare_labels() const {
   for (const auto& [key, branch] : branches_)
     if (branch.family == otlp_family) return spare;
   for (const auto& [name, value] : values_) {
-    const bool must_stay =
-        name == "job" || name == "le" || is_sender_label(name) || name.starts_with(resource_prefix);
+    const bool must_stay = name == "job" || name == "le" || name.ends_with("replica") ||
+                           name.starts_with("__") || name.starts_with(resource_prefix);
     if (value.empty() && !must_stay && spare.size() < names_max && readers_.can_spare(name))
       spare.emplace_back(name);
   }
@@ -246,7 +201,7 @@ void run_trials(const Counted& counted, std::string_view label, Trials& trials) 
 }
 
 Trials trials_of_largest(const Counted& counted, const Matchers& matchers, std::string_view label,
-                         const Usage& usage, NeededLabels& needed) {
+                         const Usage& usage) {
   Rows rows = rows_of(counted, matchers, label);
   sort_rows(rows.list, counted.signal == Signal::metrics ? Order::series : Order::bytes);
   Trials trials;
@@ -263,7 +218,7 @@ Trials trials_of_largest(const Counted& counted, const Matchers& matchers, std::
       std::erase_if(remedy.matchers, [&](const Matcher& each) { return each.label == label; });
       remedy.matchers.push_back({std::string(label), LogSelector::Operation::equal, value, {}});
     }
-    trials.try_emplace(row.name, std::move(remedy), usage, needed);
+    trials.try_emplace(row.name, std::move(remedy), usage);
   }
   run_trials(counted, label, trials);
   return trials;
@@ -273,7 +228,7 @@ Trials trials_of_largest(const Counted& counted, const Matchers& matchers, std::
 
 Result<Saving> try_remedy(const Counted& counted, Remedy remedy, const Usage& usage,
                           NeededLabels& needed) {
-  Trial trial(std::move(remedy), usage, needed);
+  Trial trial(std::move(remedy), usage);
   const auto show = [&](const Table& table, auto add) {
     table.visit(counted.times, [&](std::span<const Label> labels, const Amount& amount) {
       (trial.*add)(labels, amount);
@@ -304,16 +259,16 @@ std::vector<Saving> rank_savings(const Counted& counted, const Matchers& matcher
   std::vector<Saving> savings;
   const auto is_needed = [&](std::string_view name) { return !needed.by_whom(name).empty(); };
   Trials gentler =
-      is_metrics ? Trials() : trials_of_largest(counted, matchers, attribute_label, usage, needed);
+      is_metrics ? Trials() : trials_of_largest(counted, matchers, attribute_label, usage);
   std::erase_if(gentler, [&](const auto& trial) { return is_needed(trial.first); });
-  for (auto& [name, trial] : trials_of_largest(counted, matchers, label, usage, needed)) {
+  for (auto& [name, trial] : trials_of_largest(counted, matchers, label, usage)) {
     auto drop = trial.finish();
     if (!drop) continue;
     auto spare = drop->breaks.empty() ? std::vector<std::string>() : trial.spare_labels();
     std::erase_if(spare, is_needed);
     if (!spare.empty())
       gentler.try_emplace(name, Remedy{counted.signal, drop->remedy.matchers, Grouping{{}, spare}},
-                          usage, needed);
+                          usage);
     savings.push_back(*std::move(drop));
   }
   if (is_metrics) run_trials(counted, label, gentler);

@@ -207,7 +207,7 @@ Task<> Aggregate::send(Aggregator::Closed closed, StopToken stop) {
     const bool may_send =
         co_await sharing_->deposit(std::exchange(closed.state, {}), std::move(stop));
     if (!may_send)
-      sharing_->drop_results(closed.results.remove([](const Series&, int64_t) { return true; }));
+      sharing_->drop_results(closed.results.remove([](const Series&) { return true; }));
     if (!sharing_->is_replaceable()) closed.state = aggregator_->state();
   }
   const Result<> saved = co_await save(std::move(closed.state));

@@ -50,7 +50,6 @@ Aggregator::Aggregator(const Options& options)
       store_(options.services.get<SeriesStore>()),
       clock_(options.clock),
       memory_(options.services.find<MemoryBudget>()),
-      all_claims_(options.services.find<ResultClaims>()),
       live_(options, store_),
       absorbed_(options.metrics.counter("alloy_prometheus_aggregate_replaced_samples_total",
                                         "Samples that a rule has matched and not passed on.",
@@ -79,9 +78,6 @@ void Aggregator::configure(std::vector<RulePointer> rules, const Arguments& argu
   set_next(arguments.forward_to);
   const MutexLock lock(mutex_);
   begin_batch();
-  const auto former_claims = std::exchange(claims_, {});  // Those that stay must live on.
-  for (const MetricsReceiverPointer& next : arguments.forward_to)
-    if (all_claims_ != nullptr) claims_.push_back(all_claims_->of(next.get()));
   if (std::exchange(replica_label_, arguments.replica_label) != arguments.replica_label ||
       !std::ranges::equal(rules, table_.rules().rules(), [](const auto& one, const auto& other) {
         return one->key == other->key && one->keeps_input == other->keeps_input;
@@ -491,7 +487,6 @@ void Aggregator::shut_down() {
   table_.clear();
   places_.clear();
   muted_.clear();
-  claims_.clear();
 }
 
 }  // namespace alloy::prometheus::aggregate

@@ -13,7 +13,6 @@
 #include "components/prometheus/aggregate/results.h"
 #include "components/prometheus/aggregate/rule_views.h"
 #include "components/prometheus/shared/live_metrics.h"
-#include "components/prometheus/shared/result_claims.h"
 #include "components/shared/outgoing/storage/sample_route.h"
 
 namespace alloy::prometheus::aggregate {
@@ -140,16 +139,12 @@ class Aggregator final : public outgoing::SamplesRelay {
   Closed close_with(const Closings& closings) REQUIRES(mutex_);
   bool has_passed(const Series& series) REQUIRES(mutex_);
   void report_contested() REQUIRES(mutex_);
-  // For each series, this says until when its samples are withheld.
-  using Withheld = std::unordered_map<const Series*, int64_t>;
   std::string withhold_contested(Results& results, const Closings& closings) REQUIRES(mutex_);
-  bool claim(const Group& group, Withheld& withheld) REQUIRES(mutex_);
   std::string write_state() REQUIRES(mutex_);
 
   SeriesStore& store_;
   Clock& clock_;
-  MemoryBudget* const memory_;      // Null if there is no limit.
-  ResultClaims* const all_claims_;  // It may be null.
+  MemoryBudget* const memory_;  // Null if there is no limit.
   const LiveMetrics live_;
   Counter& absorbed_;
   Counter& duplicates_;
@@ -182,7 +177,6 @@ class Aggregator final : public outgoing::SamplesRelay {
   // Says when a series with the labels of a result has last passed. The key is its uid.
   std::unordered_map<uint64_t, int64_t> contested_ GUARDED_BY(mutex_);
   std::string contested_problem_ GUARDED_BY(mutex_);
-  std::vector<std::shared_ptr<ResultClaims::OfReceiver>> claims_ GUARDED_BY(mutex_);
   size_t inputs_max_ GUARDED_BY(mutex_) = 0;
   int64_t called_ms_ GUARDED_BY(mutex_);  // The last call of close_intervals().
   int64_t closed_ms_ GUARDED_BY(mutex_);  // The last one that returned something.

@@ -147,20 +147,16 @@ void Aggregator::report_contested() {
   }
 }
 
-// A result that has another writer would mix two histories in the backend. That writer is a series
-// with the same labels that passes, or another component that sends to the same receiver.
+// A result with the labels of a series that passes would mix two histories in the backend.
 std::string Aggregator::withhold_contested(Results& results, const Closings& closings) {
   std::erase_if(contested_, [this](const auto& entry) {
     mutex_.assume_held();
     return now_ms_ - entry.second > table_.timing().stale_after_ms;
   });
-  Withheld withheld;
-  std::string problem;
   bool is_named = false;
   for (size_t i = 1; i < closings.groups.size(); ++i) {
     if (!closings.groups[i].is_ready) continue;
     Group& group = table_.groups()[i];
-    bool has_lost = false;
     for (const SeriesRef& series : group.outputs) {
       if (has_passed(*series)) contested_[series->uid()] = now_ms_;
       if (contested_.empty() || !contested_.contains(series->uid())) continue;
@@ -169,57 +165,16 @@ std::string Aggregator::withhold_contested(Results& results, const Closings& clo
             "the result {} isn't sent, because a series with the same labels "
             "passes: let the rule match that series, or give the rule a prefix",
             store_.describe(*series));
-      has_lost = true;
+      // The backend has the other series' value, so going on would be a rise of the whole total.
+      group.progress.must_restart = true;
     }
-    if (!claim(group, withheld)) {
-      has_lost = true;
-      if (problem.empty() && group.progress.is_open)
-        problem = fmt::format(
-            "the result {} isn't sent, because another aggregation sends the same one: let one "
-            "component take all its series, or give each a prefix or a label of its own",
-            store_.describe(*group.result));
-    }
-    // The backend has the other writer's value, so going on would be a rise of the whole total.
-    if (has_lost) group.progress.must_restart = true;
   }
-  withheld_.add(static_cast<double>(results.remove([&](const Series& series, int64_t time_ms) {
+  if (contested_.empty()) return "";
+  withheld_.add(static_cast<double>(results.remove([&](const Series& series) {
     mutex_.assume_held();
-    const auto found = withheld.find(&series);
-    return contested_.contains(series.uid()) ||
-           (found != withheld.end() && time_ms <= found->second);
+    return contested_.contains(series.uid());
   })));
-  return problem.empty() && !contested_.empty() ? contested_problem_ : problem;
-}
-
-// A result goes on from another component's only with later samples, and a total only if it has
-// just begun. Returns false if nothing of some output may be sent.
-bool Aggregator::claim(const Group& group, Withheld& withheld) {
-  constexpr int64_t lifetime_ms = 20 * 60'000;
-  const Progress& progress = group.progress;
-  bool has_all = true;
-  for (const auto& receiver : claims_) {
-    if (receiver.use_count() == 1) continue;
-    ResultClaims::OfReceiver& shared = *receiver;
-    const MutexLock lock(shared.mutex);
-    if (std::abs(now_ms_ - shared.swept_ms) > lifetime_ms) {
-      const int64_t oldest_ms = (shared.swept_ms = now_ms_) - lifetime_ms;
-      std::erase_if(shared.claims, [&](const auto& one) { return one.second.time_ms < oldest_ms; });
-    }
-    for (const SeriesRef& series : group.outputs) {
-      ResultClaims::Claim& last = shared.claims[series->uid()];
-      if (last.writer != nullptr && last.writer != this) {
-        const bool is_old =
-            group.is_total() && progress.zero_ms < last.time_ms - 2 * table_.timing().interval_ms;
-        const bool loses = is_old || progress.sent_ms <= last.time_ms;
-        int64_t& until_ms = withheld[series.get()];
-        until_ms = std::max(until_ms, loses ? INT64_MAX : last.time_ms);
-        has_all = has_all && !loses;
-        if (loses) continue;
-      }
-      last = {this, progress.sent_ms};
-    }
-  }
-  return has_all;
+  return contested_problem_;
 }
 
 void Aggregator::restore(std::string_view records, Duration overlap) {

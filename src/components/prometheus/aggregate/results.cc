@@ -250,10 +250,8 @@ void Results::add(const SeriesRef& series, int64_t time_ms, const Buckets& histo
       {series_.emplace_back(series).get(), time_ms, &natives_.emplace_back(histogram.to_native())});
 }
 
-size_t Results::remove(const std::function<bool(const Series&, int64_t)>& is_chosen) {
-  const auto has_series = [&](const auto& sample) {
-    return is_chosen(*sample.series, sample.timestamp_ms);
-  };
+size_t Results::remove(const std::function<bool(const Series&)>& is_chosen) {
+  const auto has_series = [&](const auto& sample) { return is_chosen(*sample.series); };
   size_t removed = 0;
   for (Batch& batch : batches_)
     removed +=

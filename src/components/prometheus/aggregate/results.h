@@ -25,8 +25,8 @@ class Results {
   Results(Table& table, const Closings& closings, int64_t now_ms);
 
   std::span<Batch> batches() { return batches_; }
-  // Removes the chosen samples, and returns their number.
-  size_t remove(const std::function<bool(const Series&, int64_t time_ms)>& is_chosen);
+  // Removes the samples of the chosen series, and returns their number.
+  size_t remove(const std::function<bool(const Series&)>& is_chosen);
 
  private:
   // A group whose points are being computed.

@@ -125,23 +125,15 @@ std::unique_ptr<outgoing::OpenRequest> Outbox::make_request(queue::OpenBatch::Op
   return std::make_unique<Lane>(std::move(options), settings_, store_.pool());
 }
 
-void Outbox::add_changes_to(cost::WriterChanges& changes) const {
-  const MutexLock lock(mutex_);
-  changes.add(changes_);
-}
-
 // The series to write, and for whom; null: it is dropped, and counted.
 const Series* Outbox::transform(const Series& series, size_t kind,
                                 const outgoing::TenantPointer*& tenant) {
   tenant = &nobody_;
-  const uint64_t misses = cache_.counts().misses;
   const Series* result = transforms_ ? cache_.find(series) : &series;
   if (result == nullptr) {
     ++dropped_.by_relabelling[kind];
     return nullptr;
   }
-  if (cache_.counts().misses != misses)
-    changes_.note(store_.labels_of(series), store_.labels_of(*result));
   if (!tenants_) return result;
   const auto found = tenants_->find(*result);
   if (!found) {

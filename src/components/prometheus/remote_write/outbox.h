@@ -13,7 +13,6 @@
 #include "components/prometheus/remote_write/tenant_table.h"
 #include "components/prometheus/scrape/buffer_pool.h"
 #include "components/shared/outgoing/outbox.h"
-#include "services/cost/writer_changes.h"
 #include "signals/metrics/metric_batch.h"
 #include "signals/relabel_cache.h"
 
@@ -42,7 +41,6 @@ class Outbox final : public outgoing::Outbox {
   void receive(const MetricBatch& batch);
 
   Dropped dropped() const;
-  void add_changes_to(cost::WriterChanges& changes) const;
   int64_t newest_timestamp_ms() const;
   const EncodingSettings& settings() const { return settings_; }
 
@@ -80,7 +78,6 @@ class Outbox final : public outgoing::Outbox {
   SeriesRuns series_runs_;
 
   RelabelCache cache_ GUARDED_BY(mutex_);
-  cost::WriterChanges changes_ GUARDED_BY(mutex_);
   // Only used where metadata is sent, as is the following.
   MetadataTable metadata_ GUARDED_BY(mutex_);
   BatchExtras extras_ GUARDED_BY(mutex_);

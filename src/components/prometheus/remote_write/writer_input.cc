@@ -62,12 +62,6 @@ Result<> WriterInput::take(const MetricBatch& batch) {
   return {};
 }
 
-void WriterInput::add_changes_to(cost::WriterChanges& changes) {
-  with_outboxes([&](const auto& outboxes) {
-    for (const auto& outbox : outboxes) outbox->add_changes_to(changes);
-  });
-}
-
 void WriterInput::sweep(int64_t oldest_ms) {
   news_.sweep();
   series_.sweep(oldest_ms);

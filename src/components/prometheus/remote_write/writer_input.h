@@ -16,14 +16,12 @@
 namespace alloy::prometheus::remote_write {
 
 class WriterInput final : public outgoing::WriterInput<MetricBatch, Outbox>,
-                          public outgoing::LeadsSamplesToDestinations,
-                          public cost::ChangesLabels {
+                          public outgoing::LeadsSamplesToDestinations {
  public:
   // `program` has the metrics that all components share; null: none.
   WriterInput(std::string name, SeriesStore& store, MetricRegistry& own, MetricRegistry* program);
 
   outgoing::OutputIdentity sample_destinations() const override { return destinations(); }
-  void add_changes_to(cost::WriterChanges& changes) override;
   // Shown every batch that comes in. Set before the first one does.
   void set_observer(std::function<void(const MetricBatch&)> observer) {
     observer_ = std::move(observer);
