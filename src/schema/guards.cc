@@ -174,14 +174,15 @@ std::string text_of(const syntax::Expression& part, const Evaluation& evaluation
 
 bool has_empty_quotation(const syntax::Expression& text, const Evaluation& evaluation) {
   const auto is_empty = [&](const auto* part) { return turns_out_empty(*part, evaluation); };
-  const auto* sum = syntax::as<syntax::BinaryExpression>(text);
-  if (sum != nullptr && is_empty(sum->right) && text_of(*sum->left, evaluation).ends_with('"'))
-    return true;
+  const auto parts = syntax::parts_of(text);
+  for (size_t i = 1; syntax::as<syntax::BinaryExpression>(text) != nullptr && i < parts.size(); ++i)
+    if (is_empty(parts[i]) && text_of(*parts[i - 1], evaluation).ends_with('"')) return true;
   const auto* call = syntax::as<syntax::CallExpression>(text);
-  if (call != nullptr && std::ranges::any_of(call->arguments, is_empty) &&
-      text_of(*call->arguments.front(), evaluation).contains("\"%"))
-    return true;
-  return std::ranges::any_of(syntax::parts_of(text), [&](const syntax::Expression* part) {
+  if (call != nullptr && std::ranges::any_of(call->arguments, is_empty)) {
+    const std::string format = text_of(*call->arguments.front(), evaluation);
+    if (format.contains("\"%") || format.contains("%q")) return true;
+  }
+  return std::ranges::any_of(parts, [&](const syntax::Expression* part) {
     return has_empty_quotation(*part, evaluation);
   });
 }

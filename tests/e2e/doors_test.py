@@ -337,6 +337,11 @@ class Language(DoorStory):
                                     (plain, f'coalesce({UNSET}, "")', False), (plain.replace("%[1]s", "") + "//%s", UNSET, True)):
             with self.subTest(part), Alloy(self.folder, config % (json.dumps(text), part), ["--stability.level=experimental"], patience=60):
                 self.assert_open(self.doors, is_open)
+        for content in (f" + {UNSET} + ".join(map(json.dumps, plain.split("%[1]s"))),
+                        "string.format(%s%s)" % (json.dumps(plain.replace('"%[1]s"', "%q")), f", {UNSET}" * plain.count("%[1]s"))):
+            config = 'import.string "i" { content = %s }\ni.m "a" { }' % content
+            with self.subTest(content[:20]), Alloy(self.folder, config, ["--stability.level=experimental"], patience=60):
+                self.assert_open(self.doors, False)
 
     def test_an_exempt_path_of_which_only_the_root_is_left_exempts_nothing(self):
         config = 'http {\nauth {\nbasic {\nusername = "me"\npassword = "a"\n}\nfilter {\npaths = ["/-/ready", %s]\nauthenticate_matching_paths = false\n}\n}\n}'
