@@ -157,10 +157,9 @@ class NeededLabels(Story):
         def health():
             push(port, [dict.fromkeys(("__tenant__", "namespace", "pod", "cluster"), value) | {"__name__": "queue"} for value in "ab"])
             return alloy.component("sums.s/prometheus.aggregate.a")["health"]["message"]
-        eventually(lambda: "adds up over" in health(), 60, "the warning")
         doubts = ["the rule for queue adds up over the label __tenant__, which prometheus.remote_write.out reads: let the rule keep it",
                   "the rule for queue adds up over the label namespace, which prometheus.relabel.behind reads: let the rule keep it"]
-        self.assertEqual(health().split("; ")[1:], doubts)
+        eventually(lambda: health().split("; ")[1:] == doubts, 60, "the warning")
         eventually(lambda: all(doubt in alloy.log() for doubt in doubts), 60, "the log")
         self.assertEqual(alloy.reload(TENANTS % (port, '"__tenant__", "namespace"', sink.write_url))[0], 200)
         eventually(lambda: health() == "sent the results", 60, "the end of the warning")

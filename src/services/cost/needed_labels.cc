@@ -71,13 +71,18 @@ void NeededLabels::keep_those_behind(std::string_view id) {
     }
   }
   std::erase_if(readers_, [](const Reader& reader) { return !reader.is_reached; });
+  for (Reader& reader : readers_) reader.added.clear();
 }
 
 void NeededLabels::add_argument(std::string_view name, const Value& value, Reader& reader) {
-  // These name labels that are copied from targets, removed or added, or they name no labels.
-  constexpr std::array<std::string_view, 6> unread = {"targets", "without", "external_labels",
-                                                      "url",     "headers", "basic_auth"};
+  // These name labels that are copied from targets or removed, or they name no labels.
+  constexpr std::array<std::string_view, 5> unread = {"targets", "without", "url", "headers",
+                                                      "basic_auth"};
   if (contains(unread, name)) return;
+  if (name == "external_labels" && value.is_object()) {
+    for (const auto& [key, member] : value.as_object()->members()) reader.added.insert(key);
+    return;
+  }
   if (value.is_capsule()) reader.outputs.push_back(value.as_capsule());
   if (value.is_string() && !value.as_string().empty()) {
     reader.texts += value.as_string() + '\n';
@@ -113,6 +118,7 @@ std::string_view NeededLabels::by_whom(std::string_view label) {
   if (!is_new) return answer->second;
   const auto reader = std::ranges::find_if(readers_, [&](const Reader& each) {
     return !has_time_for(1 + each.texts.size() / 100) || mentions_label(each.texts, label) ||
+           each.added.contains(label) ||
            std::ranges::any_of(each.patterns, [&](const auto& one) { return one.matches(label); });
   });
   if (reader != readers_.end()) answer->second = reader->id;

@@ -20,7 +20,8 @@ class NeededLabels {
  public:
   NeededLabels(std::span<const ComponentDirectory* const> directories, Signal signal);
 
-  // Forgets the components that get no data from this one. It comes before any question.
+  // Forgets the components that get no data from this one, and the labels that are only added. It
+  // comes before any question.
   void keep_those_behind(std::string_view id);
 
   // Returns the id of a component that may read the label or attribute, or an empty text.
@@ -34,6 +35,8 @@ class NeededLabels {
     std::string id;
     std::string texts = {};
     std::vector<RegularExpression> patterns = {};  // It reads the labels whose names match.
+    std::set<std::string, std::less<>> added =
+        {};  // It would add these again if they were removed.
     std::vector<CapsulePointer> inputs = {};
     std::vector<CapsulePointer> outputs = {};
     bool is_reached = false;
