@@ -10,7 +10,7 @@
 #include "base/ascii.h"
 #include "base/text.h"
 #include "convert/otelcol/environment.h"
-#include "convert/otelcol/missing_guards.h"
+#include "convert/otelcol/guards/missing_guards.h"
 #include "convert/source_file.h"
 #include "values/stdlib/yaml_scalar.h"
 

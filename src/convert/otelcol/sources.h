@@ -11,7 +11,7 @@
 
 #include "base/error.h"
 #include "convert/diagnostics.h"
-#include "convert/otelcol/open_texts.h"
+#include "convert/otelcol/guards/open_texts.h"
 #include "convert/otelcol/reference_index.h"
 #include "text/yaml.h"
 

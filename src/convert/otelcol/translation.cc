@@ -8,7 +8,7 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "convert/otelcol/environment.h"
-#include "convert/otelcol/missing_guards.h"
+#include "convert/otelcol/guards/missing_guards.h"
 #include "convert/otelcol/own_pipelines.h"
 #include "convert/otelcol/structure.h"
 #include "convert/otelcol/surroundings.h"

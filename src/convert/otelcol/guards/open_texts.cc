@@ -1,4 +1,4 @@
-#include "convert/otelcol/open_texts.h"
+#include "convert/otelcol/guards/open_texts.h"
 
 #include <algorithm>
 

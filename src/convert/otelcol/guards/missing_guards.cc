@@ -1,4 +1,4 @@
-#include "convert/otelcol/missing_guards.h"
+#include "convert/otelcol/guards/missing_guards.h"
 
 #include <algorithm>
 #include <set>
