@@ -159,6 +159,30 @@ class KnownFiles(Story):
         self.start(self.source("a"))
         self.stop()
 
+    def test_an_archive_that_is_unpacked_during_a_stop_is_read_once(self):
+        self.write()
+        self.start(self.source("a"))
+        for day, unpack in enumerate(("gunzip {0}.gz", "gunzip -k {0}.gz", "gunzip {0}.gz; cp -p {0} app.log.old"), 1):
+            self.stop()
+            for name in (f"app.log-2026010{day}01", f"app.log-2026010{day}02"):
+                self.write()
+                self.shell(f"mv app.log {name}; : > app.log; gzip {name}")
+            self.write()
+            self.shell(unpack.format(name))
+            self.start(self.source("a"))
+        self.stop()
+
+    def test_a_rotated_target_that_is_compressed_away_raises_no_alarm(self):
+        self.write("app.log.1")
+        self.write()
+        self.start(self.source("a", "app.log*"))
+        self.stop()
+        self.shell("mv app.log.1 app.log.2; gzip app.log.2; mv app.log app.log.1")
+        self.write()
+        self.start(self.source("a", "app.log*"))
+        self.stop()
+        self.assertNotRegex(self.alloy.log(), "level=(warn|error)")
+
     def test_a_header_and_the_numbers_of_records_belong_to_their_file(self):
         config = self.filelog("*/app.log", """include_file_record_number = true
             header {

@@ -297,7 +297,8 @@ bool Tail::read_file(LogFile& file, ReadBuffers& buffers, int& budget) {
   const bool is_unknown = !std::exchange(has_read_, true) || file.position() == 0;
   if (is_plain && is_unknown && file.size() > 0 && is_archive(file.descriptor())) {
     // Compressed bytes aren't lines, and the content was read before it was compressed.
-    turn_.report_once("left alone, since it is compressed", "no decompression is configured");
+    if (!is_past_of_a_target(turn_))
+      turn_.report_once("left alone, since it is compressed", "no decompression is configured");
     file.end_here();
   }
   if (is_plain && file.position() == 0 && file.size() > 0 &&

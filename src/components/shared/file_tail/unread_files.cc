@@ -38,6 +38,12 @@ bool ends_within(const FoundFile& found, const KnownFile& file) {
          common_end(found.bytes(), *file.bytes, read, size) >= size;
 }
 
+// An archive that was unpacked during a stop is younger than the log, but has the time of its text.
+bool is_in_window(const FileInfo& file, const Window& window, const ReadHistory& history) {
+  return file.born_ns <= window.before_ns ||
+         (file.modified_ns >= history.new_from_ns && file.modified_ns <= window.before_ns);
+}
+
 }  // namespace
 
 Window window_after(const KnownFile& last, int64_t before_ns, Folder& folder) {
@@ -128,7 +134,8 @@ std::vector<Unread> find_all_unread(const ReadHistory& history, const Window& wi
     const FileInfo& info = file.info;
     const bool is_packed = file.packed != nullptr;
     const auto has_it = [&](const FoundFile& other) {
-      const bool may_be_copy = &other == at_path ? may_be_copy_of(info, other.info) : is_packed;
+      const bool may_be_copy = &other == at_path ? may_be_copy_of(info, other.info)
+                                                 : is_packed || info.born_ns > window.before_ns;
       return info.inode == other.info.inode ||
              (may_be_copy && is_beginning_of(file, other.bytes()) &&
               !(info.modified_ns >= history.new_from_ns && is_written_again(file, other)));
@@ -157,8 +164,10 @@ std::vector<Unread> find_all_unread(const ReadHistory& history, const Window& wi
     return was_rotated ? known : std::nullopt;
   };
   // Plain files are opened before the archives, since any of them may be compressed meanwhile.
-  for (FoundFile& file : folder.find_between(window.begun_ns, window.before_ns)) {
-    if (file.info.size == 0 || !is_unread(history, file, folder)) continue;
+  for (FoundFile& file : folder.find_between(window.begun_ns, no_time_limit)) {
+    if (file.info.size == 0 || !is_in_window(file.info, window, history) ||
+        !is_unread(history, file, folder))
+      continue;
     if (const auto offset = unread_part(file)) plain.push_back({std::move(file), *offset});
   }
   if (history.is_compressed) return plain;

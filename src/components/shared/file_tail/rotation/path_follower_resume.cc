@@ -88,7 +88,11 @@ void PathFollower::resume_new_content(Finding finding, std::optional<FoundFile> 
   if (is_gone) {
     folder_.count_unknown_archives(last.known());
     mark_copies_as_read(last, finding.copies_read_until_ns);
-    files_.drop(last, "the file is gone before it was read to its end");
+    // A rotated file goes at the next rotation, and the target of its log finds its late lines.
+    if (is_past_of_a_target(turn_) && turn_.marks().undelivered_bytes(last.mark()) == 0)
+      files_.finish(last);
+    else
+      files_.drop(last, "the file is gone before it was read to its end");
   }
   if (!found) return;
   const Inode at_path = found->info.inode;

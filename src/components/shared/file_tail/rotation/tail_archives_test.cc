@@ -26,6 +26,16 @@ void rename_aside(const TestFolder& folder) {
   fs::rename(folder.log, folder.log + ".1");
 }
 
+std::shared_ptr<Tail> make_archive_tail(Run& run, const std::string& path) {
+  const auto settings = std::make_shared<const TailSettings>(
+      TailSettings{.read = {.encoding = "", .compression = Compression::gz},
+                   .is_compressed_target = [](const std::string&) { return true; }});
+  auto tail = std::make_shared<Tail>(run.environment, PositionKey{path, "{}"},
+                                     run.store.intern(LabelBuilder().labels()), settings);
+  tail->open();
+  return tail;
+}
+
 }  // namespace
 
 TEST_CASE("what was rotated and compressed while nobody looked is read") {
@@ -418,13 +428,7 @@ TEST_CASE("an archive repeats nothing because its temporary name was a target be
   mark.set_head(Head::of_file(open_file(folder.log + ".1.gz")->get(), 100));
   // A target that is killed leaves its mark, with the beginning of its missing file.
   run.open_files.remove(mark);
-  const auto settings = std::make_shared<const TailSettings>(
-      TailSettings{.read = {.encoding = "", .compression = Compression::gz},
-                   .is_compressed_target = [](const std::string&) { return true; }});
-  const auto archive =
-      std::make_shared<Tail>(run.environment, PositionKey{folder.log + ".1.gz", "{}"},
-                             run.store.intern(LabelBuilder().labels()), settings);
-  archive->open();
+  const auto archive = make_archive_tail(run, folder.log + ".1.gz");
   CHECK(brief(run.read_with(*archive)) == "[a] one ");
   CHECK(archive->has_begun());
 }
@@ -440,16 +444,30 @@ TEST_CASE("the compressed copy of a short log that has grown since repeats nothi
   folder.let_time_pass();
   run_program(fmt::format("gzip < {0} > {0}.1.gz", folder.log));
   folder.write("two\n");
-  const auto settings = std::make_shared<const TailSettings>(
-      TailSettings{.read = {.encoding = "", .compression = Compression::gz},
-                   .is_compressed_target = [](const std::string&) { return true; }});
-  const auto archive =
-      std::make_shared<Tail>(run.environment, PositionKey{folder.log + ".1.gz", "{}"},
-                             run.store.intern(LabelBuilder().labels()), settings);
-  archive->open();
+  const auto archive = make_archive_tail(run, folder.log + ".1.gz");
   run.read();
   CHECK(run.read_with(*archive) == "one two ");
   CHECK(archive->has_begun());
+}
+
+TEST_CASE("an archive belongs to the log with the longest name that fits") {
+  const TestFolder folder;
+  folder.write("");
+  Run run(folder);
+  const std::string worker = folder.path + "/a-1";
+  std::ofstream(worker + ".log") << many("a");
+  const auto its_tail = run.make_tail(PositionKey{worker + ".log", "{}"});
+  run.environment.find_target = [&](const PositionKey& key) {
+    return key == folder.key() ? run.tail : key == its_tail->key() ? its_tail : nullptr;
+  };
+  run.read_with(*its_tail);
+  folder.let_time_pass(worker + ".log");
+  run_program(fmt::format("echo one >> {0}.log; mv {0}.log {0}.1.log; : > {0}.log; gzip {0}.1.log",
+                          worker));
+  const auto archive = make_archive_tail(run, worker + ".1.log.gz");
+  for (int round = 0; round < 3; ++round)
+    for (const auto& tail : {archive, run.tail, archive, its_tail}) run.read_with(*tail);
+  CHECK(brief(run.read()) == "[a] one ");
 }
 
 TEST_CASE("a compressed file that is a target is left alone") {

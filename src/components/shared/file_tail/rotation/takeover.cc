@@ -11,10 +11,23 @@
 namespace alloy::file_tail {
 namespace {
 
+bool is_past_of(const Tail& log, const std::string& path) {
+  return is_clearly_rotated_name(name_in(log.key().path), name_before_compression(path),
+                                 log.proven_name());
+}
+
+// Returns the target of the log that the path may have been rotated from. app-2.1.log fits both
+// app.log and app-2.log, and belongs to the longer name unless that is a rotated file itself.
 std::shared_ptr<Tail> find_log(const Turn& turn) {
-  for (const std::string& path : original_paths(turn.key.path))
-    if (auto log = turn.environment.find_target({path, turn.key.labels})) return log;
-  return nullptr;
+  std::shared_ptr<Tail> log;
+  for (const std::string& path : original_paths(turn.key.path)) {
+    const bool is_closer =
+        log == nullptr || (path.size() > log->key().path.size() && !is_past_of(*log, path));
+    if (!is_closer) continue;
+    if (auto target = turn.environment.find_target({path, turn.key.labels}))
+      log = std::move(target);
+  }
+  return log;
 }
 
 // Tells whether the file is a copy of the log's current content, which may be truncated next.
@@ -177,9 +190,7 @@ bool GrowthWatch::is_seen_by(const TargetState& log, const FileInfo& file) {
 
 bool is_past_of_a_target(const Turn& turn) {
   const std::shared_ptr<Tail> log = find_log(turn);
-  return log != nullptr &&
-         is_clearly_rotated_name(name_in(log->key().path), name_before_compression(turn.key.path),
-                                 log->proven_name());
+  return log != nullptr && is_past_of(*log, turn.key.path);
 }
 
 bool awaits_its_log(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
