@@ -222,6 +222,7 @@ TEST_CASE("input that a stage can't use is counted, with an example") {
              "stage.tenant { source = \"none\" }", "stage.labels { values = {none = \"\"} }",
              "stage.structured_metadata { values = {none = \"\"} }",
              "stage.replace {\nsource = \"none\"\nexpression = \"(a)\"\n}",
+             "stage.regex { expression = \"(?P<message>XYZT)\" }\nstage.eventlogmessage { }",
              extract + "stage.metrics {\nmetric.gauge {\nname = \"t\"\naction = \"set\"\n}\n}",
              extract + "stage.timestamp {\nsource = \"t\"\nformat = \"RFC3339\"\n}",
              extract + "stage.timestamp {\nsource = \"t\"\nformat = \"2006-01-02 15:04 MST\"\n}"}) {

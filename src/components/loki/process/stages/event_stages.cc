@@ -43,6 +43,7 @@ class EventLogMessageStage final : public Stage {
     } else {
       const auto text = source_.text(line, run);
       if (!text) return note_drop("the source is no text");
+      if (!text->contains(':')) note_unmatched(line);
       for (const std::string_view part : split_text(*text, line_end, -1)) take(part, line, run);
     }
     pass(line, run);
