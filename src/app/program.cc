@@ -123,7 +123,7 @@ class Program {
                                   .logger = logger_.with({{"service", "remotecfg"}}),
                                   .metrics = metrics_.registry(),
                                   .controller = *remote_controller_,
-                                  .identity = identity_,
+                                  .services = services_,
                                   .storage_path = options_.storage_path,
                                   .module_path = runtime::module_path_of(config_path_),
                                   .keeps_on_failure = options_.keeps_on_failure});

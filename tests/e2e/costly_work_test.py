@@ -338,6 +338,14 @@ class CostlyWork(Story):
             with self.subTest(block), alloy.start_only(), silent.accept()[0]:
                 self.assertEqual(alloy.stop(), 0)
 
+    def test_a_stop_ends_a_load_that_waits_for_the_server_of_remotecfg(self):
+        silent = self.enter(socket.create_server(("127.0.0.1", 0)))
+        silent.settimeout(60 * BUSY)
+        alloy = Alloy(self.folder, f'remotecfg {{ url = "http://127.0.0.1:{silent.getsockname()[1]}" }}')
+        with alloy.start_only(), silent.accept()[0]:
+            # The request itself times out after 30 s, which is longer than this patience.
+            self.assertEqual(alloy.stop(5), 0)
+
     def test_a_stop_does_not_wait_for_the_search_of_a_function(self):
         # The file raises the budget so far that the search could outlast the patience of a stop.
         (self.folder / "text").write_text("a" * 1_500_000)

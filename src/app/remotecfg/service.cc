@@ -9,6 +9,7 @@
 #include "base/file.h"
 #include "base/system/private_storage.h"
 #include "base/text.h"
+#include "component/load_stop.h"
 #include "schema/json.h"
 #include "text/digest.h"
 
@@ -97,13 +98,14 @@ Service::Service(ServiceOptions options)
     : options_(std::move(options)), metrics_(options_.metrics) {}
 
 Result<std::shared_ptr<Service::Connection>> Service::connect(const Arguments& arguments) {
-  Collector collector{.id = arguments.id.empty() ? options_.identity.uid : arguments.id,
+  const auto& identity = options_.services.get<Identity>();
+  Collector collector{.id = arguments.id.empty() ? identity.uid : arguments.id,
                       .name = arguments.name,
                       .attributes = arguments.attributes};
   collector.attributes["collector.os"] = "linux";
-  collector.attributes["collector.version"] = options_.identity.version;
+  collector.attributes["collector.version"] = identity.version;
   TRY(auto http, net::HttpClient::create(options_.executor.any(),
-                                         arguments.http.options(options_.identity.user_agent)));
+                                         arguments.http.options(identity.user_agent)));
   auto connection = std::make_shared<Connection>(
       std::move(collector), Client(std::move(http), arguments.url, metrics_.request_seconds));
   connection->url = arguments.url;
@@ -124,8 +126,8 @@ Task<Result<>> Service::configure(std::shared_ptr<const void> given) {
   std::shared_ptr<Connection> connection;
   if (!arguments.url.empty()) {
     CO_TRY(connection, connect(arguments));
-    const auto registered =
-        co_await connection->client.register_collector(connection->collector, StopToken());
+    const auto registered = co_await connection->client.register_collector(
+        connection->collector, LoadStop::of(options_.services));
     std::error_code ignored;
     if (!registered && !std::filesystem::exists(connection->cache_path, ignored))
       co_return std::unexpected(registered.error());

@@ -45,7 +45,7 @@ struct ServiceOptions {
   Logger logger;
   MetricRegistry& metrics;
   runtime::Controller& controller;
-  const Identity& identity;
+  const Services& services;
   std::string storage_path;
   std::string module_path;        // The module path of the program's own configuration.
   bool keeps_on_failure = false;  // As the controller does.

@@ -38,6 +38,7 @@ class Fixture {
     std::string name = std::filesystem::temp_directory_path() / "alloy-remotecfg-XXXXXX";
     REQUIRE(::mkdtemp(name.data()) != nullptr);
     folder = name;
+    services_.add(identity_);
     controller = runtime::Controller::create({.id = "remotecfg",
                                               .components = built_in_components(),
                                               .executor = executor_,
@@ -48,7 +49,7 @@ class Fixture {
                                     .logger = Logger(log_sink_),
                                     .metrics = metrics_,
                                     .controller = *controller,
-                                    .identity = identity_,
+                                    .services = services_,
                                     .storage_path = folder / "data",
                                     .module_path = folder});
     server.set("/collector.v1.CollectorService/RegisterCollector", "");
