@@ -79,6 +79,15 @@ TEST_CASE("entries that are no passwords match nothing") {
   CHECK(fits_hash("myPassword", "rqXexS6ZhobKA"));
 }
 
+TEST_CASE("no beginning of a hash is a password") {
+  for (const std::string hash :
+       {"$apr1$r31.....$HqJZimcKQFAMYayBlzkrA/", "{SHA}VBPuJHI7uixaa6LQGWx4s+5GKNE=",
+        "$2y$05$c4WoMPo3SXsafkva.HHa6uXQZWr7oboPiC2bT/r7q1BB8I2s0BRqC"}) {
+    for (size_t size = 0; size <= hash.size(); ++size)
+      CHECK_FALSE_MESSAGE(fits_hash(hash.substr(0, size), hash.substr(0, size)), size);
+  }
+}
+
 TEST_CASE("otelcol.auth.basic refuses a user without a password") {
   ComponentHarness auth(otelcol_auth_basic);
   REQUIRE(auth.update("username = \"ann\"\nhtpasswd { inline = \"bob:x\" }"));

@@ -84,10 +84,17 @@ bool is_locked(std::string_view hash) {
   return rest.empty() || rest.starts_with("LK*") || names_a_scheme(rest) || has_form_of_des(rest);
 }
 
+// A file that is being written may end within the mark of a hash, which anybody could guess.
+bool is_beginning_of_mark(std::string_view hash) {
+  constexpr std::string_view marks[] = {"$apr1$", "$1$", "$2a$", "$2b$",  "$2y$",
+                                        "$5$",    "$6$", "$y$",  "{SHA}", "{SSHA}"};
+  return std::ranges::any_of(marks, [&](std::string_view mark) { return mark.starts_with(hash); });
+}
+
 }  // namespace
 
 HashForm form_of(const std::string& hash) {
-  if (hash.empty() || is_locked(hash)) return HashForm::unusable;
+  if (is_beginning_of_mark(hash) || is_locked(hash)) return HashForm::unusable;
   if (hash.starts_with("{SHA}") || hash.starts_with("{SSHA}")) return HashForm::digest;
   if (!names_a_scheme(hash)) return has_form_of_des(hash) ? HashForm::des : HashForm::plain;
   if (hash.starts_with("$apr1$")) return HashForm::slow;
