@@ -191,6 +191,13 @@ class Sources(CollectorStory):
         self.load("c.yaml", HTTP + ADDRESS + BASE)
         self.assertTrue(self.is_open())
 
+    def test_a_guard_can_be_deleted_from_a_file_that_ends_with_a_component_without_settings(self):
+        rest = BASE.replace("exporters: {nop: }\n", "") + "exporters:\n  nop:\n"
+        self.run_collector(HTTP + ADDRESS + GUARD + rest, NO_METRICS)
+        self.assertFalse(self.is_open())
+        self.load("c.yaml", HTTP + ADDRESS + rest)
+        self.assertTrue(self.is_open())
+
     def test_mistakes_in_the_cors_of_an_extension_are_warnings(self):
         self.run_collector(config("nop", {}), NO_METRICS, "--set=extensions.health_check.cors={origins: [a], max_age: long}",
                            "--set=extensions.health_check.response_headers=[a]")

@@ -55,7 +55,10 @@ ConfigText::ConfigText(std::string shown, std::string_view bytes, Origin origin,
   }
   has_open_end = origin == Origin::file ? !first.starts_with('{') && last != "..."
                                         : last.empty() || last.ends_with(':');
-  ends_in_bare_key = has_open_end && (last.ends_with(':') || last == "-");
+  const YamlMember* const section = last_member(tree);
+  const bool ends_in_empty_section =
+      last.ends_with(':') && section != nullptr && section->value.is_null();
+  is_clearly_cut = has_open_end && (ends_in_empty_section || last == "-");
   const bool is_value_closed =
       last.contains(':') &&
       (last.ends_with(" null") || std::string_view("~\"']}").contains(last.back()));
@@ -72,7 +75,7 @@ const ConfigText* find_cut_text(std::span<const ConfigText> texts, const KeyPath
     const Statement statement = statement_on(text.tree, std::span(path).subspan(text.place.size()),
                                              text.has_open_end, text);
     // A text that has clearly been cut off may go back to any section by a key with "::".
-    const bool may_follow = statement == Statement::may_follow || text.ends_in_bare_key;
+    const bool may_follow = statement == Statement::may_follow || text.is_clearly_cut;
     if (may_follow && !whole_digests.contains(text.digest)) cut = &text;
     // An empty text sets nothing.
     if (statement == Statement::made && !text.tree.is_null()) cut = nullptr;

@@ -28,7 +28,8 @@ struct ConfigText {
   size_t line = 0;     // It is the first line of a source, or that of the reference.
   std::string digest;  // It stands for the name and the content.
   bool has_open_end = false;
-  bool ends_in_bare_key = false;
+  // It ends with an empty section or item. Deeper keys often have no value, such as `debug:`.
+  bool is_clearly_cut = false;
   bool has_open_value = false;  // Its last value has no closing mark and is no written null.
 };
 
