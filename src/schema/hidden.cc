@@ -57,11 +57,26 @@ Value shown_part(const MemberType* type, Secrecy secrecy, const Value& value) {
   return Value::array(std::move(elements));
 }
 
+Value hide_credentials(const Object& by_name, CredentialTest is_credential) {
+  std::vector<Object::Member> members;
+  for (const auto& [name, value] : by_name.members())
+    members.push_back({name, is_credential(name) ? shown_value(Secrecy::whole, value) : value});
+  return Value::object(Object::ordered(std::move(members)));
+}
+
 }  // namespace
 
+CredentialTest credential_test_of(const Field& field) {
+  if (field.name.ends_with("headers")) return carries_credentials;
+  const bool is_query =
+      field.name.ends_with("params") && without_optional(*field.type).kind == MemberKind::map;
+  return is_query ? names_credentials : nullptr;
+}
+
 Value shown_value(const Field& field, const Value& value) {
+  const CredentialTest test = value.is_object() ? credential_test_of(field) : nullptr;
   return shown_part(field.type, field.secrecy,
-                    field.name.ends_with("headers") ? hide_credentials(value) : value);
+                    test != nullptr ? hide_credentials(*value.as_object(), test) : value);
 }
 
 Value shown_value(Secrecy secrecy, const Value& value) {

@@ -13,6 +13,11 @@ Value shown_value(const Field& field, const Value& value);
 // The same for a value whose field has this mark.
 Value shown_value(Secrecy secrecy, const Value& value);
 
+// Some arguments map the names of a request's headers or parameters to values. For these, it
+// returns the test that tells from a name whether its value is a credential, and otherwise null.
+using CredentialTest = bool (*)(std::string_view name);
+CredentialTest credential_test_of(const Field& field);
+
 // Tells whether the strings that are written for a field, or for a type, may be secrets.
 bool may_be_secret(const Field& field);
 bool may_be_secret(const MemberType& type);

@@ -135,6 +135,14 @@ prometheus.scrape "own" {{
   scrape_timeout  = "1s"
 }}
 
+prometheus.scrape "down" {{
+  targets         = [{{"__address__" = "127.0.0.1:{free_port()}"}}]
+  params          = {{"token" = ["PRIVATE"], "module" = ["public"]}}
+  forward_to      = []
+  scrape_interval = "1s"
+  scrape_timeout  = "1s"
+}}
+
 prometheus.remote_write "out" {{
   endpoint {{
     url = "http://127.0.0.1:{free_port()}/push?api_key=PRIVATE"
@@ -146,9 +154,12 @@ prometheus.remote_write "out" {{
 }}
 """, args=["--server.http.enable-graphql", "--stability.level=experimental"]))
         eventually(lambda: "api_key=" in alloy.log(), 60, "a failed request in the log")
+        eventually(lambda: "1 of 1 targets down" in http(alloy.url("/api/v1/overview"))[1], 60, "a failed scrape")
+        self.assertIn("public", http(alloy.url("/api/v1/configuration"))[1])
         shown = {"log": alloy.log()}
-        for path in ["/api/v1/configuration"] + [f"/api/v0/web/components/{name}" for name in (
-                "otelcol.auth.basic.users", "otelcol.auth.oauth2.token", "prometheus.remote_write.out",
+        pages = [f"/api/v1/{page}" for page in ("configuration", "overview", "graph", "components", "targets")]
+        for path in pages + [f"/api/v0/web/components/{name}" for name in (
+                "prometheus.scrape.down", "otelcol.auth.basic.users", "otelcol.auth.oauth2.token", "prometheus.remote_write.out",
                 "otelcol.extension.health_check.check")]:
             status, shown[path] = http(alloy.url(path))
             self.assertEqual(status, 200, path)

@@ -114,8 +114,8 @@ class Masker {
           mask(*attribute->value);
         } else if (field->secrecy == Secrecy::url) {
           mask_url(*attribute->value);
-        } else if (attribute->name.name.ends_with("headers")) {
-          mask_headers(*attribute->value);
+        } else if (const CredentialTest test = credential_test_of(*field)) {
+          mask_credentials(*attribute->value, test);
         }
         mask_declared_secrets(*attribute->value);
       } else if (const auto* block = syntax::as<BlockStatement>(*statement)) {
@@ -144,14 +144,13 @@ class Masker {
     std::ranges::copy(parts, std::back_inserter(is_whole ? urls_ : found_));
   }
 
-  void mask_headers(const Expression& expression) {
+  void mask_credentials(const Expression& expression, CredentialTest is_credential) {
     // A list contains names without values.
     if (syntax::as<syntax::ArrayExpression>(expression) != nullptr) return;
-    const auto* headers = syntax::as<syntax::ObjectExpression>(expression);
-    if (headers == nullptr) return mask(expression);
-    for (const syntax::ObjectField& header : headers->fields)
-      if (carries_credentials(header.name.name) || header.name.name.contains('\\'))
-        mask(*header.value);
+    const auto* by_name = syntax::as<syntax::ObjectExpression>(expression);
+    if (by_name == nullptr) return mask(expression);
+    for (const syntax::ObjectField& each : by_name->fields)
+      if (is_credential(each.name.name) || each.name.name.contains('\\')) mask(*each.value);
   }
 
   const FindSchema& find_schema_;
@@ -242,7 +241,8 @@ class ExcerptMasker {
   void take_sign(char c) {
     if (!is_in_secret_) {
       is_in_secret_ =
-          (c == '=' || c == ':') && (secret_names_.contains(name_) || carries_credentials(name_));
+          (c == '=' || c == ':') &&
+          (secret_names_.contains(name_) || carries_credentials(name_) || names_credentials(name_));
     } else if (c == '(' || c == '[' || c == '{') {
       ++depth_;
     } else if (c == ')' || c == ']' || c == '}') {

@@ -11,16 +11,6 @@ enum class HiddenParameters : unsigned char { credentials, all };
 
 constexpr std::string_view hidden_part = "xxxxx";
 
-bool names_credentials(std::string_view parameter) {
-  constexpr std::array<std::string_view, 7> parts = {"credential", "passw", "secret",   "signature",
-                                                     "token",      "jwt",   "assertion"};
-  constexpr std::array<std::string_view, 6> endings = {"key", "auth", "sig", "pwd", "pass", "code"};
-  std::string name;
-  for (const char c : parameter) name += c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
-  return std::ranges::any_of(parts, [&](std::string_view part) { return name.contains(part); }) ||
-         std::ranges::any_of(endings, [&](std::string_view end) { return name.ends_with(end); });
-}
-
 void append_authority(std::string& out, std::string_view authority) {
   const size_t separator = authority.rfind('@');
   const bool has_user = separator != std::string_view::npos && separator > 0;
@@ -118,6 +108,16 @@ std::string hide_in_urls(std::string_view rest, HiddenParameters hidden) {
 }
 
 }  // namespace
+
+bool names_credentials(std::string_view parameter) {
+  constexpr std::array<std::string_view, 7> parts = {"credential", "passw", "secret",   "signature",
+                                                     "token",      "jwt",   "assertion"};
+  constexpr std::array<std::string_view, 6> endings = {"key", "auth", "sig", "pwd", "pass", "code"};
+  std::string name;
+  for (const char c : parameter) name += c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
+  return std::ranges::any_of(parts, [&](std::string_view part) { return name.contains(part); }) ||
+         std::ranges::any_of(endings, [&](std::string_view end) { return name.ends_with(end); });
+}
 
 std::string hide_url_credentials(std::string text) {
   if (!text.contains("://")) return text;

@@ -2,8 +2,12 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 namespace alloy {
+
+// Tells whether the name of a query parameter speaks of credentials, such as "api_key".
+bool names_credentials(std::string_view parameter);
 
 // Returns the text with "xxxxx" for the password of each URL in it, for a user without a password,
 // which mostly is a token, and for parameters whose names speak of credentials:

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/url_credentials.h"
 #include "component/components_within.h"
 #include "component/named_components.h"
 
@@ -99,7 +100,7 @@ void judge(ComponentState& component) {
   const Health& health = component.info.health;
   const auto say = [&](Concern concern, std::string why) {
     component.concern = concern;
-    component.why = std::move(why);
+    component.why = hide_url_secrets(std::move(why));
   };
   if (health.state == HealthState::unhealthy || health.state == HealthState::exited)
     return say(Concern::failure, health.message);
