@@ -463,10 +463,15 @@ class Budgets(Story):
             nodes.append(self.enter(node))
         eventually(lambda: rows(nodes[0], "series", by="__name__", match="steady", cluster="true") == {"steady": 40}, 120, "both nodes")
         self.assertEqual(rows(nodes[1], "series", by="job", match="steady"), {"b": 20})
+        # The target of b moves to a, so both nodes have sent its series.
+        self.assertEqual(nodes[0].reload(self.CONFIG % self.sink.write_url + self.target.scrape("b"))[0], 200)
+        eventually(lambda: rows(nodes[0], "series", by="job", match="steady") == {"a": 20, "b": 20}, 120, "the moved target")
+        self.assertEqual(rows(nodes[0], "series", by="job", match="steady", cluster="true"), {"a": 20, "b": 20})
+        self.assertEqual(ask(nodes[1], match="steady", cluster="true")["total"]["series"], 40)
         # Whoever joins needs no password, so a node that has one tells the others nothing.
         self.assertEqual(nodes[1].reload('http {\nauth {\nbasic {\nusername = "a"\npassword = "b"\n}\n}\n}\n')[0], 200)
         answer = ask(nodes[0], match="steady", cluster="true")
-        self.assertEqual((answer["nodes"], answer["total"]["series"]), (1, 20))
+        self.assertEqual((answer["nodes"], answer["total"]["series"]), (1, 40))
 
 
 @unittest.skipIf(MISSING, MISSING)

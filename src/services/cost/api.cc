@@ -107,10 +107,13 @@ void write_usage(JsonWriter& json, const Usage& usage, Signal signal) {
 Result<> write_answer(JsonWriter& json, const Counted& counted, const Usage& usage,
                       const Meter::Components& components, pages::ClientEvaluations::Text request) {
   TRY(const Matchers matchers, matchers_in(request.query));
-  if (request.path.ends_with("cost"))
-    return write_rows(json,
-                      rows_of(counted, matchers, query_parameter(request.query, "by").value_or("")),
-                      request.query);
+  if (request.path.ends_with("cost")) {
+    // The nodes of a cluster ask each other for samples.
+    TRY(const uint64_t wanted, pages::number_parameter(request.query, "sample", 0));
+    const size_t sample_size = std::min<size_t>(wanted, SeriesSample::size_max);
+    const std::string by = query_parameter(request.query, "by").value_or("");
+    return write_rows(json, rows_of(counted, matchers, by, sample_size), request.query);
+  }
   write_usage(json, usage, counted.signal);
   NeededLabels needed(components, counted.signal);
   if (request.path.ends_with("/try")) {

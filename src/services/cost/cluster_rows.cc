@@ -4,6 +4,7 @@
 #include <random>
 
 #include <boost/asio/this_coro.hpp>
+#include <fmt/format.h>
 
 #include "base/contains.h"
 #include "net/url.h"
@@ -17,7 +18,7 @@ namespace {
 
 constexpr const char* calls_id = "cost";
 constexpr size_t rounds_max = 8;
-constexpr size_t node_list_bytes_max = 1 << 20;
+constexpr size_t node_list_bytes_max = 2 << 20;
 constexpr Duration answers_time = 15s;
 
 // The bound keeps the sum of any number of nodes from overflowing.
@@ -31,6 +32,12 @@ Amount amount_in(const JsonNode& row) {
   };
   return {count_in(row["series"]), count_in(row["growth"]), size("bytes"), size("sent_items"),
           size("sent_bytes")};
+}
+
+void add_to(Row& sum, const JsonNode& row) {
+  sum.amount += amount_in(row);
+  sum.values = std::max(sum.values, count_in(row["values"]));
+  sum.sample.merge(row["sample"].text());
 }
 
 std::string only_parameters(std::string_view query, std::initializer_list<std::string_view> names) {
@@ -59,15 +66,14 @@ net::ServerResponse add_up(const NodeLists& lists, std::string_view query) {
     if (nodes++ == 0 || now < rows.times.now)
       rows.times = {now, now - root["sent_seconds"].number(),
                     now - root["growth_seconds"].number()};
-    rows.total += amount_in(root["total"]);
+    add_to(rows.total, root["total"]);
     rows.overflow += amount_in(root["overflow"]);
-    for (const JsonNode& item : root["list"]["items"].elements()) {
-      Row& sum = sums[std::string(item["name"].text())];
-      sum.amount += amount_in(item);
-      sum.values = std::max(sum.values, count_in(item["values"]));
-    }
+    for (const JsonNode& item : root["list"]["items"].elements())
+      add_to(sums[std::string(item["name"].text())], item);
   }
-  for (const auto& [name, sum] : sums) rows.list.push_back({name, sum.amount, sum.values});
+  rows.total.amount = rows.total.sample.without_doubles(rows.total.amount);
+  for (const auto& [name, sum] : sums)
+    rows.list.push_back({name, sum.sample.without_doubles(sum.amount), sum.values});
   json.close(']').key("nodes").count(nodes);
   const Result<> written =
       write_rows(json, std::move(rows), only_parameters(query, {"sort", "offset", "limit"}));
@@ -86,7 +92,10 @@ net::Handler ClusterRows::around(net::Handler own) {
 Task<net::ServerResponse> ClusterRows::own_list(std::string query) {
   net::ServerRequest request;
   request.path = "cost";
-  request.query = "limit=1000&" + only_parameters(query, {"signal", "by", "match", "sort", "q"});
+  // The samples of all nodes together decide the error, so a large cluster needs smaller ones.
+  const size_t nodes = std::max<size_t>(cluster_.view()->ring.names().size(), 1);
+  request.query = fmt::format("limit=1000&sample={}&{}", 4 * SeriesSample::size_max / nodes + 1,
+                              only_parameters(query, {"signal", "by", "match", "sort", "q"}));
   co_return co_await own_(std::move(request));
 }
 

@@ -10,45 +10,66 @@
 namespace alloy::cost {
 namespace {
 
-void write_row(pages::JsonWriter& json, const Row& row) {
+// Small rows matter less, and their samples together must fit into a message.
+constexpr size_t sample_size_min = 32;
+
+void write_row(pages::JsonWriter& json, const Row& row, size_t sample_size) {
   const Amount& amount = row.amount;
   json.open('{').key("name").text(row.name).key("series").raw(std::to_string(amount.series));
   json.key("growth").raw(std::to_string(amount.growth));
   json.key("values").raw(std::to_string(row.values)).key("bytes").number(amount.bytes_per_second);
   json.key("sent_items").raw(fmt::format("{:.0f}", amount.items));
-  json.key("sent_bytes").raw(fmt::format("{:.0f}", amount.bytes)).close('}');
+  json.key("sent_bytes").raw(fmt::format("{:.0f}", amount.bytes));
+  if (sample_size > 0)
+    json.key("sample").text(row.sample.encode(std::max(sample_size, sample_size_min)));
+  json.close('}');
+}
+
+uint64_t hash_of_all(std::span<const Label> labels) {
+  uint64_t hash = 0;
+  for (const Label& label : labels) hash += hash_of(label);
+  return hash;
 }
 
 }  // namespace
 
-Rows rows_of(const Counted& counted, const Matchers& matchers, std::string_view by) {
+Rows rows_of(const Counted& counted, const Matchers& matchers, std::string_view by,
+             size_t sample_size) {
   // The attributes of metrics are their labels.
   if (by == attribute_label && counted.signal == Signal::metrics) by = {};
-  Rows rows{counted.times};
+  Rows rows{counted.times, sample_size};
   std::unordered_map<std::string_view, size_t> places;
-  const auto add = [&](std::string_view name, const Amount& amount) -> Row& {
+  const auto row_named = [&](std::string_view name) -> Row& {
     const auto [place, is_new] = places.try_emplace(name, rows.list.size());
     if (is_new) rows.list.push_back({name});
-    rows.list[place->second].amount += amount;
     return rows.list[place->second];
   };
   std::unordered_set<const char*> values;
   counted.items.visit(counted.times, [&](std::span<const Label> labels, const Amount& amount) {
-    if (!value_of(labels, overflow_label).empty()) rows.overflow += amount;
+    const bool is_overflow = !value_of(labels, overflow_label).empty();
+    if (is_overflow) rows.overflow += amount;
     if ((is_idle(amount) && amount.growth == 0) || !accepts_all(matchers, labels))
       return has_time_for(1);
-    rows.total += amount;
-    if (!by.empty() && by != attribute_label) add(value_in(labels, by), amount);
+    const uint64_t hash = sample_size > 0 && !is_overflow ? hash_of_all(labels) : 0;
+    const auto add_to = [&](Row& row) -> Row& {
+      row.amount += amount;
+      if (hash != 0) row.sample.add(hash, amount);
+      return row;
+    };
+    add_to(rows.total);
+    if (!by.empty() && by != attribute_label) add_to(row_named(value_in(labels, by)));
     if (!by.empty()) return true;
     for (const auto& [name, value] : labels) {
       if (is_about_sending(name)) continue;
-      add(name, amount).values += amount.series > 0 && values.insert(value.data()).second ? 1 : 0;
+      add_to(row_named(name)).values +=
+          amount.series > 0 && values.insert(value.data()).second ? 1 : 0;
     }
     return true;
   });
   if (by != attribute_label) return rows;
   counted.attributes.visit(counted.times, [&](std::span<const Label> labels, const Amount& amount) {
-    if (!is_idle(amount) && accepts_all(matchers, labels)) add(value_of(labels, by), amount);
+    if (!is_idle(amount) && accepts_all(matchers, labels))
+      row_named(value_of(labels, by)).amount += amount;
     return has_time_for(1);
   });
   return rows;
@@ -80,11 +101,16 @@ Result<> write_rows(pages::JsonWriter& json, Rows rows, std::string_view query) 
   json.key("counted_seconds").number(rows.times.now);
   json.key("growth_seconds").number(rows.times.now - rows.times.growth_begin);
   json.key("sent_seconds").number(rows.times.now - rows.times.sums_begin);
-  write_row(json.key("total"), {{}, rows.total});
-  write_row(json.key("overflow"), {{}, rows.overflow});
+  write_row(json.key("total"), rows.total, rows.sample_size);
+  write_row(json.key("overflow"), {{}, rows.overflow}, 0);
+  size_t rank = 0;
   pages::write_list(
       json.key("list"), rows.list, {{}, page.offset, page.limit},
-      [](const Row& row) { return row.name; }, write_row);
+      [](const Row& row) { return row.name; },
+      [&](pages::JsonWriter& out, const Row& row) {
+        ++rank;
+        write_row(out, row, (rows.sample_size + rank - 1) / rank);
+      });
   return {};
 }
 

@@ -1,6 +1,7 @@
 // Adds up what a meter has counted by the values of a label, and writes that as JSON.
 #pragma once
 
+#include "services/cost/series_sample.h"
 #include "services/cost/table.h"
 #include "services/cost/usage.h"
 #include "services/pages/api_answers.h"
@@ -22,17 +23,20 @@ struct Row {
   std::string_view name;  // The text belongs to the table.
   Amount amount = {};
   int64_t values = 0;
+  SeriesSample sample = {};
 };
 
 struct Rows {
   Times times;
-  Amount total = {};
+  size_t sample_size = 0;  // The total has a sample of this many series, and the rows smaller ones.
+  Row total = {};
   Amount overflow = {};  // The part of the whole signal that has overflow_label.
   std::vector<Row> list = {};
 };
 
 // Returns a row for each value of the label `by`, or for each name of a label if that is empty.
-Rows rows_of(const Counted& counted, const Matchers& matchers, std::string_view by);
+Rows rows_of(const Counted& counted, const Matchers& matchers, std::string_view by,
+             size_t sample_size = 0);
 
 enum class Order : uint8_t { series, growth, values, bytes, items };
 void sort_rows(std::vector<Row>& rows, Order order);
