@@ -19,14 +19,10 @@ struct InputSummary {
   bool is_waiting() const { return complete_ms != INT64_MAX; }
 };
 
-int64_t step_of(const Reading& reading, const Group& group) {
-  return reading.step_ms != 0 ? reading.step_ms : group.step_ms;
-}
-
 // A gauge keeps its value until its next sample, which may come a little early.
 int64_t known_until(const Reading& reading, const Group& group) {
   if (group.is_total()) return reading.time_ms;
-  return reading.has_ended ? INT64_MAX : reading.time_ms + step_of(reading, group) * 9 / 10;
+  return reading.has_ended ? INT64_MAX : reading.time_ms + group.step_of(reading) * 9 / 10;
 }
 
 std::vector<InputSummary> summarize_inputs(Table& table, uint32_t now_s) {
@@ -48,7 +44,7 @@ std::vector<InputSummary> summarize_inputs(Table& table, uint32_t now_s) {
     summary.newest_ms = std::max(summary.newest_ms, reading.time_ms);
     summary.arrived_s = std::max(summary.arrived_s, reading.arrived_s);
     summary.step_ms = std::max(summary.step_ms, uint32_t{reading.step_ms});
-    if (is_awaited(reading, group, table.timing(), now_s)) {
+    if (table.is_awaited(reading, group, now_s)) {
       summary.complete_ms = std::min(summary.complete_ms, known_until(reading, group));
       if (table.is_lagging(reading)) summary.has_laggard = true;
     }
@@ -86,7 +82,7 @@ KnownUntil review_gathering(Table& table, uint32_t now_s) {
   for (const auto& [part, oldest_ms, arrived_s] : pending) {
     Reading last = table.input(part).reading;
     last.arrived_s = arrived_s;
-    if (is_awaited(last, table.group_of(part), table.timing(), now_s))
+    if (table.is_awaited(last, table.group_of(part), now_s))
       lower_to(known, table.group_of(part), last.time_ms != never ? last.time_ms : oldest_ms);
   }
   return known;
@@ -239,15 +235,6 @@ class Closer {
 };
 
 }  // namespace
-
-bool is_awaited(const Reading& reading, const Group& group, const Timing& timing, uint32_t now_s) {
-  // Another replica takes over up to one step after a sample was due.
-  const int64_t step_ms = step_of(reading, group) * (group.has_replicas ? 2 : 1);
-  const int64_t wait_ms = step_ms != 0
-                              ? std::min(step_ms, timing.stale_after_ms) + timing.delay_max_ms
-                              : std::max(timing.interval_ms, timing.delay_max_ms);
-  return (int64_t{now_s} - reading.arrived_s) * 1000 < wait_ms;
-}
 
 Closings::Closings(Table& table, int64_t now_ms, Occasion occasion)
     : groups(table.groups().size()) {

@@ -35,7 +35,4 @@ struct Closings {
   int64_t lag_ms = 0;  // How far the most backward of those is behind.
 };
 
-// Tells whether the next sample of an input isn't overdue yet.
-bool is_awaited(const Reading& reading, const Group& group, const Timing& timing, uint32_t now_s);
-
 }  // namespace alloy::prometheus::aggregate

@@ -171,6 +171,9 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
   if (sample.time_ms < first_time_ms_ && group.progress.sent_ms == never)
     group.progress.skip_until(first_time_ms_);
 
+  if (sample.is_scraped && last.is_scraped && sample.step_ms > last.step_ms)
+    begin_round(int64_t{sample.arrived_s} * 1000, sample.step_ms);
+
   Reading next = sample;
   next.step_ms = step_after(last, sample) & Reading::step_max_ms;
   next.is_first = last.time_ms == never || last.is_start;
@@ -214,8 +217,7 @@ void Table::end_gauge_if_overdue(InputNumber number, uint32_t now_s) {
   // Arrivals are only known to the second.
   const int64_t delay_ms = std::max<int64_t>(timing_.delay_max_ms, 2000);
   const int64_t arrived_ms = int64_t{last.arrived_s} * 1000;
-  const int64_t wait_ms = int64_t{last.step_ms} * (group.has_replicas ? 2 : 1) + delay_ms;
-  if (int64_t{now_s} * 1000 - arrived_ms >= wait_ms)
+  if (is_overdue(last, group, last.step_ms, delay_ms, now_s))
     count_end(number, {.time_ms = std::max(last.time_ms + last.step_ms, arrived_ms)});
 }
 

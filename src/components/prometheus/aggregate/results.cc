@@ -72,7 +72,7 @@ Results::Results(Table& table, const Closings& closings, int64_t now_ms) : batch
         continue;
       subject.live.push_back(number);
       const Buckets* histogram = table.histogram_of(number);
-      if (histogram == nullptr || !is_awaited(reading, group, table.timing(), now_s)) continue;
+      if (histogram == nullptr || !table.is_awaited(reading, group, now_s)) continue;
       if (!subject.layout) subject.layout = histogram->emptied();
       subject.layout->coarsen_to(*histogram);
     }

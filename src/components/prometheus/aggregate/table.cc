@@ -127,6 +127,7 @@ void Table::set_timing(const Timing& timing, int64_t now_ms) {
 void Table::place_groups(OwnerTest is_here, int64_t now_ms) {
   is_here_ = std::move(is_here);
   owned_since_ms_ = placed_ms_ = now_ms;
+  begin_round(now_ms);
   for (Group& group : groups_) {
     if (group.result) group.is_here = is_here_(group.head.owner_key);
     if (group.is_here) group.progress.is_copy = group.progress.is_replaced = false;
@@ -342,8 +343,18 @@ void Table::give_up(const OwnerTest& is_chosen) {
   });
 }
 
+void Table::begin_round(int64_t now_ms, int64_t step_ms) {
+  const int64_t spare_ms = now_ms - new_round_.last_ms - timing_.delay_max_ms;
+  const auto is_in_round = [&](const Group& group) { return spare_ms <= group.step_ms; };
+  if (spare_ms > new_round_.step_ms && std::ranges::none_of(groups_, is_in_round))
+    new_round_ = {.first_ms = now_ms};
+  new_round_.last_ms = now_ms;
+  new_round_.step_ms = std::max(new_round_.step_ms, step_ms);
+}
+
 void Table::postpone(uint32_t pause_s, uint32_t now_s) {
   woke_ms_ = int64_t{now_s} * 1000;
+  begin_round(woke_ms_);
   gathering_.postpone(pause_s, now_s);
   for (Input& input : inputs_) {
     if (input.reading.arrived_s == 0) continue;

@@ -65,6 +65,9 @@ struct Group {
   bool is_total() const {
     return form == Form::number ? kind() == Kind::counter : form == Form::histogram;
   }
+  int64_t step_of(const Reading& reading) const {
+    return reading.step_ms != 0 ? reading.step_ms : step_ms;
+  }
   void take_form_of(const Buckets& histogram) {
     form = histogram.is_gauge ? Form::gauge_histogram : Form::histogram;
   }
@@ -112,7 +115,8 @@ class Table {
  public:
   using OwnerTest = std::function<bool(uint64_t owner_key)>;
 
-  Table(SeriesStore& store, int64_t now_ms) : store_(&store), owned_since_ms_(now_ms) {}
+  Table(SeriesStore& store, int64_t now_ms)
+      : store_(&store), owned_since_ms_(now_ms), new_round_{now_ms, now_ms} {}
 
   void set_rules(std::vector<RulePointer> rules);
   const RuleIndex& rules() const { return rules_; }
@@ -149,6 +153,15 @@ class Table {
   // the component agree on the writer instead.
   void restart_if_moved(InputNumber number, const Reading& sample) {
     if (placed_ms_ == 0) restart_if_silent(number, sample);
+  }
+  // Tells whether the next sample of an input isn't overdue yet.
+  bool is_awaited(const Reading& reading, const Group& group, uint32_t now_s) const {
+    const int64_t step_ms = group.step_of(reading);
+    if (step_ms != 0)
+      return !is_overdue(reading, group, std::min(step_ms, timing_.stale_after_ms),
+                         timing_.delay_max_ms, now_s);
+    return (int64_t{now_s} - reading.arrived_s) * 1000 <
+           std::max(timing_.interval_ms, timing_.delay_max_ms);
   }
   void end_gauge_if_overdue(InputNumber number, uint32_t now_s);
   Gathering& gathering() { return gathering_; }
@@ -231,6 +244,23 @@ class Table {
   size_t groups_count() const { return group_ids_.size(); }
 
  private:
+  // A start, a pause, a move of targets or a longer scrape interval may skip a scrape without a
+  // staleness marker. The targets then need a whole round before their silence means anything.
+  struct NewRound {
+    int64_t first_ms = 0;  // Series that were overdue before this time get no round.
+    int64_t last_ms = 0;   // Further events have made the round begin again until this time.
+    int64_t step_ms = 0;   // This is the longest new scrape interval, or 0.
+  };
+  void begin_round(int64_t now_ms, int64_t step_ms = 0);
+  bool is_overdue(const Reading& reading, const Group& group, int64_t step_ms, int64_t delay_ms,
+                  uint32_t now_s) const {
+    // Another replica takes over up to one step after a sample was due.
+    int64_t due_ms = int64_t{reading.arrived_s} * 1000 + step_ms * (group.has_replicas ? 2 : 1);
+    if (reading.is_scraped && !reading.has_ended && due_ms + delay_ms > new_round_.first_ms)
+      due_ms = std::max(due_ms, new_round_.last_ms + std::max(step_ms, new_round_.step_ms));
+    return int64_t{now_s} * 1000 >= due_ms + delay_ms;
+  }
+
   GroupNumber find_group(uint64_t hash) const;
   void set_rule(Group& group, RulePointer rule);
   void name_outputs(Group& group);
@@ -256,6 +286,7 @@ class Table {
   OwnerTest is_here_ = [](uint64_t) { return true; };
   // Before this time, another process may have counted the same series.
   int64_t owned_since_ms_;
+  NewRound new_round_;
   int64_t placed_ms_ = 0;  // When the owners in a cluster last changed.
   int64_t woke_ms_ = 0;
   int64_t first_time_ms_ = 0;

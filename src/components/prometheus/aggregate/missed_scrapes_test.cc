@@ -1,0 +1,91 @@
+// A scrape that is skipped without a staleness marker must not make a result too low.
+#include "components/prometheus/aggregate/testing/bench.h"
+#include "signals/batch_target.h"
+
+namespace alloy::prometheus::aggregate::on_bench {
+namespace {
+
+// Twenty targets are spread over the scrape interval. The component has its defaults.
+struct Targets {
+  void scrape_for(int seconds) {
+    bench.pass(seconds, [this](int) {
+      for (int64_t pod = 0; pod < count; ++pod)
+        if (bench.now_ms() / 1000 % interval_s == pod * 7 % 20 * interval_s / 20) scrape(pod);
+    });
+  }
+  void scrape(int64_t pod) {
+    const Sample report{up.get(), bench.now_ms(), 1};
+    const BatchTargetScope scope(nullptr, nullptr,
+                                 {.reports = {&report, 1}, .scrape_interval = interval_s * 1s});
+    const auto seconds = static_cast<double>((bench.now_ms() - begin_ms) / 1000);
+    bench.push({{fmt::format("g,pod={}", pod), 5}, {fmt::format("c_total,pod={}", pod), seconds}});
+  }
+  void check_results() const {
+    const History& gauge = bench.backend->histories.at("g");
+    CHECK(gauge.back().time_ms > bench.now_ms() - 240'000);
+    for (const auto& [time_ms, value] : gauge) CHECK_MESSAGE(value == 100, (time_ms - begin_ms));
+    const std::vector<double> rates = rates_of(bench.backend->histories.at("c_total"));
+    for (const double rate : std::span(rates).subspan(3)) CHECK(rate == doctest::Approx(20));
+  }
+
+  Bench bench{1min};
+  const SeriesRef up = sample_text::series_named(bench.store, "up");
+  const int64_t begin_ms = bench.now_ms();
+  int64_t interval_s = 60;
+  int64_t count = 20;
+};
+
+}  // namespace
+
+TEST_CASE("a result has all targets after an event that has skipped some of their scrapes") {
+  using Event = void (*)(Targets&);
+  const auto restart = [](Targets& targets) {
+    targets.bench.send(targets.bench.aggregator->close_at_stop(Closings::Occasion::usual));
+    targets.bench.clock.advance(25s);
+    targets.bench.start();
+  };
+  const auto crash = [](Targets& targets) {
+    targets.bench.clock.advance(10s);
+    targets.bench.start();
+  };
+  const auto pause = [](Targets& targets) {
+    targets.bench.clock.advance(20s);
+    targets.bench.close();
+  };
+  const auto failed_node = [](Targets& targets) {
+    targets.bench.pass(10);
+    targets.bench.aggregator->place_groups([](uint64_t) { return true; },
+                                           [](uint64_t) { return false; });
+  };
+  for (const Event event : {Event(restart), Event(crash), Event(pause), Event(failed_node)}) {
+    for (int phase = 0; phase < 60; phase += 7) {
+      Targets targets;
+      targets.scrape_for(400 + phase);
+      event(targets);
+      targets.scrape_for(400);
+      targets.check_results();
+    }
+  }
+}
+
+TEST_CASE("a result has all targets when their scrape interval gets longer") {
+  for (const int64_t interval_s : {60, 120}) {
+    for (int phase = 0; phase < 60; phase += 7) {
+      Targets targets{.interval_s = 15};
+      targets.scrape_for(400 + phase);
+      targets.interval_s = interval_s;
+      targets.scrape_for(600);
+      targets.check_results();
+    }
+  }
+}
+
+TEST_CASE_FIXTURE(Targets, "a target that has gone during a restart leaves its result") {
+  scrape_for(400);
+  bench.start();
+  count = 10;
+  scrape_for(160);
+  CHECK(bench.backend->histories.at("g").back().value == 50);
+}
+
+}  // namespace alloy::prometheus::aggregate::on_bench
