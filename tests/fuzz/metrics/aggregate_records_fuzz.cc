@@ -1,6 +1,6 @@
 // Records of prometheus.aggregate from a damaged file or another node: whatever is accepted can be
 // counted, sent and written again.
-#include "components/prometheus/aggregate/copies.h"
+#include "components/prometheus/aggregate/cluster/copies.h"
 #include "components/prometheus/aggregate/results.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

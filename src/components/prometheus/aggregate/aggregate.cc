@@ -8,7 +8,7 @@
 #include "component/load_stop.h"
 #include "component/singleton_host.h"
 #include "components/prometheus/aggregate/aggregator.h"
-#include "components/prometheus/aggregate/sharing.h"
+#include "components/prometheus/aggregate/cluster/sharing.h"
 #include "components/prometheus/aggregate/state_file.h"
 #include "services/cost/meter.h"
 #include "services/cost/needed_labels.h"

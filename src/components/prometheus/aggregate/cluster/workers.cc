@@ -1,4 +1,4 @@
-#include "components/prometheus/aggregate/workers.h"
+#include "components/prometheus/aggregate/cluster/workers.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "components/prometheus/aggregate/sharing.h"
+#include "components/prometheus/aggregate/cluster/sharing.h"
 
 #include <algorithm>
 

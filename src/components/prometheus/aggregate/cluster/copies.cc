@@ -1,4 +1,4 @@
-#include "components/prometheus/aggregate/copies.h"
+#include "components/prometheus/aggregate/cluster/copies.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "components/prometheus/aggregate/owners.h"
+#include "components/prometheus/aggregate/cluster/owners.h"
 
 #include <algorithm>
 

@@ -13,9 +13,9 @@
 #include <string>
 
 #include "components/prometheus/aggregate/aggregator.h"
-#include "components/prometheus/aggregate/copies.h"
-#include "components/prometheus/aggregate/owners.h"
-#include "components/prometheus/aggregate/workers.h"
+#include "components/prometheus/aggregate/cluster/copies.h"
+#include "components/prometheus/aggregate/cluster/owners.h"
+#include "components/prometheus/aggregate/cluster/workers.h"
 #include "services/cluster/cluster_calls.h"
 
 namespace alloy::prometheus::aggregate {
