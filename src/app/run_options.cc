@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "cluster/limits.h"
 #include "cluster/plan.h"
+#include "values/credential_header.h"
 
 namespace alloy::app {
 namespace {
@@ -198,7 +199,7 @@ std::string describe_flags(RunOptions options) {
   for (const Flag& flag : flags.all()) {
     std::string text = value_text(flag);
     std::erase(text, '"');
-    out += fmt::format("{}={}\n", flag.name, text);
+    out += fmt::format("{}={}\n", flag.name, without_credentials(text));
   }
   return out;
 }

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/url_credentials.h"
 #include "base/text.h"
 #include "schema/encode.h"
 #include "schema/find_field.h"
@@ -12,6 +13,7 @@
 #include "text/json/json_value.h"
 #include "text/number_text.h"
 #include "values/capsule.h"
+#include "values/credential_header.h"
 #include "values/value_size.h"
 
 namespace alloy {
@@ -46,14 +48,22 @@ bool equals_default(const MemberType& type, const void* member, const void* stan
   return is_comparable(type) && equal_members(type, member, standard);
 }
 
-// Decides whether the API shows capsules by their own names or by their type. The name is only
-// known if the member was declared with the type of the capsule.
-enum class CapsuleNames : unsigned char { hidden, shown };
+// Says what the schema knows about a value. The API only shows a capsule by its own name if the
+// member was declared with the capsule's type.
+enum class Typing : unsigned char { none, plain, capsule };
 
-CapsuleNames capsule_names(const MemberType& type) {
+Typing typing_of(const MemberType& type) {
   const MemberType* inner = &type;
   while (inner->element != nullptr && inner->kind != MemberKind::custom) inner = inner->element;
-  return inner->kind == MemberKind::custom ? CapsuleNames::shown : CapsuleNames::hidden;
+  if (inner->kind == MemberKind::any) return Typing::none;
+  return inner->kind == MemberKind::custom ? Typing::capsule : Typing::plain;
+}
+
+// Nothing marks the secrets among a module's arguments, so their names have to.
+Value shown_under(std::string_view name, const Value& value, Typing typing) {
+  const bool is_credential = typing == Typing::none && name != "key" && carries_credentials(name);
+  const bool is_text = value.is_string() || value.secret() != nullptr;
+  return is_credential && is_text ? shown_value(Secrecy::whole, value) : value;
 }
 
 // With the characters escaped that mean something to HTML, as Go's encoder does.
@@ -73,17 +83,17 @@ void append_later(LazyJson& json, size_t count, std::function<Result<>(size_t, L
   });
 }
 
-Result<> append_value(LazyJson& json, const Value& value, CapsuleNames names);
+Result<> append_value(LazyJson& json, const Value& value, Typing typing);
 
 // `collection` is a list or an object.
-Result<> append_elements(LazyJson& json, const Value& collection, CapsuleNames names) {
-  const auto append = [collection, names](size_t index, LazyJson& out) -> Result<> {
-    if (collection.is_array()) return append_value(out, collection.as_array()->at(index), names);
+Result<> append_elements(LazyJson& json, const Value& collection, Typing typing) {
+  const auto append = [collection, typing](size_t index, LazyJson& out) -> Result<> {
+    if (collection.is_array()) return append_value(out, collection.as_array()->at(index), typing);
     const Object::Member& member = collection.as_object()->members()[index];
     out.tail() += R"({"key":)";
     append_escaped(out.tail(), member.key);
     out.tail() += R"(,"value":)";
-    TRY(append_value(out, member.value, names));
+    TRY(append_value(out, shown_under(member.key, member.value, typing), typing));
     out.tail() += '}';
     return {};
   };
@@ -119,7 +129,7 @@ Result<> append_number(std::string& out, Number number) {
   return {};
 }
 
-Result<> append_value(LazyJson& json, const Value& value, CapsuleNames names) {
+Result<> append_value(LazyJson& json, const Value& value, Typing typing) {
   std::string& out = json.tail();
   switch (value.type()) {
     case ValueType::null:
@@ -132,11 +142,13 @@ Result<> append_value(LazyJson& json, const Value& value, CapsuleNames names) {
     case ValueType::number:
       return append_number(out, value.as_number());
     case ValueType::string:
-      append_text(out, "string", value.as_string());
+      append_text(
+          out, "string",
+          typing == Typing::none ? hide_url_credentials(value.as_string()) : value.as_string());
       return {};
     case ValueType::array:
     case ValueType::object:
-      return append_elements(json, value, names);
+      return append_elements(json, value, typing);
     case ValueType::function:
       append_text(out, "function", "function");
       return {};
@@ -144,10 +156,10 @@ Result<> append_value(LazyJson& json, const Value& value, CapsuleNames names) {
       break;
   }
   if (ObjectPointer object = value.as_capsule()->to_object())
-    return append_elements(json, Value::object(std::move(object)), names);
+    return append_elements(json, Value::object(std::move(object)), typing);
   // Grafana Alloy shows no names for consumers of OpenTelemetry's telemetry.
   const bool has_name = value.as_capsule()->type_name() != "otelcol.Consumer";
-  bool shows_name = (names == CapsuleNames::shown && has_name) || value.secret() != nullptr;
+  bool shows_name = (typing == Typing::capsule && has_name) || value.secret() != nullptr;
   std::string display = shows_name ? value.as_capsule()->display() : std::string();
   append_text(out, "capsule", display.empty() ? value.describe() : display);
   return {};
@@ -164,7 +176,7 @@ class BodyWriter {
     const std::shared_ptr<void> standard = schema.shows_defaults ? nullptr : schema.create();
     return array([&] { return statements(schema, object, standard.get(), written); });
   }
-  Result<> attribute(std::string_view name, const Value& value, CapsuleNames names);
+  Result<> attribute(std::string_view name, const Value& value, Typing typing);
 
  private:
   template <class Content>
@@ -244,7 +256,7 @@ Result<> BodyWriter::statement(const Field& field, const void* member, syntax::B
   switch (field.kind) {
     case FieldKind::attribute: {
       const Value value = encode_value(*field.type, member);
-      return attribute(field.name, shown_value(field, value), capsule_names(*field.type));
+      return attribute(field.name, shown_value(field, value), typing_of(*field.type));
     }
     case FieldKind::block:
       if (field.type->kind == MemberKind::map)
@@ -276,12 +288,12 @@ Result<> BodyWriter::statement(const Field& field, const void* member, syntax::B
   }
 }
 
-Result<> BodyWriter::attribute(std::string_view name, const Value& value, CapsuleNames names) {
+Result<> BodyWriter::attribute(std::string_view name, const Value& value, Typing typing) {
   separate();
   json_.tail() += R"({"name":)";
   append_json_string(json_.tail(), name);
   json_.tail() += R"(,"type":"attr","value":)";
-  TRY(append_value(json_, value, names));
+  TRY(append_value(json_, shown_under(name, value, typing), typing));
   json_.tail() += '}';
   return {};
 }
@@ -325,7 +337,7 @@ Result<> BodyWriter::map_block(std::string_view name, const MemberType& type, co
   const Value value = shown_value(secrecy, encode_value(type, member));
   TRY(array([&]() -> Result<> {
     for (const auto& [key, element] : value.as_object()->members()) {
-      TRY(attribute(key, element, capsule_names(*type.element)));
+      TRY(attribute(key, element, typing_of(*type.element)));
     }
     return {};
   }));
@@ -357,7 +369,7 @@ Result<> BodyWriter::alternatives(const Field& field, const void* member, syntax
 
 Result<> append_value_json(std::string& out, const Value& value) {
   LazyJson json;
-  TRY(append_value(json, value, CapsuleNames::hidden));
+  TRY(append_value(json, value, Typing::plain));
   out += json.whole();
   return {};
 }
@@ -385,7 +397,7 @@ LazyJson lazy_attributes_json(const Object& object) {
   const char* separator = "";
   for (const auto& [key, value] : object.members()) {
     LazyJson one = separator;
-    if (!BodyWriter(one, nullptr).attribute(key, value, CapsuleNames::hidden)) continue;
+    if (!BodyWriter(one, nullptr).attribute(key, value, Typing::none)) continue;
     json.append(std::move(one));
     separator = ",";
   }

@@ -1,6 +1,9 @@
 """Guards stay shut when what they depend on fails or is empty, and secrets aren't shown."""
 import base64
+import hashlib
 import io
+import json
+import re
 import unittest
 import urllib.error
 import urllib.request
@@ -92,6 +95,39 @@ class Guards(Story):
         self.assertEqual(statuses(), [401, 401])
         self.assertIn("auth.basic.password is set but empty", alloy.log())
 
+    def test_a_filter_that_was_written_for_grafana_alloy_guards_our_own_routes(self):
+        config = 'logging { level = "debug" }\n' + (PASSWORD % '"pw"').replace('"/metrics"', '"%s"')
+        alloy = self.enter(Alloy(self.folder, config % "/api/v0/web"))
+        routes = eventually(lambda: re.search(r'serving routes.*paths="([^"]*)"', alloy.log()))[1].split()
+        own = [route for route in routes if route.startswith("/api/v1/") and "/ckit/" not in route]
+
+        def guarded():
+            return {route for route in own if http(alloy.url(route), method="OPTIONS")[0] == 401}
+        reload = "/api/v1/configuration/reload"
+        self.assertGreater(len(own), 10)
+        self.assertEqual(guarded(), set(own) - {reload})
+        self.assertEqual(alloy.reload(config % "/-/reload")[0], 200)
+        self.assertEqual(guarded(), {reload})
+
+    def test_an_item_with_a_password_gets_a_hashed_name_and_keeps_its_folder(self):
+        items = {"pg://ann:PRIVATE@db/a": "pg___ann_PRIVATE_db_a", "ann:PRIVATE@tcp(db)/": "ann_PRIVATE_tcp_db__"}
+        folder = self.folder / "storage/foreach.all"
+        for spelled in items.values():
+            (folder / f"foreach_{spelled}_1").mkdir(parents=True)
+            (folder / f"foreach_{spelled}_1/data").write_text(spelled)
+        alloy = self.enter(Alloy(self.folder, f"""foreach "all" {{
+            collection = {json.dumps([*items, "nginx:1@sha256:2"])}
+            var        = "each"
+            template {{
+              discovery.relabel "r" {{ targets = [] }}
+            }}
+        }}""", args=["--stability.level=experimental"]))
+        names = {f"foreach_{hashlib.sha256(item.encode()).hexdigest()}_1": spelled for item, spelled in items.items()}
+        self.assertCountEqual(alloy.component("foreach.all")["createdModuleIDs"],
+                              [f"foreach.all/{name}" for name in (*names, "foreach_nginx_1_sha256_2_1")])
+        self.assertEqual({name: (folder / name / "data").read_text() for name in names}, names)
+        self.assertNotIn("PRIVATE", alloy.log())
+
     def test_a_failed_start_shows_no_secrets_around_the_error(self):
         for error in ("no_such_argument = 1", "= ="):
             alloy = Alloy(self.folder, f"""
@@ -128,6 +164,16 @@ otelcol.extension.health_check "check" {{
 
 prometheus.exporter.self "own" {{ }}
 
+declare "ship" {{
+  argument "password" {{ }}
+  argument "servers" {{ }}
+}}
+
+ship "a" {{
+  password = "PRIVATE"
+  servers  = [{{api_token = "PRIVATE", key = "public"}}, "http://ann:PRIVATE@host/"]
+}}
+
 prometheus.scrape "own" {{
   targets         = prometheus.exporter.self.own.targets
   forward_to      = [prometheus.remote_write.out.receiver]
@@ -152,14 +198,15 @@ prometheus.remote_write "out" {{
     }}
   }}
 }}
-""", args=["--server.http.enable-graphql", "--stability.level=experimental"]))
+""", args=["--server.http.enable-graphql", "--stability.level=experimental",
+           "--cluster.discover-peers=provider=digitalocean tag_name=a api_token=PRIVATE"]))
         eventually(lambda: "api_key=" in alloy.log(), 60, "a failed request in the log")
         eventually(lambda: "1 of 1 targets down" in http(alloy.url("/api/v1/overview"))[1], 60, "a failed scrape")
         self.assertIn("public", http(alloy.url("/api/v1/configuration"))[1])
         shown = {"log": alloy.log()}
         pages = [f"/api/v1/{page}" for page in ("configuration", "overview", "graph", "components", "targets")]
-        for path in pages + [f"/api/v0/web/components/{name}" for name in (
-                "prometheus.scrape.down", "otelcol.auth.basic.users", "otelcol.auth.oauth2.token", "prometheus.remote_write.out",
+        for path in pages + ["/debug/pprof/cmdline"] + [f"/api/v0/web/components/{name}" for name in (
+                "ship.a", "prometheus.scrape.down", "otelcol.auth.basic.users", "otelcol.auth.oauth2.token", "prometheus.remote_write.out",
                 "otelcol.extension.health_check.check")]:
             status, shown[path] = http(alloy.url(path))
             self.assertEqual(status, 200, path)
@@ -168,6 +215,8 @@ prometheus.remote_write "out" {{
         with urllib.request.urlopen(query, timeout=30) as answer:
             shown["graphql"] = answer.read().decode()
         self.assertIn("endpoint_params", shown["graphql"])
+        self.assertIn("public", shown["/api/v0/web/components/ship.a"])
+        self.assertIn("tag_name=a", shown["/debug/pprof/cmdline"])
         with urllib.request.urlopen(alloy.url("/-/support?duration=1"), timeout=60) as answer:
             bundle = zipfile.ZipFile(io.BytesIO(answer.read()))
         shown |= {name: bundle.read(name).decode("latin1") for name in bundle.namelist()}

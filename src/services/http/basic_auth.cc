@@ -14,9 +14,11 @@ bool equal_in_constant_time(std::string_view given, std::string_view wanted) {
   return difference == 0;
 }
 
-bool HttpAuth::allows(const net::ServerRequest& request) const {
-  const bool is_listed = std::ranges::any_of(
-      paths, [&](const std::string& prefix) { return request.path.starts_with(prefix); });
+bool HttpAuth::allows(const net::ServerRequest& request, std::string_view counterpart) const {
+  const bool is_listed = std::ranges::any_of(paths, [&](const std::string& prefix) {
+    return request.path.starts_with(prefix) ||
+           (authenticate_matching_paths && counterpart.starts_with(prefix));
+  });
   if (is_listed != authenticate_matching_paths) return true;
 
   std::string_view header = request.headers.get("Authorization");

@@ -21,8 +21,9 @@ struct HttpAuth {
   std::vector<std::string> paths;
   bool authenticate_matching_paths = false;
 
-  // Tells whether the request is allowed.
-  bool allows(const net::ServerRequest& request) const;
+  // Tells whether the request is allowed. `counterpart` is Grafana Alloy's path for the same thing:
+  // a list of guarded paths that was written for that program covers our routes too.
+  bool allows(const net::ServerRequest& request, std::string_view counterpart) const;
 };
 
 }  // namespace alloy

@@ -107,6 +107,12 @@ Task<ServerResponse> streamed_while(std::function<bool()> is_allowed,
   co_return response;
 }
 
+// Every route of our own API counts as that of the components, so a new one can't be forgotten.
+std::string counterpart_of(const std::string& path, const std::string& base) {
+  if (path == base + "/api/v1/configuration/reload") return "/-/reload";
+  return path.starts_with(base + "/api/v1/") ? base + "/api/v0/web/components/" : path;
+}
+
 }  // namespace
 
 struct HttpService::State {
@@ -379,7 +385,9 @@ Task<ServerResponse> HttpService::answer(ServerRequest request) const {
   const auto auth = state_->current_auth();
   // The other nodes are not the user's clients, and have no credentials to send.
   const bool is_cluster = request.path.starts_with(cluster::transport_path);
-  if (auth && !is_cluster && !auth->allows(request)) {
+  if (auth && !is_cluster &&
+      !auth->allows(request,
+                    counterpart_of(request.path, ui_base(state_->options.ui_path_prefix)))) {
     state_->options.logger.info("failed to authenticate request", {{"path", request.path}});
     ServerResponse refused{.status = 401};
     refused.headers.set("WWW-Authenticate", "Basic realm=\"Restricted\"");

@@ -10,6 +10,7 @@
 #include "services/profiling/cpu_profile.h"
 #include "services/profiling/heap_profile.h"
 #include "services/profiling/pprof_profile.h"
+#include "values/credential_header.h"
 
 namespace alloy {
 namespace {
@@ -93,8 +94,11 @@ ServerResponse index_page() {
 }
 
 std::string command_line() {
-  std::string text = read_file("/proc/self/cmdline").value_or("");
-  if (text.ends_with('\0')) text.pop_back();
+  const std::string whole = read_file("/proc/self/cmdline").value_or("");
+  std::string text;
+  for (const std::string_view argument : split(whole, '\0'))
+    text += without_credentials(argument) + '\0';
+  while (text.ends_with('\0')) text.pop_back();
   return text;
 }
 
