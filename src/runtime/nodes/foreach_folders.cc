@@ -18,21 +18,8 @@ std::string without_other_letters(std::string_view fingerprint) {
   return former;
 }
 
-}  // namespace
-
-std::vector<std::string> child_names(std::span<const std::string> fingerprints) {
-  std::vector<std::string> names;
-  std::map<std::string_view, int> copies;
-  for (const std::string& fingerprint : fingerprints)
-    names.push_back(fmt::format("foreach_{}_{}", fingerprint, ++copies[fingerprint]));
-  return names;
-}
-
-void take_over_former_folders(const std::string& folder, std::span<const std::string> fingerprints,
-                              const Logger& logger) {
-  std::vector<std::string> former_fingerprints;
-  for (const std::string& fingerprint : fingerprints)
-    former_fingerprints.push_back(without_other_letters(fingerprint));
+void rename_folders(const std::string& folder, std::span<const std::string> former_fingerprints,
+                    std::span<const std::string> fingerprints, const Logger& logger) {
   if (std::ranges::equal(fingerprints, former_fingerprints)) return;
   const auto former_names = child_names(former_fingerprints);
   const auto names = child_names(fingerprints);
@@ -45,9 +32,28 @@ void take_over_former_folders(const std::string& folder, std::span<const std::st
     rename(from, to, problem);
     if (problem) {
       logger.warn("can't take over the former folder of a foreach item",
-                  {{"folder", from.string()}, {"err", problem.message()}});
+                  {{"folder", to.string()}, {"err", problem.message()}});
     }
   }
+}
+
+}  // namespace
+
+std::vector<std::string> child_names(std::span<const std::string> fingerprints) {
+  std::vector<std::string> names;
+  std::map<std::string_view, int> copies;
+  for (const std::string& fingerprint : fingerprints)
+    names.push_back(fmt::format("foreach_{}_{}", fingerprint, ++copies[fingerprint]));
+  return names;
+}
+
+void take_over_former_folders(const std::string& folder, std::span<const std::string> fingerprints,
+                              std::span<const std::string> spelled, const Logger& logger) {
+  rename_folders(folder, spelled, fingerprints, logger);
+  std::vector<std::string> in_ascii;
+  for (const std::string& fingerprint : spelled)
+    in_ascii.push_back(without_other_letters(fingerprint));
+  rename_folders(folder, in_ascii, fingerprints, logger);
 }
 
 }  // namespace alloy::runtime

@@ -24,7 +24,8 @@ struct ForeachArguments {
         required<&ForeachArguments::var>("var", "Name of the item inside the template."),
         optional<&ForeachArguments::id>("id", "Field that identifies an item."),
         optional<&ForeachArguments::hash_string_id>(
-            "hash_string_id", "Whether to hash texts to create the names of the children."),
+            "hash_string_id",
+            "Whether to hash texts for the names of the children. One with a password always is."),
         optional<&ForeachArguments::enable_metrics>(
             "enable_metrics", "Whether to export the metrics of the children."));
   }
@@ -39,6 +40,21 @@ Value identity_of(const Value& item, std::string_view field, const Logger& logge
   const Value* found = object != nullptr ? object->find(field) : nullptr;
   if (found == nullptr) logger.warn("specified id not found in collection item", {{"id", field}});
   return found != nullptr ? *found : item;
+}
+
+// Also gives the children their folders below `folder`.
+std::vector<std::string> name_children(const ForeachArguments& arguments, const std::string& folder,
+                                       const Logger& logger) {
+  std::vector<std::string> spelled;
+  std::vector<std::string> fingerprints;
+  for (const Value& item : arguments.collection) {
+    const Value identity = identity_of(item, arguments.id, logger);
+    spelled.push_back(item_fingerprint(identity, arguments.hash_string_id));
+    fingerprints.push_back(has_password(identity) ? item_fingerprint(identity, true)
+                                                  : spelled.back());
+  }
+  take_over_former_folders(folder, fingerprints, spelled, logger);
+  return child_names(fingerprints);
 }
 
 }  // namespace
@@ -78,13 +94,8 @@ Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::Blo
   }
 
   Outcome outcome;
-  std::vector<std::string> fingerprints;
-  for (const Value& item : arguments->collection)
-    fingerprints.push_back(
-        item_fingerprint(identity_of(item, arguments->id, logger_), arguments->hash_string_id));
-  take_over_former_folders(environment_.options.storage_path + "/" + module_id_, fingerprints,
-                           logger_);
-  const std::vector<std::string> names = child_names(fingerprints);
+  const std::vector<std::string> names =
+      name_children(*arguments, environment_.options.storage_path + "/" + module_id_, logger_);
   std::vector<std::shared_ptr<Module>> added;
   bool is_full = false;
   for (size_t i = 0; i < names.size(); ++i) {

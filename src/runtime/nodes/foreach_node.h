@@ -67,12 +67,14 @@ class ForeachNode final : public Node {
 
 // Returns the part of a child's name that represents its item. Equal items have equal parts.
 std::string item_fingerprint(const Value& item, bool hash_strings);
+// Tells whether the item is the address of a server with a password, which no name may spell out.
+bool has_password(const Value& item);
 // Numbers the items that have the same fingerprint: "foreach_a_1", "foreach_a_2".
 std::vector<std::string> child_names(std::span<const std::string> fingerprints);
 
-// Format 1 of the stored data named a child's folder without the letters outside of ASCII. This
-// renames such folders below `folder`, given the fingerprints of the items in their order.
+// Renames the folders that children have below `folder` under former names. Format 1 left out the
+// letters outside of ASCII, and up to format 3 no item was hashed for its password (`spelled`).
 void take_over_former_folders(const std::string& folder, std::span<const std::string> fingerprints,
-                              const Logger& logger);
+                              std::span<const std::string> spelled, const Logger& logger);
 
 }  // namespace alloy::runtime

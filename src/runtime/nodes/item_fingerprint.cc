@@ -1,6 +1,7 @@
 // The names of foreach children, which appear in ids, metrics and folders, and so have to be
 // Grafana Alloy's: hashes are over the texts that Go's fmt prints with %#v.
 #include "base/formats/unicode.h"
+#include "base/formats/url_credentials.h"
 #include "base/text.h"
 #include "runtime/nodes/foreach_node.h"
 #include "text/digest.h"
@@ -77,6 +78,15 @@ void append_go(std::string& out, const Value& value, bool is_inside) {
 }
 
 }  // namespace
+
+bool has_password(const Value& item) {
+  if (!item.is_string()) return false;
+  const std::string& text = item.as_string();
+  // MySQL's addresses have no scheme: "user:password@tcp(host)/".
+  const size_t user_end = std::min({text.find("@tcp("), text.find("@unix("), text.find("@(")});
+  return (user_end != std::string::npos && text.find(':') < user_end) ||
+         hide_url_credentials(text) != text;
+}
 
 std::string item_fingerprint(const Value& item, bool hash_strings) {
   if (item.is_string()) {
