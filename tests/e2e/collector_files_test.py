@@ -427,6 +427,14 @@ service: {{pipelines: {{logs: {{receivers: [otlp], exporters: [clickhouse]}}}}}}
         eventually(lambda: len(set(re.findall(r"component_id=(otelcol.exporter\S+).*refused", self.collector.log()))) == len(urls), 60)
         self.assertNotIn("PRIVATE", self.collector.log())
 
+    def test_the_host_of_a_grpc_target_stays_a_reference(self):
+        target = f"${{file:{self.write('target', f'dns:///127.12.34.56:{free_port()}')}}}"
+        text = with_exporter(f"otlp: {{endpoint: '{target}', tls: {{insecure: true}}}}")
+        self.run_collector(text.replace(":0\n", ":${env:PORT}\n"), NO_METRICS)
+        eventually(lambda: self.post("logs", {"resourceLogs": [{"scopeLogs": [{"logRecords": [{}]}]}]}) is None)
+        eventually(lambda: re.search("component_id=otelcol.exporter.*refused", self.collector.log()), 60)
+        self.assertNotIn("127.12.34.56", self.collector.log())
+
     def test_a_restart_shows_no_former_values_of_references(self):
         text = with_exporter("otlp_http: {endpoint: 'http://127.0.0.1:%d/${env:KEY}', headers: {X-Scope-OrgID: '${env:TENANT}'}}" % free_port())
         text, ui = text.replace(":0\n", ":${env:PORT}\n"), free_port()

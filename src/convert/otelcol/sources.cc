@@ -351,7 +351,8 @@ class References {
 std::string_view host_of(std::string_view address) {
   const size_t scheme = address.find("://");
   if (scheme != std::string_view::npos) {
-    address.remove_prefix(scheme + 3);
+    // gRPC has the host in the path: "dns:///b:80".
+    address.remove_prefix(scheme + (address.starts_with("dns:///") ? 4 : 3));
     address = address.substr(0, address.find_first_of("/?#"));
     address.remove_prefix(address.rfind('@') + 1);
   }
