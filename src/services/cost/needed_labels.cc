@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/contains.h"
+#include "component/components_within.h"
 #include "services/cost/usage.h"
 #include "signals/relabel.h"
 #include "values/capsule.h"
@@ -32,15 +33,11 @@ std::string_view text_argument(const Object& block, std::string_view name) {
 }  // namespace
 
 NeededLabels::NeededLabels(std::span<const ComponentDirectory* const> directories, Signal signal) {
-  for (const ComponentDirectory* directory : directories) add_module(*directory, "", signal);
+  for (const ComponentDirectory* directory : directories) add_components(*directory, signal);
 }
 
-void NeededLabels::add_module(const ComponentDirectory& directory, std::string_view module_id,
-                              Signal signal) {
-  const auto components = directory.list_components(module_id);
-  if (!components) return;  // A reload has removed the module.
-  for (const ComponentInfo& info : *components) {
-    for (const std::string& module : info.created_module_ids) add_module(directory, module, signal);
+void NeededLabels::add_components(const ComponentDirectory& directory, Signal signal) {
+  for (const ComponentInfo& info : components_within(directory, "")) {
     const std::string_view family = std::string_view(info.name).substr(0, info.name.find('.'));
     const bool has_other_signal = contains(usual_families, family) && family != otlp_family &&
                                   family != usual_families[static_cast<size_t>(signal)];

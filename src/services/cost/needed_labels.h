@@ -42,7 +42,7 @@ class NeededLabels {
     bool is_reached = false;
   };
 
-  void add_module(const ComponentDirectory& directory, std::string_view module_id, Signal signal);
+  void add_components(const ComponentDirectory& directory, Signal signal);
   void add_argument(std::string_view name, const Value& value, Reader& reader);
 
   std::vector<Reader> readers_;
