@@ -63,6 +63,18 @@ class KnownFiles(Story):
         (self.logs / folder).mkdir(exist_ok=True)
         subprocess.run(["sh", "-ec", "sleep 0.03; " + command], cwd=self.logs / folder, check=True)
 
+    def write_many(self, name="app.log", count=200):
+        """Writes enough lines that no other file is likely to begin alike."""
+        lines = [f"line {next(self.numbers)}" for _ in range(count)]
+        self.shell(f"printf '%s\\n' '" + "' '".join(lines) + f"' >> {name}")
+        self.expected.update(lines)
+
+    def check_after_search(self, name):
+        """A new file is read after those that the same search or an earlier one has found."""
+        for suffix in "ab":
+            self.write(name + suffix)
+            self.check()
+
     def write(self, name="app.log"):
         line = f"line {next(self.numbers)}"
         self.shell(f"echo {line} >> {name}")
@@ -170,6 +182,72 @@ class KnownFiles(Story):
             self.write()
             self.shell(unpack.format(name))
             self.start(self.source("a"))
+        self.stop()
+
+    def test_an_archive_that_was_read_is_not_read_again_when_it_is_unpacked(self):
+        for name in ("app.log.2", "app-20260101.log"):
+            self.write_many(name)
+            self.shell(f"gzip {name}")
+        self.write()
+        self.start(self.filelog("app*", 'compression = "auto"'))
+        self.stop()
+        self.shell("gunzip app.log.2.gz; gunzip -k app-20260101.log.gz")
+        self.start(self.filelog("app*", 'compression = "auto"'))
+        self.check_after_search("app_")
+        self.stop()
+
+    def test_a_backup_within_the_pattern_only_adds_what_its_log_has_lost(self):
+        self.write_many()
+        self.start(self.source("a", "app.log*"))
+        self.shell("cp -p app.log app.log.bak")
+        self.check_after_search("app.log_1")
+        self.stop()
+        self.write_many()
+        self.shell("cp app.log app.log.save; : > app.log")
+        self.start(self.source("a", "app.log*"))
+        self.check_after_search("app.log_2")
+        self.stop()
+
+    def test_archives_of_lines_that_were_read_stay_out_when_compression_is_turned_on(self):
+        self.write_many()
+        self.start(self.filelog("app.log*"))
+        self.shell("mv app.log app.log.1; : > app.log; gzip app.log.1")
+        self.check_after_search("app.log_1")
+        self.stop()
+        self.start(self.filelog("app.log*", 'compression = "auto"'))
+        self.check_after_search("app.log_2")
+        self.stop()
+
+    def test_filelog_leaves_out_old_archives_when_it_starts_at_the_end(self):
+        self.shell("echo old | gzip > app.log.1.gz")
+        self.start(self.filelog("app.log*", 'compression = "auto"').replace('"beginning"', '"end"'))
+        self.check_after_search("app.log_")
+        self.stop()
+
+    def test_overlapping_targets_each_get_the_files_that_were_rotated_during_a_stop(self):
+        config = self.source("a").replace("}]", f'}}, {{__path__ = "{self.logs}/*", job = "all"}}]')
+        self.write()
+        self.expected["line 1"] += 1
+        self.start(config)
+        self.stop()
+        for number in (2, 3):
+            self.shell(f"mv app.log app.log-2026010{number}")
+            self.write()
+            self.expected[f"line {number}"] += 1
+        self.start(config)
+        self.stop()
+
+    def test_positions_of_grafana_alloy_follow_rotated_files_that_were_renamed(self):
+        self.shell("seq 1 300 > app.log.2; seq 1001 1100 > app.log.1; seq 2001 2050 > app.log")
+        positions = self.folder / "storage/loki.source.file.a/positions.yml"
+        positions.parent.mkdir(parents=True)
+        positions.write_text("positions:\n" + "".join(
+            f"  ? path: {log}\n    labels: '{{job=\"a\"}}'\n  : \"{log.stat().st_size}\"\n" for log in self.logs.iterdir()))
+        self.write()
+        self.shell("mv app.log.2 app.log.3; mv app.log.1 app.log.2; mv app.log app.log.1")
+        self.write()
+        self.start(self.source("a", "app.log*"))
+        self.check_after_search("app.log_")
         self.stop()
 
     def test_a_rotated_target_that_is_compressed_away_raises_no_alarm(self):

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <charconv>
 #include <limits>
+#include <unistd.h>
+
+#include "components/shared/file_tail/rotation/archives.h"
 
 namespace alloy::file_tail {
 namespace {
@@ -84,6 +87,14 @@ std::optional<StartPosition> find_start_position(Turn& turn, const FoundFile& fo
     if (!position) is_from_end = settings.on_position_error == OnPositionError::restart_from_end;
   }
   if (turn.is_compressed()) {
+    // Only filelog finds archives by itself, and has a `start_at` for them.
+    if (offset == 0 && is_from_end && settings.is_compressed_target) {
+      ArchiveReader archive(
+          {{found.path, Descriptor(::dup(found.file.get())), file}, settings.read.compression});
+      const int64_t size = archive.content(turn.environment.is_stopped).info.size;
+      if (turn.environment.is_stopped()) return std::nullopt;
+      return StartPosition{.offset = size};
+    }
     const bool may_count_lines = offset > 0 && settings.read.piece_bytes == 0;
     const auto bytes = may_count_lines ? unpacked_offset(turn, found, offset) : offset;
     return bytes ? std::optional(StartPosition{.offset = *bytes}) : std::nullopt;

@@ -67,6 +67,7 @@ class PathFollower {
   void resume(std::optional<FoundFile> found);
   void resume_rotated(std::vector<FoundFile>& rewritten, Copies& copies);
   void resume_new_content(Finding finding, std::optional<FoundFile> found, Copies& copies);
+  void give_up(LogFile& file, std::string_view why);
   bool resume_in(LogFile& file, FoundFile found, Copies& copies);
 
   void add_readable();

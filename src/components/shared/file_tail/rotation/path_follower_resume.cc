@@ -57,9 +57,17 @@ void PathFollower::resume_rotated(std::vector<FoundFile>& rewritten, Copies& cop
     if (there && resume_in(files_[i], *std::move(there), copies))
       ++i;
     else
-      files_.drop(files_[i], "a rotated file is gone before it was read to its end");
+      give_up(files_[i], "a rotated file is gone before it was read to its end");
   }
   folder_.drop_listing();
+}
+
+// A rotated file goes at the next rotation, and the target of its log finds its late lines.
+void PathFollower::give_up(LogFile& file, std::string_view why) {
+  if (is_past_of_a_target(turn_) && turn_.marks().undelivered_bytes(file.mark()) == 0)
+    files_.finish(file);
+  else
+    files_.drop(file, why);
 }
 
 bool PathFollower::resume_in(LogFile& file, FoundFile found, Copies& copies) {
@@ -88,11 +96,7 @@ void PathFollower::resume_new_content(Finding finding, std::optional<FoundFile> 
   if (is_gone) {
     folder_.count_unknown_archives(last.known());
     mark_copies_as_read(last, finding.copies_read_until_ns);
-    // A rotated file goes at the next rotation, and the target of its log finds its late lines.
-    if (is_past_of_a_target(turn_) && turn_.marks().undelivered_bytes(last.mark()) == 0)
-      files_.finish(last);
-    else
-      files_.drop(last, "the file is gone before it was read to its end");
+    give_up(last, "the file is gone before it was read to its end");
   }
   if (!found) return;
   const Inode at_path = found->info.inode;

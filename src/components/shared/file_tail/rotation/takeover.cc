@@ -60,6 +60,14 @@ bool is_earlier_state(const FileInfo& content, ReadMark mark) {
          content.modified_ns <= mark.modified_ns() && content.size < mark.print().end();
 }
 
+// Leaves a copy of the log's present content to the log's target.
+Takeover take_over_copy(const FoundFile& copy, const Tail& log) {
+  const Tail::Durable sent = log.durable();
+  if (sent.bytes >= copy.info.size && log.is_at_path(sent.inode))
+    return {.content_read = copy.info.size};
+  return {.has_to_wait = true};
+}
+
 // Finds out how much of a compressed target the plain targets have read, or waits for them.
 Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
   OpenFiles& open_files = turn.environment.open_files;
@@ -81,12 +89,7 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
   if (log != nullptr && archive.beginning().size() < Head::size_max && !archive.has_failed() &&
       is_past_of_a_target(turn)) {
     const FoundFile text = archive.content();
-    if (text.info.size > 0 && is_copy_of_log(text, *log)) {
-      const Tail::Durable sent = log->durable();
-      if (sent.bytes >= text.info.size && log->is_at_path(sent.inode))
-        return {.content_read = text.info.size};
-      return {.has_to_wait = true};
-    }
+    if (text.info.size > 0 && is_copy_of_log(text, *log)) return take_over_copy(text, *log);
   }
   if (marks.empty()) return {.has_to_wait = archive.has_failed() && may_grow};
   if (is_written == true && log != nullptr) return {.has_to_wait = true};
@@ -120,24 +123,46 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
   return {.content_read = read};
 }
 
-// A rotated file that was unpacked, restored or moved to another volume keeps its text. A short
-// text must also have kept its time, because a job may print it again.
-Takeover take_over_restored(const FoundFile& found, const Turn& turn) {
-  const FileInfo& info = found.info;
-  const std::shared_ptr<Tail> log = find_log(turn);
-  const bool is_recreated = info.born_ns > std::min(info.modified_ns, turn.marks().new_since_ns());
-  if (!is_recreated || log == nullptr || !is_past_of_a_target(turn)) return {};
+std::vector<ReadMark> find_marks_by_text(const FoundFile& found, const Turn& turn) {
   std::string beginning(Head::size_max, '\0');
   if (found.bytes().read(beginning.data(), beginning.size(), 0) <= 0) return {};
+  std::vector<ReadMark> marks = turn.marks().find_beginning(beginning);
+  const uint64_t labels = ReadMarks::key_of(turn.key.labels);
+  std::erase_if(marks, [&](ReadMark mark) { return mark.labels_key() != labels; });
+  return marks;
+}
+
+// An archive has one mark for its text, and another one that says how far it has been read.
+int64_t delivered_of_text(ReadMark text, const Turn& turn) {
+  int64_t offset = 0;
+  for (const ReadMark mark : turn.marks().find_inode(text.inode(), turn.key.labels))
+    if (mark.born_ns() == text.born_ns()) offset = std::max(offset, mark.offset());
+  return offset;
+}
+
+// A rotated file that was unpacked, restored or moved to another volume keeps its text. A short
+// text must also have kept its time, because a job may print it again.
+Takeover take_over_restored(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
+  const FileInfo& info = found.info;
+  const std::shared_ptr<Tail> log = is_past_of_a_target(turn) ? find_log(turn) : nullptr;
+  const bool is_recreated = info.born_ns > std::min(info.modified_ns, turn.marks().new_since_ns());
+  // gunzip writes the text first, and then sets the time and removes the archive.
+  const bool is_unpacked = info.modified_ns < info.born_ns || inspect(found.path + ".gz");
+  if (!is_recreated || (log == nullptr && !is_unpacked)) return {};
+  if (is_unpacked && has_writer(found.file.get()) == true &&
+      growth.is_growing(info, 2s, turn.now()))
+    return {.has_to_wait = true};
   Takeover takeover;
-  for (const ReadMark mark : turn.marks().find_beginning(beginning)) {
-    if (mark.labels_key() != ReadMarks::key_of(turn.key.labels) || mark.offset() < info.size ||
-        info.born_ns <= mark.modified_ns())
+  for (const ReadMark mark : find_marks_by_text(found, turn)) {
+    const bool is_of_archive = mark.is_only_known();
+    const int64_t offset = is_of_archive ? delivered_of_text(mark, turn) : mark.offset();
+    if (offset < info.size || info.born_ns <= mark.modified_ns() ||
+        (log == nullptr && !is_of_archive))
       continue;
     const bool is_long = info.size >= int64_t{Head::size_max};
-    if (mark.offset() == info.size && has_content_of(found, mark.identity()) &&
+    if (offset == info.size && has_content_of(found, mark.identity()) &&
         (mark.modified_ns() == info.modified_ns ||
-         (is_long && turn.marks().has_path(mark, log->key().path))))
+         (is_long && (is_of_archive || turn.marks().has_path(mark, log->key().path)))))
       return {.content_read = info.size};
     // The file can only be compared once it is complete.
     takeover.has_to_wait |= is_long && mark.is_finished() &&
@@ -145,6 +170,55 @@ Takeover take_over_restored(const FoundFile& found, const Turn& turn) {
                             has_writer(found.file.get()) != false;
   }
   return takeover;
+}
+
+// Returns the target of the log that the path names a backup of, as app.log.bak does.
+std::shared_ptr<Tail> find_original(const Turn& turn) {
+  const std::string& path = turn.key.path;
+  for (const std::string_view ending : {".bak", ".backup", ".copy", ".orig", ".save", "~"}) {
+    if (path.ends_with(ending))
+      return turn.environment.find_target(
+          {path.substr(0, path.size() - ending.size()), turn.key.labels});
+  }
+  return nullptr;
+}
+
+// The log's target doesn't look at backups, so what it hasn't read of one is left to this target.
+Takeover take_over_backup(const FoundFile& found, const Tail& log, Turn& turn,
+                          GrowthWatch& growth) {
+  if (has_writer(found.file.get()) == true && growth.is_growing(found.info, 2s, turn.now()))
+    return {.has_to_wait = true};
+  if (found.info.size > 0 && is_copy_of_log(found, log)) return take_over_copy(found, log);
+  int64_t read = 0;
+  for (const ReadMark mark : find_marks_by_text(found, turn)) {
+    if (turn.marks().has_path(mark, log.key().path) && mark.head().size() == Head::size_max &&
+        (has_content_of(found, mark.identity()) || is_earlier_state(found.info, mark)))
+      read = std::max(read, std::min(mark.offset(), found.info.size));
+  }
+  return {.content_read = read};
+}
+
+// Grafana Alloy's positions name paths. A rotated file that has only been renamed since had another
+// one then, and is known by its size.
+bool was_read_by_predecessor(const FoundFile& found, const Turn& turn) {
+  const int64_t saved_ns = turn.marks().inherited_ns();
+  const FileInfo& info = found.info;
+  if (std::max(info.born_ns, info.modified_ns) > saved_ns || info.changed_ns <= saved_ns ||
+      !is_past_of_a_target(turn))
+    return false;
+  const std::shared_ptr<Tail> log = find_log(turn);
+  return std::ranges::any_of(turn.environment.positions.all(), [&](const auto& entry) {
+    const auto& [key, position] = entry;
+    return position == std::to_string(info.size) && log != nullptr && is_past_of(*log, key.path) &&
+           folder_of(key.path) == folder_of(found.path);
+  });
+}
+
+// Finds out how much of a file has been read whose inode no mark names.
+Takeover take_over_text(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
+  if (const auto log = find_original(turn)) return take_over_backup(found, *log, turn, growth);
+  if (was_read_by_predecessor(found, turn)) return {.content_read = found.info.size};
+  return take_over_restored(found, turn, growth);
 }
 
 bool has_to_await(const std::shared_ptr<Tail>& log, const FoundFile& found, Turn& turn,
@@ -220,7 +294,7 @@ Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, Gro
     return mark.head().empty() || mark.is_only_known() || !is_same_file(found, mark) ||
            own.has(mark);
   });
-  if (marks.empty() && !turn.is_compressed()) return take_over_restored(found, turn);
+  if (marks.empty() && !turn.is_compressed()) return take_over_text(found, turn, growth);
   // Unfinished marks belong to targets of an earlier run, which must not read the file again if
   // they return. They are marked as finished first, in case of a kill.
   for (ReadMark& mark : marks)
