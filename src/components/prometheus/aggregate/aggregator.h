@@ -129,8 +129,14 @@ class Aggregator final : public outgoing::SamplesRelay {
     return series.slot() < replica_places_.size() ? replica_places_[series.slot()].replica : 0;
   }
   // The series is sent in another way from now on, so its total must not make up for the gap.
-  void end_input(InputNumber input, int64_t time_ms) REQUIRES(mutex_) {
-    count_or_keep(input, {.time_ms = time_ms, .value = stale_marker(), .is_start = true}, nullptr);
+  // For `moving_ms`, see Reading::step_ms.
+  void end_input(InputNumber input, int64_t time_ms, int64_t moving_ms = 0) REQUIRES(mutex_) {
+    count_or_keep(input,
+                  {.time_ms = time_ms,
+                   .value = stale_marker(),
+                   .step_ms = static_cast<uint32_t>(moving_ms) & Reading::step_max_ms,
+                   .is_start = true},
+                  nullptr);
   }
   void count_record(const Record& record) REQUIRES(mutex_);
   void note(Counted counted, size_t samples = 1);

@@ -246,9 +246,12 @@ void Aggregator::end_former_place(const Series& series, int64_t time_ms, Passed&
     places_[series.slot()].is_passed = 0;
     muted_.push_back(store_.share(series));
   }
-  if (former.input != 0 && former.input != place.input &&
-      table_.input(former.input).slot == series.slot())
-    end_input(former.input, time_ms);
+  if (former.input == 0 || former.input == place.input ||
+      table_.input(former.input).slot != series.slot())
+    return;
+  const int64_t step_ms = std::max<int64_t>(current_batch_facts().scrape_interval / 1ms,
+                                            table_.input(former.input).reading.step_ms);
+  end_input(former.input, time_ms, place.is_matched ? step_ms : 0);
 }
 
 std::string Aggregator::place_groups(Table::OwnerTest is_here, const Table::OwnerTest& is_leaving) {

@@ -203,6 +203,9 @@ Counted Table::count_end(InputNumber number, const Reading& marker) {
     last.has_ended = true;
     // A sample that the marker has overtaken would count into the same intervals again.
     if (!group.is_total()) last.time_ms = marker.time_ms - 1;
+    // The new result waits for all of its series, so a sum of those that remain would be too low.
+    if (!group.is_total() && marker.is_start && marker.step_ms != 0)
+      group.progress.skip_until(marker.time_ms + marker.step_ms);
   }
   if (marker.is_start && group_of(number).is_total()) last.arrived_s = 0;
   return Counted::yes;

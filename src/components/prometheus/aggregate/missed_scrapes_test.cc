@@ -1,4 +1,4 @@
-// A scrape that is skipped without a staleness marker must not make a result too low.
+// A result must not be too low because some of its targets haven't had their turn.
 #include "components/prometheus/aggregate/testing/bench.h"
 #include "signals/batch_target.h"
 
@@ -18,7 +18,11 @@ struct Targets {
     const BatchTargetScope scope(nullptr, nullptr,
                                  {.reports = {&report, 1}, .scrape_interval = interval_s * 1s});
     const auto seconds = static_cast<double>((bench.now_ms() - begin_ms) / 1000);
-    bench.push({{fmt::format("g,pod={}", pod), 5}, {fmt::format("c_total,pod={}", pod), seconds}});
+    const std::string own = fmt::format(",pod={}{}", pod, labels);
+    // A scrape keeps its series, by which the aggregator remembers their places.
+    for (const std::string& name : {"g" + own, "c_total" + own})
+      kept[name] = sample_text::series_named(bench.store, name);
+    bench.push({{"g" + own, 5}, {"c_total" + own, seconds}});
   }
   void check_results() const {
     const History& gauge = bench.backend->histories.at("g");
@@ -33,6 +37,8 @@ struct Targets {
   const int64_t begin_ms = bench.now_ms();
   int64_t interval_s = 60;
   int64_t count = 20;
+  std::string labels = {};
+  std::map<std::string, SeriesRef> kept = {};
 };
 
 }  // namespace
@@ -75,6 +81,23 @@ TEST_CASE("a result has all targets when their scrape interval gets longer") {
       targets.scrape_for(400 + phase);
       targets.interval_s = interval_s;
       targets.scrape_for(600);
+      targets.check_results();
+    }
+  }
+}
+
+TEST_CASE("a gauge has no point with only the series that an edited rule hasn't moved yet") {
+  for (const int64_t interval_s : {15, 60}) {
+    for (int phase = 0; phase < 60; phase += 7) {
+      Targets targets{.interval_s = interval_s, .labels = ",zone=a"};
+      targets.scrape_for(400 + phase);
+      targets.bench.without = {"pod", "zone"};
+      targets.bench.configure();
+      targets.scrape_for(400);
+      const History& former = targets.bench.backend->histories.at("g,zone=a");
+      CHECK(is_stale_marker(former.back().value));
+      for (const TimedValue& point : std::span(former).first(former.size() - 1))
+        CHECK(point.value == 100);
       targets.check_results();
     }
   }

@@ -23,8 +23,10 @@ struct Reading {
 
   int64_t time_ms = never;
   double value = 0;
-  uint32_t arrived_s = 0;      // When it arrived, in seconds since 1970. 0: to be forgotten.
-  uint32_t step_ms : 28 = 0;   // The usual time between two samples, or 0 if that isn't known.
+  uint32_t arrived_s = 0;  // When it arrived, in seconds since 1970. 0: to be forgotten.
+  // The usual time between two samples, or 0 if that isn't known. With `is_start` in a marker, the
+  // series goes to another result, and the others of its result may follow within this time.
+  uint32_t step_ms : 28 = 0;
   bool has_ended : 1 = false;  // A staleness marker came after the value.
   // No real sample came before it. A sample to be counted is then the zero at a start time.
   bool is_first : 1 = false;
