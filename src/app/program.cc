@@ -200,7 +200,7 @@ class Program {
   pages::RecentLog recent_log_{*log_sink_};
   ScrapedTargets scraped_targets_;
   cost::Meter cost_meter_{real_clock(), memory_limit_.bytes, masking_lines(references_)};
-  cost::ClusterRows cluster_costs_{cluster_, cluster_.calls()};
+  cost::ClusterRows cluster_costs_{cluster_, cluster_.calls(), cost_meter_};
   ConfigurationApi configuration_api_{real_clock(), schema_of_block, scraped_targets_};
   StopSource stop_;
   LoadStop load_stop_{stop_.get_token()};

@@ -472,6 +472,15 @@ class Budgets(Story):
         self.assertEqual(nodes[1].reload('http {\nauth {\nbasic {\nusername = "a"\npassword = "b"\n}\n}\n}\n')[0], 200)
         answer = ask(nodes[0], match="steady", cluster="true")
         self.assertEqual((answer["nodes"], answer["total"]["series"]), (1, 40))
+        # Counts from before a node has left would lack its share.
+        self.assertEqual(nodes[1].stop(), 0)
+        eventually(lambda: not ask(nodes[0], cluster="true")["missing_nodes"], 60, "the departure")
+
+        def has_begun_anew():
+            own, whole = ask(nodes[0]), ask(nodes[0], cluster="true")
+            before = answer["counted_seconds"]
+            return own["counted_seconds"] - own["sent_seconds"] >= before and whole["counted_seconds"] < own["counted_seconds"] - before / 2
+        eventually(has_begun_anew)
 
 
 @unittest.skipIf(MISSING, MISSING)

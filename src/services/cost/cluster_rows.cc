@@ -49,7 +49,7 @@ std::string only_parameters(std::string_view query, std::initializer_list<std::s
 
 }  // namespace
 
-net::ServerResponse add_up(const NodeLists& lists, std::string_view query) {
+net::ServerResponse add_up(const NodeLists& lists, std::string_view query, Duration counted_max) {
   Rows rows{};
   std::map<std::string, Row> sums;
   size_t nodes = 0;
@@ -62,7 +62,8 @@ net::ServerResponse add_up(const NodeLists& lists, std::string_view query) {
       continue;
     }
     const JsonNode root = document->root();
-    const double now = root["counted_seconds"].number();
+    const double now = std::min(root["counted_seconds"].number(),
+                                std::chrono::duration<double>(counted_max).count());
     if (nodes++ == 0 || now < rows.times.now)
       rows.times = {now, now - root["sent_seconds"].number(),
                     now - root["growth_seconds"].number()};
@@ -126,7 +127,7 @@ Task<net::ServerResponse> ClusterRows::gather(std::string query) {
   NodeLists lists = std::exchange(round->lists, {});
   lock.unlock();
   lists[view->self] = std::move(own.body);
-  co_return add_up(lists, query);
+  co_return add_up(lists, query, real_clock().steady() - departed_.load());
 }
 
 Task<> ClusterRows::send(std::string node, Message message) {
@@ -166,6 +167,17 @@ void ClusterRows::note_answer(Message answer) {
   if (round->awaited.empty()) round->completed.notify();
 }
 
+// Averages of different times don't add up once the work has moved between the nodes. A node that
+// leaves also takes its ended series with it.
+void ClusterRows::note_members() {
+  const auto view = cluster_.view();
+  std::set<std::string> members(view->ring.names().begin(), view->ring.names().end());
+  if (members == members_) return;
+  if (!std::ranges::includes(members, members_)) departed_ = real_clock().steady();
+  if (!members_.empty() || members.size() > 1) meter_.begin_sums_anew();
+  members_ = std::move(members);
+}
+
 Task<> ClusterRows::run(const HttpService* http, StopToken stop) {
   const auto serving =
       calls_.serve(calls_id, [this, http](std::string_view text) { return take(text, *http); });
@@ -173,7 +185,9 @@ Task<> ClusterRows::run(const HttpService* http, StopToken stop) {
     const MutexLock lock(mutex_);
     return std::exchange(questions_, {});
   };
+  const auto following = cluster_.subscribe([this] { asked_.notify(); });
   while (!stop.stop_requested()) {
+    note_members();
     for (const Message& question : take_questions()) {
       net::ServerResponse list = co_await own_list(question.text);
       co_await send(question.node,

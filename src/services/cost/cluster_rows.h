@@ -10,6 +10,7 @@
 #include "base/mutex.h"
 #include "net/http/http_message.h"
 #include "services/cluster/cluster_calls.h"
+#include "services/cost/meter.h"
 
 namespace alloy {
 class HttpService;
@@ -19,12 +20,14 @@ namespace alloy::cost {
 
 // The key is a node's name. A text that isn't its list as JSON makes it count as missing.
 using NodeLists = std::map<std::string, std::string>;
-net::ServerResponse add_up(const NodeLists& lists, std::string_view query);
+// The counts are complete for at most `counted_max`.
+net::ServerResponse add_up(const NodeLists& lists, std::string_view query, Duration counted_max);
 
 class ClusterRows {
  public:
-  // Both outlive it.
-  ClusterRows(Cluster& cluster, ClusterCalls& calls) : cluster_(cluster), calls_(calls) {}
+  // All three outlive it.
+  ClusterRows(Cluster& cluster, ClusterCalls& calls, Meter& meter)
+      : cluster_(cluster), calls_(calls), meter_(meter) {}
 
   // Takes the handler for this node's list, before run(). Returns one that also knows the cluster.
   net::Handler around(net::Handler own);
@@ -49,9 +52,13 @@ class ClusterRows {
   Task<> send(std::string node, Message message);
   Result<> take(std::string_view encoded, const HttpService& http);
   void note_answer(Message answer);
+  void note_members();
 
   Cluster& cluster_;
   ClusterCalls& calls_;
+  Meter& meter_;
+  std::set<std::string> members_;                                   // Only run() uses it.
+  std::atomic<SteadyTime> departed_ = real_clock().steady() - 24h;  // A node left then.
   net::Handler own_;
   Event asked_;
   StopSource stop_;

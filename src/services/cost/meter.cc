@@ -69,6 +69,7 @@ void Meter::look(const std::function<void(const Times&)>& read) {
   const MutexLock lock(turn_);
   if (!is_counting_) clear();
   is_counting_ = true;
+  if (are_sums_outdated_) begin_period_if_due();
   looked_ = seconds();
   read({.now = looked_,
         .sums_begin = sums_begin_,
@@ -82,15 +83,22 @@ void Meter::clear() {
   swept_ = period_begin_ = sums_begin_ = 0;
 }
 
+void Meter::begin_period_if_due() {
+  const double now = seconds();
+  // The sums cover two periods.
+  int due = are_sums_outdated_.exchange(false) ? 2 : now - period_begin_ >= period_seconds ? 1 : 0;
+  for (; due > 0; --due) {
+    sums_begin_ = std::exchange(period_begin_, now);
+    for (Table& table : tables_) table.begin_period();
+  }
+}
+
 void Meter::tidy() {
   const MutexLock lock(turn_);
   if (!is_counting_) return;
   const double now = seconds();
   if (now - looked_ >= counting_seconds) return clear();
-  if (now - period_begin_ >= period_seconds) {
-    sums_begin_ = std::exchange(period_begin_, now);
-    for (Table& table : tables_) table.begin_period();
-  }
+  begin_period_if_due();
   if (now - swept_ < sweep_seconds) return;
   swept_ = now;
   for (Table& table : tables_)

@@ -60,6 +60,8 @@ class Meter {
   bool has_room_in_journal() const;
   void add_to_journal(std::string_view notes, Signal signal, uint32_t now) noexcept;
 
+  // Leaves what is sent until the next look() or tidy() out of the items and bytes.
+  void begin_sums_anew() { are_sums_outdated_ = true; }
   // Forgets what has ended, or everything if nobody has looked.
   void tidy();
   // Returns an empty text unless it counts.
@@ -70,6 +72,7 @@ class Meter {
  private:
   Task<> run(std::string path, AnyExecutor blocking, Logger logger, StopToken stop);
   void clear() REQUIRES(turn_);
+  void begin_period_if_due() REQUIRES(turn_);
   void replay(std::string_view journal);
   // Returns the number of bytes.
   Result<size_t> save_in(const std::string& path);
@@ -79,6 +82,7 @@ class Meter {
   Components components_;
   std::deque<Table> tables_;
   std::atomic<bool> is_counting_ = false;
+  std::atomic<bool> are_sums_outdated_ = false;
   std::atomic<SteadyTime> began_;
   std::string journal_path_;  // It is set before anything is sent, or stays empty.
   std::atomic<size_t> journal_bytes_ = 0;
