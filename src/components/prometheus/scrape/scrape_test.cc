@@ -189,6 +189,22 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.scrape spaces samples exactly by the inte
   CHECK(is_exact);
 }
 
+TEST_CASE_FIXTURE(Fixture, "prometheus.scrape makes the due scrape when its interval gets longer") {
+  REQUIRE(update(one_target).has_value());
+  scrape.start();
+  REQUIRE(next_batch());
+  REQUIRE(scrape.update(fmt::format(
+      "targets = {}\nforward_to = [receiver]\nscrape_interval = \"2000h\"", one_target)));
+  const auto requests_after = [&](Duration time) {
+    scrape.clock().advance(time);
+    scrape.clock().advance(0s);
+    return http.requests.load();
+  };
+  const int before = requests_after(0s);
+  CHECK(requests_after(11s) == before + 1);
+  CHECK(requests_after(60s) == before + 1);
+}
+
 TEST_CASE_FIXTURE(Fixture, "prometheus.scrape wakes up at most fifty times in 10 s") {
   std::string targets;
   for (int i = 0; i < 20; ++i)

@@ -176,9 +176,12 @@ std::optional<SteadyTime> TargetLoop::next_turn() {
     const bool has_begun = last_start_ != SteadyTime();
     const SteadyTime first = first_scrape_time(target);
     if (next_ == SteadyTime() || is_past_term_ || interval_ != target.interval) {
+      // Later components expect the scrape that is due, and learn the longer interval from it.
+      const bool keeps_due = has_begun && !is_past_term_ && next_ + interval_ / 2 < first;
+      new_place_ = keeps_due ? std::optional(first) : std::nullopt;
+      if (!keeps_due) next_ = first;
       interval_ = target.interval;
       intervals_ = nullptr;
-      next_ = first;
       aligned_.reset();
     } else if (!has_begun && (first < next_ || due_time(target, next_) < target.term.from)) {
       next_ = first;
@@ -198,7 +201,8 @@ bool TargetLoop::is_missed() const {
 Task<> TargetLoop::take_turn() {
   if (is_gone_) co_return mark_gone();
   if (co_await scrape_if_admitted() == Turn::interrupted) co_return;
-  next_ += interval_;
+  if (new_place_) aligned_.reset();
+  next_ = std::exchange(new_place_, std::nullopt).value_or(next_ + interval_);
   // Scrapes that could not start in time are skipped.
   if (const SteadyTime now = environment_.clock.steady(); next_ < now) {
     next_ += (now - next_) / interval_ * interval_;

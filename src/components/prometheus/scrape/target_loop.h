@@ -143,7 +143,8 @@ class TargetLoop {
   Ingest ingest_;
   std::vector<SeriesRef> report_series_;  // Those that have been needed.
   SteadyTime last_start_{};
-  SteadyTime next_{};  // When the next scrape is due.
+  SteadyTime next_{};                    // When the next scrape is due.
+  std::optional<SteadyTime> new_place_;  // The scrape after it is due then, by a longer interval.
   Duration interval_{};
   Histogram* intervals_ = nullptr;  // That of this interval, once it has been needed.
   uint64_t updates_seen_ = 0;
