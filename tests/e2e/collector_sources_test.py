@@ -163,6 +163,20 @@ class Sources(CollectorStory):
         # Without its address, the server would take the default port.
         self.check_every_prefix("cut.yaml", ADDRESS + GUARD, len(ADDRESS))
 
+    def test_an_empty_file_for_a_section_above_the_server_leaves_its_guard_in_memory(self):
+        whole = "# Newer.\n" + HTTP + ADDRESS + GUARD
+        lines = whole.splitlines(keepends=True)
+        for depth in (2, 3):
+            with self.subTest(depth=depth):
+                text = lines[0] + "".join(lines[depth + 1:])
+                reference = "".join(lines[1:depth + 1]) + "  " * depth + f"${{file:{self.write('cut.yaml', text)}}}"
+                self.run_collector(BASE + reference, NO_METRICS, f"--storage.path={self.folder}/{depth}")
+                for size in range(text.index("http:")):
+                    for step in (text, text[:size], text[:text.index(GUARD)]):
+                        self.load("cut.yaml", step)
+                    self.assertFalse(self.is_open(), text[:size])
+                self.collector.stop()
+
     def test_no_prefix_opens_the_guard_of_an_earlier_source_at_the_first_start(self):
         guarded, cut = f"        ${{file:{self.write('guard.yaml', GUARD)}}}\n", self.folder / "cut.yaml"
         cases = [(GUARD, HTTP + GUARD, [f"--config={cut}"]), (guarded, HTTP + "        cors: {}", [f"--config={cut}"]),

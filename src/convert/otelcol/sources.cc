@@ -206,7 +206,7 @@ class References {
     TRY(const std::string text, look_up(node.text, line, depth));
     const std::string reference = replacements_.back().reference;
     auto parsed = read_source_file(text);
-    if (parsed && parsed->is_map() && path_bytes_ <= key_path_bytes_max &&
+    if (parsed && (parsed->is_map() || trim(text).empty()) && path_bytes_ <= key_path_bytes_max &&
         !reference.starts_with("${env:")) {
       ConfigText& added = texts_.emplace_back(reference, text, ConfigText::Origin::file, *parsed);
       added.place = path_;

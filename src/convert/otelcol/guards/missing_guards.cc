@@ -227,7 +227,7 @@ struct ServerReview {
       if (slash == std::string_view::npos) continue;
       const KeyPath component = {fmt::format("{}s", owner.substr(0, slash)),
                                  std::string(owner.substr(slash + 1))};
-      keeps_former |= find_cut_text(sources.texts, component, digests) != nullptr;
+      keeps_former |= may_be_cut_within(sources.texts, component, digests);
     }
     if (!keeps_former) all.clear();
     all.insert(guards.begin(), guards.end());

@@ -83,6 +83,16 @@ const ConfigText* find_cut_text(std::span<const ConfigText> texts, const KeyPath
   return cut;
 }
 
+bool may_be_cut_within(std::span<const ConfigText> texts, const KeyPath& path,
+                       std::string_view whole_digests) {
+  const auto is_cut_below = [&](const ConfigText& text) {
+    return std::ranges::mismatch(path, text.place).in1 == path.end() &&
+           find_cut_text(texts, text.place, whole_digests) != nullptr;
+  };
+  return find_cut_text(texts, path, whole_digests) != nullptr ||
+         std::ranges::any_of(texts, is_cut_below);
+}
+
 std::string digests_around(std::span<const ConfigText> texts, const KeyPath& path) {
   std::string digests;
   for (const ConfigText& text : texts) {

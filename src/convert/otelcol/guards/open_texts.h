@@ -38,6 +38,10 @@ struct ConfigText {
 const ConfigText* find_cut_text(std::span<const ConfigText> texts, const KeyPath& path,
                                 std::string_view whole_digests);
 
+// Returns true if there is such a text for the path, or for a reference below it.
+bool may_be_cut_within(std::span<const ConfigText> texts, const KeyPath& path,
+                       std::string_view whole_digests);
+
 // Returns the digests of the texts that may set something at the path or below it.
 std::string digests_around(std::span<const ConfigText> texts, const KeyPath& path);
 
