@@ -11,6 +11,7 @@
 
 #include "base/ascii.h"
 #include "base/formats/unicode.h"
+#include "base/memory/memory_limit.h"
 #include "base/text.h"
 #include "text/evaluation_budget.h"
 #include "text/whole_characters.h"
@@ -241,11 +242,24 @@ size_t count_json_values(std::string_view text) {
   return count;
 }
 
+// Two bytes of a text are a value, of which its reader makes a node and more.
+constexpr uint64_t value_bytes = 128;
+
+Result<> check_memory_for(std::string_view text) {
+  constexpr uint64_t bytes_min = 256 << 20;
+  const uint64_t limit = program_memory_limit();
+  const uint64_t values_max = std::max(limit, bytes_min) / value_bytes;
+  if (limit == 0 || text.size() <= values_max || count_json_values(text) <= values_max) return {};
+  return fail(fmt::format("the JSON text has more than {} values, which the memory limit has no "
+                          "room for",
+                          values_max),
+              ErrorKind::invalid);
+}
+
 }  // namespace
 
 Result<JsonDocument> JsonDocument::parse(std::string_view text) {
-  // Two bytes of a client's text are a value, of which its reader makes a node and more.
-  constexpr uint64_t value_bytes = 128;
+  TRY(check_memory_for(text));
   EvaluationBudget* const budget = ThreadBudget::current();
   if (budget != nullptr && !budget->require_bytes(count_json_values(text) * value_bytes))
     return fail(budget->refusal(), ErrorKind::invalid);

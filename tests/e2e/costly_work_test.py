@@ -11,7 +11,7 @@ import urllib.error
 import urllib.request
 
 from entrance_test import post
-from http_targets import CountingTarget
+from http_targets import CountingTarget, Quiet, Server
 from peers import ALLOY, BUSY, Alloy, Story, eventually, free_port, http
 from products_test import peak_bytes
 
@@ -149,6 +149,15 @@ class CostlyWork(Story):
                 before = len(alloy.log())
                 answer = alloy.reload(text)[1]
                 eventually(lambda: "beyond 4 KiB each takes more than 128 MiB" in answer + alloy.log()[before:])
+
+    def test_an_answer_of_very_many_values_is_refused_before_it_is_parsed(self):
+        class Groups(Quiet):
+            def do_GET(self):
+                self.answer(200, b'[{"targets":[' + b'"a",' * 10_000_000 + b'"a"]}]', "application/json")
+        server = self.enter(Server(Groups))
+        alloy = self.enter(Alloy(self.folder, f'discovery.http "d" {{ url = "http://{server.address}/" }}', wrap=["env", "GOMEMLIMIT=256MiB"]))
+        eventually(lambda: "which the memory limit has no room for" in alloy.log())
+        self.assertLess(peak_bytes(alloy.child.pid), 256 << 20)
 
     def test_many_rules_share_the_room_for_what_they_write(self):
         config = ('discovery.relabel "r" {\ntargets = [{a = string.format("%0999999d", 1)}]\ndynamic "rule" {\nfor_each = range(300)\n'

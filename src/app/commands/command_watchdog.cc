@@ -33,8 +33,7 @@ uint64_t bytes_read_by_process() {
 CommandWatchdog::CommandWatchdog(std::function<void(const std::string& reason)> give_up) {
   // Sanitizers take many times the memory.
   if (is_sanitized) return;
-  const MemoryLimit allowed = find_memory_limit(memory_limit_sources()).value_or(MemoryLimit());
-  const uint64_t base = std::max(command_bytes_base, allowed.bytes);
+  const uint64_t base = std::max(command_bytes_base, program_memory_limit());
   auto started = start_thread([give_up = std::move(give_up), ended = end_.get_future(), base] {
     uint64_t limit = base;
     while (ended.wait_for(std::chrono::milliseconds(10)) == std::future_status::timeout) {

@@ -168,6 +168,12 @@ Result<MemoryLimit> find_memory_limit(const MemoryLimitSources& sources) {
   return MemoryLimit();
 }
 
+uint64_t program_memory_limit() {
+  static const uint64_t bytes =
+      find_memory_limit(memory_limit_sources()).value_or(MemoryLimit()).bytes;
+  return bytes;
+}
+
 // This is called often, so the file stays open and each call needs only one read.
 uint64_t resident_bytes() {
   static const int file = ::open("/proc/self/statm", O_RDONLY | O_CLOEXEC);

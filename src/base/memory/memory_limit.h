@@ -33,6 +33,9 @@ MemoryLimitSources memory_limit_sources();
 // memory, but only with AUTOMEMLIMIT_EXPERIMENT=system.
 Result<MemoryLimit> find_memory_limit(const MemoryLimitSources& sources);
 
+// Returns the limit of this process, which is looked up once. It is 0 without a valid one.
+uint64_t program_memory_limit();
+
 // Returns the lowest limit of the process's control groups (version 1 or 2) and their ancestors.
 std::optional<uint64_t> cgroup_memory_limit(const std::string& root);
 

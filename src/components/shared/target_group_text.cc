@@ -47,6 +47,7 @@ class GroupsBuilder {
   GroupsBuilder(GroupOrigin origin, size_t text_bytes) : origin_(origin), budget_(text_bytes) {}
 
   Result<> add(const GroupText& text) {
+    if (!budget_.add_items(text.targets.size())) return fail("the groups have too many targets");
     for (const auto& [name, value] : text.labels)
       if (!budget_.add_bytes((name.size() + value.size()) * text.targets.size()))
         return fail("the labels of the groups are too large to be given to each of their targets");

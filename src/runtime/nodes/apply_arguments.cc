@@ -53,11 +53,8 @@ uint64_t component_ceiling_bytes(const Environment& environment) {
   const uint64_t now = recent_resident_bytes();
   uint64_t end = 2 * now + update_bytes_base;
   // The total limit only applies during a load: between loads, discovery may bring many targets.
-  if (const auto before = environment.load_budget.resident_bytes_before()) {
-    static const uint64_t limit =
-        find_memory_limit(memory_limit_sources()).value_or(MemoryLimit()).bytes;
-    end = std::min(end, std::max(2 * *before + load_bytes_base, limit));
-  }
+  if (const auto before = environment.load_budget.resident_bytes_before())
+    end = std::min(end, std::max(2 * *before + load_bytes_base, program_memory_limit()));
   return end - std::min(end, now);
 }
 

@@ -22,8 +22,7 @@ void begin_next_piece(const ExportRequest& request) {
 // has more than half of its memory. None of them waits for the backend of another.
 size_t present_piece_bytes(const OutputLimits& limits) {
   constexpr size_t shrinking = 8;
-  static const uint64_t limit =
-      find_memory_limit(memory_limit_sources()).value_or(MemoryLimit()).bytes;
+  const uint64_t limit = program_memory_limit();
   const bool is_short = limit > 0 && resident_bytes() > limit / 2;
   return is_short ? limits.piece_bytes / shrinking : limits.piece_bytes;
 }
