@@ -2,6 +2,7 @@
 import collections
 import itertools
 import subprocess
+import time
 import unittest
 
 from log_sink import LogSink
@@ -207,6 +208,43 @@ class KnownFiles(Story):
         self.start(self.source("a", "app.log*"))
         self.check_after_search("app.log_2")
         self.stop()
+
+    def test_a_copy_under_any_longer_name_is_known_by_its_text(self):
+        self.write_many()
+        self.start(self.source("a", "*"))
+        self.shell("cp app.log app.log_bak; cp app.log app.bak")
+        # A file that is born with the last lines of a log may be a second log with the same lines.
+        eventually(lambda: time.time() > (self.logs / "app.log").stat().st_mtime + 1.1)
+        self.shell("cp app.log app-backup.log; cp app.log 'app (copy).log'; cp app.log app.log.before-upgrade; cp -p app.log .app.log.XyZab")
+        self.check_after_search("other")
+        self.stop()
+
+    def test_a_second_log_with_the_same_lines_is_no_copy(self):
+        self.start(self.source("a", "*"))
+        self.shell("seq 1 20000 | tee app.log > app-audit.log")
+        self.expected.update({str(number): 2 for number in range(1, 20001)})
+        self.check()
+        self.stop()
+
+    def test_a_pattern_that_excludes_a_log_leaves_its_rotated_files_to_its_target(self):
+        others = f'{{__path__ = "{self.logs}/*", __path_exclude__ = "{self.logs}/app.log", job = "other"}}'
+        config = self.source("a").replace("}]", f"}}, {others}]")
+        self.write()
+        self.start(config)
+        for number, rotation in enumerate(ROTATIONS[:2] * 2, 1):
+            self.shell(rotation.format(f"app-2026-01-0{number}.log"))
+            self.write()
+            self.check()
+        self.check_after_search("first.log")
+        self.stop()
+        for number, rotation in enumerate(ROTATIONS[:2] * 2, 5):
+            self.write()
+            self.shell(rotation.format(f"app-2026-01-0{number}.log"))
+            self.write()
+        self.start(config)
+        self.check_after_search("second.log")
+        self.stop()
+        self.assertEqual([labels for labels in self.sink.labels if "/app" in str(labels) and "other" in str(labels)], [])
 
     def test_archives_of_lines_that_were_read_stay_out_when_compression_is_turned_on(self):
         self.write_many()

@@ -1,6 +1,7 @@
 // The settings of a target, and what it shares with the other targets of its component.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <string>
@@ -33,6 +34,10 @@ struct TailSettings {
   // Tells whether an archive is, or will be, read as a target of its own, with gzip. Such a target
   // leaves out what others have read before it was compressed. It may be empty.
   std::function<bool(const std::string& path)> is_compressed_target = {};
+
+  bool excludes(std::string_view path) const {
+    return std::ranges::any_of(excluded, [&](const Glob& each) { return each.matches(path); });
+  }
 };
 
 // The state that all targets of a component share. It must outlive the targets.
@@ -48,6 +53,9 @@ struct TailEnvironment {
   std::function<bool(const PositionKey& key)> is_target_key;
   std::function<std::shared_ptr<Tail>(const PositionKey& key)> find_target =
       [](const PositionKey&) -> std::shared_ptr<Tail> { return nullptr; };
+  // Returns the targets of a path, whatever their labels are.
+  using Tails = std::vector<std::shared_ptr<Tail>>;
+  std::function<Tails(const std::string& path)> targets_of = [](const auto&) { return Tails(); };
   // Archives are unpacked into data_folder. Long operations poll is_stopped to end early.
   std::string data_folder = "/tmp";
   std::function<bool()> is_stopped = [] { return false; };

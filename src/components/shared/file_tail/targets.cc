@@ -61,6 +61,7 @@ TailEnvironment TailedTargets::make_environment() {
                 return tails_.contains(key);
               },
           .find_target = [this](const PositionKey& key) { return find_target(key); },
+          .targets_of = [this](const std::string& path) { return targets_of(path); },
           .data_folder = options_.data_folder,
           .is_stopped = [this] { return is_stopped_.load(); },
           .table = options_.table};
@@ -72,6 +73,14 @@ std::shared_ptr<Tail> TailedTargets::find_target(const PositionKey& key) const {
   if (const auto found = tails_.find(key); found != tails_.end()) return found->second;
   const auto [begin, end] = retired_.equal_range(key);
   return begin == end ? nullptr : std::prev(end)->second;
+}
+
+TailEnvironment::Tails TailedTargets::targets_of(const std::string& path) const {
+  TailEnvironment::Tails found;
+  const MutexLock lock(mutex_);
+  for (auto at = tails_.lower_bound({path, ""}); at != tails_.end() && at->first.path == path; ++at)
+    found.push_back(at->second);
+  return found;
 }
 
 // The files that are being read and are not wanted any more.
@@ -213,10 +222,9 @@ void TailedTargets::retire_others(const Labels& wanted) {
       ++entry;
       continue;
     }
-    const auto excludes = [&](const Glob& pattern) { return pattern.matches(path); };
     if (!there && there.error().kind() == ErrorKind::not_found && !is_wanted)
       entry->second->linger();
-    else if (!there || is_wanted || std::ranges::any_of(settings->excluded, excludes))
+    else if (!there || is_wanted || settings->excludes(path))
       entry->second->retire();
     else
       entry->second->retire(*there);

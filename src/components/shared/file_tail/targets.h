@@ -122,6 +122,7 @@ class TailedTargets {
 
   TailEnvironment make_environment();
   std::shared_ptr<Tail> find_target(const PositionKey& key) const;
+  TailEnvironment::Tails targets_of(const std::string& path) const;
   std::optional<Labels> find_wanted(const FileSearch& search, const HangingMounts& hanging);
   std::vector<std::string> paths_besides(const Labels& wanted) const;
   void relabel(const Labels& wanted);

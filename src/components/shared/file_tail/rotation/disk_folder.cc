@@ -244,13 +244,14 @@ bool DiskFolder::is_read_elsewhere(const FoundFile& found) {
     return turn_.environment.is_target_key(log) &&
            turn_.environment.is_target_key({found.path, log.labels});
   };
-  // A log's target reads its own rotated files. Their targets wait for it if the labels are equal.
+  // A log's target reads its own rotated files. Their targets wait for it, see find_log().
   const auto waits = [&] {
     const bool was_renamed = found.info.changed_ns > found.info.modified_ns;
     const std::string_view name = name_before_compression(found.path);
     return (is_clearly_rotated(name, *this) || (was_renamed && has_small_counter(name, *this))) &&
            found.path.starts_with(folder_of(turn_.key.path)) &&
            (turn_.environment.is_target_key({found.path, turn_.key.labels}) ||
+            turn_.settings->excludes(turn_.key.path) ||
             std::ranges::any_of(turn_.environment.positions.all_of(turn_.key.path), has_both));
   };
   return (turn_.environment.is_target(found.path) && !waits()) ||

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "components/shared/file_tail/rotation/archives.h"
+#include "components/shared/file_tail/rotation/backups.h"
 #include "components/shared/file_tail/rotation/rotation_detector.h"
 #include "components/shared/file_tail/tail.h"
 
@@ -16,6 +17,14 @@ bool is_past_of(const Tail& log, const std::string& path) {
                                  log.proven_name());
 }
 
+// A pattern that leaves a log to a target with other labels leaves it its rotated files too.
+std::shared_ptr<Tail> find_excluded_log(const std::string& path, const Turn& turn) {
+  if (!turn.settings->excludes(path)) return nullptr;
+  for (const std::shared_ptr<Tail>& log : turn.environment.targets_of(path))
+    if (is_past_of(*log, turn.key.path)) return log;
+  return nullptr;
+}
+
 // Returns the target of the log that the path may have been rotated from. app-2.1.log fits both
 // app.log and app-2.log, and belongs to the longer name unless that is a rotated file itself.
 std::shared_ptr<Tail> find_log(const Turn& turn) {
@@ -24,8 +33,9 @@ std::shared_ptr<Tail> find_log(const Turn& turn) {
     const bool is_closer =
         log == nullptr || (path.size() > log->key().path.size() && !is_past_of(*log, path));
     if (!is_closer) continue;
-    if (auto target = turn.environment.find_target({path, turn.key.labels}))
-      log = std::move(target);
+    auto target = turn.environment.find_target({path, turn.key.labels});
+    if (target == nullptr) target = find_excluded_log(path, turn);
+    if (target != nullptr) log = std::move(target);
   }
   return log;
 }
@@ -172,13 +182,14 @@ Takeover take_over_restored(const FoundFile& found, Turn& turn, GrowthWatch& gro
   return takeover;
 }
 
-// Returns the target of the log that the path names a backup of, as app.log.bak does.
-std::shared_ptr<Tail> find_original(const Turn& turn) {
-  const std::string& path = turn.key.path;
-  for (const std::string_view ending : {".bak", ".backup", ".copy", ".orig", ".save", "~"}) {
-    if (path.ends_with(ending))
-      return turn.environment.find_target(
-          {path.substr(0, path.size() - ending.size()), turn.key.labels});
+// Returns the target of the log that the file is a backup of, or null.
+std::shared_ptr<Tail> find_original(const FoundFile& found, const Turn& turn) {
+  for (const auto& [path, is_called_backup] : possible_originals(turn.key.path)) {
+    auto log = turn.environment.find_target({path, turn.key.labels});
+    if (log == nullptr) continue;
+    const auto info = inspect(path);
+    const bool is_copied = info && is_made_by_copying(found.info, *info);
+    if (is_called_backup || (is_copied && is_copy_of_log(found, *log))) return log;
   }
   return nullptr;
 }
@@ -214,9 +225,32 @@ bool was_read_by_predecessor(const FoundFile& found, const Turn& turn) {
   });
 }
 
-// Finds out how much of a file has been read whose inode no mark names.
+std::vector<ReadMark> find_marks_of_file(const FoundFile& found, const Turn& turn,
+                                         const std::string& labels) {
+  std::vector<ReadMark> marks = turn.marks().find_inode(found.info.inode, labels);
+  std::erase_if(marks, [&](ReadMark mark) {
+    return mark.head().empty() || mark.is_only_known() || !is_same_file(found, mark);
+  });
+  return marks;
+}
+
+// Goes on behind what the target of an excluded log has sent under its own labels.
+std::optional<Takeover> take_over_excluded(const FoundFile& found, Turn& turn) {
+  const std::shared_ptr<Tail> log = turn.is_compressed() ? nullptr : find_log(turn);
+  if (log == nullptr || log->key().labels == turn.key.labels) return std::nullopt;
+  const std::vector<ReadMark> marks = find_marks_of_file(found, turn, log->key().labels);
+  if (marks.empty()) return std::nullopt;
+  if (!turn.environment.open_files.has(marks.back())) return Takeover{.read = marks.back()};
+  log->ask_for(found.info.inode);
+  turn.environment.wake(log);
+  return Takeover{.has_to_wait = true};
+}
+
+// Finds out how much of a file has been read whose inode no mark with its labels names.
 Takeover take_over_text(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
-  if (const auto log = find_original(turn)) return take_over_backup(found, *log, turn, growth);
+  if (const auto excluded = take_over_excluded(found, turn)) return *excluded;
+  if (const auto log = find_original(found, turn))
+    return take_over_backup(found, *log, turn, growth);
   if (was_read_by_predecessor(found, turn)) return {.content_read = found.info.size};
   return take_over_restored(found, turn, growth);
 }
@@ -289,11 +323,8 @@ Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, Gro
     turn.environment.wake(other);
     return {.has_to_wait = true};
   }
-  std::vector<ReadMark> marks = turn.marks().find_inode(inode, turn.key.labels);
-  std::erase_if(marks, [&](ReadMark mark) {
-    return mark.head().empty() || mark.is_only_known() || !is_same_file(found, mark) ||
-           own.has(mark);
-  });
+  std::vector<ReadMark> marks = find_marks_of_file(found, turn, turn.key.labels);
+  std::erase_if(marks, [&](ReadMark mark) { return own.has(mark); });
   if (marks.empty() && !turn.is_compressed()) return take_over_text(found, turn, growth);
   // Unfinished marks belong to targets of an earlier run, which must not read the file again if
   // they return. They are marked as finished first, in case of a kill.

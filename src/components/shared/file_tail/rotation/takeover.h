@@ -47,7 +47,8 @@ struct Takeover {
   int64_t content_read = 0;  // This many bytes of an archive were read before its compression.
 };
 
-// Tells whether the path is clearly a rotated name of another target with the same labels.
+// Tells whether the path is clearly a rotated name of another target, which has the same labels or
+// is excluded.
 bool is_past_of_a_target(const Turn& turn);
 // Tells whether a file with a rotated name has to wait for the target of its log, which knows best
 // what has been read of it. Blocks.

@@ -1,0 +1,47 @@
+#include "components/shared/file_tail/rotation/backups.h"
+
+#include <algorithm>
+
+#include "base/contains.h"
+#include "components/shared/file_tail/rotation/rotated_files.h"
+
+namespace alloy::file_tail {
+namespace {
+
+constexpr std::string_view separators = ".-_~ ";
+
+// The word has to end the name, since db-backup.log is likely the log of a backup job.
+bool says_backup(std::string_view added) {
+  constexpr std::string_view words[] = {"backup", "bak", "bk", "bkp", "copy", "orig", "save"};
+  return added == "~" || contains(words, added.substr(1));
+}
+
+}  // namespace
+
+std::vector<PossibleOriginal> possible_originals(const std::string& path) {
+  std::string_view name = name_in(path);
+  if (name.starts_with('.')) name.remove_prefix(1);  // rsync hides its temporary files.
+  const std::string_view extension = name.substr(std::min(name.rfind('.'), name.size()));
+  std::vector<PossibleOriginal> originals;
+  for (size_t end = name.size(); end-- > 1;) {
+    if (!separators.contains(name[end])) continue;
+    for (const std::string_view ending : {std::string_view(), extension, {".log"}}) {
+      const std::string original = std::string(name.substr(0, end)) += ending;
+      if (original != name_in(path) && !is_rotated_name(original, name) &&
+          !is_similar_name(original, name))
+        originals.push_back({folder_of(path) + original, says_backup(name.substr(end))});
+    }
+  }
+  return originals;
+}
+
+bool is_made_by_copying(const FileInfo& copy, const FileInfo& log) {
+  constexpr int64_t byte_ns = 100;  // Copying is faster than this.
+  const bool is_written_at_once = copy.modified_ns - copy.born_ns < second_ns + copy.size * byte_ns;
+  if (!copy.is_birth_known || !is_written_at_once) return false;
+  if (copy.size > header_bytes_max) return log.born_ns + second_ns < copy.born_ns;
+  return copy.size >= int64_t{Head::size_max} && copy.size == log.size &&
+         log.modified_ns + second_ns < copy.born_ns;
+}
+
+}  // namespace alloy::file_tail

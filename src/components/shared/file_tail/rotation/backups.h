@@ -1,0 +1,25 @@
+// Recognises the copies that people and tools make of a log beside it, under names that no rotation
+// gives.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "components/shared/file_tail/rotation/file_identity.h"
+
+namespace alloy::file_tail {
+
+struct PossibleOriginal {
+  std::string path;
+  bool is_called_backup = false;  // The name says so, as app.log.bak does.
+};
+
+// Returns the logs to whose name something was added to get this one, longest first.
+std::vector<PossibleOriginal> possible_originals(const std::string& path);
+
+// Tells whether a file that has the beginning of a log was copied from it. Another log may have the
+// same header, or get the same lines at the same time.
+bool is_made_by_copying(const FileInfo& copy, const FileInfo& log);
+
+}  // namespace alloy::file_tail
