@@ -62,8 +62,8 @@ Typing typing_of(const MemberType& type) {
 // Nothing marks the secrets among a module's arguments, so their names have to.
 Value shown_under(std::string_view name, const Value& value, Typing typing) {
   const bool is_credential = typing == Typing::none && name != "key" && carries_credentials(name);
-  const bool is_text = value.is_string() || value.secret() != nullptr;
-  return is_credential && is_text ? shown_value(Secrecy::whole, value) : value;
+  // The members of an object have names of their own.
+  return is_credential && !value.is_object() ? shown_value(Secrecy::whole, value) : value;
 }
 
 // With the characters escaped that mean something to HTML, as Go's encoder does.

@@ -171,7 +171,7 @@ declare "ship" {{
 
 ship "a" {{
   password = "PRIVATE"
-  servers  = [{{api_token = "PRIVATE", key = "public"}}, "http://ann:PRIVATE@host/"]
+  servers  = [{{api_token = "PRIVATE", key = "public", params = {{token = ["PRIVATE"]}}}}, "http://ann:PRIVATE@host/"]
 }}
 
 prometheus.scrape "own" {{
