@@ -288,10 +288,43 @@ class KnownFiles(Story):
         self.check_after_search("app.log_")
         self.stop()
 
-    def test_a_rotated_target_that_is_compressed_away_raises_no_alarm(self):
+    def test_a_position_of_grafana_alloy_says_nothing_about_other_labels_or_files(self):
+        self.shell("seq 1001 1100 > app.log.2; seq 2001 2100 > app.log.1; : > app.log")
+        positions = self.folder / "storage/loki.source.file.a/positions.yml"
+        positions.parent.mkdir(parents=True)
+        positions.write_text("positions:\n" + "".join(
+            f"  ? path: {self.logs / name}\n    labels: '{{job=\"{job}\"}}'\n  : \"{position}\"\n"
+            for name, job, position in (("app.log.2", "a", 500), ("app.log.1", "a", 0), ("app.log.1", "b", 500))))
+        self.shell("chmod 640 app.log*")
+        self.expected.update(map(str, range(2001, 2101)))
+        self.start(self.source("a", "app.log*"))
+        self.stop()
+
+    def test_a_rotated_target_that_only_its_own_target_has_read_counts_as_vanished(self):
         self.write("app.log.1")
         self.write()
         self.start(self.source("a", "app.log*"))
+        self.stop()
+        self.shell("rm app.log.1")
+        self.start(self.source("a", "app.log*"))
+        eventually(lambda: self.alloy.metric_sum("loki_source_file_vanished_files_total") == 1)
+
+    def test_an_exclusion_takes_no_rotated_file_from_a_third_target(self):
+        others = (f'{{__path__ = "{self.logs}/*.log", __path_exclude__ = "{self.logs}/app.log", job = "other"}}, '
+                  f'{{__path__ = "{self.logs}/app.log.*", job = "archive"}}')
+        self.write()
+        self.start(self.source("a").replace("}]", f"}}, {others}]"))
+        self.shell("mv app.log app.log.1; : > app.log")
+        self.expected["line 1"] += 1
+        self.check()
+        self.stop()
+
+    def test_a_rotated_target_that_is_compressed_away_raises_no_alarm(self):
+        self.write()
+        self.start(self.source("a", "app.log*"))
+        self.shell("mv app.log app.log.1")
+        self.write()
+        self.check_after_search("app.log_")
         self.stop()
         self.shell("mv app.log.1 app.log.2; gzip app.log.2; mv app.log app.log.1")
         self.write()

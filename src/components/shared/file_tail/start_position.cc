@@ -88,7 +88,8 @@ std::optional<StartPosition> find_start_position(Turn& turn, const FoundFile& fo
   }
   if (turn.is_compressed()) {
     // Only filelog finds archives by itself, and has a `start_at` for them.
-    if (offset == 0 && is_from_end && settings.is_compressed_target) {
+    const bool may_be_young = !file.is_birth_known && file.changed_ns > turn.marks().new_since_ns();
+    if (offset == 0 && is_from_end && !may_be_young && settings.is_compressed_target) {
       ArchiveReader archive(
           {{found.path, Descriptor(::dup(found.file.get())), file}, settings.read.compression});
       const int64_t size = archive.content(turn.environment.is_stopped).info.size;

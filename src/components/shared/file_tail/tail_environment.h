@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -34,9 +35,13 @@ struct TailSettings {
   // Tells whether an archive is, or will be, read as a target of its own, with gzip. Such a target
   // leaves out what others have read before it was compressed. It may be empty.
   std::function<bool(const std::string& path)> is_compressed_target = {};
+  // These are the patterns of `excluded` that targets bring, by the labels of these targets.
+  std::multimap<std::string, Glob> excluded_by_labels = {};
 
-  bool excludes(std::string_view path) const {
-    return std::ranges::any_of(excluded, [&](const Glob& each) { return each.matches(path); });
+  // Tells whether the targets with the labels of the key exclude its path.
+  bool leaves_out(const PositionKey& key) const {
+    const auto [begin, end] = excluded_by_labels.equal_range(key.labels);
+    return std::any_of(begin, end, [&](const auto& each) { return each.second.matches(key.path); });
   }
 };
 

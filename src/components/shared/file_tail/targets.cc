@@ -113,6 +113,7 @@ bool TailedTargets::reconcile(const FileSearch& search) {
   if (search.has_patterns) leave_out_quiet(wanted, search.ignore_older_than, hanging);
   const auto settings = std::make_shared<TailSettings>(search.settings);
   std::ranges::move(exclusions_of(search), std::back_inserter(settings->excluded));
+  settings->excluded_by_labels = search.exclusions_by_labels();
   const auto archive_settings = std::make_shared<TailSettings>(*settings);
   archive_settings->read.compression = Compression::gz;
   {
@@ -222,9 +223,10 @@ void TailedTargets::retire_others(const Labels& wanted) {
       ++entry;
       continue;
     }
+    const auto excludes = [&](const Glob& pattern) { return pattern.matches(path); };
     if (!there && there.error().kind() == ErrorKind::not_found && !is_wanted)
       entry->second->linger();
-    else if (!there || is_wanted || settings->excludes(path))
+    else if (!there || is_wanted || std::ranges::any_of(settings->excluded, excludes))
       entry->second->retire();
     else
       entry->second->retire(*there);

@@ -42,6 +42,7 @@ struct FileSearch {
   bool may_find(const std::string& path, const TargetList& patterns) const;
   // Works like find_pattern(), but with the patterns of `found_by`.
   bool had_pattern_for(const PositionKey& key) const;
+  std::multimap<std::string, Glob> exclusions_by_labels() const;
   // Returns the pattern that would find a missing file, here or in a local.file_match of `table`.
   std::optional<Target> find_pattern(const PositionKey& key, const FileTable* table) const;
 };

@@ -54,6 +54,17 @@ bool FileSearch::may_find(const std::string& path, const TargetList& patterns) c
                              [&](const Target& each) { return has_pattern_for(each, path); });
 }
 
+std::multimap<std::string, Glob> FileSearch::exclusions_by_labels() const {
+  std::set<std::pair<std::string, std::string_view>> texts;
+  for (const Target& target : targets)
+    if (const std::string_view text = target.get(exclude_label); !text.empty())
+      texts.emplace(public_labels(target).describe(), text);
+  std::multimap<std::string, Glob> patterns;
+  for (const auto& [labels, text] : texts)
+    if (auto pattern = Glob::parse(text)) patterns.emplace(labels, *std::move(pattern));
+  return patterns;
+}
+
 bool FileSearch::had_pattern_for(const PositionKey& key) const {
   return !has_patterns && find_in(found_by, key);
 }

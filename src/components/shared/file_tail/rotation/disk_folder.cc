@@ -4,6 +4,7 @@
 
 #include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/rotation/rotation_evidence.h"
+#include "components/shared/file_tail/tail.h"
 
 namespace alloy::file_tail {
 namespace {
@@ -238,11 +239,10 @@ std::vector<FoundFile> DiskFolder::find_similar(int64_t after_ns, int64_t before
 }
 
 bool DiskFolder::is_read_elsewhere(const FoundFile& found) {
-  // Labels that have the log and its rotated files get a second copy, and take nothing away.
-  const auto has_both = [&](const auto& position) {
-    const PositionKey& log = position.first;
-    return turn_.environment.is_target_key(log) &&
-           turn_.environment.is_target_key({found.path, log.labels});
+  // Labels that have the log too get a second copy, and those that exclude it take nothing away.
+  const auto knows_log = [&](const std::shared_ptr<Tail>& other) {
+    const PositionKey log{turn_.key.path, other->key().labels};
+    return turn_.environment.is_target_key(log) || turn_.settings->leaves_out(log);
   };
   // A log's target reads its own rotated files. Their targets wait for it, see find_log().
   const auto waits = [&] {
@@ -251,8 +251,7 @@ bool DiskFolder::is_read_elsewhere(const FoundFile& found) {
     return (is_clearly_rotated(name, *this) || (was_renamed && has_small_counter(name, *this))) &&
            found.path.starts_with(folder_of(turn_.key.path)) &&
            (turn_.environment.is_target_key({found.path, turn_.key.labels}) ||
-            turn_.settings->excludes(turn_.key.path) ||
-            std::ranges::any_of(turn_.environment.positions.all_of(turn_.key.path), has_both));
+            std::ranges::any_of(turn_.environment.targets_of(found.path), knows_log));
   };
   return (turn_.environment.is_target(found.path) && !waits()) ||
          turn_.environment.open_files.find_other(found, turn_.tail) != nullptr;

@@ -64,7 +64,7 @@ void PathFollower::resume_rotated(std::vector<FoundFile>& rewritten, Copies& cop
 
 // A rotated file goes at the next rotation, and the target of its log finds its late lines.
 void PathFollower::give_up(LogFile& file, std::string_view why) {
-  if (is_past_of_a_target(turn_) && turn_.marks().undelivered_bytes(file.mark()) == 0)
+  if (is_known_to_its_log(file.mark(), turn_) && turn_.marks().undelivered_bytes(file.mark()) == 0)
     files_.finish(file);
   else
     files_.drop(file, why);

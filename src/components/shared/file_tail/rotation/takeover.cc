@@ -7,6 +7,7 @@
 #include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/rotation/backups.h"
 #include "components/shared/file_tail/rotation/rotation_detector.h"
+#include "components/shared/file_tail/start_position.h"
 #include "components/shared/file_tail/tail.h"
 
 namespace alloy::file_tail {
@@ -19,7 +20,7 @@ bool is_past_of(const Tail& log, const std::string& path) {
 
 // A pattern that leaves a log to a target with other labels leaves it its rotated files too.
 std::shared_ptr<Tail> find_excluded_log(const std::string& path, const Turn& turn) {
-  if (!turn.settings->excludes(path)) return nullptr;
+  if (!turn.settings->leaves_out({path, turn.key.labels})) return nullptr;
   for (const std::shared_ptr<Tail>& log : turn.environment.targets_of(path))
     if (is_past_of(*log, turn.key.path)) return log;
   return nullptr;
@@ -215,13 +216,17 @@ bool was_read_by_predecessor(const FoundFile& found, const Turn& turn) {
   const int64_t saved_ns = turn.marks().inherited_ns();
   const FileInfo& info = found.info;
   if (std::max(info.born_ns, info.modified_ns) > saved_ns || info.changed_ns <= saved_ns ||
-      !is_past_of_a_target(turn))
+      stored_position(turn) == info.size || !is_past_of_a_target(turn))
     return false;
   const std::shared_ptr<Tail> log = find_log(turn);
   return std::ranges::any_of(turn.environment.positions.all(), [&](const auto& entry) {
     const auto& [key, position] = entry;
-    return position == std::to_string(info.size) && log != nullptr && is_past_of(*log, key.path) &&
-           folder_of(key.path) == folder_of(found.path);
+    const bool is_own = key.labels == turn.key.labels ||
+                        (turn.settings->has_legacy_positions && key.labels == "{}");
+    // The position stays with its path while the file there fits it.
+    return is_own && position == std::to_string(info.size) && log != nullptr &&
+           is_past_of(*log, key.path) && folder_of(key.path) == folder_of(found.path) &&
+           inspect(key.path).value_or(FileInfo()).size != info.size;
   });
 }
 
@@ -299,6 +304,14 @@ bool GrowthWatch::is_seen_by(const TargetState& log, const FileInfo& file) {
 bool is_past_of_a_target(const Turn& turn) {
   const std::shared_ptr<Tail> log = find_log(turn);
   return log != nullptr && is_past_of(*log, turn.key.path);
+}
+
+bool is_known_to_its_log(ReadMark file, const Turn& turn) {
+  const std::shared_ptr<Tail> log = is_past_of_a_target(turn) ? find_log(turn) : nullptr;
+  const auto has_read_it = [&](ReadMark mark) {
+    return !mark.is_only_known() && mark.head().bits() == file.head().bits();
+  };
+  return log != nullptr && std::ranges::any_of(turn.marks().find(log->key()), has_read_it);
 }
 
 bool awaits_its_log(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
