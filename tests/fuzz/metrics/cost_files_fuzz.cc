@@ -26,6 +26,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   (void)cost::answer(meter, {"cost/savings", "", text, StopToken()});
   (void)cost::answer(meter, {"cost/try", text, "", StopToken()});
   (void)cost::Usage().add_query({"alert", "", "", std::string(text)});
-  (void)cost::add_up({{"node", std::string(text)}}, "");
+  (void)cost::add_up({{"node", std::string(text)}}, "", std::chrono::hours(1));
   return 0;
 }

@@ -22,6 +22,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   net::ServerRequest request{.path = path};
   request.headers.set("Authorization", std::string(text.substr(line_end)));
   const HttpAuth auth{.username = "ann", .password = "pw"};
-  (void)auth.allows(request);
+  (void)auth.allows(request, request.path);
   return 0;
 }
