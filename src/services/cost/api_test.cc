@@ -266,7 +266,8 @@ TEST_CASE_FIXTURE(CostFixture,
   scrape("a_total", "123");
   const std::string_view rule = R"(match=a_total{job=""}&without=pod)";
   for (const std::string_view query :
-       {"sum(rate(a_total[5m])) > $limit", "SUM BY\n(job) (8 * rate(a_total{code='500'}[1h]) / 2)",
+       {"sum(rate(a_total[5m] offset 3m)) > $limit",
+        "SUM BY\n(job) (8 * rate(a_total{code='500'}[1h]) / 2)",
         "sum(increase(a_total[$__range] offset $shift)) without (pod, x)", "absent(a_total)",
         "topk($n, sum by (le) (rate({'a_total', pod=~'.*'}[5m])))", "a_total{job='other'}",
         "b # a_total", "sum(rate(a_total[5m] offset 3m)) < 9", "label_values(a_total, job)",
@@ -281,6 +282,7 @@ TEST_CASE_FIXTURE(CostFixture,
                                        "sum(rate(a_total[5m]) > 1)",
                                        "sum(1 / rate(a_total[5m]))",
                                        "sum(rate(a_total[1m]))",
+                                       "sum(irate(a_total[5m] offset 3m))",
                                        "sum(rate(a_total[5m]) * on (pod) b)",
                                        "sum by ($x) (rate(a_total[5m]))",
                                        "sum(rate(a_total{$filter}[5m]))",
@@ -310,13 +312,13 @@ TEST_CASE_FIXTURE(CostFixture, "the lag of totals breaks queries that a low rate
                                       "sum(rate(b_total[5m] offset 3m))"));
   };
   for (const char* form :
-       {"1 - {0} / {1} > 0.01", "{1} - {0} > 1", "270 > {0}", "{0} < 0.9 * {2}", "{0} / {2} < 0.9",
-        "absent({0} > 5)", "sum(rate(a_total[5m] offset 1s)) < 5", "100 - {0} > 5",
-        "histogram_count({0}) < 5", "{0} / sum(rate(a_total[1h])) < 0.8",
+       {"{0} > 5", "1 - {0} / {1} > 0.01", "{1} - {0} > 1", "270 > {0}", "{0} < 0.9 * {2}",
+        "{0} / {2} < 0.9", "absent({0} > 5)", "sum(rate(a_total[5m] offset 1s)) < 5",
+        "100 - {0} > 5", "histogram_count({0}) < 5", "{0} / sum(rate(a_total[1h])) < 0.8",
         "{0} / {0} > 0.1 and {0} < 9", "abs({0} - 100) > 10", "{0} * -1 > -10", "({0}-9)^2 > 1",
         "sum(rate(a_total[10m])) / {0} > 1.1"})
     CHECK_MESSAGE(breaks_form(rule, form), form);
-  for (const char* form : {"{0} > 5", "{2} / {3} < 0.9", "5 > {2}", "{0} / {0} < 1",
+  for (const char* form : {"{2} > 5", "{2} / {3} < 0.9", "5 > {2}", "{0} / {0} < 1",
                            "histogram_quantile(0.9, {0}) < 1"})
     CHECK_MESSAGE(!breaks_form(rule, form), form);
   CHECK_FALSE(breaks_form(R"(match={__name__=~"._total"}&without=pod)", "1 - {0} / {1} > 0.01"));
@@ -326,14 +328,14 @@ TEST_CASE_FIXTURE(CostFixture, "the lag of totals breaks queries that a low rate
   };
   CHECK(has_broken("record: r\nexpr: sum(rate(a_total[5m]))"));
   CHECK(has_broken("alert: a\nfor: 2m\nexpr: sum(rate(a_total[5m])) > 90"));
-  CHECK_FALSE(has_broken("alert: a\nfor: 0s\nexpr: sum(rate(a_total[5m])) > 90"));
+  CHECK(has_broken("alert: a\nfor: 0s\nexpr: sum(rate(a_total[5m])) > 90"));
   CHECK(has_broken("targets: [{expr: 'sum(rate(a_total[5m]))'}]\nalert: {evaluator: {type: lt}}"));
   CHECK_FALSE(has_broken("record: r\nexpr: sum(rate(a_total[5m] offset 3m))"));
   const std::string grafana = R"json({"title": "T", "condition": "C", "data": [
     {"model": {"expr": "sum(rate(a_total[5m]))"}}, {"model": )json";
   CHECK(has_broken(grafana + R"({"conditions": [{"evaluator": {"type": "lt"}}]}}]})"));
   CHECK(has_broken(grafana + R"({"type": "math", "expression": "$A < 5"}}]})"));
-  CHECK_FALSE(has_broken(grafana + R"({"conditions": [{"evaluator": {"type": "gt"}}]}}]})"));
+  CHECK(has_broken(grafana + R"({"conditions": [{"evaluator": {"type": "gt"}}]}}]})"));
   CHECK(ask("cost/try", rule, R"({"name": "f", "type": "adhoc", "filters": [{"key": "pod"}]})")
             .contains("its saved filters"));
 }
@@ -348,7 +350,8 @@ TEST_CASE_FIXTURE(CostFixture, "a rule that takes a part of what a query combine
   CHECK(breaks(R"(match=r_total{code="500"}&without=pod)", ratio));
   CHECK(breaks(R"(match=r_total{pod=~"1|2"}&without=pod)", ratio));
   CHECK_FALSE(breaks("match=r_total&without=pod", ratio));
-  CHECK_FALSE(breaks(R"(match=r_total{code="500"}&without=pod)", "sum(rate(r_total[5m])) > 9"));
+  CHECK_FALSE(
+      breaks(R"(match=r_total{code="500"}&without=pod)", "sum(rate(r_total[5m] offset 3m)) > 9"));
   CHECK_FALSE(
       breaks(R"(match=r_total{job=""}&without=pod)",
              "sum by (job) (rate(r_total{code='500'}[5m])) / sum(rate(r_total{job=''}[5m]))"));
@@ -396,6 +399,14 @@ TEST_CASE_FIXTURE(CostFixture,
   CHECK(breaks("match=http.duration&without=http.route", query));
   CHECK_FALSE(breaks("match=http.duration&without=user.id", query));
   CHECK(breaks(R"(match={"user.id"="1"}&action=drop)", "absent(target_info)"));
+  for (const auto& [sent, stored] : {std::pair("cpu.usage.total", "cpu_usage_nanoseconds_total"),
+                                     std::pair("nginx.total_requests", "nginx_requests_total"),
+                                     std::pair("2xx..responses", "_2xx_responses_total")}) {
+    send({{"__name__", sent}});
+    const std::string drop = fmt::format(R"(match={{"{}"}}&action=drop)", sent);
+    CHECK_MESSAGE(breaks(drop, stored), sent);
+    CHECK_FALSE(breaks(drop, "cpu_usage_system"));
+  }
 }
 
 TEST_CASE_FIXTURE(CostFixture, "no saving adds up OTLP, since that is done within a request") {

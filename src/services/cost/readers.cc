@@ -18,15 +18,26 @@ std::string stored_name(std::string_view name) {
   return stored;
 }
 
+// Backends may join separators, and move the word "total" to the end.
+std::string stem_of(std::string_view name) {
+  const std::string stored = stored_name(name);
+  std::string stem;
+  for (const std::string_view word : split(stored, '_'))
+    if (!word.empty() && word != "total") stem.append(word) += '_';
+  return stem;
+}
+
 // Backends may add the unit and the type to the name.
 bool reads_otlp_metric(const Use& use, std::string_view name) {
-  const std::string stored = stored_name(name);
+  const std::string stem = stem_of(name);
   for (const Matcher& matcher : use.matchers)
     if (matcher.label == metric_name_label && matcher.operation == LogSelector::Operation::equal)
-      return (stored_name(matcher.value) + "_").starts_with(stored + "_");
-  for (const char* unit : {"", "_seconds", "_milliseconds", "_bytes", "_ratio"})
-    for (const char* type : {"", "_total", "_bucket", "_sum", "_count"})
-      if (use.accepts_name(stored + unit + type)) return true;
+      return stem_of(matcher.value).starts_with(stem) &&
+             (!name.contains("total") || matcher.value.contains("total"));
+  for (const std::string& base : {stored_name(name), std::string(trim(stem, "_"))})
+    for (const char* unit : {"", "_seconds", "_milliseconds", "_nanoseconds", "_bytes", "_ratio"})
+      for (const char* type : {"", "_total", "_bucket", "_sum", "_count"})
+        if (use.accepts_name(base + unit + type)) return true;
   return use.accepts_name(name);
 }
 

@@ -133,7 +133,7 @@ class UseFinder {
   }
   // These two follow find().
   bool is_ratio(std::span<const Use> uses) const;
-  bool may_test_floor() const;
+  bool compares() const { return has("<") || has(">"); }
   bool has_unknown_metric() const { return has_unknown_metric_; }
 
  private:
@@ -172,8 +172,6 @@ class UseFinder {
   std::vector<Frame> frames_ = std::vector<Frame>(1);
   std::vector<Use> uses_;
   bool has_unknown_metric_ = false;
-  // Anything but sums and factors may turn a comparison around, as in `5 > x` or `abs(x - 9) > 1`.
-  bool may_turn_ = false;
   bool has_division_ = false;
   bool has_divisor_ = false;
   std::set<std::string_view> ranges_;
@@ -183,11 +181,6 @@ class UseFinder {
 bool UseFinder::is_ratio(std::span<const Use> uses) const {
   return has_divisor_ && ranges_.size() == 1 && std::ranges::all_of(uses, &Use::feels_lag) &&
          !has("and") && !has("or") && !has("unless");
-}
-
-// Only a plain upper limit is sure to stay quiet for a rate that is too low.
-bool UseFinder::may_test_floor() const {
-  return has("<") || (has(">") && (may_turn_ || has_divisor_ || has("unless") || has("bool")));
 }
 
 Result<> UseFinder::step(const QueryToken& token) {
@@ -208,8 +201,6 @@ Result<> UseFinder::step(const QueryToken& token) {
     use.sum = grouping_of(nullptr);
     use.reads_values = false;
   } else if (token.kind == sign) {
-    may_turn_ |= std::string_view("-^%").contains(token.text) ||
-                 (uses_.empty() && token.text != "*" && token.text != ",");
     has_division_ |= !uses_.empty() && token.text == "/";
     frames_.back().is_linear &=
         token.text == "*" || (token.text == "/" && frames_.back().has_operand);
@@ -248,8 +239,6 @@ Result<> UseFinder::add_selector(const QueryToken& token) {
 void UseFinder::close() {
   const Frame frame = std::move(frames_.back());
   frames_.pop_back();
-  may_turn_ |= frame.function != "sum" && !contains(rate_functions, frame.function) &&
-               !contains(linear_functions, frame.function);
   if (!frame.has_operand && frame.function.empty()) return;
   if (!frame.use || !frame.is_linear) return add_operand({});
   Use& use = uses_[*frame.use];
@@ -263,6 +252,7 @@ void UseFinder::close() {
   };
   if (is_rate && use.reads_values && has_time_for(frames_.size())) {
     use.takes_rate = true;
+    use.takes_irate = frame.function == "irate";
     use.reads_increase = std::ranges::none_of(frames_, is_for_histograms);
     use.feels_lag = !use.has_offset && std::ranges::none_of(frames_, ignores_scale);
   }
@@ -299,12 +289,12 @@ Result<> Usage::add_query(Query query) {
   if (budget != nullptr && !budget->take_bytes(bytes)) return fail(budget->refusal());
   UseFinder finder(std::move(tokens));
   TRY(std::vector<Use> found, finder.find());
-  const bool has_floor =
+  const bool needs_true_rate =
       !finder.is_ratio(found) &&
-      (query.kind == recording_rule || query.has_outer_floor || finder.may_test_floor());
+      (query.kind == recording_rule || query.has_outer_condition || finder.compares());
   for (Use& use : found) {
     use.query = queries.size();
-    use.has_floor = has_floor;
+    use.needs_true_rate = needs_true_rate;
     uses.push_back(std::move(use));
   }
   queries.push_back(std::move(query));
@@ -351,8 +341,9 @@ std::optional<std::string> Use::objection_to_totals() const {
   if (reads_increase && has_gauge_name)
     return R"(reads it as a counter, so the rule needs type = "counter")";
   if (has_short_range) return "has a range below 5m, too short for a result per minute";
-  if (has_floor && feels_lag)
-    return "records a rate or may look for a low one, which needs offset 3m, since totals lag";
+  if (takes_irate) return "takes irate, whose peaks a result per minute flattens";
+  if (needs_true_rate && feels_lag)
+    return "records a rate or compares it, which needs offset 3m, since totals lag";
   return std::nullopt;
 }
 

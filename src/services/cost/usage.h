@@ -25,7 +25,7 @@ struct Query {
   std::string text;
   bool may_be_promql = true;
   bool may_be_logql = true;
-  bool has_outer_floor = false;  // Its alert does more with it than test an upper limit once.
+  bool has_outer_condition = false;  // An alert of Grafana has its conditions beside its queries.
 };
 inline constexpr std::string_view recording_rule = "recording rule";
 
@@ -48,7 +48,8 @@ struct Use {
   // It takes a rate up to now, which is too low for a total. A quantile of such rates isn't.
   bool feels_lag = false;
   bool takes_rate = false;
-  bool has_floor = false;  // A rate that is too low would be recorded, or taken for a low one.
+  bool takes_irate = false;
+  bool needs_true_rate = false;  // One that is too low would be recorded, or fire or hide an alert.
   bool has_counter_name = false;
   bool has_gauge_name = false;
   bool reads_increase = false;  // Of numbers, not of native histograms.

@@ -42,18 +42,6 @@ Result<YamlNode> tree_of(const JsonNode& json, size_t depth) {
   return node;
 }
 
-// An alert of Grafana has its conditions beside its queries. A dip restarts the wait of `for`.
-bool may_test_floor(const YamlNode& node) {
-  if (!has_time_for(node.members.size())) return true;
-  const YamlNode* const evaluator = node.is_map() ? node.find("evaluator") : nullptr;
-  return (evaluator != nullptr && !evaluator->text_of("type").starts_with("gt")) ||
-         (node.is_map() &&
-          (node.text_of("type") == "math" ||
-           node.text_of("for").find_first_of("123456789") != std::string_view::npos)) ||
-         std::ranges::any_of(node.items, may_test_floor) ||
-         std::ranges::any_of(node.members, may_test_floor, &YamlMember::value);
-}
-
 // Says what the nodes around a query have said about it. The texts belong to the tree.
 struct Owner {
   void learn(const YamlNode& node) {
@@ -65,12 +53,11 @@ struct Owner {
       dashboard = node.text_of("title");
     } else if (!node.text_of("alert").empty()) {
       take("alert", "alert");
-      has_outer_floor = may_test_floor(node);
     } else if (!node.text_of("record").empty()) {
       take("record", recording_rule);
     } else if (node.find("title") != nullptr || node.find("targets") != nullptr) {
       take("title", node.find("condition") != nullptr ? "alert" : "panel");
-      has_outer_floor = (kind == "alert" || node.find("alert") != nullptr) && may_test_floor(node);
+      has_outer_condition = kind == "alert" || node.find("alert") != nullptr;
     } else if (kind != "panel" && kind != "alert" && node.find("name") != nullptr) {
       take("name", node.text_of("type") == "query" ? "variable" : "query");
     }
@@ -82,7 +69,7 @@ struct Owner {
   std::string_view name;
   std::string_view dashboard;
   std::string_view source;
-  bool has_outer_floor = false;
+  bool has_outer_condition = false;
 };
 
 struct QueryFinder {
@@ -155,7 +142,7 @@ Query QueryFinder::query_at(const YamlNode& node, const Owner& owner) const {
           .text = node.text,
           .may_be_promql = owner.source != "loki",
           .may_be_logql = owner.source != "prometheus",
-          .has_outer_floor = owner.has_outer_floor};
+          .has_outer_condition = owner.has_outer_condition};
 }
 
 void QueryFinder::give_up(const Query& query, std::string_view why) {
