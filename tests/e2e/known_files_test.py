@@ -219,6 +219,19 @@ class KnownFiles(Story):
         self.check_after_search("other")
         self.stop()
 
+    def test_a_mirror_gets_the_rest_of_its_log_from_the_archive(self):
+        self.shell("mkdir source")
+        self.write_many("source/app.log")
+        self.shell("cp -p source/app.log .new; mv .new app.log")
+        self.start(self.source("a"))
+        for _ in range(2):
+            self.write_many("source/app.log")
+            self.shell("mv source/app.log source/app.log.1; gzip -f source/app.log.1")
+            self.write_many("source/app.log")
+            self.shell("for name in app.log app.log.1.gz; do cp -p source/$name .new; mv .new $name; sleep 0.3; done")
+            self.check()
+        self.stop()
+
     def test_a_second_log_with_the_same_lines_is_no_copy(self):
         self.start(self.source("a", "*"))
         self.shell("seq 1 20000 | tee app.log > app-audit.log")

@@ -450,6 +450,7 @@ Duration Tail::next_pause() {
     has_open |= files_[i].is_open();
     is_polled |= files_[i].is_open() && (!files_[i].is_watched() || files_[i].awaits_text());
   }
+  set_notified(has_open && !is_polled);
   // If the file returns, a notification follows.
   if (is_lingering() && turn_.is_missing && !has_open) return lingers_until() - now;
   const TailSettings& settings = *turn_.settings;

@@ -52,6 +52,8 @@ class TargetState {
   bool is_lingering() const { return lingers_until() != SteadyTime::max(); }
   SteadyTime lingers_until() const { return lingers_until_; }
   bool is_running() const { return is_running_; }
+  // Tells whether the target waits for notifications about its open file, which is local then.
+  bool is_notified() const { return is_notified_; }
   // Tells whether there has been a file yet.
   bool has_begun() const { return has_begun_; }
   int64_t position() const { return position_; }
@@ -95,6 +97,7 @@ class TargetState {
   // Ends the publishing of the position, and removes it unless it is to stay.
   enum class Position : unsigned char { stays, goes };
   void forget(Position position);
+  void set_notified(bool is_notified) { is_notified_ = is_notified; }
   void begin_look() { ++last_look_; }
   void complete_look() { last_complete_look_ = last_look(); }
 
@@ -105,6 +108,7 @@ class TargetState {
   std::atomic<bool> begins_anew_ = false;
   std::atomic<SteadyTime> lingers_until_ = SteadyTime::max();
   std::atomic<bool> is_running_ = false;
+  std::atomic<bool> is_notified_ = false;
   std::atomic<bool> has_begun_ = false;
   std::atomic<uint64_t> last_look_ = 0;
   std::atomic<uint64_t> last_complete_look_ = 0;

@@ -385,11 +385,10 @@ Task<> TailedTargets::run(StopToken stop) {
 
 Task<> TailedTargets::await_vanished(StopToken stop) {
   while (co_await options_.clock.sleep(return_interval, stop) == Wake::elapsed) {
-    {
-      const MutexLock lock(mutex_);
-      if (retired_.empty()) continue;
-    }
-    co_await run_blocking(options_.executor.blocking(), [this] { wake_returned(); });
+    co_await run_blocking(options_.executor.blocking(), [this] {
+      wake_returned();
+      wake_in_replaced_folders();
+    });
   }
 }
 

@@ -151,6 +151,7 @@ class TailedTargets {
   void forget(const std::shared_ptr<Tail>& tail);
   Task<> await_vanished(StopToken stop);
   void wake_returned();
+  void wake_in_replaced_folders();
 
   TargetsOptions options_;
   OpenFiles open_files_;
@@ -175,6 +176,8 @@ class TailedTargets {
   const int64_t begun_ns_ = file_time_now();
   // Folders with vanished files changed at these times. Only wake_returned() uses them.
   std::map<std::string, int64_t, std::less<>> folders_;
+  // Only wake_in_replaced_folders() uses these inodes of the targets' folders.
+  std::map<std::string, Inode> folder_inodes_;
 
   mutable Mutex mutex_;
   std::shared_ptr<const FileTable::Section> section_ GUARDED_BY(mutex_);

@@ -227,6 +227,24 @@ std::vector<Glob> TailedTargets::exclusions_of(const FileSearch& search) const {
   return patterns;
 }
 
+// An open file gets no notification when a folder above it is renamed, or a link there is turned.
+void TailedTargets::wake_in_replaced_folders() {
+  std::vector<std::pair<std::string, std::shared_ptr<Tail>>> notified;
+  {
+    const MutexLock lock(mutex_);
+    for (const auto& [key, tail] : tails_)
+      if (tail->is_notified()) notified.emplace_back(folder_of(key.path), tail);
+  }
+  std::map<std::string, Inode> inodes;
+  for (const auto& [folder, tail] : notified) {
+    const auto [now, is_first] = inodes.try_emplace(folder);
+    if (is_first) now->second = inspect(folder).value_or(FileInfo()).inode;
+    const auto before = folder_inodes_.find(folder);
+    if (before == folder_inodes_.end() || before->second != now->second) queue_.wake(tail);
+  }
+  folder_inodes_ = std::move(inodes);
+}
+
 // A file that links give several names is read once for each set of labels: under the name that
 // has been read before, or else under its own. Returns whether a name was left out.
 bool TailedTargets::leave_out_second_names(Labels& wanted, const HangingMounts& hanging) {

@@ -253,13 +253,19 @@ std::optional<FoundFile> find_continuation(const ReadHistory& history, const Kno
                                            Inode at_path, Folder& folder) {
   if (file.has_ended || file.is_handed_over || file.links > 0 || history.is_compressed)
     return std::nullopt;
-  return folder.find_copy(
-      {.size_min = file.position, .except = at_path}, [&](const FoundFile& copy) {
+  auto plain =
+      folder.find_copy({.size_min = file.position, .except = at_path}, [&](const FoundFile& copy) {
         // The copy must also contain the unread part of the deleted file.
         return !history.knows(copy) && is_continued_by(file, copy) &&
                (!file.bytes ||
                 begin_alike(*file.bytes, copy.bytes(), size_of_text(*file.bytes, file.size)));
       });
+  // A mirror's file is older than its inode, and the archive of the original may have more lines.
+  const bool is_mirrored = file.modified_ns != 0 && file.modified_ns < file.identity.born_ns;
+  if (plain || !is_mirrored || !file.is_distinctive()) return plain;
+  return folder.unpack_rest(file, [&](const FoundFile& text) {
+    return text.info.size > std::max(file.size, file.position) && !history.knows(text);
+  });
 }
 
 std::vector<FoundFile> find_read_copies(const ReadHistory& history, const KnownFile& file,
