@@ -316,6 +316,11 @@ class HttpBlock final : public runtime::ConfiguredService {
     co_return Result<>();
   }
 
+  void refuse_clients() override {
+    http_.set_auth(HttpAuth());
+    http_.set_node_trust(HttpService::NodeTrust::none);
+  }
+
  private:
   // The server keeps its former TLS settings, but must let in nobody whom the block would refuse.
   void shut_without_tls(const HttpArguments& wanted) {
@@ -326,8 +331,7 @@ class HttpBlock final : public runtime::ConfiguredService {
                            policy == net::ClientAuth::refuse_all;
     if (is_strict && has_new_guard(schema_of<HttpArguments>, &applied_, &only_tls)) {
       logger_.warn("client certificates can't be checked, so every request is refused");
-      http_.set_auth(HttpAuth());
-      http_.set_node_trust(HttpService::NodeTrust::none);
+      refuse_clients();
     } else if (auto auth = auth_of(wanted)) {
       http_.set_auth(std::move(auth));
     }

@@ -38,6 +38,8 @@ class ConfiguredService {
   // Applies new arguments, which differ from the last ones. Without a block it gets the defaults
   // (first load: always called once).
   virtual Task<Result<>> configure(std::shared_ptr<const void> arguments) = 0;
+  // Lets nobody in until the next configure(). Only a service whose block has guards needs it.
+  virtual void refuse_clients() {}
 };
 
 class ModuleLock;

@@ -149,6 +149,29 @@ void shut_block(const Schema& schema, const std::function<void*()>& outer,
   }
 }
 
+void add_guard_names(const Schema& schema, syntax::Body body, const Scope& scope,
+                     const std::string& blocks, std::vector<std::string>& names) {
+  const auto add_block = [&](const syntax::BlockStatement& block) {
+    const Field* const field = find_field(schema, nullptr, block.name).field;
+    if (field == nullptr || field->kind == FieldKind::attribute) return;
+    if (const Schema* const inside = schema_inside(*field))
+      add_guard_names(*inside, block.body, scope, fmt::format("{}{}.", blocks, block.name), names);
+  };
+  for (const syntax::Statement* statement : body) {
+    if (const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement)) {
+      const FoundField found = find_field(schema, nullptr, attribute->name.name);
+      if (found && found.field->is_guard &&
+          empty_choice_of(*attribute->value, &scope) == EmptyChoice::none)
+        names.push_back(blocks + std::string(attribute->name.name));
+    } else if (const auto* block = syntax::as<syntax::BlockStatement>(*statement)) {
+      if (!syntax::is_dynamic(*block))
+        add_block(*block);
+      else if (const auto dynamic = syntax::DynamicBlock::read(*block))
+        add_block(dynamic->generated);
+    }
+  }
+}
+
 bool turns_out_empty(const syntax::Expression& part, const Evaluation& evaluation) {
   if (part.kind == syntax::ExpressionKind::literal) return false;
   const auto value = evaluate(part, evaluation);
@@ -281,6 +304,21 @@ bool has_new_guard(const Schema& schema, const void* before, const void* after) 
       return each.name == guard.name && equal_members(*guard.type, each.value, guard.value);
     });
   });
+}
+
+void GuardsInText::note(const Schema& schema, syntax::Body decoded, const Scope& scope) {
+  names_.clear();
+  add_guard_names(schema, decoded, scope, "", names_);
+}
+
+std::string GuardsInText::find_new(const Schema& schema, syntax::Body failed,
+                                   const Scope& scope) const {
+  std::vector<std::string> names;
+  add_guard_names(schema, failed, scope, "", names);
+  for (const std::string& name : names)
+    if (std::ranges::count(names, name) > std::ranges::count(names_, name))
+      return fmt::format("the new guard {} can't be applied, so every client is refused", name);
+  return "";
 }
 
 std::string removed_guard_warning(std::string_view guard) {

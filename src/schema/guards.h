@@ -57,6 +57,18 @@ GuardsByPort guards_by_port(const Schema& schema, const void* object);
 // Tells whether the second struct has a guard that the first one lacks, or has with another value.
 bool has_new_guard(const Schema& schema, const void* before, const void* after);
 
+// Remembers the guards in the text of a block. If a later text can't be decoded, nothing else tells
+// that its server is meant to keep somebody out now.
+class GuardsInText {
+ public:
+  void note(const Schema& schema, syntax::Body decoded, const Scope& scope);
+  // Returns a warning if the text has a guard that the noted one lacks, or else an empty text.
+  std::string find_new(const Schema& schema, syntax::Body failed, const Scope& scope) const;
+
+ private:
+  std::vector<std::string> names_;
+};
+
 std::string removed_guard_warning(std::string_view guard);
 // Returns a warning for each guard that the first struct has and the second one lacks.
 std::vector<std::string> find_removed_guards(const Schema& schema, const void* before,

@@ -270,6 +270,20 @@ class Language(DoorStory):
         eventually(lambda: http(alloy.url("/metrics"))[0] == 200)
         self.assert_open(self.doors, True)
 
+    def test_a_new_guard_that_waits_for_its_file_leaves_no_door_open(self):
+        alloy = self.run_with(self.each(None, None))
+        self.assert_open(self.doors, True)
+        late = self.folder / "late"
+        needed = (f'local.file "late" {{\nfilename = "{late}"\n}}\notelcol.auth.bearer "late" {{ token = local.file.late.content }}\n'
+                  'http {\nauth {\nbasic {\nusername = "me"\npassword = local.file.late.content\n}\n}\n}\n')
+        self.assertEqual(alloy.reload(needed + self.each("local.file.late.content", "otelcol.auth.bearer.late.handler"))[0], 400)
+        self.assertEqual(http(alloy.url("/metrics"))[0], 401)
+        eventually(lambda: not any(is_listening(door.port) for door in self.doors), what="all ports to close")
+        late.with_suffix(".new").write_text("secret")
+        late.with_suffix(".new").rename(late)
+        eventually(lambda: http(alloy.url("/metrics"), auth=("me", "secret"))[0] == 200, 60)
+        self.assert_open([door for door in self.doors if not door.is_tls], False)
+
     def test_a_guard_does_not_vanish_with_a_collection_that_is_empty_by_accident(self):
         self.doors = [door for door in self.doors if door.is_tls]
         alloy = self.run_with(self.each('"a"', None, is_dynamic=True, for_each=f"encoding.from_yaml({UNSET})"))

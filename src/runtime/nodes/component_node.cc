@@ -69,6 +69,7 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   });
   if (!bounded) co_return failed("decoding configuration: " + component_ceiling_error().message());
   auto decoded = *std::move(bounded);
+  compare_guards_in_text(context, decoded.has_value());
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
   is_singleton_ = context.singleton.is_inside;
   if (environment_.preparation != nullptr)
@@ -99,6 +100,16 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   if (instance == nullptr)
     co_return outcome_of("building", co_await build_instance(*std::move(decoded)));
   co_return co_await update(std::move(instance), *std::move(decoded));
+}
+
+void ComponentNode::compare_guards_in_text(const BlockContext& context, bool is_decoded) {
+  if (environment_.preparation != nullptr) return;
+  const syntax::Body body = context.block->body;
+  if (is_decoded) return guards_in_text_.note(*type_.arguments, body, *context.scope);
+  const std::string warning = guards_in_text_.find_new(*type_.arguments, body, *context.scope);
+  if (warning.empty() || instance() == nullptr) return;
+  make_logger().warn(warning);
+  is_half_moved_ = true;
 }
 
 // `before` is null for a new component.

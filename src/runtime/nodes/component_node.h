@@ -25,7 +25,8 @@ class ComponentNode final : public Node, private SingletonHost {
   // Builds a trial copy of the component with its current arguments in `copies`, and destroys it.
   Task<> build_copy(Environment* copies) const;
   // Tells whether the component must be closed and rebuilt after a failed update: its old port must
-  // not keep serving with the key, labels or outputs that were meant for the new port.
+  // not keep serving with the key, labels or outputs that were meant for the new port, nor without
+  // a guard that it was meant to get.
   bool is_half_moved() const { return is_half_moved_; }
 
   Task<Outcome> evaluate(BlockContext context) override;
@@ -58,6 +59,7 @@ class ComponentNode final : public Node, private SingletonHost {
   };
   using Arguments = std::shared_ptr<const void>;
 
+  void compare_guards_in_text(const BlockContext& context, bool is_decoded);
   void warn_of_removed_guards(const void* before, const void* after);
   Arguments borrow_from_running();
   Arguments borrow_from(const ComponentNode& other);
@@ -87,6 +89,7 @@ class ComponentNode final : public Node, private SingletonHost {
   std::atomic<bool> is_singleton_ = false;
   std::atomic<bool> is_half_moved_ = false;
   bool owes_warnings_ = false;  // It was built while a reload was prepared, which logs nothing.
+  GuardsInText guards_in_text_;
 
   mutable Mutex mutex_;
   std::shared_ptr<Instance> instance_ GUARDED_BY(mutex_);

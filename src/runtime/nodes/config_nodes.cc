@@ -136,6 +136,7 @@ Task<Outcome> ServiceNode::evaluate(BlockContext context) {
         fmt::format("service \"{}\" does not support being configured", service_.block_name()));
   }
   auto decoded = decode_or_default(*schema, context);
+  if (preparation_ == nullptr) compare_guards_in_text(context, decoded.has_value());
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
   if (preparation_ != nullptr) {
     const auto* const running = preparation_->find_running<ServiceNode>(id());
@@ -149,6 +150,18 @@ Task<Outcome> ServiceNode::evaluate(BlockContext context) {
   if (context.block != nullptr && context.occasion == Occasion::load)
     log_warnings(*schema, context.block->body, context.file->name(), *context.scope, logger_);
   co_return co_await configure(*std::move(decoded));
+}
+
+void ServiceNode::compare_guards_in_text(const BlockContext& context, bool is_decoded) {
+  const Schema& schema = *service_.arguments();
+  const syntax::Body body = context.block != nullptr ? context.block->body : syntax::Body();
+  if (is_decoded) return guards_in_text_.note(schema, body, *context.scope);
+  const std::string warning = guards_in_text_.find_new(schema, body, *context.scope);
+  if (warning.empty() || arguments() == nullptr) return;
+  logger_.warn(warning);
+  service_.refuse_clients();
+  const MutexLock lock(mutex_);
+  arguments_.reset();
 }
 
 std::shared_ptr<const void> ServiceNode::arguments() const {

@@ -59,10 +59,13 @@ class ServiceNode final : public Node {
   std::shared_ptr<const void> arguments() const;
 
  private:
+  void compare_guards_in_text(const BlockContext& context, bool is_decoded);
+
   Executor& executor_;
   ConfiguredService& service_;
   const Logger logger_;
   Preparation* const preparation_;
+  GuardsInText guards_in_text_;
   AsyncLock configuring_;
   mutable Mutex mutex_;
   std::shared_ptr<const void> arguments_ GUARDED_BY(mutex_);
