@@ -11,6 +11,7 @@
 #include "app/trial_load.h"
 #include "base/contains.h"
 #include "base/file.h"
+#include "base/formats/url_credentials.h"
 #include "component/registry.h"
 #include "convert/conversion_budget.h"
 #include "convert/otelcol/environment.h"
@@ -40,7 +41,7 @@ Result<std::string> download_config(const std::string& url, const StopToken& sto
   TRY(const auto executor, Executor::create(1, 1));
   Result<net::Response> answer = fail("");
   executor->run(fetch_config(executor->any(), url, stop, &answer));
-  if (!answer) return std::unexpected(std::move(answer).error());
+  if (!answer) return fail(hide_url_secrets(answer.error().message()), answer.error().kind());
   if (answer->status != 200)
     return fail(fmt::format("the server answered {}", answer->status_line));
   return std::move(answer->body);

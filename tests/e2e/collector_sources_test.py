@@ -3,6 +3,7 @@ import http.server
 import json
 import re
 import signal
+import subprocess
 import threading
 import unittest
 import urllib.error
@@ -76,6 +77,13 @@ class Sources(CollectorStory):
         self.assertEqual(eventually(examples), ["(hidden)"])
         self.post_when_it_listens()
         eventually(lambda: key in "".join(examples()))
+
+    def test_a_failed_download_shows_no_token_of_its_address(self):
+        url = self.serve(lambda: None)
+        done = subprocess.run([ALLOY, "otel", "validate", f"--config={url}/c.yaml?token=PRIVATE"], capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("/c.yaml?token=", done.stderr)
+        self.assertNotIn("PRIVATE", done.stderr)
 
     def test_a_stop_ends_the_download_of_a_reload(self):
         hangs, is_asked, is_over = threading.Event(), threading.Event(), threading.Event()
