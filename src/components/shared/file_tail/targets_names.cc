@@ -230,10 +230,12 @@ std::vector<Glob> TailedTargets::exclusions_of(const FileSearch& search) const {
 // An open file gets no notification when a folder above it is renamed, or a link there is turned.
 void TailedTargets::wake_in_replaced_folders() {
   std::vector<std::pair<std::string, std::shared_ptr<Tail>>> notified;
+  const HangingMounts hanging = mounts_.hanging();
   {
     const MutexLock lock(mutex_);
     for (const auto& [key, tail] : tails_)
-      if (tail->is_notified()) notified.emplace_back(folder_of(key.path), tail);
+      if (tail->is_notified() && !hanging.concern(key.path))
+        notified.emplace_back(folder_of(key.path), tail);
   }
   std::map<std::string, Inode> inodes;
   for (const auto& [folder, tail] : notified) {
