@@ -166,7 +166,8 @@ void add_guard_names(const Schema& schema, syntax::Body body, const Scope& scope
     } else if (const auto* block = syntax::as<syntax::BlockStatement>(*statement)) {
       if (!syntax::is_dynamic(*block))
         add_block(*block);
-      else if (const auto dynamic = syntax::DynamicBlock::read(*block))
+      else if (const auto dynamic = syntax::DynamicBlock::read(*block);
+               dynamic && empty_choice_of(*dynamic->for_each, &scope) == EmptyChoice::none)
         add_block(dynamic->generated);
     }
   }

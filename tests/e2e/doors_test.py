@@ -278,7 +278,10 @@ class Language(DoorStory):
                   'http {\nauth {\nbasic {\nusername = "me"\npassword = local.file.late.content\n}\n}\n}\n')
         self.assertEqual(alloy.reload(needed + self.each("local.file.late.content", "otelcol.auth.bearer.late.handler"))[0], 400)
         self.assertEqual(http(alloy.url("/metrics"))[0], 401)
-        eventually(lambda: not any(is_listening(door.port) for door in self.doors), what="all ports to close")
+        # An exporter stays for those that send to it.
+        staying = [door for door in self.doors if ".exporter." in door.component]
+        self.assertEqual([door.path for door in self.doors if is_listening(door.port)], [door.path for door in staying])
+        self.assert_open([door for door in staying if not door.is_tls], False)
         late.with_suffix(".new").write_text("secret")
         late.with_suffix(".new").rename(late)
         eventually(lambda: http(alloy.url("/metrics"), auth=("me", "secret"))[0] == 200, 60)

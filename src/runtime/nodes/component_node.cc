@@ -3,6 +3,7 @@
 #include "base/formats/url_credentials.h"
 #include "base/memory/memory_ceiling.h"
 #include "component/load_observer.h"
+#include "component/refuses_clients.h"
 #include "component/role.h"
 #include "net/socket/stopping_servers.h"
 #include "net/socket/system_error.h"
@@ -107,9 +108,14 @@ void ComponentNode::compare_guards_in_text(const BlockContext& context, bool is_
   const syntax::Body body = context.block->body;
   if (is_decoded) return guards_in_text_.note(*type_.arguments, body, *context.scope);
   const std::string warning = guards_in_text_.find_new(*type_.arguments, body, *context.scope);
-  if (warning.empty() || instance() == nullptr) return;
+  const auto built = instance();
+  if (warning.empty() || built == nullptr) return;
   make_logger().warn(warning);
-  is_half_moved_ = true;
+  auto* const staying = dynamic_cast<RefusesClients*>(built->component.get());
+  if (staying != nullptr) staying->refuse_clients();
+  const MutexLock lock(mutex_);
+  update_failed_ = true;
+  is_half_moved_ = staying == nullptr;
 }
 
 // `before` is null for a new component.

@@ -157,7 +157,7 @@ void ServiceNode::compare_guards_in_text(const BlockContext& context, bool is_de
   const syntax::Body body = context.block != nullptr ? context.block->body : syntax::Body();
   if (is_decoded) return guards_in_text_.note(schema, body, *context.scope);
   const std::string warning = guards_in_text_.find_new(schema, body, *context.scope);
-  if (warning.empty() || arguments() == nullptr) return;
+  if (warning.empty()) return;
   logger_.warn(warning);
   service_.refuse_clients();
   const MutexLock lock(mutex_);

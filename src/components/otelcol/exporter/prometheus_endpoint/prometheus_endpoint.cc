@@ -1,5 +1,6 @@
 // otelcol.exporter.prometheus_endpoint keeps the newest value of each series for Prometheus to
 // scrape.
+#include "component/refuses_clients.h"
 #include "components/otelcol/exporter/prometheus_endpoint/page.h"
 #include "components/otelcol/exporter/prometheus_endpoint/served_series.h"
 #include "components/otelcol/shared/consumer.h"
@@ -178,7 +179,8 @@ Task<net::ServerResponse> answer_scrape(std::shared_ptr<Input> input, Arguments 
   });
 }
 
-class Endpoint final : public AwaitingComponentWith<Arguments, ConsumerExports> {
+class Endpoint final : public AwaitingComponentWith<Arguments, ConsumerExports>,
+                       public RefusesClients {
  public:
   explicit Endpoint(Options options)
       : AwaitingComponentWith(std::move(options)),
@@ -196,6 +198,7 @@ class Endpoint final : public AwaitingComponentWith<Arguments, ConsumerExports> 
     co_return Result<>();
   }
   Task<> run(StopToken stop) override { return server_.run(std::move(stop)); }
+  void refuse_clients() override { server_.refuse_clients(); }
 
  private:
   const std::shared_ptr<Input> input_;

@@ -71,6 +71,13 @@ Task<Result<>> PageServer::update(PageServerArguments arguments, net::Handler ha
   co_return updated;
 }
 
+void PageServer::refuse_clients() {
+  handler_->set(
+      std::make_shared<const net::Handler>([](net::ServerRequest) -> Task<net::ServerResponse> {
+        co_return net::text_response(401, "Unauthorized");
+      }));
+}
+
 Task<> PageServer::run(StopToken stop) {
   listener_.start();
   Event never;

@@ -46,6 +46,8 @@ class PageServer {
   // The handler gets the requests with GET and HEAD. It must not be a coroutine with captures.
   Task<Result<>> update(PageServerArguments arguments, net::Handler handler);
   Task<> run(StopToken stop);
+  // Answers 401 until the next update. It may be called on any thread.
+  void refuse_clients();
 
  private:
   const AnyExecutor executor_;
