@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "runtime/graph/blocks.h"
+#include "runtime/nodes/node_scope.h"
 #include "runtime/reload/preparation.h"
 #include "schema/decode.h"
 #include "schema/encode.h"
@@ -156,6 +157,9 @@ void ServiceNode::compare_guards_in_text(const BlockContext& context, bool is_de
   const Schema& schema = *service_.arguments();
   const syntax::Body body = context.block != nullptr ? context.block->body : syntax::Body();
   if (is_decoded) return guards_in_text_.note(schema, body, *context.scope);
+  // After a mistake in the block, the route for reloading has to stay open, as in Grafana Alloy.
+  const auto* const scope = dynamic_cast<const NodeScope*>(context.scope.get());
+  if (scope == nullptr || scope->lacking_path().empty()) return;
   const std::string warning = guards_in_text_.find_new(schema, body, *context.scope);
   if (warning.empty()) return;
   logger_.warn(warning);
