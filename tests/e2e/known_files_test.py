@@ -67,7 +67,7 @@ class KnownFiles(Story):
     def write_many(self, name="app.log", count=200):
         """Writes enough lines that no other file is likely to begin alike."""
         lines = [f"line {next(self.numbers)}" for _ in range(count)]
-        self.shell(f"printf '%s\\n' '" + "' '".join(lines) + f"' >> {name}")
+        self.shell("printf '%s\\n' '" + "' '".join(lines) + f"' >> {name}")
         self.expected.update(lines)
 
     def check_after_search(self, name):
