@@ -64,7 +64,7 @@ Task<Result<>> PageServer::update(PageServerArguments arguments, net::Handler ha
     return answer_with_headers(gate, handler, std::move(request));
   }));
   Result<> updated = co_await listener_.update(arguments, open);
-  // The runtime doesn't close a component that has exports, such as an exporter.
+  // After a failed update, the runtime doesn't close a component with exports, such as an exporter.
   if (!updated && listener_.is_open() &&
       has_new_guard(schema_of<PageServerArguments>, &*listener_.arguments(), &arguments))
     CO_TRY(co_await listener_.update(std::nullopt, open));
