@@ -44,6 +44,14 @@ bool is_in_window(const FileInfo& file, const Window& window, const ReadHistory&
          (file.modified_ns >= history.new_from_ns && file.modified_ns <= window.before_ns);
 }
 
+void insert_by_time(std::vector<Unread>& files, Unread added) {
+  const auto is_later = [&](const Unread& each) {
+    return each.file.info.modified_ns > added.file.info.modified_ns;
+  };
+  const auto place = std::ranges::find_if(files, is_later);
+  files.insert(place, std::move(added));
+}
+
 }  // namespace
 
 Window window_after(const KnownFile& last, int64_t before_ns, Folder& folder) {
@@ -171,6 +179,15 @@ std::vector<Unread> find_all_unread(const ReadHistory& history, const Window& wi
     if (const auto offset = unread_part(file)) plain.push_back({std::move(file), *offset});
   }
   if (history.is_compressed) return plain;
+  if (at_path != nullptr && !history.last().is(*at_path)) {
+    const KnownFile& last = history.last();
+    for (FoundFile& file : folder.find_in_ring(*at_path, last.identity.inode,
+                                               std::max(last.seen_ns, last.modified_ns))) {
+      if (!is_unread(history, file, folder) || folder.is_excluded(file)) continue;
+      const std::optional<int64_t> offset = new_part(file);
+      if (offset) insert_by_time(plain, {std::move(file), *offset});
+    }
+  }
   std::vector<Unread> unread = folder.unpack_unread(window, unread_part);
   folder.count_unattributed(history.last(), window, [&](const FoundFile& file) {
     const auto has_path = [&](const Unread& each) { return each.file.path == file.path; };

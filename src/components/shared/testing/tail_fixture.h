@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <functional>
@@ -84,6 +85,15 @@ struct TestFolder {
   std::string log;
   PositionKey key() const { return {log, "{}"}; }
 };
+
+// Waits before each step, so that the steps leave different file times.
+inline void run_steps(const TestFolder& folder, std::initializer_list<std::string_view> steps) {
+  for (const std::string_view step : steps) {
+    folder.let_time_pass();
+    ASSERT(std::system(fmt::format("cd {} && {}", folder.path, step).c_str()) == 0);
+  }
+  folder.let_time_pass();
+}
 
 // State that lives as long as the program. Destroying it is like killing the program.
 struct Run {

@@ -273,7 +273,7 @@ bool DiskFolder::is_excluded(const FoundFile& found) {
 bool DiskFolder::is_of_other_log(const FoundFile& found) {
   if (other_logs_.contains({found.info.born_ns, found.path})) return true;
   if (is_in_foreign_folder(found.path)) {
-    report_neighbour(found);
+    leaves_folder_open(found.path) ? count_doubtful(found) : report_neighbour(found);
     return true;
   }
   const FileTable* table = turn_.environment.table;
@@ -402,7 +402,9 @@ void DiskFolder::count_unknown_archives(const KnownFile& last) {
       return around().pick(listing, name_in(path), is_unknown);
     };
     const auto is_new = [&](const FoundFile& file) {
-      return file.info.modified_ns > std::max(last.seen_ns, last.modified_ns);
+      constexpr int64_t empty_xz_size = 32;
+      return file.info.modified_ns > std::max(last.seen_ns, last.modified_ns) &&
+             file.info.size != empty_xz_size;
     };
     for (const auto& file : open_all(turn_.environment.directories, folder_of(path), pick, is_new))
       count_lost(file, file.info.size, "only gzip, bzip2 and zstd can be unpacked");

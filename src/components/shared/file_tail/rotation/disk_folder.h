@@ -44,6 +44,7 @@ class DiskFolder final : public Folder {
   std::optional<FoundFile> find_copy(
       const CopyWanted& wanted, const std::function<bool(const FoundFile&)>& is_alike) override;
   std::vector<FoundFile> find_between(int64_t after_ns, int64_t before_ns) override;
+  std::vector<FoundFile> find_in_ring(const FoundFile& log, Inode last, int64_t after_ns) override;
   std::vector<Counter> counters() override;
   bool is_read_elsewhere(const FoundFile& found) override;
   bool is_excluded(const FoundFile& found) override;
@@ -71,6 +72,7 @@ class DiskFolder final : public Folder {
   bool is_banner(const Identity& text, const FoundFile& file);
   bool is_of_other_log(const FoundFile& found);
   bool is_in_foreign_folder(const std::string& path) const;
+  bool leaves_folder_open(const std::string& path) const;
   bool is_in_shared_folder(const std::string& path) const;
   std::vector<FoundFile> list_rotated() const;
   void note_unreadable(const Window& window);

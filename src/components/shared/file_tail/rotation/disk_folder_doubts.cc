@@ -24,7 +24,38 @@ bool is_copy_of(const std::string& path, const FileInfo& info, ReadMark mark) {
          has_content_of({path, *std::move(file), info}, mark.identity());
 }
 
+// `rotatelogs -n` writes to NAME, NAME.1, NAME.2 and so on.
+std::string_view ring_of(std::string_view name) {
+  const size_t last = name.find_last_not_of("0123456789");
+  return last != name.npos && last + 1 < name.size() && name[last] == '.' ? name.substr(0, last)
+                                                                          : name;
+}
+
 }  // namespace
+
+std::vector<FoundFile> DiskFolder::find_in_ring(const FoundFile& log, Inode last,
+                                                int64_t after_ns) {
+  if (log.info.links < 2) return {};
+  const auto pick = [&](const Listing& listing) {
+    const auto ring_with = [&](Inode inode) {
+      const auto found = std::ranges::find_if(listing, [&](const DirectoryEntry& entry) {
+        return entry.inode == inode.number && entry.name != name_in(log.path);
+      });
+      return found == listing.end() ? std::string_view() : ring_of(found->name);
+    };
+    const std::string_view ring = ring_with(log.info.inode);
+    Listing picked;
+    if (ring.empty() || ring != ring_with(last)) return picked;
+    for (const DirectoryEntry& entry : with_prefix(listing, ring))
+      if (ring_of(entry.name) == ring) picked.push_back(entry);
+    return picked;
+  };
+  return open_all(turn_.environment.directories, folder_of(log.path), pick,
+                  [&](const FoundFile& file) {
+                    return file.info.modified_ns > after_ns &&
+                           file.info.modified_ns <= log.info.modified_ns && !is_being_written(file);
+                  });
+}
 
 // Returns the files with clearly rotated names, without opening them.
 std::vector<FoundFile> DiskFolder::list_rotated() const {
@@ -75,9 +106,26 @@ bool DiskFolder::is_in_foreign_folder(const std::string& path) const {
   if (!is_in_unproven_folder(path, context) &&
       std::ranges::none_of(list_rotated(), is_rotated_beside))
     return false;
-  const std::optional<ReadMark> last = turn_.state.current();
-  const std::string own = folder_of(path) + std::string(name_in(paths_.back()));
-  return !last || !has_gone_to({context.directories, {own}, context.proven_name}, *last);
+  const RotationContext inner{
+      context.directories, {folder_of(path) + std::string(name_in(paths_.back()))}, proven_name()};
+  // An empty file leaves no trace, so the one before it counts too.
+  for (const ReadMark mark : marks | std::views::reverse) {
+    if (mark.is_only_known() && mark != marks.back()) continue;
+    if (has_gone_to(inner, mark)) return false;
+    if (!mark.head().empty()) break;
+  }
+  return true;
+}
+
+// Tells whether nothing can show yet where the log is rotated to, since it has always been empty.
+bool DiskFolder::leaves_folder_open(const std::string& path) const {
+  const auto is_beside = [&](const FoundFile& file) {
+    return !is_in_inner_folder(file.path, around());
+  };
+  const auto has_text = [](ReadMark mark) { return mark.offset() > 0; };
+  return is_clearly_rotated(name_before_compression(path), *this) &&
+         std::ranges::none_of(turn_.marks().find(turn_.key), has_text) &&
+         std::ranges::none_of(list_rotated(), is_beside);
 }
 
 // A log of the same name in another subfolder may rotate into this folder too, if it was recreated

@@ -42,6 +42,11 @@ class Folder {
   virtual std::optional<FoundFile> find_copy(
       const CopyWanted& wanted, const std::function<bool(const FoundFile&)>& is_alike) = 0;
   virtual std::vector<FoundFile> find_between(int64_t after_ns, int64_t before_ns) = 0;
+  // If the log is a hard link that has moved on from `last` in a ring of files, which are reused
+  // and so keep their birth times, returns those that were written after this time.
+  virtual std::vector<FoundFile> find_in_ring(const FoundFile& /*log*/, Inode /*last*/, int64_t) {
+    return {};
+  }
   // Returns the counters in the names of the log's rotated files and archives.
   virtual std::vector<Counter> counters() = 0;
   // Tells whether the file is left to a target of its own, or another target reads it.

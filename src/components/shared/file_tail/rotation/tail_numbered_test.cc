@@ -6,18 +6,6 @@
 #include "components/shared/testing/tail_fixture.h"
 
 namespace alloy::file_tail {
-namespace {
-
-// Waits before each step, so that the steps leave different file times.
-void run_steps(const TestFolder& folder, std::initializer_list<std::string_view> steps) {
-  for (const std::string_view step : steps) {
-    folder.let_time_pass();
-    REQUIRE(std::system(fmt::format("cd {} && {}", folder.path, step).c_str()) == 0);
-  }
-  folder.let_time_pass();
-}
-
-}  // namespace
 
 TEST_CASE("the log of a worker with the same banner is never taken for a rotated file") {
   struct Row {

@@ -1,0 +1,65 @@
+// Tests rotations that leave no trace of the last file, or no new file at all.
+#include <doctest/doctest.h>
+
+#include "components/shared/testing/tail_fixture.h"
+
+namespace alloy::file_tail {
+namespace {
+
+struct Story {
+  // The steps happen while the program is stopped, or between two of its looks at the log.
+  std::string after(std::initializer_list<std::string_view> steps) {
+    if (!is_running) run.reset();
+    run_steps(folder, steps);
+    if (!run) run.emplace(folder);
+    run->collector->lines.clear();
+    return run->read();
+  }
+  uint64_t lost_bytes() const { return run->tail->counters().lost_bytes; }
+
+  const bool is_running;
+  const TestFolder folder = {};
+  std::optional<Run> run = {};
+};
+
+}  // namespace
+
+TEST_CASE("an empty log goes on in the folder to which its last text has gone") {
+  for (const bool is_running : {false, true}) {
+    Story story{is_running};
+    CHECK(story.after({"echo one > a.log"}) == "one ");
+    CHECK(story.after({"mkdir prev; cp a.log prev/a.log.1", ": > a.log"}).empty());
+    CHECK(story.after({"echo two >> a.log", "mv prev/a.log.1 prev/a.log.2; cp a.log prev/a.log.1",
+                       ": > a.log", "echo three >> a.log"}) == "two three ");
+    CHECK(story.lost_bytes() == 0);
+  }
+}
+
+TEST_CASE("a file in a folder that an empty log can't prove is counted") {
+  Story story{false};
+  CHECK(story.after({": > a.log"}).empty());
+  CHECK(story.after({"echo one >> a.log", "mkdir prev; cp a.log prev/a.log.1", ": > a.log"}) == "");
+  CHECK(story.lost_bytes() == 4);
+}
+
+TEST_CASE("an archive of an unknown format is counted, although the log was empty") {
+  Story story{false};
+  CHECK(story.after({"printf older > a.log.1.xz; : > a.log"}).empty());
+  CHECK(story.after({"mv a.log.1.xz a.log.2.xz; printf 12345678 > a.log.1.xz", ": > a.log"}) == "");
+  CHECK(story.lost_bytes() == 8);
+}
+
+TEST_CASE("the reused files of a ring are read in the order of their writing") {
+  for (const bool is_running : {false, true}) {
+    CAPTURE(is_running);
+    Story story{is_running};
+    CHECK(story.after({"echo old > ring", "echo old1 > ring.1", "echo old2 > ring.2",
+                       "echo old3 > ring.3", "echo old4 > ring.4", "ln ring.3 a.log"}) == "old3 ");
+    CHECK(story.after({"echo one > ring.4", "echo two > ring", "echo other > ring.log",
+                       "echo three > ring.1; ln -f ring.1 a.log"}) == "one two three ");
+    CHECK(story.after({"echo four > ring.2; ln -f ring.2 a.log"}) == "four ");
+    CHECK(story.lost_bytes() == 0);
+  }
+}
+
+}  // namespace alloy::file_tail
