@@ -253,23 +253,25 @@ void Aggregator::sort_out_samples(const MetricBatch& batch, const Scrape& scrape
   bool has_matched = false;
   for (const Sample& sample : batch.samples) {
     prefetch_after(batch.samples, sample);
-    if (!former_places_.empty()) end_former_place(*sample.series, sample.timestamp_ms, passed);
+    const int64_t begins_ms = end_former_place(*sample.series, sample.timestamp_ms, passed);
     const Place place = find(*sample.series);
     place.is_passed ? passed.samples.push_back(sample) : static_cast<void>(++absorbed);
     has_matched = has_matched || place.is_matched;
     if (place.is_matched)
-      count_sample(*sample.series, place, {sample.timestamp_ms, sample.value}, nullptr, scrape);
+      count_sample(*sample.series, place, {sample.timestamp_ms, sample.value}, nullptr, scrape,
+                   begins_ms);
   }
   for (const HistogramSample& sample : batch.histograms) {
-    if (!former_places_.empty()) end_former_place(*sample.series, sample.timestamp_ms, passed);
+    const int64_t begins_ms = end_former_place(*sample.series, sample.timestamp_ms, passed);
     const Place place = find(*sample.series);
     place.is_passed ? passed.histograms.push_back(sample) : static_cast<void>(++absorbed);
     if (!place.is_matched) continue;
     has_matched = true;
     if (is_stale_marker(sample.histogram->sum)) {
-      count_sample(*sample.series, place, {sample.timestamp_ms, stale_marker()}, nullptr, scrape);
+      count_sample(*sample.series, place, {sample.timestamp_ms, stale_marker()}, nullptr, scrape,
+                   begins_ms);
     } else if (const auto buckets = Buckets::from(*sample.histogram)) {
-      count_sample(*sample.series, place, {sample.timestamp_ms}, &*buckets, scrape);
+      count_sample(*sample.series, place, {sample.timestamp_ms}, &*buckets, scrape, begins_ms);
     } else {
       invalid_.add();
     }
@@ -364,7 +366,7 @@ Kind Aggregator::declared_kind(const Series& series) const {
 }
 
 void Aggregator::count_sample(const Series& series, Place place, Reading sample,
-                              const Buckets* histogram, const Scrape& scrape) {
+                              const Buckets* histogram, const Scrape& scrape, int64_t begins_ms) {
   if (place.input == 0) return refuse(1);
   // A sample with its own timestamp may come less often than its target is scraped.
   sample.is_scraped = sample.time_ms == scrape.time_ms && scrape.step_ms != 0;
@@ -392,6 +394,7 @@ void Aggregator::count_sample(const Series& series, Place place, Reading sample,
     group.asks_type = false;
     table_.declare(group, declared_kind(series), now_ms_);
   }
+  sample.is_start = std::exchange(sample.time_ms, begins_ms) < begins_ms;
   note(count_or_keep(place.input, sample, histogram, replica_of(series)));
 }
 

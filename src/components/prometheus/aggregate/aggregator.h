@@ -102,7 +102,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   void count_known_starts(const MetricBatch& batch) REQUIRES(mutex_);
   void count_new_counters(const MetricBatch& batch, const Scrape& scrape) REQUIRES(mutex_);
   void find_stored_place(const Series& series) REQUIRES(mutex_);
-  void end_former_place(const Series& series, int64_t time_ms, Passed& passed) REQUIRES(mutex_);
+  int64_t end_former_place(const Series& series, int64_t time_ms, Passed& passed) REQUIRES(mutex_);
   void begin_batch() REQUIRES(mutex_);
   size_t room() REQUIRES(mutex_);
   // Each closing needs about this much further memory, so the table must leave it free.
@@ -120,7 +120,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   void note_removed_labels(const Rule& rule) REQUIRES(mutex_);
   Kind declared_kind(const Series& series) const;
   void count_sample(const Series& series, Place place, Reading sample, const Buckets* histogram,
-                    const Scrape& scrape) REQUIRES(mutex_);
+                    const Scrape& scrape, int64_t begins_ms) REQUIRES(mutex_);
   Counted count_or_keep(InputNumber input, Reading sample, const Buckets* histogram,
                         Replica replica = 0) REQUIRES(mutex_);
   Counted count_here(InputNumber input, Reading sample, const Buckets* histogram, Replica replica)
@@ -129,14 +129,8 @@ class Aggregator final : public outgoing::SamplesRelay {
     return series.slot() < replica_places_.size() ? replica_places_[series.slot()].replica : 0;
   }
   // The series is sent in another way from now on, so its total must not make up for the gap.
-  // For `moving_ms`, see Reading::step_ms.
-  void end_input(InputNumber input, int64_t time_ms, int64_t moving_ms = 0) REQUIRES(mutex_) {
-    count_or_keep(input,
-                  {.time_ms = time_ms,
-                   .value = stale_marker(),
-                   .step_ms = static_cast<uint32_t>(moving_ms) & Reading::step_max_ms,
-                   .is_start = true},
-                  nullptr);
+  void end_input(InputNumber input, int64_t time_ms) REQUIRES(mutex_) {
+    count_or_keep(input, {.time_ms = time_ms, .value = stale_marker(), .is_start = true}, nullptr);
   }
   void count_record(const Record& record) REQUIRES(mutex_);
   void note(Counted counted, size_t samples = 1);

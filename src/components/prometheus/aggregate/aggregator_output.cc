@@ -25,7 +25,7 @@ constexpr size_t shapes_per_metric_max = 64;
 bool is_worthwhile(const Closings& closings, size_t groups, int64_t since_last_ms,
                    int64_t interval_ms) {
   if (since_last_ms >= interval_ms) return true;
-  return closings.ready > 0 && closings.ready >= 9 * closings.waiting &&
+  return closings.ready > 0 && closings.ready >= 9 * closings.unready &&
          (2 * closings.ready >= groups || 2 * since_last_ms >= interval_ms);
 }
 
@@ -228,11 +228,13 @@ void Aggregator::find_stored_place(const Series& series) {
 }
 
 // The former place ends at the time at which the new one begins, so no sum has the series twice.
-void Aggregator::end_former_place(const Series& series, int64_t time_ms, Passed& passed) {
+// Returns that time.
+int64_t Aggregator::end_former_place(const Series& series, int64_t time_ms, Passed& passed) {
+  if (former_places_.empty()) return time_ms;
   const Place place = find(series);
-  if (series.slot() >= former_places_.size()) return;
+  if (series.slot() >= former_places_.size()) return time_ms;
   const Place former = std::exchange(former_places_[series.slot()], {});
-  if (former.generation != series.generation()) return;
+  if (former.generation != series.generation()) return time_ms;
   const auto is_own_result = [&](Place one) {
     mutex_.assume_held();
     return one.input != 0 && table_.group_of(one.input).result.get() == &series;
@@ -246,12 +248,16 @@ void Aggregator::end_former_place(const Series& series, int64_t time_ms, Passed&
     places_[series.slot()].is_passed = 0;
     muted_.push_back(store_.share(series));
   }
-  if (former.input == 0 || former.input == place.input ||
-      table_.input(former.input).slot != series.slot())
-    return;
+  if (former.input == 0 || former.input == place.input) return time_ms;
+  // All gauges move at one time, when each has had its turn, so that no point has only some.
   const int64_t step_ms = std::max<int64_t>(current_batch_facts().scrape_interval / 1ms,
                                             table_.input(former.input).reading.step_ms);
-  end_input(former.input, time_ms, place.is_matched ? step_ms : 0);
+  const int64_t move_ms = table_.timing().end_from(rules_changed_ms_ + step_ms + 1);
+  if (place.input != 0 && step_ms != 0 && move_ms < now_ms_ + future_max_ms &&
+      !table_.group_of(former.input).is_total() && !table_.group_of(place.input).is_total())
+    time_ms = std::max(time_ms, move_ms);
+  if (table_.input(former.input).slot == series.slot()) end_input(former.input, time_ms);
+  return time_ms;
 }
 
 std::string Aggregator::place_groups(Table::OwnerTest is_here, const Table::OwnerTest& is_leaving) {

@@ -33,6 +33,7 @@ struct Closings {
   size_t ready = 0;
   size_t waiting = 0;  // The number of results that wait for inputs of an interval that is over.
   int64_t lag_ms = 0;  // How far the most backward of those is behind.
+  size_t unready = 0;  // So many of those have no earlier interval to send either.
 };
 
 }  // namespace alloy::prometheus::aggregate

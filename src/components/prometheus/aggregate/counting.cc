@@ -23,7 +23,7 @@ bool leaps_ahead(const Reading& last, const Reading& sample, const Timing& timin
     return one.time_ms - (one.arrived_s + 1LL) * 1000;
   };
   const int64_t waited_ms = (int64_t{sample.arrived_s} - last.arrived_s) * 1000;
-  return last.time_ms != never && !last.is_start &&
+  return last.time_ms != never && !last.is_start && !sample.is_start &&
          waited_ms < last.step_ms + timing.delay_max_ms &&
          lead_ms(sample) - std::max(lead_ms(last), 0LL) > timing.delay_max_ms + 1000;
 }
@@ -155,11 +155,15 @@ Counted Table::count_now(InputNumber number, const Reading& sample, const Bucket
 
 Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buckets* histogram) {
   Reading& last = inputs_[number].reading;
+  if (sample.time_ms <= last.time_ms && last.time_ms > int64_t{last.arrived_s} * 1000 &&
+      last.time_ms % timing_.interval_ms == 0 && !last.has_ended && !sample.is_first &&
+      !group_of(number).is_total())
+    return count_before_move(number, sample, histogram);
   // A sender may repeat a batch, and a target may repeat a sample with its own timestamp.
   if (sample.time_ms <= last.time_ms)
     return sample.time_ms == last.time_ms || sample.is_first ? Counted::yes : Counted::late;
   if (std::isnan(sample.value)) return count_end(number, sample);
-  if (sample.is_start && last.time_ms != never) return Counted::yes;
+  if (sample.is_start && !sample.is_moved() && last.time_ms != never) return Counted::yes;
 
   Group& group = group_of(number);
   if (histogram != nullptr) group.take_form_of(*histogram);
@@ -184,11 +188,23 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
     if (!last.is_start && !last.has_ended) count_value(number, next);
   }
   // Samples that have waited for a new owner lack the targets of the node that failed.
-  if (!is_total && !next.is_start) group.progress.begin_at(std::max(sample.time_ms, placed_ms_));
+  const int64_t began_ms = sample.time_ms - (sample.is_moved() ? int64_t{next.step_ms} : 0);
+  if (!is_total && !next.is_start) group.progress.begin_at(std::max(began_ms, placed_ms_));
   keep_histogram(number, histogram);
   last = next;
   group.has_state = true;
   return counted;
+}
+
+// A gauge that is dated ahead keeps that time, and takes the news until then.
+Counted Table::count_before_move(InputNumber number, const Reading& sample,
+                                 const Buckets* histogram) {
+  Reading& last = inputs_[number].reading;
+  if (std::isnan(sample.value)) return count_end(number, {.time_ms = last.time_ms});
+  last.value = sample.value;
+  last.arrived_s = sample.arrived_s;
+  keep_histogram(number, histogram);
+  return Counted::yes;
 }
 
 // The value and its time stay, so a counter that returns after a failed scrape loses nothing.
@@ -203,9 +219,6 @@ Counted Table::count_end(InputNumber number, const Reading& marker) {
     last.has_ended = true;
     // A sample that the marker has overtaken would count into the same intervals again.
     if (!group.is_total()) last.time_ms = marker.time_ms - 1;
-    // The new result waits for all of its series, so a sum of those that remain would be too low.
-    if (!group.is_total() && marker.is_start && marker.step_ms != 0)
-      group.progress.skip_until(marker.time_ms + marker.step_ms);
   }
   if (marker.is_start && group_of(number).is_total()) last.arrived_s = 0;
   return Counted::yes;

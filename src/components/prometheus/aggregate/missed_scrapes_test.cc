@@ -103,6 +103,43 @@ TEST_CASE("a gauge has no point with only the series that an edited rule hasn't 
   }
 }
 
+TEST_CASE("each gauge counts in one result while an edit rolls through its senders") {
+  for (const int64_t interval_s : {15, 60}) {
+    for (int phase = 0; phase < 60; phase += 7) {
+      Targets targets{.interval_s = interval_s, .labels = ",zone=a"};
+      targets.scrape_for(400 + phase);
+      // The first edit moves half of the series, as that of one node does.
+      for (const std::string_view moved : {"1.", ".+", "none", ".+", "none"}) {
+        targets.bench.rules_before = {{.match = fmt::format(R"({{pod=~"{}"}})", moved),
+                                       .without = std::vector<std::string>{"pod", "zone"}}};
+        targets.bench.configure();
+        targets.scrape_for(moved == "none" ? 200 : 70);
+      }
+      std::map<int64_t, double> sums;
+      for (const char* name : {"g", "g,zone=a"})
+        for (const auto& [time_ms, value] : targets.bench.backend->histories.at(name))
+          sums[time_ms] += is_stale_marker(value) ? 0 : value;
+      CHECK(std::ssize(sums) == (sums.rbegin()->first - sums.begin()->first) / 60'000 + 1);
+      for (const auto& [time_ms, sum] : sums)
+        CHECK_MESSAGE(sum == 100, (time_ms - targets.begin_ms));
+    }
+  }
+}
+
+TEST_CASE("a result is sent soon after its last target's turn, also if that is an interval late") {
+  for (int phase = 0; phase < 60; phase += 7) {
+    Targets targets;
+    targets.bench.pass(phase);
+    targets.bench.start();
+    targets.scrape_for(400);
+    for (int second = 0; second < 300; ++second) {
+      targets.scrape_for(1);
+      const int64_t sent_ms = targets.bench.backend->histories.at("c_total").back().time_ms;
+      REQUIRE(targets.bench.now_ms() - sent_ms <= 130'000);
+    }
+  }
+}
+
 TEST_CASE_FIXTURE(Targets, "a target that has gone during a restart leaves its result") {
   scrape_for(400);
   bench.start();

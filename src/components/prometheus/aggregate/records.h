@@ -3,6 +3,7 @@
 // that are still to be counted, or the result's totals and what they have counted.
 #pragma once
 
+#include <cmath>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,11 +22,14 @@ struct Reading {
     return {.time_ms = time_ms, .value = stale_marker(), .is_first = true, .is_start = true};
   }
 
+  // Tells whether a sample to be counted is of a gauge that comes from another result. It is dated
+  // ahead, to the time at which it leaves that one.
+  bool is_moved() const { return is_start && !is_first && !std::isnan(value); }
+
   int64_t time_ms = never;
   double value = 0;
   uint32_t arrived_s = 0;  // When it arrived, in seconds since 1970. 0: to be forgotten.
-  // The usual time between two samples, or 0 if that isn't known. With `is_start` in a marker, the
-  // series goes to another result, and the others of its result may follow within this time.
+  // The usual time between two samples, or 0 if that isn't known.
   uint32_t step_ms : 28 = 0;
   bool has_ended : 1 = false;  // A staleness marker came after the value.
   // No real sample came before it. A sample to be counted is then the zero at a start time.

@@ -275,6 +275,7 @@ class Table {
   Counted count_now(InputNumber number, const Reading& sample, const Buckets* histogram,
                     Replica replica);
   Counted count_chosen(InputNumber number, const Reading& sample, const Buckets* histogram);
+  Counted count_before_move(InputNumber number, const Reading& sample, const Buckets* histogram);
   Counted count_end(InputNumber number, const Reading& marker);
   Counted count_increase(InputNumber number, const Reading& sample, const Buckets* histogram);
   void count_value(InputNumber number, const Reading& sample);

@@ -57,6 +57,8 @@ class Bench : private ComponentHost {
       rules.push_back(std::make_shared<const Rule>(Rule::create(rule).value()));
     }
     if (!has_other_rule) rules.erase(rules.begin());
+    for (const RuleArguments& rule : rules_before)
+      rules.insert(rules.begin(), std::make_shared<const Rule>(Rule::create(rule).value()));
     aggregator->configure(rules, arguments_);
   }
   // Unless it has just saved, this is a crash.
@@ -104,6 +106,7 @@ class Bench : private ComponentHost {
   std::string selector = R"({pod!=""})";
   std::vector<std::string> without = {"pod"};
   std::string type = "auto";
+  std::vector<RuleArguments> rules_before;
   std::string disk;
   std::string problem;
 
