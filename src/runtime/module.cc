@@ -2,7 +2,6 @@
 
 #include <random>
 
-#include "base/backoff.h"
 #include "base/text.h"
 #include "component/load_observer.h"
 #include "runtime/lifecycle.h"
@@ -18,11 +17,6 @@
 
 namespace alloy::runtime {
 namespace {
-
-// An evaluation that failed temporarily is retried after a delay that grows between these limits.
-constexpr Duration retry_delay_min = 1s;
-constexpr Duration retry_delay_max = 1min;
-constexpr Duration slow_evaluation = 1min;
 
 std::string random_trace_id() {
   static std::atomic<uint64_t> counter = std::random_device{}();
@@ -43,14 +37,6 @@ std::string_view failure_prefix(Node::Kind kind) {
   }
   return "";
 }
-
-void end_span(Span span, const Node& node, const Outcome& outcome) {
-  span.set("node_id", node.id());
-  span.set_status(outcome ? SpanStatus::ok : SpanStatus::error,
-                  outcome ? "" : outcome.error().message);
-}
-
-double seconds(Duration duration) { return std::chrono::duration<double>(duration).count(); }
 
 // Returns the path of the enclosing modules' ids, as shown in logs and metrics.
 std::string controller_path(std::string_view module_id) {
@@ -112,6 +98,7 @@ Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
   if (auto refusal = take_room(*next)) co_return std::unexpected(*std::move(refusal));
   log_warnings(*next);
   election_->find_groups(*next);
+  forget_shut_nodes(*next);
 
   const ObservedLoad observed(environment_.options.services);
   bool may_pass = false;
@@ -146,6 +133,12 @@ void Module::replace_structure(StructurePointer next) {
 Span Module::start_span(std::string_view name, const TraceContext* parent) const {
   Tracer* const tracer = environment_.options.services.find<Tracer>();
   return tracer != nullptr ? tracer->start(name, SpanKind::internal, parent) : Span();
+}
+
+void Module::end_span(Span span, const Node& node, const Outcome& outcome) {
+  span.set("node_id", node.id());
+  span.set_status(outcome ? SpanStatus::ok : SpanStatus::error,
+                  outcome ? "" : outcome.error().message);
 }
 
 Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Occasion occasion,
@@ -204,8 +197,10 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
   const Member& member = structure->members[index];
   {
     MutexLock lock(mutex_);
-    member.node->schedule.evaluated_at = ++time_;
-    member.node->schedule.is_retried_at_start = false;
+    NodeSchedule& schedule = member.node->schedule;
+    schedule.evaluated_at = ++time_;
+    schedule.is_retried_at_start = false;
+    if (!schedule.shut_reason.empty()) co_return failed(schedule.shut_reason);
   }
   auto [file, block, attribute] = member.binding->text.tree();
   const auto scope = std::make_shared<NodeScope>(member.binding, structure->content.variables);
@@ -223,12 +218,13 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
   const bool has_lifecycle =
       member.node->is_component() && std::ranges::any_of(block->body, is_lifecycle);
   Outcome outcome = co_await (has_lifecycle || member.node->is_switched_off()
-                                  ? evaluate_with_lifecycle(member.node, std::move(context), extent)
-                                  : member.node->evaluate(std::move(context)));
+                                  ? evaluate_with_lifecycle(member.node, context, extent)
+                                  : member.node->evaluate(context));
   if (outcome) environment_.load_budget.keep(share);
   note_evaluation(*structure, member, outcome);
-  if (!outcome) co_await close_if_half_moved(structure, index);
   const std::string lacking = outcome ? std::string() : scope->lacking_path();
+  if (!outcome && !outcome.error().is_of_inner_nodes)
+    co_await shut_failed_node(structure, index, std::move(context));
   const Node* const awaited = lacking.empty() ? nullptr : scope->node_at(split(lacking, '.'));
   const bool lacks_switched_off = awaited != nullptr && awaited->is_switched_off();
   const bool is_waiting = !lacking.empty() && !lacks_switched_off;
@@ -343,158 +339,6 @@ void Module::publish_exports() {
     exports_ = exports;
   }
   options_.on_exports(exports);
-}
-
-void Module::node_changed(Node& node) {
-  MutexLock lock(mutex_);
-  node.schedule.changed_at = ++time_;
-  changed_.push_back(node.shared_from_this());
-  wake_propagation();
-}
-
-void Module::wake_propagation() {
-  if (is_propagating_ || is_stopping_) return;
-  is_propagating_ = true;
-  tasks_.spawn(propagate(shared_from_this(), environment_.load_budget.join_change()));
-}
-
-Task<> Module::propagate(std::shared_ptr<Module> self, LoadBudget::Change /*held*/) {
-  while (true) {
-    const auto hold = co_await self->lock_.lock(AsyncLock::Mode::shared);
-    std::vector<NodePointer> changed;
-    std::vector<NodePointer> overdue;
-    StructurePointer structure;
-    {
-      MutexLock lock(self->mutex_);
-      changed = std::move(self->changed_);
-      overdue = std::move(self->overdue_);
-      self->changed_.clear();
-      self->overdue_.clear();
-      structure = self->structure_;
-      if ((changed.empty() && overdue.empty()) || structure == nullptr || self->is_stopping_) {
-        self->is_propagating_ = false;
-        co_return;
-      }
-    }
-    bool exports_changed = false;
-    for (const auto& node : changed) {
-      exports_changed = exports_changed || dynamic_cast<const ExportNode*>(node.get()) != nullptr;
-      self->request_evaluations(structure, node, hold);
-    }
-    for (const auto& node : overdue)
-      if (const uint32_t* index = structure->find(*node))
-        self->request_evaluation(structure, *index, hold);
-    if (exports_changed) self->publish_exports();
-  }
-}
-
-// Schedules the evaluation of each dependant of the node that has not seen its change yet.
-void Module::request_evaluations(const StructurePointer& structure, const NodePointer& changed,
-                                 const AsyncLock::Hold& hold) {
-  const uint32_t* changed_index = structure->find(*changed);
-  if (changed_index == nullptr) return;
-  std::vector<uint32_t> open = {*changed_index};
-  while (!open.empty()) {
-    const uint32_t at = open.back();
-    open.pop_back();
-    for (const uint32_t index : structure->graph.dependants(at)) {
-      const NodePointer& node = structure->members[index].node;
-      if (node->is_transparent()) open.push_back(index);
-      {
-        MutexLock lock(mutex_);
-        if (node->schedule.evaluated_at >= changed->schedule.changed_at) continue;
-      }
-      request_evaluation(structure, index, hold);
-    }
-  }
-  if (changed->import_slot() != nullptr && options_.on_declares) options_.on_declares();
-}
-
-void Module::request_evaluation(const StructurePointer& structure, uint32_t index,
-                                const AsyncLock::Hold& hold) {
-  MutexLock lock(mutex_);
-  NodeSchedule& schedule = structure->members[index].node->schedule;
-  if (schedule.is_busy) {
-    if (!std::exchange(schedule.is_pending, true))
-      schedule.requested_at = environment_.options.clock.steady();
-    return;
-  }
-  schedule.is_busy = true;
-  schedule.requested_at = environment_.options.clock.steady();
-  metrics_.queue_size.add(1);
-  tasks_.spawn(evaluate_again(shared_from_this(), structure, index, hold,
-                              environment_.load_budget.join_change()));
-}
-
-Task<> Module::evaluate_again(std::shared_ptr<Module> self, StructurePointer structure,
-                              uint32_t index, AsyncLock::Hold hold, LoadBudget::Change /*held*/) {
-  Clock& clock = self->environment_.options.clock;
-  const NodePointer node = structure->members[index].node;
-  self->metrics_.queue_size.add(-1);
-  bool again = true;
-  while (again) {
-    const SteadyTime began = clock.steady();
-    self->metrics_.dependencies_wait_seconds.observe(seconds(began - self->requested_at(*node)));
-    Span span = self->start_span("EvaluateNode", nullptr);
-    const Outcome outcome =
-        co_await self->evaluate(structure, index, Occasion::change, Extent::one_node);
-    end_span(std::move(span), *node, outcome);
-    const Duration duration = clock.steady() - began;
-    self->metrics_.evaluation_seconds.observe(seconds(duration));
-    if (duration >= slow_evaluation) self->metrics_.add_slow(node->id(), seconds(duration));
-    if (!outcome)
-      self->logger_.error("failed to evaluate config",
-                          {{"node", node->id()}, {"err", outcome.error().message}});
-    self->logger_.debug("finished node evaluation",
-                        {{"node_id", node->id()}, {"duration", duration}});
-    again = self->finish_evaluation(structure, index, outcome);
-  }
-}
-
-SteadyTime Module::requested_at(const Node& node) const {
-  MutexLock lock(mutex_);
-  return node.schedule.requested_at;
-}
-
-// Returns whether the node has to be evaluated again.
-bool Module::finish_evaluation(const StructurePointer& structure, uint32_t index,
-                               const Outcome& outcome) {
-  const NodePointer& node = structure->members[index].node;
-  bool may_start = false;
-  bool may_retry = false;
-  bool again = false;
-  {
-    MutexLock lock(mutex_);
-    NodeSchedule& schedule = node->schedule;
-    again = std::exchange(schedule.is_pending, false);
-    if (!again) schedule.is_busy = false;
-    may_start = outcome.has_value() && is_running_ && !is_stopping_ && !is_evaluation_of_all_due_ &&
-                schedule.task == nullptr;
-    may_retry = !outcome && outcome.error().may_pass;
-    if (outcome) schedule.retry_delay = Duration::zero();
-  }
-  if (may_start && node->is_started()) start_node(node);
-  if (may_retry) retry_later(node);
-  return again;
-}
-
-void Module::retry_later(const NodePointer& node) {
-  MutexLock lock(mutex_);
-  NodeSchedule& schedule = node->schedule;
-  schedule.is_retried_at_start = !is_running_;
-  if (schedule.is_retrying || is_stopping_ || !is_running_) return;
-  schedule.is_retrying = true;
-  schedule.retry_delay = grown_pause(schedule.retry_delay, retry_delay_min, retry_delay_max);
-  tasks_.spawn(retry(shared_from_this(), node, schedule.retry_delay));
-}
-
-Task<> Module::retry(std::shared_ptr<Module> self, NodePointer node, Duration delay) {
-  co_await self->environment_.options.clock.sleep(delay, self->stop_.get_token());
-  MutexLock lock(self->mutex_);
-  node->schedule.is_retrying = false;
-  if (self->is_stopping_) co_return;
-  self->overdue_.push_back(node);
-  self->wake_propagation();
 }
 
 }  // namespace alloy::runtime

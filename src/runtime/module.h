@@ -64,6 +64,10 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
 
   // Applies a configuration. Running nodes that have not changed are left alone.
   Task<std::expected<void, ModuleFailure>> load(ModuleContent content);
+  // Is called with content that can't be loaded; see Node::shut_for_new_guards. The nodes that
+  // this shuts stay so until the next load.
+  Task<std::string> shut_for_new_guards(ModuleContent content,
+                                        std::shared_ptr<EvaluationBudget> budget);
   // Runs the nodes from now on, including those of later loads. A second call has no effect.
   Task<> start();
   // Stops all running nodes, each before the nodes that it uses, and ends all other tasks. The
@@ -101,6 +105,7 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
                          Extent extent);
   Task<Outcome> evaluate_with_lifecycle(NodePointer node, BlockContext context, Extent extent);
   Span start_span(std::string_view name, const TraceContext* parent) const;
+  static void end_span(Span span, const Node& node, const Outcome& outcome);
   void report(const Member& member, const Failure& failure, syntax::Diagnostics& into) const;
   void log_warnings(const Structure& structure) const;
   void replace_structure(StructurePointer next);
@@ -123,11 +128,15 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   void request_evaluation_of_all();
   static Task<> evaluate_all_again(std::shared_ptr<Module> self);
 
+  // These methods keep clients out of servers that have failed.
+  Task<std::string> shut_failed_node(StructurePointer structure, uint32_t index,
+                                     BlockContext context);
+  void forget_shut_nodes(const Structure& structure);
+
   // These methods start and stop nodes.
   Task<> run_instead(StructurePointer previous, StructurePointer next);
   Task<> stop_leaving_sources(const UpdateOrder* order);
   Task<> stop_and_discard(StructurePointer structure, std::vector<uint32_t> indices);
-  Task<> close_if_half_moved(StructurePointer structure, uint32_t index);
   void discard_if_ended(Node& node);
   void start_nodes(const Structure& structure);
   void start_node(const NodePointer& node);

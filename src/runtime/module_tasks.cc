@@ -1,6 +1,5 @@
 // Starts and stops the nodes of a module.
 #include "runtime/module.h"
-#include "runtime/nodes/component_node.h"
 #include "runtime/reload/update_order.h"
 #include "runtime/singleton_election.h"
 
@@ -68,12 +67,6 @@ Task<> Module::stop_leaving_sources(const UpdateOrder* order) {
 Task<> Module::stop_and_discard(StructurePointer structure, std::vector<uint32_t> indices) {
   co_await stop_nodes(structure, indices);
   for (const uint32_t index : indices) discard_if_ended(*structure->members[index].node);
-}
-
-Task<> Module::close_if_half_moved(StructurePointer structure, uint32_t index) {
-  auto* const component = dynamic_cast<ComponentNode*>(structure->members[index].node.get());
-  if (component != nullptr && component->is_half_moved())
-    co_await stop_and_discard(structure, {index});
 }
 
 // A task that didn't stop in time still uses what its node has built.

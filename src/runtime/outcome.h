@@ -14,6 +14,7 @@ struct Failure {
   std::string message;              // One sentence, which the node's health shows.
   syntax::Diagnostics diagnostics;  // If it is empty, the failure concerns the whole block.
   bool may_pass = false;            // Tells whether trying again without a change may help.
+  bool is_of_inner_nodes = false;   // The node's module has the new text, and fails with it.
 
   static Failure whole(std::string message) { return {.message = std::move(message)}; }
   // Creates the failure of an expression or block that could not be decoded, with its position.

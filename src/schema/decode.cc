@@ -67,18 +67,6 @@ struct ScopedStatement {
   const Decoding* decoding;
 };
 
-// Tells whether the text shows that the collection is empty, also in the branch of an `if`.
-bool is_empty_by_choice(const syntax::Expression& collection, const Evaluation& evaluation) {
-  if (const auto* parentheses = syntax::as<syntax::ParenExpression>(collection))
-    return is_empty_by_choice(*parentheses->inner, evaluation);
-  const auto* choice = syntax::as<syntax::ConditionalExpression>(collection);
-  if (choice == nullptr) return empty_choice_of(collection, &evaluation.scope) != EmptyChoice::none;
-  const auto condition = evaluate(*choice->condition, evaluation);
-  return condition && condition->type() == ValueType::boolean &&
-         is_empty_by_choice(condition->as_boolean() ? *choice->when_true : *choice->when_false,
-                            evaluation);
-}
-
 // The statements of a body, in which the generated blocks stand in place of each dynamic one.
 class ExpandedBody {
  public:
@@ -136,7 +124,7 @@ class ExpandedBody {
       return std::unexpected(locate(*dynamic->for_each, *collection, elements.error(), outer));
     if (!outer.budget.take_steps(elements->size() * block_steps))
       return fail_at(outer, block.header_span(), outer.budget.refusal());
-    if (elements->size() == 0 && !is_empty_by_choice(*dynamic->for_each, outer))
+    if (elements->size() == 0 && !is_empty_by_choice(*dynamic->for_each, outer).value_or(false))
       lost_[dynamic->generated.name].push_back(dynamic->generated);
     for (size_t i = 0; i < elements->size(); ++i) {
       Value key = elements->key(i);

@@ -149,28 +149,42 @@ void shut_block(const Schema& schema, const std::function<void*()>& outer,
   }
 }
 
-void add_guard_names(const Schema& schema, syntax::Body body, const Scope& scope,
-                     const std::string& blocks, std::vector<std::string>& names) {
-  const auto add_block = [&](const syntax::BlockStatement& block) {
+using Switch = GuardsInText::Switch;
+
+Switch switch_of(const syntax::Expression& for_each, const Evaluation& evaluation) {
+  const Evaluated<bool> is_off = is_empty_by_choice(for_each, evaluation);
+  if (!is_off) return Switch::in_doubt;
+  return *is_off ? Switch::off : Switch::on;
+}
+
+std::vector<GuardsInText::Guard> guards_in(const Schema& schema, syntax::Body body,
+                                           const Evaluation& evaluation) {
+  std::vector<GuardsInText::Guard> guards;
+  const auto add_block = [&](const syntax::BlockStatement& block,
+                             const syntax::Expression* for_each) {
     const Field* const field = find_field(schema, nullptr, block.name).field;
-    if (field == nullptr || field->kind == FieldKind::attribute) return;
-    if (const Schema* const inside = schema_inside(*field))
-      add_guard_names(*inside, block.body, scope, fmt::format("{}{}.", blocks, block.name), names);
+    const Schema* const inside =
+        field == nullptr || field->kind == FieldKind::attribute ? nullptr : schema_inside(*field);
+    if (inside == nullptr) return;
+    for (const auto& [name, state] : guards_in(*inside, block.body, evaluation)) {
+      const Switch around = for_each != nullptr ? switch_of(*for_each, evaluation) : Switch::on;
+      guards.push_back({fmt::format("{}.{}", block.name, name), std::min(state, around)});
+    }
   };
   for (const syntax::Statement* statement : body) {
     if (const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement)) {
       const FoundField found = find_field(schema, nullptr, attribute->name.name);
       if (found && found.field->is_guard &&
-          empty_choice_of(*attribute->value, &scope) == EmptyChoice::none)
-        names.push_back(blocks + std::string(attribute->name.name));
+          empty_choice_of(*attribute->value, &evaluation.scope) == EmptyChoice::none)
+        guards.push_back({std::string(attribute->name.name), Switch::on});
     } else if (const auto* block = syntax::as<syntax::BlockStatement>(*statement)) {
       if (!syntax::is_dynamic(*block))
-        add_block(*block);
-      else if (const auto dynamic = syntax::DynamicBlock::read(*block);
-               dynamic && empty_choice_of(*dynamic->for_each, &scope) == EmptyChoice::none)
-        add_block(dynamic->generated);
+        add_block(*block, nullptr);
+      else if (const auto dynamic = syntax::DynamicBlock::read(*block))
+        add_block(dynamic->generated, dynamic->for_each);
     }
   }
+  return guards;
 }
 
 bool turns_out_empty(const syntax::Expression& part, const Evaluation& evaluation) {
@@ -229,6 +243,19 @@ EmptyChoice empty_choice_of(const syntax::Expression& expression, const Scope* s
   const Value* is_literal = choices.is_object() ? choices.as_object()->find(argument) : nullptr;
   if (is_literal == nullptr) return EmptyChoice::none;
   return is_literal->as_boolean() ? EmptyChoice::literal : EmptyChoice::left_out;
+}
+
+Evaluated<bool> is_empty_by_choice(const syntax::Expression& collection,
+                                   const Evaluation& evaluation) {
+  if (const auto* parentheses = syntax::as<syntax::ParenExpression>(collection))
+    return is_empty_by_choice(*parentheses->inner, evaluation);
+  const auto* choice = syntax::as<syntax::ConditionalExpression>(collection);
+  if (choice == nullptr) return empty_choice_of(collection, &evaluation.scope) != EmptyChoice::none;
+  const auto condition = evaluate(*choice->condition, evaluation);
+  if (!condition) return std::unexpected(condition.error());
+  if (condition->type() != ValueType::boolean) return false;
+  return is_empty_by_choice(condition->as_boolean() ? *choice->when_true : *choice->when_false,
+                            evaluation);
 }
 
 Value empty_choices_of(syntax::Body declared, const Scope& declarer, syntax::Body given,
@@ -307,18 +334,24 @@ bool has_new_guard(const Schema& schema, const void* before, const void* after) 
   });
 }
 
-void GuardsInText::note(const Schema& schema, syntax::Body decoded, const Scope& scope) {
-  names_.clear();
-  add_guard_names(schema, decoded, scope, "", names_);
+void GuardsInText::note(const Schema& schema, syntax::Body decoded, const Evaluation& evaluation) {
+  noted_ = guards_in(schema, decoded, evaluation);
 }
 
 std::string GuardsInText::find_new(const Schema& schema, syntax::Body failed,
-                                   const Scope& scope) const {
-  std::vector<std::string> names;
-  add_guard_names(schema, failed, scope, "", names);
-  for (const std::string& name : names)
-    if (std::ranges::count(names, name) > std::ranges::count(names_, name))
-      return fmt::format("the new guard {} can't be applied, so every client is refused", name);
+                                   const Evaluation& evaluation, Switch wanted) const {
+  const std::vector<Guard> present = guards_in(schema, failed, evaluation);
+  for (const Guard& guard : present) {
+    const auto count = [&](const std::vector<Guard>& guards, Switch least) {
+      return std::ranges::count_if(guards, [&](const Guard& each) {
+        return each.name == guard.name && each.state >= least;
+      });
+    };
+    if (count(present, wanted) > count(noted_, Switch::in_doubt) ||
+        count(present, Switch::in_doubt) > count(noted_, Switch::off))
+      return fmt::format("the new guard {} can't be applied, so every client is refused",
+                         guard.name);
+  }
   return "";
 }
 

@@ -27,6 +27,10 @@ enum class EmptyChoice : unsigned char {
 // `scope` is null where the module's user isn't known.
 EmptyChoice empty_choice_of(const syntax::Expression& expression, const Scope* scope);
 
+// Tells whether the text shows that the collection is empty, also in the branch of an `if`.
+Evaluated<bool> is_empty_by_choice(const syntax::Expression& collection,
+                                   const Evaluation& evaluation);
+
 // A module's scope has a variable of this name, which no expression can spell.
 inline constexpr std::string_view empty_choices_name = "empty choices";
 // Returns its value for the body of a `declare`, and the body of the block that uses it.
@@ -61,12 +65,21 @@ bool has_new_guard(const Schema& schema, const void* before, const void* after);
 // that its server is meant to keep somebody out now.
 class GuardsInText {
  public:
-  void note(const Schema& schema, syntax::Body decoded, const Scope& scope);
-  // Returns a warning if the text has a guard that the noted one lacks, or else an empty text.
-  std::string find_new(const Schema& schema, syntax::Body failed, const Scope& scope) const;
+  // The `for_each` of a dynamic block switches the guards in it, and is in doubt if it fails.
+  enum class Switch : unsigned char { off, in_doubt, on };
+  struct Guard {
+    std::string name;
+    Switch state;
+  };
+
+  void note(const Schema& schema, syntax::Body decoded, const Evaluation& evaluation);
+  // Returns a warning if the text has a guard that the noted one lacks, or else an empty text. A
+  // guard that was off counts as new from the state `wanted` on.
+  std::string find_new(const Schema& schema, syntax::Body failed, const Evaluation& evaluation,
+                       Switch wanted) const;
 
  private:
-  std::vector<std::string> names_;
+  std::vector<Guard> noted_;
 };
 
 std::string removed_guard_warning(std::string_view guard);

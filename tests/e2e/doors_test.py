@@ -2,6 +2,7 @@
 import contextlib
 import json
 import pathlib
+import re
 import signal
 import socket
 import ssl
@@ -286,6 +287,59 @@ class Language(DoorStory):
         late.with_suffix(".new").rename(late)
         eventually(lambda: http(alloy.url("/metrics"), auth=("me", "secret"))[0] == 200, 60)
         self.assert_open([door for door in self.doors if not door.is_tls], False)
+
+    def test_a_new_guard_that_waits_outside_of_its_block_leaves_no_door_open(self):
+        late = self.folder / "late"
+        needed = f'local.file "late" {{\nfilename = "{late}"\n}}\notelcol.auth.bearer "late" {{ token = local.file.late.content }}\n'
+        text, handler = "local.file.late.content", "otelcol.auth.bearer.late.handler"
+        self.doors = [door for door in self.doors if not door.is_tls]
+        plain, guarded = self.each(None, None), self.each("item.text", "item.handler")
+        loop = 'foreach "all" {\ncollection = [%s]\nvar = "item"\nid = "id"\ntemplate {\n%s}\n}\n'
+        switch = f'lifecycle {{\nenabled = {text} != ""\n}}\n'
+        for way, (before, after) in {
+                "module": (self.module(""), self.module(f"text = {text}\nhandler = {handler}")),
+                "foreach": (loop % ('{id = "a"}', plain), loop % (f'{{id = "a", text = {text}, handler = {handler}}}', guarded)),
+                "lifecycle": (self.module(""), self.module(f'{switch}text = "a"\nhandler = {handler}')),
+                }.items():
+            with self.subTest(way), Alloy(self.folder, before, args=["--stability.level=experimental"], patience=60) as alloy:
+                self.assert_open(self.doors, True)
+                self.assertEqual(alloy.reload(needed + after)[0], 400)
+                staying = [door for door in self.doors if ".exporter." in door.component]
+                self.assertEqual([door.path for door in self.doors if is_listening(door.port)], [door.path for door in staying])
+                self.assert_open(staying, False)
+                self.assertEqual(alloy.reload(before)[0], 200)
+                self.assert_open(self.doors, True)
+
+    def test_a_guard_that_is_switched_on_while_its_file_is_missing_shuts_the_door(self):
+        self.doors = [door for door in self.doors if door.path == "otelcol.receiver.otlp/http/tls/client_ca_file"]
+        door, missing = self.doors[0], f'local.file "late" {{\nfilename = "{self.folder}/late"\n}}\n'
+        doors = self.each("argument.ca.value", None, is_dynamic=True, for_each="if argument.on.value then [1] else []")
+        module = f'declare "m" {{\nargument "on" {{ }}\nargument "ca" {{ }}\n{doors}}}\nm "a" {{\non = %s\nca = %s\n}}\n'
+        alloy = self.run_with(module % ("false", '"a"'))
+        eventually(lambda: is_listening(door.port))
+        self.assertEqual(alloy.reload(missing + module % ("false", "local.file.late.content"))[0], 400)
+        self.assertTrue(is_listening(door.port))
+        self.assertEqual(alloy.reload(missing + module % ("true", "local.file.late.content"))[0], 400)
+        self.assertFalse(is_listening(door.port))
+
+    def test_a_shut_module_does_not_open_again_with_its_former_text(self):
+        door, name = Door("faro.receiver/server/api_key", self.certificate), self.folder / "name"
+        port = door.port
+        name.write_text("a")
+        module = (f'declare "m" {{\nargument "key" {{ optional = true }}\n'
+                  f'local.file "name" {{\nfilename = "{name}"\ndetector = "poll"\npoll_frequency = "20ms"\n}}\n'
+                  'faro.receiver "f" {\nextra_log_labels = { name = local.file.name.content }\n'
+                  f'server {{\nlisten_port = {port}\napi_key = argument.key.value\n}}\noutput {{ }}\n}}\n}}\n')
+        alloy = self.run_with(module + 'm "a" { }\n')
+        eventually(lambda: is_listening(port))
+        late = self.folder / "late"
+        self.assertEqual(alloy.reload(module + f'local.file "late" {{ filename = "{late}" }}\nm "a" {{ key = local.file.late.content }}\n')[0], 400)
+        name.write_text("b")
+        eventually(lambda: re.search("failed to evaluate config.*node=faro.receiver.f.*new guard", alloy.log()))
+        self.assertFalse(is_listening(port))
+        late.with_suffix(".new").write_text("secret")
+        late.with_suffix(".new").rename(late)
+        eventually(lambda: not door.is_open(), 60)
 
     def test_a_guard_does_not_vanish_with_a_collection_that_is_empty_by_accident(self):
         self.doors = [door for door in self.doors if door.is_tls]

@@ -70,11 +70,11 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   });
   if (!bounded) co_return failed("decoding configuration: " + component_ceiling_error().message());
   auto decoded = *std::move(bounded);
-  compare_guards_in_text(context, decoded.has_value());
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
   is_singleton_ = context.singleton.is_inside;
   if (environment_.preparation != nullptr)
     co_return co_await prepare(*std::move(decoded), borrowed);
+  guards_in_text_.note(*type_.arguments, context.block->body, context.evaluation());
   const auto warn = [&] {
     log_warnings(*type_.arguments, context.block->body, context.file->name(), *context.scope,
                  make_logger());
@@ -103,19 +103,18 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   co_return co_await update(std::move(instance), *std::move(decoded));
 }
 
-void ComponentNode::compare_guards_in_text(const BlockContext& context, bool is_decoded) {
-  if (environment_.preparation != nullptr) return;
-  const syntax::Body body = context.block->body;
-  if (is_decoded) return guards_in_text_.note(*type_.arguments, body, *context.scope);
-  const std::string warning = guards_in_text_.find_new(*type_.arguments, body, *context.scope);
+Task<std::string> ComponentNode::shut_for_new_guards(BlockContext context) {
+  const std::string warning = guards_in_text_.find_new(
+      *type_.arguments, context.block->body, context.evaluation(), context.wanted_guards());
   const auto built = instance();
-  if (warning.empty() || built == nullptr) return;
+  if (warning.empty() || built == nullptr) co_return warning;
   make_logger().warn(warning);
   auto* const staying = dynamic_cast<RefusesClients*>(built->component.get());
   if (staying != nullptr) staying->refuse_clients();
   const MutexLock lock(mutex_);
   update_failed_ = true;
   is_half_moved_ = staying == nullptr;
+  co_return warning;
 }
 
 // `before` is null for a new component.

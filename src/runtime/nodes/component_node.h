@@ -30,6 +30,7 @@ class ComponentNode final : public Node, private SingletonHost {
   bool is_half_moved() const { return is_half_moved_; }
 
   Task<Outcome> evaluate(BlockContext context) override;
+  Task<std::string> shut_for_new_guards(BlockContext context) override;
   std::optional<Value> value() const override;
   bool lacks_export(std::string_view) const override;
   bool is_visible() const override { return true; }
@@ -59,7 +60,6 @@ class ComponentNode final : public Node, private SingletonHost {
   };
   using Arguments = std::shared_ptr<const void>;
 
-  void compare_guards_in_text(const BlockContext& context, bool is_decoded);
   void warn_of_removed_guards(const void* before, const void* after);
   Arguments borrow_from_running();
   Arguments borrow_from(const ComponentNode& other);

@@ -137,7 +137,6 @@ Task<Outcome> ServiceNode::evaluate(BlockContext context) {
         fmt::format("service \"{}\" does not support being configured", service_.block_name()));
   }
   auto decoded = decode_or_default(*schema, context);
-  if (preparation_ == nullptr) compare_guards_in_text(context, decoded.has_value());
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
   if (preparation_ != nullptr) {
     const auto* const running = preparation_->find_running<ServiceNode>(id());
@@ -148,24 +147,27 @@ Task<Outcome> ServiceNode::evaluate(BlockContext context) {
     preparation_->service_arguments.insert_or_assign(id(), *std::move(decoded));
     co_return Outcome();
   }
-  if (context.block != nullptr && context.occasion == Occasion::load)
-    log_warnings(*schema, context.block->body, context.file->name(), *context.scope, logger_);
+  guards_in_text_ = {};
+  if (context.block != nullptr) {
+    guards_in_text_.note(*schema, context.block->body, context.evaluation());
+    if (context.occasion == Occasion::load)
+      log_warnings(*schema, context.block->body, context.file->name(), *context.scope, logger_);
+  }
   co_return co_await configure(*std::move(decoded));
 }
 
-void ServiceNode::compare_guards_in_text(const BlockContext& context, bool is_decoded) {
-  const Schema& schema = *service_.arguments();
-  const syntax::Body body = context.block != nullptr ? context.block->body : syntax::Body();
-  if (is_decoded) return guards_in_text_.note(schema, body, *context.scope);
+Task<std::string> ServiceNode::shut_for_new_guards(BlockContext context) {
   // After a mistake in the block, the route for reloading has to stay open, as in Grafana Alloy.
   const auto* const scope = dynamic_cast<const NodeScope*>(context.scope.get());
-  if (scope == nullptr || scope->lacking_path().empty()) return;
-  const std::string warning = guards_in_text_.find_new(schema, body, *context.scope);
-  if (warning.empty()) return;
+  if (scope == nullptr || scope->lacking_path().empty()) co_return "";
+  const std::string warning = guards_in_text_.find_new(
+      *service_.arguments(), context.block->body, context.evaluation(), context.wanted_guards());
+  if (warning.empty()) co_return warning;
   logger_.warn(warning);
   service_.refuse_clients();
   const MutexLock lock(mutex_);
   arguments_.reset();
+  co_return warning;
 }
 
 std::shared_ptr<const void> ServiceNode::arguments() const {

@@ -53,14 +53,13 @@ class ServiceNode final : public Node {
         preparation_(environment.preparation) {}
   AnyExecutor strand() const override { return executor_.any(); }
   Task<Outcome> evaluate(BlockContext context) override;
+  Task<std::string> shut_for_new_guards(BlockContext context) override;
   // Does nothing if the service has these arguments.
   Task<Outcome> configure(std::shared_ptr<const void> arguments);
   // Returns the arguments in force, or null if the last attempt to apply them failed.
   std::shared_ptr<const void> arguments() const;
 
  private:
-  void compare_guards_in_text(const BlockContext& context, bool is_decoded);
-
   Executor& executor_;
   ConfiguredService& service_;
   const Logger logger_;

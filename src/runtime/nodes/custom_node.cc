@@ -28,6 +28,38 @@ Evaluated<ObjectPointer> with_declared_types(const Object& arguments, syntax::Bo
   return Object::ordered(std::move(members));
 }
 
+ModuleContent content_of(const Template& source, const BlockContext& caller) {
+  const auto variables = std::make_shared<ModuleVariables>(source.scope->variables());
+  variables->set("module_path", Value::string(source.scope->module_path()));
+  variables->set(
+      std::string(empty_choices_name),
+      empty_choices_of(source.block->body, *variables, caller.block->body, *caller.scope));
+  return {.statements = statements_of(source.block->body, source.file),
+          .outer_declares = source.scope,
+          .module_path = source.scope->module_path(),
+          .variables = variables,
+          .occasion = caller.occasion,
+          .singleton = caller.singleton};
+}
+
+// Returns the value of `argument` inside the module, without the arguments that fail.
+Value working_arguments(const Template& source, const Scope& inside, const BlockContext& caller) {
+  std::vector<Object::Member> members;
+  for (const auto* statement : source.block->body) {
+    const auto* block = syntax::as<syntax::BlockStatement>(*statement);
+    if (block == nullptr || kind_of(block->name) != BlockKind::argument) continue;
+    Evaluated<Value> value = Value();
+    if (const auto* given = find_attribute(caller.block->body, block->label))
+      value = evaluate(*given, caller.evaluation());
+    else if (const auto* otherwise = find_attribute(block->body, "default"))
+      value = evaluate(*otherwise, {inside, source.file->name(), *caller.budget});
+    if (value && std::ranges::count(members, block->label, &Object::Member::key) == 0)
+      members.push_back(
+          {std::string(block->label), Value::object(Object::sorted({{"value", *value}}))});
+  }
+  return Value::object(Object::sorted(std::move(members)));
+}
+
 }  // namespace
 
 CustomNode::CustomNode(Environment& environment, std::string_view name, std::string_view label,
@@ -60,25 +92,27 @@ Task<Outcome> CustomNode::evaluate(BlockContext context) {
                     "the registry, namespace: {}, componentName: {}",
                     quote(space), quote(declared)));
   }
-  const auto variables = std::make_shared<ModuleVariables>(source.scope->variables());
-  variables->set("module_path", Value::string(source.scope->module_path()));
-  variables->set(
-      std::string(empty_choices_name),
-      empty_choices_of(source.block->body, *variables, context.block->body, *context.scope));
   const auto inner = find_or_make_module();
   const bool is_first = inner->structure() == nullptr;
-  auto loaded = co_await inner->load({.statements = statements_of(source.block->body, source.file),
-                                      .outer_declares = source.scope,
-                                      .module_path = source.scope->module_path(),
-                                      .variables = variables,
-                                      .arguments = *std::move(arguments),
-                                      .occasion = context.occasion,
-                                      .singleton = context.singleton});
+  ModuleContent content = content_of(source, context);
+  content.arguments = *std::move(arguments);
+  auto loaded = co_await inner->load(std::move(content));
   if (!loaded)
     co_return std::unexpected(
         failure_of(std::move(loaded).error(),
                    is_first ? "loading custom component controller" : "updating custom component"));
   co_return Outcome();
+}
+
+Task<std::string> CustomNode::shut_for_new_guards(BlockContext context) {
+  const Template source = context.declares->find(name(), context.occasion);
+  const auto inner = module();
+  if (source.block == nullptr || inner == nullptr) co_return "";
+  ModuleContent content = content_of(source, context);
+  const auto variables = std::make_shared<ModuleVariables>(content.variables);
+  variables->set("argument", working_arguments(source, *content.variables, context));
+  content.variables = variables;
+  co_return co_await inner->shut_for_new_guards(std::move(content), context.budget);
 }
 
 std::shared_ptr<Module> CustomNode::module() const {
@@ -181,7 +215,8 @@ Failure failure_of(ModuleFailure failure, std::string_view doing) {
   std::string message = fmt::format("{}: {}", doing, failure.diagnostics.summary());
   return {.message = std::move(message),
           .diagnostics = std::move(failure.diagnostics),
-          .may_pass = failure.may_pass};
+          .may_pass = failure.may_pass,
+          .is_of_inner_nodes = !failure.is_structure};
 }
 
 }  // namespace alloy::runtime

@@ -19,6 +19,7 @@ class CustomNode final : public Node {
              std::string module_id, std::weak_ptr<NodeOwner> owner);
 
   Task<Outcome> evaluate(BlockContext context) override;
+  Task<std::string> shut_for_new_guards(BlockContext context) override;
   std::optional<Value> value() const override;
   bool lacks_export(std::string_view name) const override;
   bool is_visible() const override { return true; }

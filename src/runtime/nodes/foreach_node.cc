@@ -57,6 +57,20 @@ std::vector<std::string> name_children(const ForeachArguments& arguments, const 
   return child_names(fingerprints);
 }
 
+ModuleContent content_of(const syntax::BlockStatement& block, const std::string& var,
+                         const Value& item, const BlockContext& context) {
+  const auto variables = std::make_shared<ModuleVariables>(context.scope);
+  variables->set(var, item);
+  // A variable named `argument` hides the module's arguments, so their empty choices don't apply.
+  if (var == "argument") variables->set(std::string(empty_choices_name), Value());
+  return {.statements = statements_of(block.body, context.file),
+          .outer_declares = context.declares,
+          .module_path = context.declares->module_path(),
+          .variables = variables,
+          .occasion = context.occasion,
+          .singleton = context.singleton};
+}
+
 }  // namespace
 
 const Schema& foreach_block_schema() { return schema_of<ForeachArguments>; }
@@ -81,6 +95,19 @@ Task<Outcome> ForeachNode::evaluate(BlockContext context) {
   co_return co_await load_children(
       std::move(context), block,
       std::static_pointer_cast<const ForeachArguments>(*std::move(decoded)));
+}
+
+// The items are unknown, so a guard that depends on one is in doubt.
+Task<std::string> ForeachNode::shut_for_new_guards(BlockContext context) {
+  const syntax::BlockStatement* const block = template_in(context.block->body);
+  std::string reason;
+  if (block == nullptr) co_return reason;
+  for (const auto& child : modules()) {
+    std::string own = co_await child->shut_for_new_guards(content_of(*block, "", Value(), context),
+                                                          context.budget);
+    if (reason.empty()) reason = std::move(own);
+  }
+  co_return reason;
 }
 
 Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::BlockStatement* block,
@@ -118,16 +145,7 @@ Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::Blo
       logger_.debug("a new foreach pipeline was created", {{"fingerprint", name}});
     }
     next.emplace(name, module);
-    const auto variables = std::make_shared<ModuleVariables>(context.scope);
-    variables->set(arguments->var, item);
-    // A variable named `argument` hides the module's arguments, so their empty choices don't apply.
-    if (arguments->var == "argument") variables->set(std::string(empty_choices_name), Value());
-    auto loaded = co_await module->load({.statements = statements_of(block->body, context.file),
-                                         .outer_declares = context.declares,
-                                         .module_path = context.declares->module_path(),
-                                         .variables = variables,
-                                         .occasion = context.occasion,
-                                         .singleton = context.singleton});
+    auto loaded = co_await module->load(content_of(*block, arguments->var, item, context));
     is_full = is_full || (!loaded && loaded.error().is_hopeless);
     if (!loaded && outcome)
       outcome = std::unexpected(failure_of(std::move(loaded).error(), "loading foreach children"));

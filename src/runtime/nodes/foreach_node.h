@@ -22,6 +22,7 @@ class ForeachNode final : public Node {
               std::weak_ptr<NodeOwner> owner);
 
   Task<Outcome> evaluate(BlockContext context) override;
+  Task<std::string> shut_for_new_guards(BlockContext context) override;
   bool is_component() const override { return true; }
   // Expressions can refer to a foreach block, but it exports nothing.
   bool is_visible() const override { return true; }

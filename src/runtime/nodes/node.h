@@ -19,6 +19,7 @@
 #include "runtime/graph/declares.h"
 #include "runtime/graph/searchable_scope.h"
 #include "runtime/outcome.h"
+#include "schema/guards.h"
 #include "syntax/ast.h"
 #include "values/value.h"
 
@@ -60,6 +61,10 @@ struct BlockContext {
   std::shared_ptr<EvaluationBudget> budget;
 
   Evaluation evaluation() const { return {*scope, file->name(), *budget}; }
+  // A value that fails while the program runs shuts no server that was open by choice.
+  GuardsInText::Switch wanted_guards() const {
+    return occasion == Occasion::load ? GuardsInText::Switch::in_doubt : GuardsInText::Switch::on;
+  }
 };
 
 // A running node.
@@ -83,6 +88,8 @@ struct NodeSchedule {
   bool is_waiting = false;  // Its last evaluation needed an export that is lacking.
   // An evaluation failed temporarily before the module ran, so it is retried at the start.
   bool is_retried_at_start = false;
+  // A text that its module couldn't load has a new guard for it, so the former text is void.
+  std::string shut_reason;
   std::shared_ptr<NodeTask> task;  // It is null if the node isn't started.
 };
 
@@ -120,6 +127,9 @@ class Node : public std::enable_shared_from_this<Node> {
   }
   // Brings the node up to date with its block. It is never called concurrently for one node.
   virtual Task<Outcome> evaluate(BlockContext context) = 0;
+  // Is called with a block that has failed. Each server in the node that lacks a guard of that
+  // block keeps its clients out from now on. Returns the reason, or an empty text if none has to.
+  virtual Task<std::string> shut_for_new_guards(BlockContext) { co_return ""; }
   // Returns the value for expressions. If there is none, not even the name exists. Thread-safe.
   virtual std::optional<Value> value() const { return std::nullopt; }
   // Tells whether an export (any, if the name is empty) was never set because the node has failed.

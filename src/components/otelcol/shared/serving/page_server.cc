@@ -60,14 +60,17 @@ Task<Result<>> PageServer::update(PageServerArguments arguments, net::Handler ha
       HttpServerArguments{.cors = std::exchange(arguments.cors, std::nullopt),
                           .auth = std::exchange(arguments.auth, std::nullopt),
                           .response_headers = std::exchange(arguments.response_headers, {})});
+  // The former listener mustn't serve with the new handler, which may rely on the new guard.
+  const bool is_stricter =
+      listener_.is_open() &&
+      has_new_guard(schema_of<PageServerArguments>, &*listener_.arguments(), &arguments);
+  if (is_stricter) refuse_clients();
+  Result<> updated = co_await listener_.update(arguments, open);
+  // After a failed update, the runtime doesn't close a component with exports, such as an exporter.
+  if (!updated && is_stricter) CO_TRY(co_await listener_.update(std::nullopt, open));
   handler_->set(std::make_shared<const net::Handler>([gate, handler](net::ServerRequest request) {
     return answer_with_headers(gate, handler, std::move(request));
   }));
-  Result<> updated = co_await listener_.update(arguments, open);
-  // After a failed update, the runtime doesn't close a component with exports, such as an exporter.
-  if (!updated && listener_.is_open() &&
-      has_new_guard(schema_of<PageServerArguments>, &*listener_.arguments(), &arguments))
-    CO_TRY(co_await listener_.update(std::nullopt, open));
   co_return updated;
 }
 

@@ -1,0 +1,172 @@
+// Evaluates a module's nodes again between loads: when a value that they use has changed, and after
+// a failure that may pass.
+#include "base/backoff.h"
+#include "runtime/module.h"
+#include "runtime/nodes/value_nodes.h"
+#include "services/tracer.h"
+
+namespace alloy::runtime {
+namespace {
+
+// An evaluation that failed temporarily is retried after a delay that grows between these limits.
+constexpr Duration retry_delay_min = 1s;
+constexpr Duration retry_delay_max = 1min;
+constexpr Duration slow_evaluation = 1min;
+
+double seconds(Duration duration) { return std::chrono::duration<double>(duration).count(); }
+
+}  // namespace
+
+void Module::node_changed(Node& node) {
+  MutexLock lock(mutex_);
+  node.schedule.changed_at = ++time_;
+  changed_.push_back(node.shared_from_this());
+  wake_propagation();
+}
+
+void Module::wake_propagation() {
+  if (is_propagating_ || is_stopping_) return;
+  is_propagating_ = true;
+  tasks_.spawn(propagate(shared_from_this(), environment_.load_budget.join_change()));
+}
+
+Task<> Module::propagate(std::shared_ptr<Module> self, LoadBudget::Change /*held*/) {
+  while (true) {
+    const auto hold = co_await self->lock_.lock(AsyncLock::Mode::shared);
+    std::vector<NodePointer> changed;
+    std::vector<NodePointer> overdue;
+    StructurePointer structure;
+    {
+      MutexLock lock(self->mutex_);
+      changed = std::move(self->changed_);
+      overdue = std::move(self->overdue_);
+      self->changed_.clear();
+      self->overdue_.clear();
+      structure = self->structure_;
+      if ((changed.empty() && overdue.empty()) || structure == nullptr || self->is_stopping_) {
+        self->is_propagating_ = false;
+        co_return;
+      }
+    }
+    bool exports_changed = false;
+    for (const auto& node : changed) {
+      exports_changed = exports_changed || dynamic_cast<const ExportNode*>(node.get()) != nullptr;
+      self->request_evaluations(structure, node, hold);
+    }
+    for (const auto& node : overdue)
+      if (const uint32_t* index = structure->find(*node))
+        self->request_evaluation(structure, *index, hold);
+    if (exports_changed) self->publish_exports();
+  }
+}
+
+// Schedules the evaluation of each dependant of the node that has not seen its change yet.
+void Module::request_evaluations(const StructurePointer& structure, const NodePointer& changed,
+                                 const AsyncLock::Hold& hold) {
+  const uint32_t* changed_index = structure->find(*changed);
+  if (changed_index == nullptr) return;
+  std::vector<uint32_t> open = {*changed_index};
+  while (!open.empty()) {
+    const uint32_t at = open.back();
+    open.pop_back();
+    for (const uint32_t index : structure->graph.dependants(at)) {
+      const NodePointer& node = structure->members[index].node;
+      if (node->is_transparent()) open.push_back(index);
+      {
+        MutexLock lock(mutex_);
+        if (node->schedule.evaluated_at >= changed->schedule.changed_at) continue;
+      }
+      request_evaluation(structure, index, hold);
+    }
+  }
+  if (changed->import_slot() != nullptr && options_.on_declares) options_.on_declares();
+}
+
+void Module::request_evaluation(const StructurePointer& structure, uint32_t index,
+                                const AsyncLock::Hold& hold) {
+  MutexLock lock(mutex_);
+  NodeSchedule& schedule = structure->members[index].node->schedule;
+  if (schedule.is_busy) {
+    if (!std::exchange(schedule.is_pending, true))
+      schedule.requested_at = environment_.options.clock.steady();
+    return;
+  }
+  schedule.is_busy = true;
+  schedule.requested_at = environment_.options.clock.steady();
+  metrics_.queue_size.add(1);
+  tasks_.spawn(evaluate_again(shared_from_this(), structure, index, hold,
+                              environment_.load_budget.join_change()));
+}
+
+Task<> Module::evaluate_again(std::shared_ptr<Module> self, StructurePointer structure,
+                              uint32_t index, AsyncLock::Hold hold, LoadBudget::Change /*held*/) {
+  Clock& clock = self->environment_.options.clock;
+  const NodePointer node = structure->members[index].node;
+  self->metrics_.queue_size.add(-1);
+  bool again = true;
+  while (again) {
+    const SteadyTime began = clock.steady();
+    self->metrics_.dependencies_wait_seconds.observe(seconds(began - self->requested_at(*node)));
+    Span span = self->start_span("EvaluateNode", nullptr);
+    const Outcome outcome =
+        co_await self->evaluate(structure, index, Occasion::change, Extent::one_node);
+    end_span(std::move(span), *node, outcome);
+    const Duration duration = clock.steady() - began;
+    self->metrics_.evaluation_seconds.observe(seconds(duration));
+    if (duration >= slow_evaluation) self->metrics_.add_slow(node->id(), seconds(duration));
+    if (!outcome)
+      self->logger_.error("failed to evaluate config",
+                          {{"node", node->id()}, {"err", outcome.error().message}});
+    self->logger_.debug("finished node evaluation",
+                        {{"node_id", node->id()}, {"duration", duration}});
+    again = self->finish_evaluation(structure, index, outcome);
+  }
+}
+
+SteadyTime Module::requested_at(const Node& node) const {
+  MutexLock lock(mutex_);
+  return node.schedule.requested_at;
+}
+
+// Returns whether the node has to be evaluated again.
+bool Module::finish_evaluation(const StructurePointer& structure, uint32_t index,
+                               const Outcome& outcome) {
+  const NodePointer& node = structure->members[index].node;
+  bool may_start = false;
+  bool may_retry = false;
+  bool again = false;
+  {
+    MutexLock lock(mutex_);
+    NodeSchedule& schedule = node->schedule;
+    again = std::exchange(schedule.is_pending, false);
+    if (!again) schedule.is_busy = false;
+    may_start = outcome.has_value() && is_running_ && !is_stopping_ && !is_evaluation_of_all_due_ &&
+                schedule.task == nullptr;
+    may_retry = !outcome && outcome.error().may_pass;
+    if (outcome) schedule.retry_delay = Duration::zero();
+  }
+  if (may_start && node->is_started()) start_node(node);
+  if (may_retry) retry_later(node);
+  return again;
+}
+
+void Module::retry_later(const NodePointer& node) {
+  MutexLock lock(mutex_);
+  NodeSchedule& schedule = node->schedule;
+  schedule.is_retried_at_start = !is_running_;
+  if (schedule.is_retrying || is_stopping_ || !is_running_) return;
+  schedule.is_retrying = true;
+  schedule.retry_delay = grown_pause(schedule.retry_delay, retry_delay_min, retry_delay_max);
+  tasks_.spawn(retry(shared_from_this(), node, schedule.retry_delay));
+}
+
+Task<> Module::retry(std::shared_ptr<Module> self, NodePointer node, Duration delay) {
+  co_await self->environment_.options.clock.sleep(delay, self->stop_.get_token());
+  MutexLock lock(self->mutex_);
+  node->schedule.is_retrying = false;
+  if (self->is_stopping_) co_return;
+  self->overdue_.push_back(node);
+  self->wake_propagation();
+}
+
+}  // namespace alloy::runtime
