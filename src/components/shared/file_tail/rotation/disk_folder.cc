@@ -273,7 +273,7 @@ bool DiskFolder::is_excluded(const FoundFile& found) {
 bool DiskFolder::is_of_other_log(const FoundFile& found) {
   if (other_logs_.contains({found.info.born_ns, found.path})) return true;
   if (is_in_foreign_folder(found.path)) {
-    leaves_folder_open(found.path) ? count_doubtful(found) : report_neighbour(found);
+    leaves_folder_open(found) ? count_doubtful(found) : report_neighbour(found);
     return true;
   }
   const FileTable* table = turn_.environment.table;

@@ -118,7 +118,10 @@ bool DiskFolder::is_in_foreign_folder(const std::string& path) const {
 }
 
 // Tells whether nothing can show yet where the log is rotated to, since it has always been empty.
-bool DiskFolder::leaves_folder_open(const std::string& path) const {
+bool DiskFolder::leaves_folder_open(const FoundFile& found) const {
+  const std::string& path = found.path;
+  if (compression_by_name(path) != Compression::none && ArchiveReader(found).beginning().empty())
+    return false;
   const auto is_beside = [&](const FoundFile& file) {
     return !is_in_inner_folder(file.path, around());
   };

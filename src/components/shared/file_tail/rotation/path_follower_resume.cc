@@ -26,7 +26,11 @@ void PathFollower::resume(std::optional<FoundFile> found) {
   } else if (finding.kind == Finding::Kind::same_file) {
     LogFile& last = files_.last();
     const FileInfo info = found->info;
-    if (last.is_untouched()) folder_.count_unknown_archives(last.known());
+    if (last.is_untouched()) {
+      KnownFile known = last.known();
+      known.modified_ns = std::max(known.modified_ns, files_.history().modified_ns);
+      folder_.count_unknown_archives(known);
+    }
     // If opening fails, it is retried later.
     const bool is_open = files_.open(last, *std::move(found));
     // A file of which nothing was read has no copy and may have been replaced.

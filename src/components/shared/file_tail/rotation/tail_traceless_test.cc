@@ -40,6 +40,8 @@ TEST_CASE("a file in a folder that an empty log can't prove is counted") {
   CHECK(story.after({": > a.log"}).empty());
   CHECK(story.after({"echo one >> a.log", "mkdir prev; cp a.log prev/a.log.1", ": > a.log"}) == "");
   CHECK(story.lost_bytes() == 4);
+  CHECK(story.after({"rm prev/a.log.1; gzip < a.log > prev/a.log.1.gz", ": > a.log"}) == "");
+  CHECK(story.lost_bytes() == 0);
 }
 
 TEST_CASE("an archive of an unknown format is counted, although the log was empty") {
