@@ -28,6 +28,14 @@ bool leaps_ahead(const Reading& last, const Reading& sample, const Timing& timin
          lead_ms(sample) - std::max(lead_ms(last), 0LL) > timing.delay_max_ms + 1000;
 }
 
+// Tells whether a gauge's last reading is dated ahead of the sample, to the time of its move.
+bool precedes_move(const Reading& sample, const Reading& last, const Timing& timing) {
+  const int64_t move_ms = last.time_ms + (last.has_ended ? 1 : 0);
+  const uint32_t known_s = last.has_ended ? sample.arrived_s + 1 : last.arrived_s;
+  return !sample.is_first && sample.time_ms <= last.time_ms && move_ms > int64_t{known_s} * 1000 &&
+         move_ms % timing.interval_ms == 0;
+}
+
 // A scrape says its interval. Otherwise the step follows the gaps, but one outage only doubles it.
 uint32_t step_after(const Reading& last, const Reading& sample) {
   if (sample.step_ms != 0 || last.time_ms == never) return sample.step_ms;
@@ -130,6 +138,8 @@ Counted Table::count_now(InputNumber number, const Reading& sample, const Bucket
     was_led_past ? restart_if_silent(number, sample) : restart_if_moved(number, sample);
   }
   if (leaps_ahead(last, sample, timing_)) return Counted::invalid;
+  if (!group_of(number).is_total() && precedes_move(sample, last, timing_))
+    return count_before_move(number, sample, histogram);
   if (replica == 0) return count_chosen(number, sample, histogram);
 
   if (number >= choices_.size()) choices_.resize(inputs_.size());
@@ -155,10 +165,6 @@ Counted Table::count_now(InputNumber number, const Reading& sample, const Bucket
 
 Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buckets* histogram) {
   Reading& last = inputs_[number].reading;
-  if (sample.time_ms <= last.time_ms && last.time_ms > int64_t{last.arrived_s} * 1000 &&
-      last.time_ms % timing_.interval_ms == 0 && !last.has_ended && !sample.is_first &&
-      !group_of(number).is_total())
-    return count_before_move(number, sample, histogram);
   // A sender may repeat a batch, and a target may repeat a sample with its own timestamp.
   if (sample.time_ms <= last.time_ms)
     return sample.time_ms == last.time_ms || sample.is_first ? Counted::yes : Counted::late;
@@ -201,6 +207,8 @@ Counted Table::count_before_move(InputNumber number, const Reading& sample,
                                  const Buckets* histogram) {
   Reading& last = inputs_[number].reading;
   if (std::isnan(sample.value)) return count_end(number, {.time_ms = last.time_ms});
+  if (last.has_ended) ++last.time_ms;
+  last.has_ended = false;
   last.value = sample.value;
   last.arrived_s = sample.arrived_s;
   keep_histogram(number, histogram);

@@ -126,6 +126,33 @@ TEST_CASE("each gauge counts in one result while an edit rolls through its sende
   }
 }
 
+TEST_CASE("gauges with different scrape intervals move together, also through a failed scrape") {
+  for (int phase = 0; phase < 60; phase += 7) {
+    Targets targets{.labels = ",zone=a"};
+    const auto scrape_for = [&](int seconds) {
+      targets.bench.pass(seconds, [&](int) {
+        for (int64_t pod = 0; pod < 20; ++pod) {
+          targets.interval_s = pod < 10 ? 15 : 60;
+          if ((targets.bench.now_ms() / 1000 + pod * 7) % targets.interval_s == 0)
+            targets.scrape(pod);
+        }
+      });
+    };
+    scrape_for(400 + phase);
+    targets.bench.without = {"pod", "zone"};
+    targets.bench.configure();
+    scrape_for(16);
+    targets.bench.push({{"g,pod=0,zone=a", stale_marker()}});
+    scrape_for(400);
+    const History& former = targets.bench.backend->histories.at("g,zone=a");
+    const History& next = targets.bench.backend->histories.at("g");
+    CHECK(former.back().time_ms == next.front().time_ms);
+    for (const TimedValue& point : std::span(former).first(former.size() - 1))
+      CHECK(point.value == 100);
+    for (const TimedValue& point : next) CHECK(point.value == 100);
+  }
+}
+
 TEST_CASE("a result is sent soon after its last target's turn, also if that is an interval late") {
   for (int phase = 0; phase < 60; phase += 7) {
     Targets targets;
