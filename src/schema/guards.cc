@@ -340,6 +340,7 @@ void GuardsInText::note(const Schema& schema, syntax::Body decoded, const Evalua
 
 std::string GuardsInText::find_new(const Schema& schema, syntax::Body failed,
                                    const Evaluation& evaluation, Switch wanted) const {
+  if (!noted_) return "";
   const std::vector<Guard> present = guards_in(schema, failed, evaluation);
   for (const Guard& guard : present) {
     const auto count = [&](const std::vector<Guard>& guards, Switch least) {
@@ -347,8 +348,8 @@ std::string GuardsInText::find_new(const Schema& schema, syntax::Body failed,
         return each.name == guard.name && each.state >= least;
       });
     };
-    if (count(present, wanted) > count(noted_, Switch::in_doubt) ||
-        count(present, Switch::in_doubt) > count(noted_, Switch::off))
+    if (count(present, wanted) > count(*noted_, Switch::in_doubt) ||
+        count(present, Switch::in_doubt) > count(*noted_, Switch::off))
       return fmt::format("the new guard {} can't be applied, so every client is refused",
                          guard.name);
   }

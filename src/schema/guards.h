@@ -6,6 +6,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -73,13 +74,14 @@ class GuardsInText {
   };
 
   void note(const Schema& schema, syntax::Body decoded, const Evaluation& evaluation);
+  void note_empty() { noted_.emplace(); }
   // Returns a warning if the text has a guard that the noted one lacks, or else an empty text. A
   // guard that was off counts as new from the state `wanted` on.
   std::string find_new(const Schema& schema, syntax::Body failed, const Evaluation& evaluation,
                        Switch wanted) const;
 
  private:
-  std::vector<Guard> noted_;
+  std::optional<std::vector<Guard>> noted_;  // A block that never ran has nothing to compare.
 };
 
 std::string removed_guard_warning(std::string_view guard);

@@ -322,6 +322,18 @@ class Language(DoorStory):
         self.assertEqual(alloy.reload(missing + module % ("true", "local.file.late.content"))[0], 400)
         self.assertFalse(is_listening(door.port))
 
+    def test_a_server_that_was_switched_off_starts_while_an_argument_of_its_module_fails(self):
+        door, switch = Door("faro.receiver/server/api_key", self.certificate), self.folder / "switch"
+        switch.write_text("off")
+        server = door.text('"key"').replace("{", '{\nlifecycle { enabled = local.file.switch.content == "on" }', 1)
+        module = ('otelcol.exporter.nop "end" { }\nargument "unused" { }\n'
+                  f'local.file "switch" {{\nfilename = "{switch}"\ndetector = "poll"\npoll_frequency = "20ms"\n}}\n')
+        config = f'declare "m" {{\n{module}{server}}}\nm "a" {{ unused = %s }}\n'
+        alloy = self.run_with(config % "1")
+        self.assertEqual(alloy.reload(config % '1 + "a"')[0], 400)
+        switch.write_text("on")
+        self.assert_open([door], False)
+
     def test_a_shut_module_does_not_open_again_with_its_former_text(self):
         door, name = Door("faro.receiver/server/api_key", self.certificate), self.folder / "name"
         port = door.port

@@ -147,8 +147,9 @@ Task<Outcome> ServiceNode::evaluate(BlockContext context) {
     preparation_->service_arguments.insert_or_assign(id(), *std::move(decoded));
     co_return Outcome();
   }
-  guards_in_text_ = {};
-  if (context.block != nullptr) {
+  if (context.block == nullptr) {
+    guards_in_text_.note_empty();
+  } else {
     guards_in_text_.note(*schema, context.block->body, context.evaluation());
     if (context.occasion == Occasion::load)
       log_warnings(*schema, context.block->body, context.file->name(), *context.scope, logger_);

@@ -60,17 +60,19 @@ Task<Result<>> PageServer::update(PageServerArguments arguments, net::Handler ha
       HttpServerArguments{.cors = std::exchange(arguments.cors, std::nullopt),
                           .auth = std::exchange(arguments.auth, std::nullopt),
                           .response_headers = std::exchange(arguments.response_headers, {})});
+  const auto guarded =
+      std::make_shared<const net::Handler>([gate, handler](net::ServerRequest request) {
+        return answer_with_headers(gate, handler, std::move(request));
+      });
   // The former listener mustn't serve with the new handler, which may rely on the new guard.
   const bool is_stricter =
       listener_.is_open() &&
       has_new_guard(schema_of<PageServerArguments>, &*listener_.arguments(), &arguments);
-  if (is_stricter) refuse_clients();
+  is_stricter ? refuse_clients() : handler_->set(guarded);
   Result<> updated = co_await listener_.update(arguments, open);
   // After a failed update, the runtime doesn't close a component with exports, such as an exporter.
   if (!updated && is_stricter) CO_TRY(co_await listener_.update(std::nullopt, open));
-  handler_->set(std::make_shared<const net::Handler>([gate, handler](net::ServerRequest request) {
-    return answer_with_headers(gate, handler, std::move(request));
-  }));
+  handler_->set(guarded);
   co_return updated;
 }
 
