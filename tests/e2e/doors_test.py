@@ -353,6 +353,42 @@ class Language(DoorStory):
         late.with_suffix(".new").rename(late)
         eventually(lambda: not door.is_open(), 60)
 
+    def test_a_replaced_guard_lets_nobody_in_while_its_block_fails(self):
+        self.doors = [door for door in self.doors if not door.is_tls]
+        def config(key, mistake=""):
+            doors = self.each(f'"{key}"', "otelcol.auth.bearer.b.handler")
+            return f'otelcol.auth.bearer "b" {{ token = "{key}" }}\n' + re.sub(r'("door\d+" {\n)', rf"\1{mistake}", doors)
+        alloy = self.run_with(config("old"))
+        self.assert_open(self.doors, False)
+        self.assertEqual(alloy.reload(config("old", "typo = 1\n"))[0], 400)
+        self.assertTrue(all(is_listening(door.port) for door in self.doors))
+        self.assertEqual(alloy.reload(config("new", "typo = 1\n"))[0], 400)
+        staying = [door for door in self.doors if ".exporter." in door.component]
+        self.assertEqual([door.path for door in self.doors if is_listening(door.port)], [door.path for door in staying])
+        for door in staying:
+            self.assertEqual(http(f"http://127.0.0.1:{door.port}/metrics", headers={"Authorization": "Bearer old"})[0], 401)
+        self.assertEqual(alloy.reload(config("new"))[0], 200)
+        self.assert_open(self.doors, False)
+
+    def test_an_authenticator_that_fails_accepts_no_credentials_that_it_has_lost(self):
+        door = Door("otelcol.exporter.prometheus_endpoint/auth", self.certificate)
+        basic, bearer = {"auth": ("ann", "old")}, {"headers": {"Authorization": "Bearer old"}}
+        for kind, credentials, before, harmless, after in [
+                ("basic", basic, 'htpasswd { inline = "ann:old" }', "typo = 1", f"htpasswd {{ inline = {UNSET} }}"),
+                ("basic", basic, 'htpasswd { inline = "ann:old" }', "typo = 1", f'htpasswd {{ file = "{self.folder}/missing" }}'),
+                ("basic", basic, 'username = "ann"\npassword = "old"', "typo = 1", 'username = "ann"\npassword = ""'),
+                ("bearer", bearer, 'token = "old"', "other_tokens = [1 + true]", 'token = "new"\ntypo = 1'),
+                ("bearer", bearer, 'token = "new"\nother_tokens = ["old"]', "typo = 1", 'token = "new"\ntypo = 1')]:
+            config = f'otelcol.auth.{kind} "a" {{\n%s\n}}\n' + door.text(f"otelcol.auth.{kind}.a.handler")
+            def status(credentials=credentials):
+                return http(f"http://127.0.0.1:{door.port}/metrics", **credentials)[0]
+            with self.subTest(after), Alloy(self.folder, config % before, args=["--stability.level=experimental"]) as alloy:
+                eventually(lambda: status() == 200)
+                self.assertEqual((alloy.reload(config % f"{before}\n{harmless}")[0], status()), (400, 200))
+                self.assertEqual((alloy.reload(config % after)[0], status()), (400, 401))
+                self.assertEqual(alloy.reload(config % before)[0], 200)
+                eventually(lambda: status() == 200)
+
     def test_a_guard_does_not_vanish_with_a_collection_that_is_empty_by_accident(self):
         self.doors = [door for door in self.doors if door.is_tls]
         alloy = self.run_with(self.each('"a"', None, is_dynamic=True, for_each=f"encoding.from_yaml({UNSET})"))

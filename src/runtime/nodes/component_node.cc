@@ -74,7 +74,18 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   is_singleton_ = context.singleton.is_inside;
   if (environment_.preparation != nullptr)
     co_return co_await prepare(*std::move(decoded), borrowed);
-  guards_in_text_.note(*type_.arguments, context.block->body, context.evaluation());
+  const Outcome applied = co_await apply(context, *std::move(decoded));
+  if (!applied) co_return applied;
+  const auto built = instance();
+  const bool is_authenticator =
+      built != nullptr && dynamic_cast<const Authenticator*>(built->component.get()) != nullptr;
+  guards_in_text_.note(*type_.arguments, context.block->body, context.evaluation(),
+                       is_authenticator ? GuardsInText::Fields::all : GuardsInText::Fields::marked);
+  co_return applied;
+}
+
+// Builds the component or updates it, unless it has these arguments.
+Task<Outcome> ComponentNode::apply(BlockContext context, Arguments arguments) {
   const auto warn = [&] {
     log_warnings(*type_.arguments, context.block->body, context.file->name(), *context.scope,
                  make_logger());
@@ -93,14 +104,14 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
     running = arguments_;
     // A failed update may have left a partial state, which only another update can repair.
     if (instance != nullptr && !update_failed_ && !is_outdated &&
-        equal(*type_.arguments, arguments_.get(), decoded->get()))
+        equal(*type_.arguments, arguments_.get(), arguments.get()))
       co_return Outcome();
   }
   if (instance == nullptr || context.occasion == Occasion::load) warn();
-  warn_of_removed_guards(running.get(), decoded->get());
+  warn_of_removed_guards(running.get(), arguments.get());
   if (instance == nullptr)
-    co_return outcome_of("building", co_await build_instance(*std::move(decoded)));
-  co_return co_await update(std::move(instance), *std::move(decoded));
+    co_return outcome_of("building", co_await build_instance(std::move(arguments)));
+  co_return co_await update(std::move(instance), std::move(arguments));
 }
 
 Task<std::string> ComponentNode::shut_for_new_guards(BlockContext context) {

@@ -60,6 +60,7 @@ class ComponentNode final : public Node, private SingletonHost {
   };
   using Arguments = std::shared_ptr<const void>;
 
+  Task<Outcome> apply(BlockContext context, Arguments arguments);
   void warn_of_removed_guards(const void* before, const void* after);
   Arguments borrow_from_running();
   Arguments borrow_from(const ComponentNode& other);
