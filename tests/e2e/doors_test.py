@@ -543,6 +543,22 @@ class Yaml(DoorStory):
             for door in doors:
                 self.assertRegex(done.stderr, rf"c.yaml:\d+: .*{door.label}: auth names no authenticator")
 
+    def test_an_emptied_list_of_users_lets_none_of_them_in(self):
+        door, users = Door("otelcol.exporter.prometheus_endpoint/auth", self.certificate), self.folder / "users"
+        users.write_text("ann:old")
+        flag = self.write([door], {"authenticator": "basicauth"})
+        config = json.loads((self.folder / "c.yaml").read_text())
+        config["extensions"]["basicauth"] = {"htpasswd": {"inline": f"${{file:{users}}}"}}
+        config["service"]["extensions"].append("basicauth")
+        (self.folder / "c.yaml").write_text(json.dumps(config))
+        collector = self.enter(Process([ALLOY, "otel", flag, f"--storage.path={self.folder}/data"], self.folder, "collector"))
+        url = f"http://127.0.0.1:{door.port}/metrics"
+        eventually(lambda: "Alloy is running" in collector.log() and http(url, auth=("ann", "old"))[0] == 200)
+        users.write_text("")
+        collector.child.send_signal(signal.SIGHUP)
+        eventually(lambda: "config reloaded" in collector.log() or "failed to reload" in collector.log())
+        self.assertEqual(http(url, auth=("ann", "old"))[0], 401)
+
     def test_an_empty_reference_for_the_file_of_a_token_is_an_error(self):
         flag = self.write_base([], bearertokenauth={"filename": "${env:NOT_SET_ANYWHERE}"})
         done = subprocess.run([ALLOY, "otel", "validate", flag], capture_output=True, text=True, timeout=60 * BUSY, check=False)

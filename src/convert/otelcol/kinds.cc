@@ -8,6 +8,8 @@
 
 #include "base/formats/closest_name.h"
 #include "base/text.h"
+#include "convert/otelcol/sources.h"
+#include "convert/otelcol/substitutes.h"
 
 namespace alloy::convert::otelcol {
 namespace {
@@ -20,6 +22,10 @@ std::string plain(std::string_view type) {
 
 // Only the block can name files.
 void reshape_basic(Settings settings) {
+  // A mistake would leave the former users in force, so an emptied list becomes one without users.
+  const YamlNode* users = member_or_null(settings.node(), "htpasswd").find("inline");
+  if (users != nullptr && users->tag == empty_reference_tag)
+    settings.at("htpasswd").set("inline", text_node("# no users"));
   const YamlNode* client = settings.find("client_auth");
   if (client != nullptr && client->find("username_file") == nullptr &&
       client->find("password_file") == nullptr)
