@@ -250,9 +250,14 @@ int64_t Aggregator::end_former_place(const Series& series, int64_t time_ms, Pass
   }
   if (former.input == 0 || former.input == place.input) return time_ms;
   // All gauges move at one time, when each has had its turn, so that no point has only some.
-  const int64_t step_ms = std::max<int64_t>(current_batch_facts().scrape_interval / 1ms,
-                                            table_.group_of(former.input).step_ms);
-  const int64_t move_ms = table_.timing().end_from(rules_changed_ms_ + step_ms + 1);
+  const Timing& timing = table_.timing();
+  const int64_t own_ms = std::max<int64_t>(current_batch_facts().scrape_interval / 1ms,
+                                           table_.input(former.input).reading.step_ms);
+  // Its last value mustn't expire while it waits for a much slower series.
+  const int64_t step_ms =
+      std::max(own_ms, std::min<int64_t>(table_.group_of(former.input).step_ms,
+                                         timing.stale_after_ms - timing.interval_ms - own_ms));
+  const int64_t move_ms = timing.end_from(rules_changed_ms_ + step_ms + 1);
   if (place.input != 0 && step_ms != 0 && move_ms < now_ms_ + future_max_ms &&
       !table_.group_of(former.input).is_total() && !table_.group_of(place.input).is_total())
     time_ms = std::max(time_ms, move_ms);

@@ -138,7 +138,9 @@ Counted Table::count_now(InputNumber number, const Reading& sample, const Bucket
     was_led_past ? restart_if_silent(number, sample) : restart_if_moved(number, sample);
   }
   if (leaps_ahead(last, sample, timing_)) return Counted::invalid;
-  if (!group_of(number).is_total() && precedes_move(sample, last, timing_))
+  // One replica neither ends a series nor brings it back.
+  if (!group_of(number).is_total() && precedes_move(sample, last, timing_) &&
+      (replica == 0 || !(last.has_ended || std::isnan(sample.value))))
     return count_before_move(number, sample, histogram);
   if (replica == 0) return count_chosen(number, sample, histogram);
 
