@@ -275,7 +275,11 @@ Task<Outcome> Module::evaluate_with_lifecycle(NodePointer node, BlockContext con
     }
     node->toggle_switch();
   }
-  if (!runs) co_return Outcome();
+  if (!runs) {
+    if (auto* const component = dynamic_cast<ComponentNode*>(node.get()))
+      component->note_guards(context);
+    co_return Outcome();
+  }
   const auto own_statements = without_lifecycle(context.block->body);
   syntax::BlockStatement block = *context.block;
   block.body = own_statements;

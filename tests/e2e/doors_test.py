@@ -334,6 +334,15 @@ class Language(DoorStory):
         switch.write_text("on")
         self.assert_open([door], False)
 
+    def test_a_typed_argument_is_no_change_of_its_guard(self):
+        door = Door("faro.receiver/server/api_key", self.certificate)
+        config = ('declare "m" {\notelcol.exporter.nop "end" { }\nargument "unused" { }\nargument "key" { type = "secret" }\n'
+                  + door.text("argument.key.value") + '}\nm "a" {\nkey = "k"\nunused = %s\n}\n')
+        alloy = self.run_with(config % "1")
+        self.assert_open([door], False)
+        self.assertEqual(alloy.reload(config % '1 + "a"')[0], 400)
+        self.assertTrue(is_listening(door.port))
+
     def test_a_shut_module_does_not_open_again_with_its_former_text(self):
         door, name = Door("faro.receiver/server/api_key", self.certificate), self.folder / "name"
         port = door.port

@@ -74,14 +74,25 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   is_singleton_ = context.singleton.is_inside;
   if (environment_.preparation != nullptr)
     co_return co_await prepare(*std::move(decoded), borrowed);
+  // The values may change during the update, so they are noted first.
+  const bool is_new = instance() == nullptr;
+  GuardsInText former = guards_in_text_;
+  note_guards(context);
   const Outcome applied = co_await apply(context, *std::move(decoded));
-  if (!applied) co_return applied;
-  const auto built = instance();
-  const bool is_authenticator =
-      built != nullptr && dynamic_cast<const Authenticator*>(built->component.get()) != nullptr;
-  guards_in_text_.note(*type_.arguments, context.block->body, context.evaluation(),
-                       is_authenticator ? GuardsInText::Fields::all : GuardsInText::Fields::marked);
+  if (!applied && !is_new) guards_in_text_ = std::move(former);
+  if (is_new && is_authenticator()) note_guards(context);
   co_return applied;
+}
+
+bool ComponentNode::is_authenticator() const {
+  const auto built = instance();
+  return built != nullptr && dynamic_cast<const Authenticator*>(built->component.get()) != nullptr;
+}
+
+void ComponentNode::note_guards(const BlockContext& context) {
+  using Fields = GuardsInText::Fields;
+  guards_in_text_.note(*type_.arguments, context.block->body, context.evaluation(),
+                       is_authenticator() ? Fields::all : Fields::marked);
 }
 
 // Builds the component or updates it, unless it has these arguments.

@@ -28,6 +28,8 @@ class ComponentNode final : public Node, private SingletonHost {
   // not keep serving with the key, labels or outputs that were meant for the new port, nor without
   // a guard that it was meant to get.
   bool is_half_moved() const { return is_half_moved_; }
+  // Notes the guards with which the component runs, or would run if it were switched on.
+  void note_guards(const BlockContext& context);
 
   Task<Outcome> evaluate(BlockContext context) override;
   Task<std::string> shut_for_new_guards(BlockContext context) override;
@@ -60,6 +62,7 @@ class ComponentNode final : public Node, private SingletonHost {
   };
   using Arguments = std::shared_ptr<const void>;
 
+  bool is_authenticator() const;
   Task<Outcome> apply(BlockContext context, Arguments arguments);
   void warn_of_removed_guards(const void* before, const void* after);
   Arguments borrow_from_running();

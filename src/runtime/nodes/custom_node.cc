@@ -53,9 +53,10 @@ Value working_arguments(const Template& source, const Scope& inside, const Block
       value = evaluate(*given, caller.evaluation());
     else if (const auto* otherwise = find_attribute(block->body, "default"))
       value = evaluate(*otherwise, {inside, source.file->name(), *caller.budget});
-    if (value && std::ranges::count(members, block->label, &Object::Member::key) == 0)
+    if (!value || std::ranges::count(members, block->label, &Object::Member::key) > 0) continue;
+    if (const auto typed = ArgumentType::written_in(*block).accept(*value))
       members.push_back(
-          {std::string(block->label), Value::object(Object::sorted({{"value", *value}}))});
+          {std::string(block->label), Value::object(Object::sorted({{"value", *typed}}))});
   }
   return Value::object(Object::sorted(std::move(members)));
 }
