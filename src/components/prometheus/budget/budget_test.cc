@@ -338,6 +338,21 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.budget can count without enforcing") {
       R"("name":"series_over","type":"attr","value":{"type":"number","value":1})"));
 }
 
+TEST_CASE_FIXTURE(Fixture, "a series ends on its former way when enforce is switched") {
+  const auto excess = std::make_shared<sample_text::Recorder>(store);
+  harness.variables().set("excess", encapsulate<MetricsReceiver>(excess));
+  const SeriesRef kept = series_named(store, "b");
+  const auto send_with = [&](std::string_view enforce) {
+    REQUIRE(update(fmt::format("max_series = 1\noverflow_to = [excess]\nenforce = {}", enforce)));
+    REQUIRE(send(*receiver_of(harness), store, time_ms += 1000, {{"a", 1}, {"b", 1}}));
+    return std::pair(next->take(), excess->take());
+  };
+  CHECK(send_with("false") == std::pair(Texts{{"a", "1"}, {"b", "1"}}, Texts{}));
+  CHECK(send_with("true") == std::pair(Texts{{"a", "1"}, {"b", "stale"}}, Texts{{"b", "1"}}));
+  CHECK(send_with("true") == std::pair(Texts{{"a", "1"}}, Texts{{"b", "1"}}));
+  CHECK(send_with("false") == std::pair(Texts{{"a", "1"}, {"b", "1"}}, Texts{{"b", "stale"}}));
+}
+
 TEST_CASE_FIXTURE(Fixture, "prometheus.budget refuses limits that make no sense") {
   CHECK_FALSE(update("max_series = -1").has_value());
   CHECK_FALSE(update("max_series = 1\noverrides = {a = -1}").has_value());

@@ -169,6 +169,19 @@ bool Ledger::is_refused(const Series& series, int64_t time_ms) const {
           (entry.refused_ms != never_refused && time_ms <= entry.refused_ms));
 }
 
+std::vector<Sample> Ledger::note_way(const MetricBatch& batch, Way way) {
+  std::vector<Sample> markers;
+  const auto note = [&](const auto& sample) {
+    if (!is_refused(*sample.series)) return;
+    const Way former = std::exchange(entries_[sample.series->slot()].way, way);
+    if (former != Way::none && former != way)
+      markers.push_back({sample.series, sample.timestamp_ms - 1, stale_marker()});
+  };
+  std::ranges::for_each(batch.samples, note);
+  std::ranges::for_each(batch.histograms, note);
+  return markers;
+}
+
 void Ledger::release_idle(SteadyTime last_seen_before, SteadyTime now) {
   for (Entry& entry : entries_)
     if (entry.seen < last_seen_before) remove(entry);

@@ -68,6 +68,10 @@ class Ledger {
   // Tells whether a series is known to have no place at this time. The parts of a histogram all
   // get theirs from the same timestamp on.
   bool is_refused(const Series& series, int64_t time_ms = INT64_MAX) const;
+  // Notes the way on which the batch's series without a place go. Returns a marker for each that
+  // has gone the other way until now, and has to end there.
+  enum class Way : uint8_t { none, passing, diverted };
+  std::vector<Sample> note_way(const MetricBatch& batch, Way way);
 
   void release_idle(SteadyTime last_seen_before, SteadyTime now);
   void clear() { release_idle(SteadyTime::max(), SteadyTime::max()); }
@@ -101,6 +105,7 @@ class Ledger {
     SeriesNumber series = no_series;
     Standing standing = Standing::unknown;
     bool is_candidate = false;
+    Way way = Way::none;
   };
   // The place of a series that hasn't come since it was restored.
   struct Reserved {

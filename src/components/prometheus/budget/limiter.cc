@@ -114,8 +114,13 @@ Result<> Limiter::take(const MetricBatch& batch) {
   // A series that gets a place ends in the overflow, or it would count twice.
   const std::vector<Sample> markers = ledger_.admit_noted(clock_.steady());
   store_new_places();
+  using enum Ledger::Way;
+  const std::vector<Sample> switched =
+      all_fit ? std::vector<Sample>() : ledger_.note_way(batch, is_enforced_ ? diverted : passing);
   if (all_fit || !is_enforced_) {
     lock.unlock();
+    if (!switched.empty() && overflow_.has_receivers())
+      pass_overflow(BatchSide().in_place_of(batch), switched);
     return pass_on(batch);
   }
   BatchSide within;
@@ -127,6 +132,8 @@ Result<> Limiter::take(const MetricBatch& batch) {
       overflow_.has_receivers() ? pass_overflow(over.in_place_of(batch), markers) : 0;
   dropped_.add(static_cast<double>(batch.samples.size() + batch.histograms.size() - within.size() -
                                    overflowed));
+  // The reports of a scrape have to stay at the end.
+  within.samples.insert(within.samples.begin(), switched.begin(), switched.end());
   return pass_on(within.in_place_of(batch));
 }
 
