@@ -296,7 +296,8 @@ TEST_CASE_FIXTURE(CostFixture,
                                        "sum(rate(a_total[5m])) <= 9"})
     CHECK_MESSAGE(breaks(rule, query), query);
   scrape("g", "123");
-  for (const char* query : {"sum(delta(g[5m]))", "sum(deriv(g[5m]))", "sum(rate(g[5m]))"})
+  for (const char* query : {"sum(delta(g[5m]))", "sum(deriv(g[5m]))", "sum(rate(g[5m]))",
+                            "sum(last_over_time(g[1h]))", "sum(avg_over_time(g[1h]))"})
     CHECK_MESSAGE(breaks("match=g&without=pod", query), query);
   CHECK_FALSE(breaks("match=g&without=pod", "histogram_count(sum(rate(g[5m])))"));
   CHECK(ask("cost/try", rule, "alert: A\nexpr: b\nnote: '{{ query \"g\" }}'")
@@ -316,12 +317,14 @@ TEST_CASE_FIXTURE(CostFixture, "the lag of totals breaks queries that a low rate
         "{0} / {2} < 0.9", "absent({0} > 5)", "sum(rate(a_total[5m] offset 1s)) < 5",
         "100 - {0} > 5", "histogram_count({0}) < 5", "{0} / sum(rate(a_total[1h])) < 0.8",
         "{0} / {0} > 0.1 and {0} < 9", "abs({0} - 100) > 10", "{0} * -1 > -10", "({0}-9)^2 > 1",
-        "sum(rate(a_total[10m])) / {0} > 1.1"})
+        "sum(rate(a_total[10m])) / {0} > 1.1", "{0} / {0} < 1"})
     CHECK_MESSAGE(breaks_form(rule, form), form);
-  for (const char* form : {"{2} > 5", "{2} / {3} < 0.9", "5 > {2}", "{0} / {0} < 1",
-                           "histogram_quantile(0.9, {0}) < 1"})
+  for (const char* form :
+       {"{2} > 5", "{2} / {3} < 0.9", "5 > {2}", "{0} / {0}", "histogram_quantile(0.9, {0}) < 1"})
     CHECK_MESSAGE(!breaks_form(rule, form), form);
-  CHECK_FALSE(breaks_form(R"(match={__name__=~"._total"}&without=pod)", "1 - {0} / {1} > 0.01"));
+  const std::string_view both = R"(match={__name__=~"._total"}&without=pod)";
+  CHECK(breaks_form(both, "1 - {0} / {1} > 0.01"));
+  CHECK_FALSE(breaks_form(both, "1 - {0} / {1}"));
 
   const auto has_broken = [&](std::string_view file) {
     return ask("cost/try", rule, file).contains(R"("broken":1)");
@@ -346,7 +349,7 @@ TEST_CASE_FIXTURE(CostFixture, "a rule that takes a part of what a query combine
     send({{"__name__", "h_bucket"}, {"le", code}, {"pod", "1"}});
   }
   scrape("g", "12");
-  const char* ratio = "sum(rate(r_total{code='500'}[5m])) / sum(rate(r_total[5m])) > .1";
+  const char* ratio = "sum(rate(r_total{code='500'}[5m])) / sum(rate(r_total[5m]))";
   CHECK(breaks(R"(match=r_total{code="500"}&without=pod)", ratio));
   CHECK(breaks(R"(match=r_total{pod=~"1|2"}&without=pod)", ratio));
   CHECK_FALSE(breaks("match=r_total&without=pod", ratio));

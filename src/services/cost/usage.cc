@@ -26,8 +26,8 @@ constexpr Duration offset_min = 3min;
 constexpr std::array<std::string_view, 3> rate_functions = {"rate", "irate", "increase"};
 // The sum of their results is their result for the sum, also when series come and go. The first is
 // a plain parenthesis.
-constexpr std::array<std::string_view, 5> linear_functions = {"", "avg_over_time", "last_over_time",
-                                                              "histogram_count", "histogram_sum"};
+constexpr std::array<std::string_view, 3> linear_functions = {"", "histogram_count",
+                                                              "histogram_sum"};
 
 // Returns the length of $name, ${name:format} or [[name]] at the front, or 0.
 size_t variable_size(std::string_view text) {
@@ -132,7 +132,6 @@ class UseFinder {
     return std::move(uses_);
   }
   // These two follow find().
-  bool is_ratio(std::span<const Use> uses) const;
   bool compares() const { return has("<") || has(">"); }
   bool has_unknown_metric() const { return has_unknown_metric_; }
 
@@ -172,16 +171,7 @@ class UseFinder {
   std::vector<Frame> frames_ = std::vector<Frame>(1);
   std::vector<Use> uses_;
   bool has_unknown_metric_ = false;
-  bool has_division_ = false;
-  bool has_divisor_ = false;
-  std::set<std::string_view> ranges_;
 };
-
-// Rates over the same range are all too low by the same share.
-bool UseFinder::is_ratio(std::span<const Use> uses) const {
-  return has_divisor_ && ranges_.size() == 1 && std::ranges::all_of(uses, &Use::feels_lag) &&
-         !has("and") && !has("or") && !has("unless");
-}
 
 Result<> UseFinder::step(const QueryToken& token) {
   using enum QueryToken::Kind;
@@ -201,7 +191,6 @@ Result<> UseFinder::step(const QueryToken& token) {
     use.sum = grouping_of(nullptr);
     use.reads_values = false;
   } else if (token.kind == sign) {
-    has_division_ |= !uses_.empty() && token.text == "/";
     frames_.back().is_linear &=
         token.text == "*" || (token.text == "/" && frames_.back().has_operand);
   }
@@ -223,14 +212,12 @@ Result<> UseFinder::add_selector(const QueryToken& token) {
     return {};
   }
   if (range != nullptr) {
-    ranges_.insert(range->text);
     use.has_short_range =
         is_shorter(trim(range->text.substr(0, range->text.find(':')), "[] "), range_min);
   }
   const size_t next = place_ + (range != nullptr ? 2 : 1);
   use.has_offset = next + 1 < tokens_.size() && tokens_[next].text == "offset" &&
                    tokens_[next + 1].text != "-" && !is_shorter(tokens_[next + 1].text, offset_min);
-  has_divisor_ |= has_division_;
   add_operand(uses_.size());
   uses_.push_back(std::move(use));
   return {};
@@ -289,9 +276,9 @@ Result<> Usage::add_query(Query query) {
   if (budget != nullptr && !budget->take_bytes(bytes)) return fail(budget->refusal());
   UseFinder finder(std::move(tokens));
   TRY(std::vector<Use> found, finder.find());
+  // Each result lags by itself, so not even a ratio of two of them is right.
   const bool needs_true_rate =
-      !finder.is_ratio(found) &&
-      (query.kind == recording_rule || query.has_outer_condition || finder.compares());
+      query.kind == recording_rule || query.has_outer_condition || finder.compares();
   for (Use& use : found) {
     use.query = queries.size();
     use.needs_true_rate = needs_true_rate;
