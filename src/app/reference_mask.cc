@@ -198,7 +198,8 @@ void ReferenceMask::add(std::span<const convert::otelcol::Replacement> replaceme
       references_.add(form, each.reference);  // Labels have no escapes.
       const std::string quoted = without_quotes(quote(form));
       for (const std::string& spelling :
-           {json_spelling(form), html_safe(json_spelling(form)), quoted, json_spelling(quoted)})
+           {json_spelling(form), html_safe(json_spelling(form)), quoted, json_spelling(quoted),
+            html_safe(json_spelling(quoted))})
         references_.add(spelling, reference);
     }
   }

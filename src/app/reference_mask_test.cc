@@ -20,6 +20,8 @@ std::string masked_for(std::string_view yaml, std::string value, std::string_vie
 TEST_CASE("a long value becomes its reference in every string, however it is escaped") {
   CHECK(masked_for("a: ${env:K}", "long\"secret", R"(a = "x/long\"secret/y")") ==
         R"(a = "x/${env:K}/y")");
+  CHECK(masked_for("a: ${env:K}", "long\"&secret", R"(["b == \"long\\\"\u0026secret\""])") ==
+        R"(["b == \"${env:K}\""])");
   CHECK(masked_for("a: ${env:K}", "12345678", R"({"n":12345678,"12345678":"12345678"})") ==
         R"({"n":12345678,"12345678":"${env:K}"})");
 }

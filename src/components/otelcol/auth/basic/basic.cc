@@ -7,7 +7,6 @@
 
 #include "base/file.h"
 #include "base/text.h"
-#include "component/refuses_clients.h"
 #include "components/otelcol/auth/basic/known_users.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/owner_file.h"
@@ -100,11 +99,10 @@ KnownUsers::Sources users_in(const Arguments& arguments) {
 class Handler final : public AuthHandler {
  public:
   Handler(Arguments arguments, std::optional<OwnerFile> user_file, Executor& executor,
-          Logger logger, std::shared_ptr<const Authenticator::Validity> validity)
+          Logger logger)
       : arguments_(std::move(arguments)),
         user_file_(std::move(user_file)),
         users_(users_in(arguments_), std::move(logger)),
-        validity_(std::move(validity)),
         executor_(executor) {}
 
   bool serves_clients() const override {
@@ -142,7 +140,7 @@ class Handler final : public AuthHandler {
 
   Result<Attributes> authenticate(const net::Headers& headers) const override {
     TRY(const Login login, login_in(headers));
-    if (validity_->is_revoked || !users_.check(login)) return fail("invalid credentials");
+    if (!users_.check(login)) return fail("invalid credentials");
     return Attributes{{"username", login.username},
                       {"raw", std::string(headers.get("Authorization"))}};
   }
@@ -170,14 +168,13 @@ class Handler final : public AuthHandler {
   const Arguments arguments_;
   const std::optional<OwnerFile> user_file_;
   const KnownUsers users_;
-  const std::shared_ptr<const Authenticator::Validity> validity_;
   Executor& executor_;
   mutable std::once_flag has_strand_;  // Asking for the blocking pool starts its threads.
   mutable AnyExecutor strand_;
   mutable std::atomic<size_t> waiting_ = 0;
 };
 
-class Basic final : public AuthComponent<Arguments>, public Authenticator {
+class Basic final : public AuthComponent<Arguments> {
  public:
   using AuthComponent::AuthComponent;
 
@@ -192,8 +189,7 @@ class Basic final : public AuthComponent<Arguments>, public Authenticator {
     std::optional<OwnerFile> user_file;
     if (arguments.client_auth && !arguments.client_auth->username_file.empty())
       user_file = watch({arguments.client_auth->username_file});
-    return std::make_shared<Handler>(arguments, std::move(user_file), options().executor, logger(),
-                                     renew_validity());
+    return std::make_shared<Handler>(arguments, std::move(user_file), options().executor, logger());
   }
 };
 

@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "component/refuses_clients.h"
 #include "components/otelcol/shared/auth.h"
 #include "components/otelcol/shared/consumer.h"
 #include "services/http/basic_auth.h"
@@ -48,9 +47,8 @@ std::vector<std::string_view> tokens_in(std::string_view text) {
 
 class Handler final : public AuthHandler {
  public:
-  Handler(const Arguments& arguments, std::shared_ptr<const Authenticator::Validity> validity)
-      : validity_(std::move(validity)),
-        header_(arguments.header),
+  explicit Handler(const Arguments& arguments)
+      : header_(arguments.header),
         identity_(with_scheme(arguments, arguments.token.value)),
         value_(with_scheme(arguments, tokens_in(arguments.token.value).front())) {
     std::vector<std::string_view> tokens = tokens_in(arguments.token.value);
@@ -79,24 +77,22 @@ class Handler final : public AuthHandler {
     const auto is_given = [&](const std::string& each) {
       return equal_in_constant_time(given, each);
     };
-    if (validity_->is_revoked || std::ranges::none_of(accepted_, is_given))
-      return fail("scheme or token does not match");
+    if (std::ranges::none_of(accepted_, is_given)) return fail("scheme or token does not match");
     return Attributes{{"raw", std::string(given)}};
   }
 
  private:
-  const std::shared_ptr<const Authenticator::Validity> validity_;
   const std::string header_;
   const std::string identity_;  // Stored backlogs know their destination by the whole text.
   const std::string value_;
   std::vector<std::string> accepted_;
 };
 
-class Bearer final : public ComponentWith<Arguments, AuthExports>, public Authenticator {
+class Bearer final : public ComponentWith<Arguments, AuthExports> {
  public:
   using ComponentWith::ComponentWith;
   Result<> update(Arguments arguments) override {
-    const auto handler = std::make_shared<Handler>(arguments, renew_validity());
+    const auto handler = std::make_shared<Handler>(arguments);
     if (handler->refuses_everybody())
       logger().warn("token is empty, so servers refuse every client");
     set_exports({.handler = handler});
