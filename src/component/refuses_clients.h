@@ -2,7 +2,6 @@
 // has to stay, so it keeps its own clients out instead.
 #pragma once
 
-#include <atomic>
 #include <memory>
 
 #include "base/current.h"
@@ -18,26 +17,23 @@ class RefusesClients {
 
 // A component that checks credentials for the servers of others. Each of its arguments counts as a
 // guard, so credentials that a failed block has replaced or removed let nobody in any more.
-class Authenticator : public RefusesClients {
- public:
-  struct Validity {
-    mutable std::atomic<bool> is_revoked = false;
-  };
+class Authenticator : public RefusesClients {};
 
-  void refuse_clients() final {
-    if (const auto present = validity_.get()) present->is_revoked = true;
-  }
+// All handlers that the component has ever exported share its present credentials, because a server
+// whose block fails keeps a former handler. They are null while everybody is refused.
+template <class Credentials>
+class AuthenticatorOf : public Authenticator {
+ public:
+  void refuse_clients() final { accepted_->set(nullptr); }
 
  protected:
-  // Each update calls this for the credentials that it hands out.
-  std::shared_ptr<const Validity> renew_validity() {
-    auto renewed = std::make_shared<const Validity>();
-    validity_.set(renewed);
-    return renewed;
+  std::shared_ptr<const Current<Credentials>> accept(std::shared_ptr<const Credentials> next) {
+    accepted_->set(std::move(next));
+    return accepted_;
   }
 
  private:
-  Current<Validity> validity_;
+  const std::shared_ptr<Current<Credentials>> accepted_ = std::make_shared<Current<Credentials>>();
 };
 
 }  // namespace alloy

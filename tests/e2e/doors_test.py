@@ -398,6 +398,22 @@ class Language(DoorStory):
                 self.assertEqual(alloy.reload(config % before)[0], 200)
                 eventually(lambda: status() == 200)
 
+    def test_a_module_that_has_lost_its_declare_serves_nobody_against_its_arguments(self):
+        door, library = Door("otelcol.exporter.prometheus_endpoint/auth", self.certificate), self.folder / "library.alloy"
+        declare = 'declare "m" {\nargument "h" { optional = true }\n' + door.text("argument.h.value") + "}\n"
+        config = f'import.file "l" {{ filename = "{library}" }}\notelcol.auth.bearer "b" {{ token = "%s" }}\nl.m "a" {{ %s }}\n'
+        guard = "h = otelcol.auth.bearer.b.handler"
+        def status():
+            return http(f"http://127.0.0.1:{door.port}/metrics", headers={"Authorization": "Bearer old"})[0]
+        for before in (guard, ""):
+            library.write_text(declare)
+            with self.subTest(before), Alloy(self.folder, config % ("old", before), args=["--stability.level=experimental"]) as alloy:
+                eventually(lambda: status() == 200)
+                library.write_text(declare.replace('"m"', '"renamed"'))
+                eventually(lambda: "not found in the registry" in alloy.log())
+                self.assertEqual((alloy.reload(config % ("old", before))[0], status()), (400, 200))
+                self.assertEqual((alloy.reload(config % ("new", guard))[0], status()), (400, 401))
+
     def test_a_guard_does_not_vanish_with_a_collection_that_is_empty_by_accident(self):
         self.doors = [door for door in self.doors if door.is_tls]
         alloy = self.run_with(self.each('"a"', None, is_dynamic=True, for_each=f"encoding.from_yaml({UNSET})"))

@@ -28,31 +28,50 @@ Evaluated<ObjectPointer> with_declared_types(const Object& arguments, syntax::Bo
   return Object::ordered(std::move(members));
 }
 
-ModuleContent content_of(const Template& source, const BlockContext& caller) {
-  const auto variables = std::make_shared<ModuleVariables>(source.scope->variables());
-  variables->set("module_path", Value::string(source.scope->module_path()));
-  variables->set(
-      std::string(empty_choices_name),
-      empty_choices_of(source.block->body, *variables, caller.block->body, *caller.scope));
-  return {.statements = statements_of(source.block->body, source.file),
-          .outer_declares = source.scope,
-          .module_path = source.scope->module_path(),
+// The statements of a module, and the declares around them.
+struct ModuleText {
+  std::vector<SourcedStatement> statements;
+  DeclareScopePointer scope;
+};
+
+ModuleText text_of(const Template& source) {
+  return {statements_of(source.block->body, source.file), source.scope};
+}
+
+ModuleText text_of(const Structure& running) {
+  ModuleText text{.statements = {}, .scope = running.content.outer_declares};
+  for (const Member& member : running.members)
+    if (const auto tree = member.binding->text.tree(); tree.block != nullptr)
+      text.statements.push_back({tree.block, tree.file});
+  return text;
+}
+
+ModuleContent content_of(ModuleText text, const BlockContext& caller) {
+  std::vector<const syntax::Statement*> body;
+  for (const SourcedStatement& each : text.statements) body.push_back(each.statement);
+  const auto variables = std::make_shared<ModuleVariables>(text.scope->variables());
+  variables->set("module_path", Value::string(text.scope->module_path()));
+  variables->set(std::string(empty_choices_name),
+                 empty_choices_of(body, *variables, caller.block->body, *caller.scope));
+  return {.statements = std::move(text.statements),
+          .outer_declares = text.scope,
+          .module_path = text.scope->module_path(),
           .variables = variables,
           .occasion = caller.occasion,
           .singleton = caller.singleton};
 }
 
 // Returns the value of `argument` inside the module, without the arguments that fail.
-Value working_arguments(const Template& source, const Scope& inside, const BlockContext& caller) {
+Value working_arguments(const ModuleContent& content, const BlockContext& caller) {
   std::vector<Object::Member> members;
-  for (const auto* statement : source.block->body) {
+  for (const auto& [statement, file] : content.statements) {
     const auto* block = syntax::as<syntax::BlockStatement>(*statement);
     if (block == nullptr || kind_of(block->name) != BlockKind::argument) continue;
     Evaluated<Value> value = Value();
     if (const auto* given = find_attribute(caller.block->body, block->label))
       value = evaluate(*given, caller.evaluation());
     else if (const auto* otherwise = find_attribute(block->body, "default"))
-      value = evaluate(*otherwise, {inside, source.file->name(), *caller.budget});
+      value = evaluate(*otherwise, {*content.variables, file->name(), *caller.budget});
     if (!value || std::ranges::count(members, block->label, &Object::Member::key) > 0) continue;
     if (const auto typed = ArgumentType::written_in(*block).accept(*value))
       members.push_back(
@@ -95,7 +114,7 @@ Task<Outcome> CustomNode::evaluate(BlockContext context) {
   }
   const auto inner = find_or_make_module();
   const bool is_first = inner->structure() == nullptr;
-  ModuleContent content = content_of(source, context);
+  ModuleContent content = content_of(text_of(source), context);
   content.arguments = *std::move(arguments);
   auto loaded = co_await inner->load(std::move(content));
   if (!loaded)
@@ -108,10 +127,13 @@ Task<Outcome> CustomNode::evaluate(BlockContext context) {
 Task<std::string> CustomNode::shut_for_new_guards(BlockContext context) {
   const Template source = context.declares->find(name(), context.occasion);
   const auto inner = module();
-  if (source.block == nullptr || inner == nullptr) co_return "";
-  ModuleContent content = content_of(source, context);
+  const StructurePointer running = inner != nullptr ? inner->structure() : nullptr;
+  if (running == nullptr) co_return "";
+  // Without its declare, the module can only get new guards through its arguments.
+  const bool is_declared = source.block != nullptr && !source.block->body.empty();
+  ModuleContent content = content_of(is_declared ? text_of(source) : text_of(*running), context);
   const auto variables = std::make_shared<ModuleVariables>(content.variables);
-  variables->set("argument", working_arguments(source, *content.variables, context));
+  variables->set("argument", working_arguments(content, context));
   content.variables = variables;
   co_return co_await inner->shut_for_new_guards(std::move(content), context.budget);
 }

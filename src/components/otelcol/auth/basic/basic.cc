@@ -7,6 +7,7 @@
 
 #include "base/file.h"
 #include "base/text.h"
+#include "component/refuses_clients.h"
 #include "components/otelcol/auth/basic/known_users.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/owner_file.h"
@@ -99,10 +100,10 @@ KnownUsers::Sources users_in(const Arguments& arguments) {
 class Handler final : public AuthHandler {
  public:
   Handler(Arguments arguments, std::optional<OwnerFile> user_file, Executor& executor,
-          Logger logger)
+          std::shared_ptr<const Current<KnownUsers>> users)
       : arguments_(std::move(arguments)),
         user_file_(std::move(user_file)),
-        users_(users_in(arguments_), std::move(logger)),
+        users_(std::move(users)),
         executor_(executor) {}
 
   bool serves_clients() const override {
@@ -140,14 +141,16 @@ class Handler final : public AuthHandler {
 
   Result<Attributes> authenticate(const net::Headers& headers) const override {
     TRY(const Login login, login_in(headers));
-    if (!users_.check(login)) return fail("invalid credentials");
+    const auto users = users_->get();
+    if (users == nullptr || !users->check(login)) return fail("invalid credentials");
     return Attributes{{"username", login.username},
                       {"raw", std::string(headers.get("Authorization"))}};
   }
 
   bool is_slow_to_authenticate(const net::Headers& headers) const override {
     const auto login = login_in(headers);
-    return login && !users_.check_quickly(*login).has_value();
+    const auto users = users_->get();
+    return login && users != nullptr && !users->check_quickly(*login).has_value();
   }
 
   // Hashes are computed one after the other, so that wrong passwords take at most one core.
@@ -167,14 +170,14 @@ class Handler final : public AuthHandler {
  private:
   const Arguments arguments_;
   const std::optional<OwnerFile> user_file_;
-  const KnownUsers users_;
+  const std::shared_ptr<const Current<KnownUsers>> users_;
   Executor& executor_;
   mutable std::once_flag has_strand_;  // Asking for the blocking pool starts its threads.
   mutable AnyExecutor strand_;
   mutable std::atomic<size_t> waiting_ = 0;
 };
 
-class Basic final : public AuthComponent<Arguments> {
+class Basic final : public AuthComponent<Arguments>, public AuthenticatorOf<KnownUsers> {
  public:
   using AuthComponent::AuthComponent;
 
@@ -189,7 +192,9 @@ class Basic final : public AuthComponent<Arguments> {
     std::optional<OwnerFile> user_file;
     if (arguments.client_auth && !arguments.client_auth->username_file.empty())
       user_file = watch({arguments.client_auth->username_file});
-    return std::make_shared<Handler>(arguments, std::move(user_file), options().executor, logger());
+    return std::make_shared<Handler>(
+        arguments, std::move(user_file), options().executor,
+        accept(std::make_shared<KnownUsers>(users_in(arguments), logger())));
   }
 };
 

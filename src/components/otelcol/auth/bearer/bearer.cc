@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "component/refuses_clients.h"
 #include "components/otelcol/shared/auth.h"
 #include "components/otelcol/shared/consumer.h"
 #include "services/http/basic_auth.h"
@@ -45,19 +46,25 @@ std::vector<std::string_view> tokens_in(std::string_view text) {
   return tokens;
 }
 
-class Handler final : public AuthHandler {
- public:
-  explicit Handler(const Arguments& arguments)
-      : header_(arguments.header),
-        identity_(with_scheme(arguments, arguments.token.value)),
-        value_(with_scheme(arguments, tokens_in(arguments.token.value).front())) {
+struct Accepted {
+  explicit Accepted(const Arguments& arguments) : header(arguments.header) {
     std::vector<std::string_view> tokens = tokens_in(arguments.token.value);
     for (const Secret& token : arguments.other_tokens) tokens.emplace_back(token.value);
     for (const std::string_view token : tokens)
-      if (!token.empty()) accepted_.push_back(with_scheme(arguments, token));
+      if (!token.empty()) values.push_back(with_scheme(arguments, token));
   }
 
-  bool refuses_everybody() const { return accepted_.empty(); }
+  std::string header;
+  std::vector<std::string> values;
+};
+
+class Handler final : public AuthHandler {
+ public:
+  Handler(const Arguments& arguments, std::shared_ptr<const Current<Accepted>> accepted)
+      : header_(arguments.header),
+        identity_(with_scheme(arguments, arguments.token.value)),
+        value_(with_scheme(arguments, tokens_in(arguments.token.value).front())),
+        accepted_(std::move(accepted)) {}
 
   bool serves_clients() const override { return true; }
   bool serves_servers() const override { return true; }
@@ -71,13 +78,17 @@ class Handler final : public AuthHandler {
     co_return Result<>();
   }
   Result<Attributes> authenticate(const net::Headers& headers) const override {
-    const std::string_view given = headers.get(header_);
-    if (given.empty()) return fail("missing or empty authorization header: " + header_);
-    if (accepted_.empty()) return fail("the server's token is empty, so every client is refused");
+    const auto accepted = accepted_->get();
+    if (accepted == nullptr) return fail("the server's new token can't be applied");
+    const std::string_view given = headers.get(accepted->header);
+    if (given.empty()) return fail("missing or empty authorization header: " + accepted->header);
+    if (accepted->values.empty())
+      return fail("the server's token is empty, so every client is refused");
     const auto is_given = [&](const std::string& each) {
       return equal_in_constant_time(given, each);
     };
-    if (std::ranges::none_of(accepted_, is_given)) return fail("scheme or token does not match");
+    if (std::ranges::none_of(accepted->values, is_given))
+      return fail("scheme or token does not match");
     return Attributes{{"raw", std::string(given)}};
   }
 
@@ -85,17 +96,17 @@ class Handler final : public AuthHandler {
   const std::string header_;
   const std::string identity_;  // Stored backlogs know their destination by the whole text.
   const std::string value_;
-  std::vector<std::string> accepted_;
+  const std::shared_ptr<const Current<Accepted>> accepted_;
 };
 
-class Bearer final : public ComponentWith<Arguments, AuthExports> {
+class Bearer final : public ComponentWith<Arguments, AuthExports>,
+                     public AuthenticatorOf<Accepted> {
  public:
   using ComponentWith::ComponentWith;
   Result<> update(Arguments arguments) override {
-    const auto handler = std::make_shared<Handler>(arguments);
-    if (handler->refuses_everybody())
-      logger().warn("token is empty, so servers refuse every client");
-    set_exports({.handler = handler});
+    const auto accepted = std::make_shared<const Accepted>(arguments);
+    if (accepted->values.empty()) logger().warn("token is empty, so servers refuse every client");
+    set_exports({.handler = std::make_shared<Handler>(arguments, accept(accepted))});
     return {};
   }
 };
