@@ -181,8 +181,11 @@ RotationContext find_context(Directories& directories, const std::string& path) 
     if (!entry.is_folder && !is_linked_olddir(folder, entry)) continue;
     if (!is_named_for_rotated(entry.name) && ++count > folders_max) continue;
     const auto listing = directories.list(folder + entry.name);
+    // The first copy in an empty folder has to be noticed before the log is truncated.
+    const bool awaits_first = listing->empty() && is_named_for_rotated(entry.name);
     // If a log with the same name exists there, the rotated files belong to it.
-    if (!has_name(*listing, name) && has_rotated(around.with_similar_names(), *listing, name))
+    if (awaits_first ||
+        (!has_name(*listing, name) && has_rotated(around.with_similar_names(), *listing, name)))
       around.paths.push_back(folder + entry.name + "/" + name);
   }
   return around;

@@ -333,7 +333,11 @@ void PathFollower::begin_content_anew(WaitMode wait_mode) {
   if (!found) return;
   if (!last.is_being_rewritten()) wait_mode = WaitMode::none;
   Finding finding = after_truncation(files_.history(), *found, wait_mode, folder_);
-  if (finding.kind == Finding::Kind::unknown) return;
+  if (finding.kind == Finding::Kind::unknown) {
+    // A copy that lacks the last lines can't be recognised once it is compressed.
+    if (last.is_settled()) mark_copies_as_read(last, last.mark().modified_ns());
+    return files_.make_last(files_.size() - 1);
+  }
   // Rotation may overwrite an old copy of a log. The new copy is then begun like a new file.
   if (!finding.rest && is_past_of_a_target(turn_)) {
     files_.count_lost(last, last.has_ended() ? 0 : last.unread_before(),
