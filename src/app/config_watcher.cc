@@ -1,10 +1,13 @@
 #include "app/config_watcher.h"
 
 #include <algorithm>
+#include <fcntl.h>
 #include <optional>
+#include <unistd.h>
 
 #include "base/contains.h"
 #include "base/file.h"
+#include "base/linux/file_info.h"
 #include "base/text.h"
 #include "runtime/config_source.h"
 #include "runtime/reload/config_watch.h"
@@ -17,6 +20,8 @@ namespace {
 constexpr Duration config_poll_frequency = 5s;
 // A content must last this long. One that doesn't was a file that was still being written.
 constexpr Duration content_rest_time = 300ms;
+// A generator may pause between two blocks, but a program may also never close the file.
+constexpr Duration writer_wait_max = 1min;
 // The pause between the attempts for one content doubles up to this.
 constexpr Duration config_retry_pause_max = 5min;
 
@@ -29,6 +34,14 @@ bool has_no_blocks(const syntax::SourcePointer& source) {
   });
 }
 
+bool is_open_for_writing(const std::string& path) {
+  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  if (file < 0) return false;
+  const bool is_open = has_writer(file) == true;
+  ::close(file);
+  return is_open;
+}
+
 }  // namespace
 
 Task<ConfigWatcher::Contents> ConfigWatcher::read() const {
@@ -36,8 +49,10 @@ Task<ConfigWatcher::Contents> ConfigWatcher::read() const {
     const auto source = runtime::read_config(options_.path);
     if (!source) return Contents{.hash = source.error().message()};
     Contents contents{.hash = source->sha256()};
-    for (const syntax::SourcePointer& file : source->files)
+    for (const syntax::SourcePointer& file : source->files) {
       if (has_no_blocks(file)) contents.files_without_blocks.push_back(file->name);
+      contents.has_writer |= is_open_for_writing(file->name);
+    }
     contents.is_empty = contents.files_without_blocks.size() == source->files.size();
     if (!options_.lock_file.empty()) contents.hash += read_file(options_.lock_file).value_or("");
     return contents;
@@ -56,12 +71,13 @@ Task<> ConfigWatcher::run(StopToken stop) {
                       options_.clock, changed);
   while (co_await files.wait(stop)) {
     const Contents found = co_await read();
-    if (found == seen_) {
+    if (found.hash == seen_.hash) {
       if (is_retry_due()) request_reload(found, "trying the refused configuration again");
       continue;
     }
     if (co_await options_.clock.sleep(content_rest_time, stop) != Wake::elapsed) break;
-    const Contents again = co_await read();
+    Contents again = co_await read();
+    if (again == found && again.has_writer) again = co_await wait_for_writer(found, stop);
     if (again != found) {
       changed->notify();
       continue;
@@ -72,6 +88,17 @@ Task<> ConfigWatcher::run(StopToken stop) {
   }
   co_await files.end();
   if (lock_file) co_await lock_file->end();
+}
+
+// Returns the contents when they have changed or the file is closed, or else after a while.
+Task<ConfigWatcher::Contents> ConfigWatcher::wait_for_writer(Contents written, StopToken stop) {
+  options_.logger.info("the changed configuration is still open for writing");
+  for (Duration waited{}; waited < writer_wait_max; waited += content_rest_time) {
+    if (co_await options_.clock.sleep(content_rest_time, stop) != Wake::elapsed)
+      co_return Contents();
+    if (Contents now = co_await read(); now != written) co_return now;
+  }
+  co_return written;
 }
 
 bool ConfigWatcher::is_retry_due() {

@@ -42,11 +42,13 @@ class ConfigWatcher {
     std::string hash;  // Of the texts, or of the error that prevents reading them.
     std::vector<std::string> files_without_blocks = {};
     bool is_empty = false;
+    bool has_writer = false;
 
     bool operator==(const Contents&) const = default;
   };
 
   Task<Contents> read() const;
+  Task<Contents> wait_for_writer(Contents written, StopToken stop);
   bool is_retry_due();
   void request_reload(const Contents& contents, std::string_view why);
 

@@ -325,6 +325,14 @@ class Watch(Story):
         (folder / "note.alloy").write_text(note("second"))
         self.shows("second")
 
+    def test_it_waits_for_a_generator_that_pauses_between_blocks(self):
+        self.alloy = self.enter(Alloy(self.folder, note("first"), args=["--config.watch"]))
+        with open(self.alloy.config_path, "w", buffering=1) as file:
+            file.write(note("second") + "\n")
+            eventually(lambda: "still open for writing" in self.alloy.log(), what="the watch to wait")
+            self.shows("first")
+        self.shows("second")
+
     def test_it_tries_again_what_was_refused_for_a_missing_file(self):
         self.alloy = self.enter(Alloy(self.folder, note("first"), args=["--config.watch", "--config.on-failure=keep"]))
         late = self.folder / "later" / "token"
