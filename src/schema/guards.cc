@@ -233,21 +233,38 @@ std::string text_of(const syntax::Expression& part, const Evaluation& evaluation
   return value->is_string() ? std::string(value->as_string()) : "";
 }
 
+size_t count_empty_quotations(std::string_view text) {
+  size_t count = 0;
+  for (const std::string_view empty : {"\"\"", "``"})
+    for (size_t at = 0; (at = text.find(empty, at)) != text.npos; at += empty.size()) ++count;
+  return count;
+}
+
+// Nothing shows how a local value or a module's argument was put together.
+bool has_hidden_part(const syntax::Expression& whole) {
+  if (const auto* name = syntax::as<syntax::IdentifierExpression>(whole))
+    return name->identifier.name == "locals" || name->identifier.name == "argument";
+  return std::ranges::any_of(syntax::parts_of(whole),
+                             [](const auto* part) { return has_hidden_part(*part); });
+}
+
+// Counts the empty quotations that somebody has written, in a literal or a file.
+size_t count_chosen_quotations(const syntax::Expression& whole, const Evaluation& evaluation) {
+  if (!has_hidden_part(whole) && !has_empty_part(whole, evaluation)) {
+    if (const std::string text = text_of(whole, evaluation); !text.empty())
+      return count_empty_quotations(text);
+  }
+  size_t count = 0;
+  for (const syntax::Expression* part : syntax::parts_of(whole))
+    count += count_chosen_quotations(*part, evaluation);
+  return count;
+}
+
 }  // namespace
 
 bool has_empty_quotation(const syntax::Expression& text, const Evaluation& evaluation) {
-  const auto is_empty = [&](const auto* part) { return turns_out_empty(*part, evaluation); };
-  const auto parts = syntax::parts_of(text);
-  for (size_t i = 1; syntax::as<syntax::BinaryExpression>(text) != nullptr && i < parts.size(); ++i)
-    if (is_empty(parts[i]) && text_of(*parts[i - 1], evaluation).ends_with('"')) return true;
-  const auto* call = syntax::as<syntax::CallExpression>(text);
-  if (call != nullptr && std::ranges::any_of(call->arguments, is_empty)) {
-    const std::string format = text_of(*call->arguments.front(), evaluation);
-    if (format.contains("\"%") || format.contains("%q")) return true;
-  }
-  return std::ranges::any_of(parts, [&](const syntax::Expression* part) {
-    return has_empty_quotation(*part, evaluation);
-  });
+  const size_t count = count_empty_quotations(text_of(text, evaluation));
+  return count > 0 && count > count_chosen_quotations(text, evaluation);
 }
 
 EmptyChoice empty_choice_of(const syntax::Expression& expression, const Scope* scope) {

@@ -38,7 +38,7 @@ inline constexpr std::string_view empty_choices_name = "empty choices";
 Value empty_choices_of(syntax::Body declared, const Scope& declarer, syntax::Body given,
                        const Scope& user);
 
-// Tells whether a sum or a format puts a part that has turned out empty behind a quotation mark.
+// Tells whether a computed text has a "" that may come from a part which has turned out empty.
 bool has_empty_quotation(const syntax::Expression& text, const Evaluation& evaluation);
 // The scope of a module whose text has such a part has this variable: its "" may be that part.
 inline constexpr std::string_view text_has_gap_name = "text has gap";

@@ -481,9 +481,12 @@ class Language(DoorStory):
                                     (plain, f'coalesce({UNSET}, "")', False), (plain.replace("%[1]s", "") + "//%s", UNSET, True)):
             with self.subTest(part), Alloy(self.folder, config % (json.dumps(text), part), ["--stability.level=experimental"], patience=60):
                 self.assert_open(self.doors, is_open)
-        for content in (f" + {UNSET} + ".join(map(json.dumps, plain.split("%[1]s"))),
+        formatted = f"string.format({json.dumps(plain)}, {UNSET})"
+        for content in ("locals.text", f'string.replace({json.dumps(plain)}, "%[1]s", {UNSET})',
+                        f"string.join({json.dumps(plain.split('%[1]s'))}, {UNSET})",
+                        f" + {UNSET} + ".join(map(json.dumps, plain.split("%[1]s"))),
                         "string.format(%s%s)" % (json.dumps(plain.replace('"%[1]s"', "%q")), f", {UNSET}" * plain.count("%[1]s"))):
-            config = 'import.string "i" { content = %s }\ni.m "a" { }' % content
+            config = 'locals { text = %s }\nimport.string "i" { content = %s }\ni.m "a" { }' % (formatted, content)
             with self.subTest(content[:20]), Alloy(self.folder, config, ["--stability.level=experimental"], patience=60):
                 self.assert_open(self.doors, False)
 
