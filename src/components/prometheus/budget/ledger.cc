@@ -137,7 +137,7 @@ std::vector<Sample> Ledger::admit_noted(SteadyTime now) {
       --account.series_over;
       admit(entry, *series, now);
       append_place(new_places_[&account], entry.hash, {});
-      if (!is_new || account.offender.lead > 0)
+      if (entry.way != Way::passing && (!is_new || account.offender.lead > 0))
         markers.push_back({series, time_ms - 1, stale_marker()});
     } else if (is_new) {
       account.offender.note(*series, store_);

@@ -112,15 +112,16 @@ Result<> Limiter::take(const MetricBatch& batch) {
   ledger_.begin_batch(current_batch_facts().may_be_partial ? may_arrive_apart : arrive_whole);
   const bool all_fit = note_all(batch);
   // A series that gets a place ends in the overflow, or it would count twice.
-  const std::vector<Sample> markers = ledger_.admit_noted(clock_.steady());
+  std::vector<Sample> markers = ledger_.admit_noted(clock_.steady());
   store_new_places();
   using enum Ledger::Way;
   const std::vector<Sample> switched =
       all_fit ? std::vector<Sample>() : ledger_.note_way(batch, is_enforced_ ? diverted : passing);
   if (all_fit || !is_enforced_) {
     lock.unlock();
-    if (!switched.empty() && overflow_.has_receivers())
-      pass_overflow(BatchSide().in_place_of(batch), switched);
+    markers.insert(markers.end(), switched.begin(), switched.end());
+    if (!markers.empty() && overflow_.has_receivers())
+      pass_overflow(BatchSide().in_place_of(batch), markers);
     return pass_on(batch);
   }
   BatchSide within;
