@@ -71,7 +71,7 @@ Task<> ConfigWatcher::run(StopToken stop) {
                       options_.clock, changed);
   while (co_await files.wait(stop)) {
     const Contents found = co_await read();
-    if (found.hash == seen_.hash) {
+    if (found.hash == seen_.hash && found.files_without_blocks == seen_.files_without_blocks) {
       if (is_retry_due()) request_reload(found, "trying the refused configuration again");
       continue;
     }

@@ -325,6 +325,19 @@ class Watch(Story):
         (folder / "note.alloy").write_text(note("second"))
         self.shows("second")
 
+    def test_it_notices_that_an_emptied_file_is_deleted(self):
+        self.alloy = Alloy(self.folder, "", args=["--config.watch"])
+        folder = self.alloy.config_path
+        folder.unlink()
+        folder.mkdir()
+        (folder / "note.alloy").write_text(note("first"))
+        (folder / "other.alloy").write_text("logging { }\n")
+        self.enter(self.alloy)
+        (folder / "other.alloy").write_text("")
+        eventually(lambda: "has lost all its blocks" in self.alloy.log(), what="a warning")
+        (folder / "other.alloy").unlink()
+        eventually(lambda: "config reloaded" in self.alloy.log(), what="the reload")
+
     def test_it_waits_for_a_generator_that_pauses_between_blocks(self):
         self.alloy = self.enter(Alloy(self.folder, note("first"), args=["--config.watch"]))
         with open(self.alloy.config_path, "w", buffering=1) as file:
