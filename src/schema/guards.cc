@@ -149,69 +149,6 @@ void shut_block(const Schema& schema, const std::function<void*()>& outer,
   }
 }
 
-using Switch = GuardsInText::Switch;
-
-Switch switch_of(const syntax::Expression& for_each, const Evaluation& evaluation) {
-  const Evaluated<bool> is_off = is_empty_by_choice(for_each, evaluation);
-  if (!is_off) return Switch::in_doubt;
-  return *is_off ? Switch::off : Switch::on;
-}
-
-using Guard = GuardsInText::Guard;
-
-std::vector<Guard> guards_in(const Schema& schema, syntax::Body body, const Evaluation& evaluation,
-                             GuardsInText::Fields fields) {
-  std::vector<Guard> guards;
-  const auto add_block = [&](const syntax::BlockStatement& block,
-                             const syntax::Expression* for_each) {
-    const Field* const field = find_field(schema, nullptr, block.name).field;
-    if (field == nullptr || field->kind == FieldKind::attribute) return;
-    const Schema* const inside = schema_inside(*field);
-    if (inside == nullptr || field->support == Support::ignored) return;
-    for (Guard& guard : guards_in(*inside, block.body, evaluation, fields)) {
-      guard.name = fmt::format("{}.{}", block.name, guard.name);
-      if (for_each != nullptr)
-        guard.state = std::min(guard.state, switch_of(*for_each, evaluation));
-      guards.push_back(std::move(guard));
-    }
-  };
-  const auto add_attribute = [&](const syntax::AttributeStatement& attribute) {
-    const Field* const field = find_field(schema, nullptr, attribute.name.name).field;
-    const bool takes_all = fields == GuardsInText::Fields::all;
-    if (field == nullptr || (!field->is_guard && !takes_all) ||
-        empty_choice_of(*attribute.value, &evaluation.scope) != EmptyChoice::none)
-      return;
-    Guard& guard = guards.emplace_back(std::string(attribute.name.name));
-    if (auto value = evaluate(*attribute.value, evaluation)) guard.value = *std::move(value);
-    // The only guard that is a list is that of the paths which need credentials, or need none.
-    guard.lets_in = takes_all || field->type->element->kind == MemberKind::list;
-  };
-  for (const syntax::Statement* statement : body) {
-    if (const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement)) {
-      add_attribute(*attribute);
-    } else if (const auto* block = syntax::as<syntax::BlockStatement>(*statement)) {
-      if (!syntax::is_dynamic(*block))
-        add_block(*block, nullptr);
-      else if (const auto dynamic = syntax::DynamicBlock::read(*block))
-        add_block(dynamic->generated, dynamic->for_each);
-    }
-  }
-  return guards;
-}
-
-std::ptrdiff_t count_named(const std::vector<Guard>& guards, std::string_view name, Switch least) {
-  return std::ranges::count_if(
-      guards, [&](const Guard& each) { return each.name == name && each.state >= least; });
-}
-
-// While a new value can't be had, the former one goes on guarding.
-bool may_be_among(const Guard& guard, const std::vector<Guard>& others) {
-  return std::ranges::any_of(others, [&](const Guard& other) {
-    return other.name == guard.name && other.state != Switch::off &&
-           (!guard.value || !other.value || equal(*guard.value, *other.value));
-  });
-}
-
 bool turns_out_empty(const syntax::Expression& part, const Evaluation& evaluation) {
   if (part.kind == syntax::ExpressionKind::literal) return false;
   const auto value = evaluate(part, evaluation);
@@ -231,6 +168,21 @@ std::string text_of(const syntax::Expression& part, const Evaluation& evaluation
   if (!value) return "";
   if (const SecretText* secret = value->secret()) return std::string(secret->text());
   return value->is_string() ? std::string(value->as_string()) : "";
+}
+
+// Tells whether a sum or a format puts a part that has turned out empty behind a quotation mark.
+bool quotes_empty_part(const syntax::Expression& text, const Evaluation& evaluation) {
+  const auto is_empty = [&](const auto* part) { return turns_out_empty(*part, evaluation); };
+  const auto parts = syntax::parts_of(text);
+  for (size_t i = 1; syntax::as<syntax::BinaryExpression>(text) != nullptr && i < parts.size(); ++i)
+    if (is_empty(parts[i]) && text_of(*parts[i - 1], evaluation).ends_with('"')) return true;
+  const auto* call = syntax::as<syntax::CallExpression>(text);
+  if (call != nullptr && std::ranges::any_of(call->arguments, is_empty)) {
+    const std::string format = text_of(*call->arguments.front(), evaluation);
+    if (format.contains("\"%") || format.contains("%q")) return true;
+  }
+  return std::ranges::any_of(
+      parts, [&](const syntax::Expression* part) { return quotes_empty_part(*part, evaluation); });
 }
 
 size_t count_empty_quotations(std::string_view text) {
@@ -264,7 +216,8 @@ size_t count_chosen_quotations(const syntax::Expression& whole, const Evaluation
 
 bool has_empty_quotation(const syntax::Expression& text, const Evaluation& evaluation) {
   const size_t count = count_empty_quotations(text_of(text, evaluation));
-  return count > 0 && count > count_chosen_quotations(text, evaluation);
+  return count > 0 &&
+         (quotes_empty_part(text, evaluation) || count > count_chosen_quotations(text, evaluation));
 }
 
 EmptyChoice empty_choice_of(const syntax::Expression& expression, const Scope* scope) {
@@ -374,37 +327,6 @@ bool has_new_guard(const Schema& schema, const void* before, const void* after) 
       return each.name == guard.name && equal_members(*guard.type, each.value, guard.value);
     });
   });
-}
-
-void GuardsInText::note(const Schema& schema, syntax::Body applied, const Evaluation& evaluation,
-                        Fields fields) {
-  noted_ = guards_in(schema, applied, evaluation, fields);
-  fields_ = fields;
-}
-
-std::string GuardsInText::find_new(const Schema& schema, syntax::Body failed,
-                                   const Evaluation& evaluation, Switch wanted) const {
-  if (!noted_) return "";
-  const std::vector<Guard> present = guards_in(schema, failed, evaluation, fields_);
-  const auto is_added = [&](const Guard& guard) {
-    const std::string_view name = guard.name;
-    return !guard.lets_in &&
-           (count_named(present, name, wanted) > count_named(*noted_, name, Switch::in_doubt) ||
-            count_named(present, name, Switch::in_doubt) > count_named(*noted_, name, Switch::off));
-  };
-  const auto is_replaced = [&](const Guard& guard) {
-    return guard.state == Switch::on && !may_be_among(guard, present) &&
-           (guard.lets_in ? fields_ == Fields::all || !present.empty()
-                          : count_named(present, guard.name, Switch::in_doubt) >=
-                                count_named(*noted_, guard.name, Switch::in_doubt));
-  };
-  const auto warning = [](const Guard& guard) {
-    return fmt::format("the new guard {} can't be applied, so every client is refused", guard.name);
-  };
-  if (const auto found = std::ranges::find_if(present, is_added); found != present.end())
-    return warning(*found);
-  const auto found = std::ranges::find_if(*noted_, is_replaced);
-  return found != noted_->end() ? warning(*found) : "";
 }
 
 std::string removed_guard_warning(std::string_view guard) {

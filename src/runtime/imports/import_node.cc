@@ -122,6 +122,7 @@ Task<> ImportNode::apply(ConfigSource content, Occasion occasion) {
     MutexLock lock(mutex_);
     if (content.module_path.empty()) content.module_path = module_path_;
     std::string key = fingerprint(content, content.module_path);
+    if (source_->has_gap()) key += " with a gap";
     is_known = key == seen_ && !is_load_needed;
     if (is_known && !(is_good_ && std::exchange(source_failed_, false))) co_return;
     seen_ = std::move(key);

@@ -132,6 +132,7 @@ Task<std::string> CustomNode::shut_for_new_guards(BlockContext context) {
   // Without its declare, the module can only get new guards through its arguments.
   const bool is_declared = source.block != nullptr && !source.block->body.empty();
   ModuleContent content = content_of(is_declared ? text_of(source) : text_of(*running), context);
+  if (!is_declared) content.occasion = Occasion::change;
   const auto variables = std::make_shared<ModuleVariables>(content.variables);
   variables->set("argument", working_arguments(content, context));
   content.variables = variables;

@@ -19,7 +19,7 @@
 #include "runtime/graph/declares.h"
 #include "runtime/graph/searchable_scope.h"
 #include "runtime/outcome.h"
-#include "schema/guards.h"
+#include "schema/guards_in_text.h"
 #include "syntax/ast.h"
 #include "values/value.h"
 
