@@ -358,6 +358,11 @@ TEST_CASE_FIXTURE(CostFixture, "a rule that takes a part of what a query combine
   CHECK_FALSE(
       breaks(R"(match=r_total{job=""}&without=pod)",
              "sum by (job) (rate(r_total{code='500'}[5m])) / sum(rate(r_total{job=''}[5m]))"));
+  const char* others = "sum(rate(r_total{code!='200'}[5m] offset 3m)) > 1";
+  CHECK(breaks(R"(match=r_total{code="200"}&without=code,pod)", others));
+  CHECK(breaks(R"(match=r_total{code="200"}&by=job)", others));
+  CHECK_FALSE(breaks(R"(match=r_total{code="200"}&without=pod)", others));
+  CHECK_FALSE(breaks(R"(match=r_total{code="200"}&without=code,pod)", "r_total{code='500'}"));
   const char* quantile = "histogram_quantile(0.9, sum by (le) (rate(h_bucket[5m]))) > 1";
   CHECK(breaks(R"(match=h_bucket{le="200"}&without=pod)", quantile));
   CHECK_FALSE(breaks("match=h_bucket&without=pod", quantile));

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/ascii.h"
+#include "base/contains.h"
 #include "base/text.h"
 #include "text/evaluation_budget.h"
 
@@ -59,6 +60,20 @@ Overlap overlap_of(const Matchers& ours, const Matchers& theirs) {
     }
   }
   return overlap;
+}
+
+// Returns the labels by which a use leaves the series out, if it would read them without those.
+std::vector<std::string> labels_that_exclude(const Matchers& series, const Use& use) {
+  std::vector<std::string> labels;
+  for (const Matcher& own : series) {
+    if (overlap_of({own}, use.matchers) != Overlap::none) continue;
+    const auto needs_label = [&](const Matcher& other) {
+      return other.label == own.label && !other.accepts("");
+    };
+    if (std::ranges::any_of(use.matchers, needs_label)) return {};
+    labels.push_back(own.label);
+  }
+  return labels;
 }
 
 // Tells whether each sum of a use has only series that the matcher accepts, or only others. The
@@ -130,9 +145,8 @@ void Readers::add_branch(const Branch& branch) {
   });
   for (const Use& use : usage_.uses) {
     if (!has_time_for(branch.metrics.size())) return;
-    const Overlap overlap =
-        use.has_name ? overlap_of(branch.matchers, use.matchers) : Overlap::none;
-    if (overlap == Overlap::none) continue;
+    if (!use.has_name) continue;
+    const Overlap overlap = overlap_of(branch.matchers, use.matchers);
     const auto reads = [&](std::string_view name) {
       return branch.family == otlp_family ? reads_otlp_metric(use, name) : use.accepts_name(name);
     };
@@ -144,10 +158,13 @@ void Readers::add_branch(const Branch& branch) {
     // Backends make this metric of each resource that has any other.
     const bool reads_resource =
         branch.family == otlp_family && !has_own_name && use.accepts_name("target_info");
-    if ((reads_resource || std::ranges::any_of(branch.metrics, reads) ||
-         std::ranges::any_of(use.matchers, names_unsent)) &&
-        has_room_for_reader())
+    const bool reads_metric = reads_resource || std::ranges::any_of(branch.metrics, reads) ||
+                              std::ranges::any_of(use.matchers, names_unsent);
+    if (!reads_metric || !has_room_for_reader()) continue;
+    if (overlap != Overlap::none)
       found_.insert(&use);
+    else if (auto labels = labels_that_exclude(branch.matchers, use); !labels.empty())
+      excluding_.push_back({&use, std::move(labels)});
   }
   for (const Use* use : found_) {
     const auto is_whole = [&](const Matcher& each) { return stays_whole(*use, each); };
@@ -186,7 +203,9 @@ std::optional<std::string> Readers::objection(const Use& use, std::string_view l
 }
 
 bool Readers::can_spare(std::string_view label) const {
-  return std::ranges::none_of(found_,
+  const auto needs_it = [&](const Excluding& each) { return contains(each.labels, label); };
+  return std::ranges::none_of(excluding_, needs_it) &&
+         std::ranges::none_of(found_,
                               [&](const Use* use) { return objection(*use, label).has_value(); });
 }
 
@@ -203,6 +222,13 @@ std::map<size_t, std::string> Readers::broken_without(const Names& removed) cons
       if (broken.contains(use->query)) break;
       if (auto why = objection(*use, label)) broken.emplace(use->query, *std::move(why));
     }
+  }
+  for (const auto& [use, labels] : excluding_) {
+    if (std::ranges::all_of(labels, [&](std::string_view name) { return contains(removed, name); }))
+      broken.emplace(
+          use->query,
+          fmt::format("leaves these series out by the label {}, and would read their sum",
+                      quote_abridged(labels.front())));
   }
   return with_dependents(std::move(broken));
 }

@@ -31,7 +31,13 @@ class Readers {
   std::vector<const Use*> nameless_;  // Those that haven't been found yet.
   std::set<const Use*> found_;
   std::set<const Use*> split_;  // One of their sums may also have series that stay as they are.
-  bool has_totals_ = false;     // Some of the series would go through prometheus.aggregate.
+  // These uses only leave the series out because of some labels.
+  struct Excluding {
+    const Use* use;
+    std::vector<std::string> labels;
+  };
+  std::vector<Excluding> excluding_;
+  bool has_totals_ = false;  // Some of the series would go through prometheus.aggregate.
 };
 
 }  // namespace alloy::cost
