@@ -102,8 +102,9 @@ void Table::finish_gathering(const OwnerTest& is_chosen) {
 bool Table::was_sent_otherwise(InputNumber number, const Reading& sample) {
   const Reading& last = inputs_[number].reading;
   if (last.has_ended) return last.arrived_s == 0 && sample.time_ms > last.time_ms;
-  const int64_t step_ms = sample.step_ms;
-  if (step_ms == 0 || last.time_ms > sample.time_ms - step_ms * 3 / 2 || last.is_start ||
+  // The scrape interval may have been longer until now.
+  const int64_t step_ms = std::max<int64_t>(sample.step_ms, last.is_scraped ? last.step_ms : 0);
+  if (sample.step_ms == 0 || last.time_ms > sample.time_ms - step_ms * 3 / 2 || last.is_start ||
       !group_of(number).is_total())
     return false;
   if (group_of(number).head.is_shared && std::max(last.time_ms, int64_t{0}) < mixed_ms_)

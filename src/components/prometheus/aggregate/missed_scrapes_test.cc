@@ -86,6 +86,15 @@ TEST_CASE("a result has all targets when their scrape interval gets longer") {
   }
 }
 
+TEST_CASE_FIXTURE(Targets, "a restart that shortens the scrape interval loses no counts") {
+  scrape_for(400);
+  bench.send(bench.aggregator->close_at_stop(Closings::Occasion::usual));
+  bench.start();
+  interval_s = 5;
+  scrape_for(400);
+  check_results();
+}
+
 TEST_CASE("a gauge has no point with only the series that an edited rule hasn't moved yet") {
   for (const int64_t interval_s : {15, 60}) {
     for (int phase = 0; phase < 60; phase += 7) {
