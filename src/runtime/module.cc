@@ -7,6 +7,7 @@
 #include "runtime/lifecycle.h"
 #include "runtime/nodes/component_node.h"
 #include "runtime/nodes/node_failure.h"
+#include "runtime/nodes/quoted_secrets.h"
 #include "runtime/nodes/value_nodes.h"
 #include "runtime/reload/preparation.h"
 #include "runtime/reload/update_order.h"
@@ -223,6 +224,9 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
   if (outcome) environment_.load_budget.keep(share);
   note_evaluation(*structure, member, outcome);
   const std::string lacking = outcome ? std::string() : scope->lacking_path();
+  if (const auto* component = dynamic_cast<const ComponentNode*>(member.node.get());
+      !outcome && component != nullptr)
+    hide_quoted_secrets(outcome.error(), *component->type().arguments, context);
   if (!outcome && !outcome.error().is_of_inner_nodes)
     co_await shut_failed_node(structure, index, std::move(context));
   const Node* const awaited = lacking.empty() ? nullptr : scope->node_at(split(lacking, '.'));

@@ -142,6 +142,23 @@ remote.http "a" {{
                 self.assertIn(f"4 |   client {{ {error} }}", alloy.log())
                 self.assertNotIn("PRIVATE", alloy.log())
 
+    def test_no_error_or_label_has_a_part_of_a_malformed_secret(self):
+        secret, file = "Hush4n0body", self.folder / "secret"
+        reader = f'local.file "s" {{\nfilename = "{file}"\nis_secret = true\n}}\n'
+        probe = "modules:\n  m:\n    prober: http\n    http:\n      %s\n"
+        for name, argument, text, status in [
+                ("mysql", "data_source_name", f"me:{secret}/Q@tcp(127.0.0.1:9)", 400),
+                ("blackbox", "targets = []\nconfig", probe % f"bearer_token: *{secret}", 400),
+                ("blackbox", "targets = []\nconfig", probe % f"authorization: {secret}", 400),
+                ("blackbox", "targets = []\nconfig", probe % f"basic_auth: {{password:{secret}}}", 400),
+                ("snmp", "targets = []\nconfig", f"auths:\n  a:\n    community: *{secret}\n", 400),
+                ("oracledb", "connection_string", f"me:{secret}@127.0.0.1:9/x", 200)]:
+            file.write_text(text)
+            with self.subTest(text), Alloy(self.folder, reader) as alloy:
+                answer = alloy.reload(reader + f'prometheus.exporter.{name} "p" {{\n{argument} = local.file.s.content\n}}\n')
+                self.assertEqual(answer[0], status)
+                self.assertNotIn(secret[:6], f'{answer} {alloy.component(f"prometheus.exporter.{name}.p")} {alloy.log()}')
+
     def test_hidden_arguments_are_shown_nowhere(self):
         alloy = self.enter(Alloy(self.folder, f"""
 otelcol.auth.basic "users" {{

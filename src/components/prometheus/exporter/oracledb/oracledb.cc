@@ -99,8 +99,9 @@ Result<Place> find_place(const DatabaseArguments& arguments) {
     place.database.address = url->host + url->path;
   }
   // Uses the part before the service. A descriptor is used completely, because it contains no
-  // password.
-  place.instance = place.database.address.substr(0, place.database.address.find('/'));
+  // password. What stands before an "@" is a login, whose scheme may have been forgotten.
+  const std::string server = place.database.address.substr(place.database.address.rfind('@') + 1);
+  place.instance = server.substr(0, server.find('/'));
   return place;
 }
 
