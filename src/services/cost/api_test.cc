@@ -363,6 +363,8 @@ TEST_CASE_FIXTURE(CostFixture, "a rule that takes a part of what a query combine
   CHECK(breaks(R"(match=r_total{code="200"}&by=job)", others));
   CHECK_FALSE(breaks(R"(match=r_total{code="200"}&without=pod)", others));
   CHECK_FALSE(breaks(R"(match=r_total{code="200"}&without=code,pod)", "r_total{code='500'}"));
+  CHECK_FALSE(
+      breaks(R"(match=r_total{code="200"}&without=code,pod)", "r_total{code!='200',pod!=''}"));
   const char* quantile = "histogram_quantile(0.9, sum by (le) (rate(h_bucket[5m]))) > 1";
   CHECK(breaks(R"(match=h_bucket{le="200"}&without=pod)", quantile));
   CHECK_FALSE(breaks("match=h_bucket&without=pod", quantile));

@@ -224,7 +224,11 @@ std::map<size_t, std::string> Readers::broken_without(const Names& removed) cons
     }
   }
   for (const auto& [use, labels] : excluding_) {
-    if (std::ranges::all_of(labels, [&](std::string_view name) { return contains(removed, name); }))
+    const auto misses_sum = [&](const Matcher& each) {
+      return contains(removed, std::string_view(each.label)) && !each.accepts("");
+    };
+    if (std::ranges::none_of(use->matchers, misses_sum) &&
+        std::ranges::all_of(labels, [&](std::string_view name) { return contains(removed, name); }))
       broken.emplace(
           use->query,
           fmt::format("leaves these series out by the label {}, and would read their sum",
