@@ -170,21 +170,6 @@ std::string text_of(const syntax::Expression& part, const Evaluation& evaluation
   return value->is_string() ? std::string(value->as_string()) : "";
 }
 
-// Tells whether a sum or a format puts a part that has turned out empty behind a quotation mark.
-bool quotes_empty_part(const syntax::Expression& text, const Evaluation& evaluation) {
-  const auto is_empty = [&](const auto* part) { return turns_out_empty(*part, evaluation); };
-  const auto parts = syntax::parts_of(text);
-  for (size_t i = 1; syntax::as<syntax::BinaryExpression>(text) != nullptr && i < parts.size(); ++i)
-    if (is_empty(parts[i]) && text_of(*parts[i - 1], evaluation).ends_with('"')) return true;
-  const auto* call = syntax::as<syntax::CallExpression>(text);
-  if (call != nullptr && std::ranges::any_of(call->arguments, is_empty)) {
-    const std::string format = text_of(*call->arguments.front(), evaluation);
-    if (format.contains("\"%") || format.contains("%q")) return true;
-  }
-  return std::ranges::any_of(
-      parts, [&](const syntax::Expression* part) { return quotes_empty_part(*part, evaluation); });
-}
-
 size_t count_empty_quotations(std::string_view text) {
   size_t count = 0;
   for (const std::string_view empty : {"\"\"", "``"})
@@ -206,6 +191,12 @@ size_t count_chosen_quotations(const syntax::Expression& whole, const Evaluation
     if (const std::string text = text_of(whole, evaluation); !text.empty())
       return count_empty_quotations(text);
   }
+  if (const auto* choice = syntax::as<syntax::ConditionalExpression>(whole)) {
+    const auto condition = evaluate(*choice->condition, evaluation);
+    const bool holds =
+        condition && condition->type() == ValueType::boolean && condition->as_boolean();
+    return count_chosen_quotations(holds ? *choice->when_true : *choice->when_false, evaluation);
+  }
   size_t count = 0;
   for (const syntax::Expression* part : syntax::parts_of(whole))
     count += count_chosen_quotations(*part, evaluation);
@@ -216,8 +207,7 @@ size_t count_chosen_quotations(const syntax::Expression& whole, const Evaluation
 
 bool has_empty_quotation(const syntax::Expression& text, const Evaluation& evaluation) {
   const size_t count = count_empty_quotations(text_of(text, evaluation));
-  return count > 0 &&
-         (quotes_empty_part(text, evaluation) || count > count_chosen_quotations(text, evaluation));
+  return count > 0 && count > count_chosen_quotations(text, evaluation);
 }
 
 EmptyChoice empty_choice_of(const syntax::Expression& expression, const Scope* scope) {
