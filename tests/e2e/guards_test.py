@@ -152,10 +152,12 @@ remote.http "a" {{
                 ("blackbox", "targets = []\nconfig", probe % f"authorization: {secret}", 400),
                 ("blackbox", "targets = []\nconfig", probe % f"basic_auth: {{password:{secret}}}", 400),
                 ("snmp", "targets = []\nconfig", f"auths:\n  a:\n    community: *{secret}\n", 400),
+                ("postgres", "data_source_names", f"password={secret} sslrootcert=file://x", 400),
                 ("oracledb", "connection_string", f"me:{secret}@127.0.0.1:9/x", 200)]:
             file.write_text(text)
             with self.subTest(text), Alloy(self.folder, reader) as alloy:
-                answer = alloy.reload(reader + f'prometheus.exporter.{name} "p" {{\n{argument} = local.file.s.content\n}}\n')
+                value = "[local.file.s.content]" if argument.endswith("names") else "local.file.s.content"
+                answer = alloy.reload(reader + f'prometheus.exporter.{name} "p" {{\n{argument} = {value}\n}}\n')
                 self.assertEqual(answer[0], status)
                 self.assertNotIn(secret[:6], f'{answer} {alloy.component(f"prometheus.exporter.{name}.p")} {alloy.log()}')
 

@@ -12,11 +12,21 @@
 namespace alloy::runtime {
 namespace {
 
-constexpr std::string_view stars = "***";
 constexpr size_t quoted_size_min = 4;
 constexpr size_t word_size_min = 8;
 // A longer message is left with its beginning, so that the search takes little time.
 constexpr size_t message_size_max = 4096;
+
+void add_texts(const MemberType& type, const Value& value, std::vector<std::string>& secrets) {
+  const MemberType& plain = without_optional(type);
+  const bool is_always = plain.kind == MemberKind::secret;
+  if (const SecretText* text = value.secret(); text != nullptr && (is_always || text->is_secret()))
+    secrets.push_back(text->text());
+  if (value.is_string() && is_always) secrets.emplace_back(value.as_string());
+  if (plain.kind != MemberKind::list || value.type() != ValueType::array) return;
+  for (size_t i = 0; i < value.as_array()->size(); ++i)
+    add_texts(*plain.element, value.as_array()->at(i), secrets);
+}
 
 void add_secrets(const Schema& schema, syntax::Body body, const Evaluation& evaluation,
                  std::vector<std::string>& secrets) {
@@ -24,11 +34,8 @@ void add_secrets(const Schema& schema, syntax::Body body, const Evaluation& eval
     if (const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement)) {
       const Field* const field = find_field(schema, nullptr, attribute->name.name).field;
       if (field == nullptr || !may_be_secret(*field)) continue;
-      const auto value = evaluate(*attribute->value, evaluation);
-      const SecretText* const text = value ? value->secret() : nullptr;
-      const bool is_always = without_optional(*field->type).kind == MemberKind::secret;
-      if (text != nullptr && (is_always || text->is_secret())) secrets.push_back(text->text());
-      if (value && value->is_string() && is_always) secrets.emplace_back(value->as_string());
+      if (const auto value = evaluate(*attribute->value, evaluation))
+        add_texts(*field->type, *value, secrets);
     } else if (const auto* written = syntax::as<syntax::BlockStatement>(*statement)) {
       const auto dynamic = syntax::DynamicBlock::read(*written);
       const auto& block = syntax::is_dynamic(*written) && dynamic ? dynamic->generated : *written;
@@ -40,30 +47,45 @@ void add_secrets(const Schema& schema, syntax::Body body, const Evaluation& eval
   }
 }
 
-// Replaces each stretch between two separators that the test accepts.
-void hide_stretches(std::string& message, char separator, const auto& is_secret) {
-  for (size_t begin = message.find(separator); begin != message.npos;) {
+// Marks each stretch between two separators that the test accepts.
+void mark_stretches(std::string_view message, char separator, const auto& is_secret,
+                    std::vector<bool>& marks) {
+  for (size_t begin = message.find(separator); begin < message.size();) {
     const size_t end = std::min(message.find(separator, ++begin), message.size());
-    if (is_secret(std::string_view(message).substr(begin, end - begin)))
-      message.replace(begin, end - begin, stars);
-    begin = message.find(separator, begin);
+    if (is_secret(message.substr(begin, end - begin)))
+      for (size_t i = begin; i < end; ++i) marks[i] = true;
+    begin = end;
   }
 }
 
-void hide(std::string& message, const std::string& secret) {
+void mark_parts(std::string_view message, const std::string& secret, std::vector<bool>& marks) {
   const std::string escaped = quote(secret);
   const auto is_part = [&](std::string_view text) {
     if (text.ends_with("...")) text.remove_suffix(3);
     return text.size() >= quoted_size_min && (secret.contains(text) || escaped.contains(text));
   };
-  for (const char mark : {'\'', '"', '`'}) hide_stretches(message, mark, is_part);
+  for (const char quotation : {'\'', '"', '`'}) mark_stretches(message, quotation, is_part, marks);
   // An error in a document may name its words without quotes. Plain ones are names of settings.
-  if (!secret.contains('\n')) return;
-  hide_stretches(message, ' ', [&](std::string_view word) {
+  const auto is_secret_word = [&](std::string_view word) {
     const auto is_plain = [](char c) { return (c >= 'a' && c <= 'z') || c == '_'; };
     word = trim(word, ":,\n");
     return word.size() >= word_size_min && !std::ranges::all_of(word, is_plain) && is_part(word);
-  });
+  };
+  if (secret.contains('\n')) mark_stretches(message, ' ', is_secret_word, marks);
+}
+
+std::string without_parts(std::string_view whole, const std::vector<std::string>& secrets) {
+  const std::string_view message = whole.substr(0, message_size_max);
+  std::vector<bool> marks(message.size());
+  for (const std::string& secret : secrets) mark_parts(message, secret, marks);
+  std::string shown;
+  for (size_t i = 0; i < message.size(); ++i) {
+    if (!marks[i])
+      shown += message[i];
+    else if (i == 0 || !marks[i - 1])
+      shown += "***";
+  }
+  return message.size() < whole.size() ? shown + "..." : shown;
 }
 
 }  // namespace
@@ -72,12 +94,9 @@ void hide_quoted_secrets(Failure& failure, const Schema& schema, const BlockCont
   std::vector<std::string> secrets;
   add_secrets(schema, context.block->body, context.evaluation(), secrets);
   if (secrets.empty()) return;
-  const auto hide_all = [&](std::string& message) {
-    message = abridged(message, message_size_max);
-    for (const std::string& secret : secrets) hide(message, secret);
-  };
-  hide_all(failure.message);
-  for (syntax::Diagnostic& each : failure.diagnostics) hide_all(each.message);
+  failure.message = without_parts(failure.message, secrets);
+  for (syntax::Diagnostic& each : failure.diagnostics)
+    each.message = without_parts(each.message, secrets);
 }
 
 }  // namespace alloy::runtime

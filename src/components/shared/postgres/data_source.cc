@@ -109,10 +109,12 @@ Result<DataSource> DataSource::parse(std::string_view text) {
     for (auto& [name, value] : net::parse_query(url->query)) source.set(name, std::move(value));
   } else {
     const size_t scheme = text.find("://");
+    // Anything but a scheme in front of "://" may have a password in it.
+    const bool has_scheme = scheme != text.npos && text.find_first_of("=:@ ") == scheme;
     if (scheme != text.npos || !text.contains('='))
-      return fail(fmt::format("invalid connection protocol: {}",
-                              scheme == text.npos ? "" : text.substr(0, scheme)),
-                  ErrorKind::invalid);
+      return fail(
+          fmt::format("invalid connection protocol: {}", has_scheme ? text.substr(0, scheme) : ""),
+          ErrorKind::invalid);
     while (true) {
       text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
       if (text.empty()) break;
