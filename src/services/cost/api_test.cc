@@ -369,6 +369,12 @@ TEST_CASE_FIXTURE(CostFixture, "a rule that takes a part of what a query combine
   CHECK(breaks(R"(match=h_bucket{le="200"}&without=pod)", quantile));
   CHECK_FALSE(breaks("match=h_bucket&without=pod", quantile));
   CHECK(breaks("match=g&without=pod", "sum(up) - sum(g) > 0"));
+  for (const auto& [alert, broken] : {std::pair("r / sum(up) < 1", 1), {"r < 1", 0}}) {
+    const auto rules =
+        fmt::format("rules:\n- {{record: r, expr: sum(g)}}\n- {{alert: A, expr: {}}}", alert);
+    CHECK(ask("cost/try", "match=g&without=pod", rules)
+              .contains(fmt::format("\"broken\":{}", broken)));
+  }
   CHECK_FALSE(breaks("match=g&without=pod", "sum(up offset 3m) - sum(g offset 3m) > 0"));
 }
 

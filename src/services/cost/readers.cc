@@ -223,6 +223,7 @@ std::map<size_t, std::string> Readers::broken_without(const Names& removed) cons
       if (auto why = objection(*use, label)) broken.emplace(use->query, *std::move(why));
     }
   }
+  if (has_totals_) add_uneven_through_records(broken);
   for (const auto& [use, labels] : excluding_) {
     const auto misses_sum = [&](const Matcher& each) {
       return contains(removed, std::string_view(each.label)) && !each.accepts("");
@@ -235,6 +236,29 @@ std::map<size_t, std::string> Readers::broken_without(const Names& removed) cons
                       quote_abridged(labels.front())));
   }
   return with_dependents(std::move(broken));
+}
+
+// A recording rule passes the lag of a sum on to the queries that read its result.
+void Readers::add_uneven_through_records(std::map<size_t, std::string>& broken) const {
+  std::set<const Use*> lagging = found_;
+  std::vector<const Use*> open(found_.begin(), found_.end());
+  while (!open.empty() && has_time_for(1)) {
+    const Use& read = *open.back();
+    open.pop_back();
+    const Query& source = usage_.queries[read.query];
+    if (source.kind != recording_rule || read.has_offset) continue;
+    for (const Use& use : usage_.uses)
+      if (use.has_name && use.accepts_name(source.name) && has_room_for_reader() &&
+          lagging.insert(&use).second)
+        open.push_back(&use);
+  }
+  for (const Use* use : lagging) {
+    const auto others = std::ranges::equal_range(usage_.uses, use->query, {}, &Use::query);
+    const auto is_punctual = [&](const Use& other) { return !lagging.contains(&other); };
+    if (!found_.contains(use) && !use->has_offset && use->reads_values &&
+        has_time_for(others.size()) && std::ranges::any_of(others, is_punctual))
+      broken.emplace(use->query, "combines a recorded sum, which will lag, with series that won't");
+  }
 }
 
 std::map<size_t, std::string> Readers::with_dependents(std::map<size_t, std::string> broken) const {

@@ -24,6 +24,7 @@ class Readers {
  private:
   std::optional<std::string> objection(const Use& use, std::string_view label) const;
   bool is_uneven(const Use& use) const;
+  void add_uneven_through_records(std::map<size_t, std::string>& broken) const;
   std::map<size_t, std::string> with_dependents(std::map<size_t, std::string> broken) const;
 
   const Usage& usage_;
