@@ -252,6 +252,21 @@ TEST_CASE("a start time doesn't count again what has been sent") {
   CHECK(std::ranges::max(rates_of(bench.backend->histories.at("c_total"))) == 0);
 }
 
+TEST_CASE("a young counter that gets other labels doesn't count its life again") {
+  Bench bench(10s);
+  const int64_t began_ms = bench.now_ms();
+  std::vector<SeriesRef> kept;
+  bench.pass(200, [&](int second) {
+    if (second == 0 || second % 5 != 0) return;
+    const char* name = second < 60 ? "c_total,pod=a" : "c_total,pod=renamed";
+    const Series* series = kept.emplace_back(sample_text::series_named(bench.store, name)).get();
+    const CreatedTimestamp start{series, began_ms, bench.now_ms()};
+    const BatchTargetScope scope(nullptr, nullptr, {.starts = {&start, 1}});
+    bench.push({{name, second}});
+  });
+  for (const double rate : rates_of(bench.backend->histories.at("c_total"))) CHECK(rate < 1.01);
+}
+
 TEST_CASE("the count of a histogram decides for all its parts whether a start time is believed") {
   for (const double count : {900, 1100}) {
     Bench bench(1s);
