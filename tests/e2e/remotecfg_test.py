@@ -102,6 +102,8 @@ class RemoteConfiguration(Story):
                 eventually(self.is_healthy, what="the configuration before to be restored")
                 eventually(lambda: self.alloy.metrics()["remotecfg_last_load_successful"] == 1,
                            what="that to be counted")
+                eventually(lambda: any(name.startswith("remotecfg_refused_hash") for name in self.alloy.metrics()),
+                           what="the failed one to be named")
         self.assertEqual(self.alloy.stop(), 0)
 
     def test_with_keep_a_failed_configuration_is_refused_once_and_named(self):

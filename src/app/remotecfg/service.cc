@@ -292,6 +292,8 @@ Task<> Service::use(std::shared_ptr<Connection> connection, std::string content)
     options_.logger.error("failed to parse and load new remote configuration",
                           {{"err", loaded.error()}});
     co_await restore(connection);
+    // The other metrics describe the restored configuration, as in Grafana Alloy.
+    if (is_loaded_) metrics_.set_refused(short_hash(content));
     if (loaded.error().kind() == ErrorKind::invalid) {
       conversation.postponed.reset();
     } else if (is_loaded_) {
@@ -305,6 +307,7 @@ Task<> Service::use(std::shared_ptr<Connection> connection, std::string content)
   }
   conversation.postponed.reset();
   metrics_.successful.set(1);
+  metrics_.set_refused("");
   conversation.status = {Status::applied, ""};
   options_.logger.info("successfully loaded remote configuration",
                        {{"config_hash", short_hash(content)}, {"config_size", content.size()}});
