@@ -238,23 +238,31 @@ std::map<size_t, std::string> Readers::broken_without(const Names& removed) cons
   return with_dependents(std::move(broken));
 }
 
-// A recording rule passes the lag of a sum on to the queries that read its result.
-void Readers::add_uneven_through_records(std::map<size_t, std::string>& broken) const {
-  std::set<const Use*> lagging = found_;
-  std::vector<const Use*> open(found_.begin(), found_.end());
+// Returns these uses, and all that get their lag through recording rules.
+std::set<const Use*> Readers::with_later_readers(std::set<const Use*> uses) const {
+  std::vector<const Use*> open(uses.begin(), uses.end());
   while (!open.empty() && has_time_for(1)) {
     const Use& read = *open.back();
     open.pop_back();
     const Query& source = usage_.queries[read.query];
-    if (source.kind != recording_rule || read.has_offset) continue;
+    if (source.kind != recording_rule || read.has_offset || !(read.reads_values || read.feels_lag))
+      continue;
     for (const Use& use : usage_.uses)
       if (use.has_name && use.accepts_name(source.name) && has_room_for_reader() &&
-          lagging.insert(&use).second)
+          uses.insert(&use).second)
         open.push_back(&use);
   }
+  return uses;
+}
+
+void Readers::add_uneven_through_records(std::map<size_t, std::string>& broken) const {
+  const std::set<const Use*> lagging = with_later_readers(found_);
+  const std::set<const Use*> split = with_later_readers(split_);
   for (const Use* use : lagging) {
     const auto others = std::ranges::equal_range(usage_.uses, use->query, {}, &Use::query);
-    const auto is_punctual = [&](const Use& other) { return !lagging.contains(&other); };
+    const auto is_punctual = [&](const Use& other) {
+      return &other != use && (!lagging.contains(&other) || split.contains(&other));
+    };
     if (!found_.contains(use) && !use->has_offset && use->reads_values &&
         has_time_for(others.size()) && std::ranges::any_of(others, is_punctual))
       broken.emplace(use->query, "combines a recorded sum, which will lag, with series that won't");

@@ -24,6 +24,7 @@ class Readers {
  private:
   std::optional<std::string> objection(const Use& use, std::string_view label) const;
   bool is_uneven(const Use& use) const;
+  std::set<const Use*> with_later_readers(std::set<const Use*> uses) const;
   void add_uneven_through_records(std::map<size_t, std::string>& broken) const;
   std::map<size_t, std::string> with_dependents(std::map<size_t, std::string> broken) const;
 
