@@ -260,9 +260,9 @@ Counted Table::count_increase(InputNumber number, const Reading& sample, const B
         last.time_ms < owned_since_ms_ - timing_.delay_max_ms)
       return Counted::yes;
     // One that has missed its first turn may have been counted under other labels.
-    if (const int64_t step_ms = group_of(number).step_ms;
-        step_ms != 0 &&
-        sample.time_ms - last.time_ms > std::max<int64_t>(step_ms, sample.step_ms) * 3 / 2)
+    const int64_t step_ms = group_of(number).step_ms;
+    const int64_t turn_ms = std::max({step_ms, int64_t{sample.step_ms}, timing_.interval_ms});
+    if (last.is_first && step_ms != 0 && sample.time_ms - last.time_ms > turn_ms * 3 / 2)
       return Counted::yes;
     // A counter that was only hidden for a while looks new to its scrape.
     if (const uint64_t id = inputs_[number].id; sample.step_ms != 0 && !forgotten_.empty()) {
