@@ -63,7 +63,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} sees fewer nodes of its cluster than an hour ago"
       - alert: AlloyRemoteConfigurationNotLoaded
-        expr: (remotecfg_last_load_successful == 0 and increase(remotecfg_load_attempts_total[15m]) > 0) or remotecfg_refused_hash
+        expr: (remotecfg_last_load_successful == 0 and increase(remotecfg_load_attempts_total[15m]) > 0) or max without (hash) (remotecfg_refused_hash)
         for: 15m
         labels: {severity: warning}
         annotations:
