@@ -185,18 +185,31 @@ bool has_hidden_part(const syntax::Expression& whole) {
                              [](const auto* part) { return has_hidden_part(*part); });
 }
 
+// Finds the part that a call such as coalesce(), or an index, has picked as its result.
+const syntax::Expression* find_picked(const syntax::Expression& whole, std::string_view text,
+                                      const Evaluation& evaluation) {
+  for (const syntax::Expression* part : syntax::parts_of(whole)) {
+    const std::string own = text_of(*part, evaluation);
+    if (own == text) return part;
+    if (const auto* inner = own.empty() ? find_picked(*part, text, evaluation) : nullptr)
+      return inner;
+  }
+  return nullptr;
+}
+
 // Counts the empty quotations that somebody has written, in a literal or a file.
 size_t count_chosen_quotations(const syntax::Expression& whole, const Evaluation& evaluation) {
-  if (!has_hidden_part(whole) && !has_empty_part(whole, evaluation)) {
-    if (const std::string text = text_of(whole, evaluation); !text.empty())
-      return count_empty_quotations(text);
-  }
+  const std::string text = text_of(whole, evaluation);
+  if (!text.empty() && !has_hidden_part(whole) && !has_empty_part(whole, evaluation))
+    return count_empty_quotations(text);
   if (const auto* choice = syntax::as<syntax::ConditionalExpression>(whole)) {
     const auto condition = evaluate(*choice->condition, evaluation);
     const bool holds =
         condition && condition->type() == ValueType::boolean && condition->as_boolean();
     return count_chosen_quotations(holds ? *choice->when_true : *choice->when_false, evaluation);
   }
+  if (const auto* picked = text.empty() ? nullptr : find_picked(whole, text, evaluation))
+    return count_chosen_quotations(*picked, evaluation);
   size_t count = 0;
   for (const syntax::Expression* part : syntax::parts_of(whole))
     count += count_chosen_quotations(*part, evaluation);

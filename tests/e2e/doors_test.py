@@ -482,7 +482,8 @@ class Language(DoorStory):
             with self.subTest(part), Alloy(self.folder, config % (json.dumps(text), part), ["--stability.level=experimental"], patience=60):
                 self.assert_open(self.doors, is_open)
         formatted = f"string.format({json.dumps(plain)}, {UNSET})"
-        for content in ("locals.text", f"if true then {formatted} else {json.dumps(plain.replace('%[1]s', ''))}",
+        for content in ("locals.text", f"coalesce({formatted}, {json.dumps(plain.replace('%[1]s', ''))})",
+                        f"if true then {formatted} else {json.dumps(plain.replace('%[1]s', ''))}",
                         f'string.replace({json.dumps(plain)}, "%[1]s", {UNSET})',
                         f"string.join({json.dumps(plain.split('%[1]s'))}, {UNSET})",
                         f" + {UNSET} + ".join(map(json.dumps, plain.split("%[1]s"))),

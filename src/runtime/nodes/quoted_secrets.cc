@@ -75,7 +75,10 @@ void mark_parts(std::string_view message, const std::string& secret, std::vector
 }
 
 std::string without_parts(std::string_view whole, const std::vector<std::string>& secrets) {
-  const std::string_view message = whole.substr(0, message_size_max);
+  // A cut inside a character would leave invalid UTF-8.
+  size_t size = std::min(whole.size(), message_size_max);
+  while (size > 0 && size < whole.size() && (whole[size] & 0xc0) == 0x80) --size;
+  const std::string_view message = whole.substr(0, size);
   std::vector<bool> marks(message.size());
   for (const std::string& secret : secrets) mark_parts(message, secret, marks);
   std::string shown;
