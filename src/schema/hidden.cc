@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "base/ascii.h"
 #include "base/formats/url_credentials.h"
+#include "base/text.h"
 #include "schema/find_field.h"
 #include "values/credential_header.h"
 #include "values/secret.h"
@@ -81,6 +83,20 @@ Value shown_value(const Field& field, const Value& value) {
 
 Value shown_value(Secrecy secrecy, const Value& value) {
   return shown_part(nullptr, secrecy, value);
+}
+
+bool is_login_to_database(std::string_view text) {
+  // MySQL has "user:password@tcp(host)/". PostgreSQL and ODBC have lists of settings.
+  const size_t user_end = std::min({text.find("@tcp("), text.find("@unix("), text.find("@(")});
+  if (user_end != text.npos && text.find(':') < user_end) return true;
+  for (size_t end = 0; (end = text.find('=', end + 1)) != text.npos;) {
+    constexpr size_t name_size_max = 16;
+    const size_t begin = end - std::min(end, name_size_max);
+    const std::string_view near = trim(text.substr(begin, end - begin));
+    const std::string name = ascii::lower(near.substr(near.find_last_of(" ;") + 1));
+    if (name == "password" || name == "pwd") return true;
+  }
+  return false;
 }
 
 bool may_be_secret(const Field& field) {

@@ -18,6 +18,9 @@ Value shown_value(Secrecy secrecy, const Value& value);
 using CredentialTest = bool (*)(std::string_view name);
 CredentialTest credential_test_of(const Field& field);
 
+// Tells whether a text that is no URL names a database together with a password.
+bool is_login_to_database(std::string_view text);
+
 // Tells whether the strings that are written for a field, or for a type, may be secrets.
 bool may_be_secret(const Field& field);
 bool may_be_secret(const MemberType& type);

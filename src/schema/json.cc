@@ -130,6 +130,8 @@ Result<> append_number(std::string& out, Number number) {
 }
 
 Result<> append_value(LazyJson& json, const Value& value, Typing typing) {
+  if (typing == Typing::none && value.is_string() && is_login_to_database(value.as_string()))
+    return append_value(json, shown_value(Secrecy::whole, value), typing);
   std::string& out = json.tail();
   switch (value.type()) {
     case ValueType::null:

@@ -110,7 +110,8 @@ class Guards(Story):
         self.assertEqual(guarded(), {reload})
 
     def test_an_item_with_a_password_gets_a_hashed_name_and_keeps_its_folder(self):
-        items = {"pg://ann:PRIVATE@db/a": "pg___ann_PRIVATE_db_a", "ann:PRIVATE@tcp(db)/": "ann_PRIVATE_tcp_db__"}
+        items = {"pg://ann:PRIVATE@db/a": "pg___ann_PRIVATE_db_a", "ann:PRIVATE@tcp(db)/": "ann_PRIVATE_tcp_db__",
+                 "host=db password=PRIVATE": "host_db_password_PRIVATE", "Server=db;Pwd=PRIVATE": "Server_db_Pwd_PRIVATE"}
         folder = self.folder / "storage/foreach.all"
         for spelled in items.values():
             (folder / f"foreach_{spelled}_1").mkdir(parents=True)
@@ -126,7 +127,7 @@ class Guards(Story):
         self.assertCountEqual(alloy.component("foreach.all")["createdModuleIDs"],
                               [f"foreach.all/{name}" for name in (*names, "foreach_nginx_1_sha256_2_1")])
         self.assertEqual({name: (folder / name / "data").read_text() for name in names}, names)
-        self.assertNotIn("PRIVATE", alloy.log())
+        self.assertNotIn("PRIVATE", alloy.log() + json.dumps(alloy.component("foreach.all")))
 
     def test_a_failed_start_shows_no_secrets_around_the_error(self):
         for error in ("no_such_argument = 1", "= ="):

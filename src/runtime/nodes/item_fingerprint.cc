@@ -4,6 +4,7 @@
 #include "base/formats/url_credentials.h"
 #include "base/text.h"
 #include "runtime/nodes/foreach_node.h"
+#include "schema/hidden.h"
 #include "text/digest.h"
 
 namespace alloy::runtime {
@@ -82,10 +83,7 @@ void append_go(std::string& out, const Value& value, bool is_inside) {
 bool has_password(const Value& item) {
   if (!item.is_string()) return false;
   const std::string& text = item.as_string();
-  // MySQL's addresses have no scheme: "user:password@tcp(host)/".
-  const size_t user_end = std::min({text.find("@tcp("), text.find("@unix("), text.find("@(")});
-  return (user_end != std::string::npos && text.find(':') < user_end) ||
-         hide_url_credentials(text) != text;
+  return is_login_to_database(text) || hide_url_credentials(text) != text;
 }
 
 std::string item_fingerprint(const Value& item, bool hash_strings) {
