@@ -228,6 +228,69 @@ TEST_CASE("the configuration's metrics tell what was tried") {
   CHECK(text.find("alloy_config_load_failures_total 1") != std::string::npos);
 }
 
+// It does something in the middle of its update, when it has its new exports.
+class Interrupted final : public ComponentWith<test::ValueArguments, test::ValueExports> {
+ public:
+  using ComponentWith::ComponentWith;
+  static inline std::function<void()> interruption;
+
+  Result<> update(test::ValueArguments arguments) override {
+    set_exports({.value = arguments.value});
+    if (interruption) interruption();
+    return {};
+  }
+};
+
+TEST_CASE("the API never shows new exports beside the former arguments") {
+  static constexpr ComponentType type = {.name = "test.interrupted",
+                                         .doc = "Exports what it is given.",
+                                         .arguments = &schema_of<test::ValueArguments>,
+                                         .exports = &schema_of<test::ValueExports>,
+                                         .create = create<Interrupted>};
+  static constexpr const ComponentType* types[] = {&type};
+  Program program(Stability::generally_available, 2, "", false, types);
+  REQUIRE(program.load(R"(test.interrupted "a" { value = 1 })") == "");
+  Entries shown;
+  const auto look = [&] {
+    const auto info = program.info("test.interrupted.a");
+    shown.insert(shown.end(), {info.arguments, info.exports});
+  };
+  Interrupted::interruption = look;
+  CHECK(program.load(R"(test.interrupted "a" { value = 2 })") == "");
+  Interrupted::interruption = nullptr;
+  look();
+  CHECK(shown == Entries{number(1), number(1), number(2), number(2)});
+}
+
+struct QuotedArguments {
+  std::map<std::string, Secret> keys;
+  std::string login;
+
+  static constexpr auto schema() {
+    return fields(required<&QuotedArguments::keys>("keys", "Secrets in a map."),
+                  required<&QuotedArguments::login>("login", "A plain string.").hidden());
+  }
+};
+
+class Quoting final : public ComponentWith<QuotedArguments> {
+ public:
+  using ComponentWith::ComponentWith;
+  Result<> update(QuotedArguments arguments) override {
+    return fail(fmt::format("'{}' and '{}'", arguments.keys["a"].value, arguments.login));
+  }
+};
+
+TEST_CASE("an error quotes no secret from a map, and no hidden string") {
+  static constexpr ComponentType type = {.name = "test.quoting",
+                                         .doc = "Quotes its arguments.",
+                                         .arguments = &schema_of<QuotedArguments>,
+                                         .create = create<Quoting>};
+  static constexpr const ComponentType* types[] = {&type};
+  Program program(Stability::generally_available, 2, "", false, types);
+  CHECK(program.load("test.quoting \"a\" {\nkeys = {a = \"first\"}\nlogin = \"second\"\n}")
+            .contains("'***' and '***'"));
+}
+
 TEST_CASE("a gauge shows a load that fails after its text was parsed") {
   Program program;
   const auto is_refused = [&](const std::string& text) {

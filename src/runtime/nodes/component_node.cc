@@ -117,6 +117,7 @@ Task<Outcome> ComponentNode::apply(BlockContext context, Arguments arguments) {
     if (instance != nullptr && !update_failed_ && !is_outdated &&
         equal(*type_.arguments, arguments_.get(), arguments.get()))
       co_return Outcome();
+    before_update_ = std::make_unique<const Shown>(shown());
   }
   if (instance == nullptr || context.occasion == Occasion::load) warn();
   warn_of_removed_guards(running.get(), arguments.get());
@@ -287,9 +288,11 @@ void ComponentNode::evaluated(const Outcome& outcome, WallTime now) {
   const Result<> guarded = outcome && arguments != nullptr
                                ? check_guards(*type_.arguments, arguments.get())
                                : Result<>();
-  if (guarded) return health_.evaluated(outcome, now);
-  make_logger().warn(guarded.error().message());
-  health_.evaluated(failed(guarded.error().message()), now);
+  if (!guarded) make_logger().warn(guarded.error().message());
+  health_.evaluated(guarded ? outcome : Outcome(failed(guarded.error().message())), now);
+  std::unique_ptr<const Shown> outdated;  // It is destroyed outside of the lock.
+  const MutexLock lock(mutex_);
+  outdated.swap(before_update_);
 }
 
 Logger ComponentNode::make_logger() const {
@@ -349,7 +352,9 @@ void ComponentNode::discard(WallTime now) {
     Arguments arguments;
     std::shared_ptr<const void> exports;
     std::optional<Value> exports_value;
+    std::unique_ptr<const Shown> before_update;
     MutexLock lock(mutex_);
+    before_update.swap(before_update_);
     instance.swap(instance_);
     arguments.swap(arguments_);
     exports.swap(exports_);
@@ -402,16 +407,16 @@ void ComponentNode::set_outage(std::string message) {
   health_.report_outage(hide_url_secrets(std::move(message)), environment_.options.clock.wall());
 }
 
+ComponentNode::Shown ComponentNode::shown() const {
+  return before_update_ != nullptr ? *before_update_ : Shown{health_.get(), arguments_, exports_};
+}
+
 void ComponentNode::describe(ComponentInfo& info, syntax::Body written) const {
-  std::shared_ptr<Instance> built;
-  Arguments arguments;
-  std::shared_ptr<const void> exports;
-  {
-    MutexLock lock(mutex_);
-    built = instance_;
-    arguments = arguments_;
-    exports = exports_;
-  }
+  MutexLock lock(mutex_);
+  const std::shared_ptr<Instance> built = instance_;
+  auto [health, arguments, exports] = shown();
+  lock.unlock();
+  info.health = std::move(health);
   if (built != nullptr && arguments != nullptr)
     arguments = built->component->shown(std::move(arguments));
   info.arguments = lazy_body_json(type_.arguments, arguments, written);

@@ -62,6 +62,14 @@ class ComponentNode final : public Node, private SingletonHost {
   };
   using Arguments = std::shared_ptr<const void>;
 
+  // What the API shows of the component.
+  struct Shown {
+    Health health;
+    Arguments arguments;
+    std::shared_ptr<const void> exports;
+  };
+
+  Shown shown() const REQUIRES(mutex_);
   bool is_authenticator() const;
   Task<Outcome> apply(BlockContext context, Arguments arguments);
   void warn_of_removed_guards(const void* before, const void* after);
@@ -101,6 +109,8 @@ class ComponentNode final : public Node, private SingletonHost {
   std::shared_ptr<const std::vector<uint64_t>> followed_ GUARDED_BY(mutex_);
   bool update_failed_ GUARDED_BY(mutex_) = false;
   std::shared_ptr<const void> exports_ GUARDED_BY(mutex_);
+  // The parts change one after another during an update, so the API shows these until it has ended.
+  std::unique_ptr<const Shown> before_update_ GUARDED_BY(mutex_);
   mutable std::optional<Value> exports_value_ GUARDED_BY(mutex_);
 };
 

@@ -17,15 +17,27 @@ constexpr size_t word_size_min = 8;
 // A longer message is left with its beginning, so that the search takes little time.
 constexpr size_t message_size_max = 4096;
 
-void add_texts(const MemberType& type, const Value& value, std::vector<std::string>& secrets) {
-  const MemberType& plain = without_optional(type);
-  const bool is_always = plain.kind == MemberKind::secret;
-  if (const SecretText* text = value.secret(); text != nullptr && (is_always || text->is_secret()))
+// `type` is null where the schema doesn't say what the value is.
+void add_texts(const MemberType* type, bool is_hidden, const Value& value,
+               std::vector<std::string>& secrets) {
+  if (type != nullptr) type = &without_optional(*type);
+  is_hidden |= type != nullptr && type->kind == MemberKind::secret;
+  if (const SecretText* text = value.secret(); text != nullptr && (is_hidden || text->is_secret()))
     secrets.push_back(text->text());
-  if (value.is_string() && is_always) secrets.emplace_back(value.as_string());
-  if (plain.kind != MemberKind::list || value.type() != ValueType::array) return;
-  for (size_t i = 0; i < value.as_array()->size(); ++i)
-    add_texts(*plain.element, value.as_array()->at(i), secrets);
+  if (value.is_string() && is_hidden) secrets.emplace_back(value.as_string());
+  const MemberType* const element = type != nullptr ? type->element : nullptr;
+  for (size_t i = 0; value.is_array() && i < value.as_array()->size(); ++i)
+    add_texts(element, is_hidden, value.as_array()->at(i), secrets);
+  if (!value.is_object()) return;
+  const bool has_fields = type != nullptr && type->kind == MemberKind::structure;
+  for (const auto& [key, member] : value.as_object()->members()) {
+    const Field* const field =
+        has_fields ? find_field(type->schema(), nullptr, key).field : nullptr;
+    if (field != nullptr)
+      add_texts(field->type, is_hidden || field->secrecy == Secrecy::whole, member, secrets);
+    else
+      add_texts(element, is_hidden, member, secrets);
+  }
 }
 
 void add_secrets(const Schema& schema, syntax::Body body, const Evaluation& evaluation,
@@ -35,7 +47,7 @@ void add_secrets(const Schema& schema, syntax::Body body, const Evaluation& eval
       const Field* const field = find_field(schema, nullptr, attribute->name.name).field;
       if (field == nullptr || !may_be_secret(*field)) continue;
       if (const auto value = evaluate(*attribute->value, evaluation))
-        add_texts(*field->type, *value, secrets);
+        add_texts(field->type, field->secrecy == Secrecy::whole, *value, secrets);
     } else if (const auto* written = syntax::as<syntax::BlockStatement>(*statement)) {
       const auto dynamic = syntax::DynamicBlock::read(*written);
       const auto& block = syntax::is_dynamic(*written) && dynamic ? dynamic->generated : *written;
