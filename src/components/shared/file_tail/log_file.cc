@@ -20,12 +20,12 @@ constexpr int64_t line_bytes_max = int64_t{16} << 20;
 constexpr Duration rewrite_timeout = 100ms;
 constexpr Duration rewrite_time_max = 1s;
 
+}  // namespace
+
 // Enlarges the buffer and discards its content. resize() would need three times a long line's size.
-void make_room(ReadBuffers& buffers, size_t size) {
+void LogFile::make_room(ReadBuffers& buffers, size_t size) {
   if (buffers.bytes.size() < size) (buffers.bytes = std::vector<char>()).resize(size);
 }
-
-}  // namespace
 
 int64_t timestamp_after(int64_t last_ns, int64_t now_ns) {
   constexpr int64_t ahead_max = 1'000'000'000;
@@ -386,40 +386,6 @@ LogFile::Progress LogFile::read_rest(ReadBuffers& buffers, const Series& labels,
   position_ = scanned_ = range.end;
   split(text, text.size(), buffers, labels);
   return hand_on(range, text, std::move(delivery), buffers, counters);
-}
-
-LogFile::Progress LogFile::hand_on_again(Range range, DeliveryPointer delivery,
-                                         ReadBuffers& buffers, const Series& labels,
-                                         ReadCounters& counters) {
-  const auto wanted = static_cast<size_t>(range.end - range.begin);
-  make_room(buffers, wanted);
-  const auto size = source().read(range.begin, std::span(buffers.bytes).first(wanted));
-  const bool is_there =
-      size && *size == wanted && (compression_ != Compression::none || is_content_of(file_.get()));
-  if (!is_there && !has_ended_) {
-    // The range is retried later, from a copy of the file if necessary.
-    refused_ = Refused{range, std::move(delivery)};
-    return Progress::at_end;
-  }
-  if (!is_there) {
-    count_gone(wanted, counters);
-    return Progress::more;
-  }
-  const std::string_view text(buffers.bytes.data(), wanted);
-  const size_t punched =
-      piece_bytes_ > 0 ? 0 : size_of_first_zeros(text, encoding_.newline().size());
-  split(text.substr(punched), text.size(), buffers, labels);
-  const Progress progress = punched == wanted
-                                ? Progress::more
-                                : hand_on(range, text, std::move(delivery), buffers, counters);
-  if (punched > 0 && progress == Progress::more) count_gone(punched, counters);
-  return progress;
-}
-
-void LogFile::count_gone(size_t bytes, ReadCounters& counters) const {
-  counters.lost_bytes += bytes;
-  environment_.logger.error("lines are gone before they could be sent again",
-                            {{"inode", mark_.inode().number}, {"bytes", bytes}});
 }
 
 // Hands on the lines that split() has made of the text.

@@ -210,6 +210,7 @@ class LogFile {
     int64_t changed_ns = 0;
   };
 
+  static void make_room(ReadBuffers& buffers, size_t size);
   ByteSource& source();
   void watch_changes();
   void skip_delivered();
@@ -271,8 +272,9 @@ class LogFile {
   SteadyTime changed_at_;
   int64_t last_timestamp_ns_ = 0;
   std::optional<Refused> refused_;
-  std::optional<int64_t> zeros_at_;  // The last read has met a run of zeros here.
-  int64_t padded_until_ = 0;         // Unread zeros before this offset lie within a line.
+  std::optional<SteadyTime> missed_since_;  // Retries haven't found their lines since this time.
+  std::optional<int64_t> zeros_at_;         // The last read has met a run of zeros here.
+  int64_t padded_until_ = 0;                // Unread zeros before this offset lie within a line.
   std::optional<Gap> gap_;
   std::optional<ZeroSearch> searched_zeros_;
   int64_t watched_until_ = 0;

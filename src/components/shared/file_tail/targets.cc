@@ -439,12 +439,10 @@ void TailedTargets::save_positions() {
   marks.note_running();
   if (const auto kept = marks.keep_file(); !kept)
     options_.logger.error("error keeping the read marks", {{"error", kept.error()}});
-  const auto saved = options_.positions->save([&](uint64_t text) { marks.set_publishing(text); });
-  if (!saved) {
+  if (const auto saved = StoredPositions{options_.positions, options_.marks}.save(); !saved) {
     options_.logger.error("error writing positions file", {{"error", saved.error()}});
     return;
   }
-  marks.set_published(options_.positions->text_hash());
   for (const auto& tail : tails) tail->publish_end();
 }
 

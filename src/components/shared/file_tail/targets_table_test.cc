@@ -197,6 +197,29 @@ TEST_CASE("marks that were taken over outlast a kill beside the positions of Gra
   CHECK(read_as(folder, "b", "two") == "two ");
 }
 
+TEST_CASE("a log goes on under its former path after a change of paths and a kill") {
+  const TestFolder folder;
+  const std::string own = folder.path + "/loki.source.file.a";
+  std::filesystem::create_symlink(folder.log, folder.log + "-link");
+  folder.write("one\n");
+  read_as(folder, "a", "one");
+  folder.write("two\n");
+  {
+    FileTable table(folder.path);
+    Source source(folder, table, "a");
+    source.ask_for(folder.log + "-link");
+    REQUIRE(source.work_until([&] {
+      const auto states = source.targets.states();
+      return !states.empty() && states.front().durable.bytes == 8;
+    }));
+    std::filesystem::copy(own, folder.path + "/killed");
+  }
+  std::filesystem::remove_all(own);
+  std::filesystem::rename(folder.path + "/killed", own);
+  folder.write("three\n");
+  CHECK(read_as(folder, "a", "three") == "three ");
+}
+
 TEST_CASE("a renamed component goes on with files that have left their paths during the stop") {
   const TestFolder folder;
   folder.write("one\n");

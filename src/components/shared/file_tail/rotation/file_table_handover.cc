@@ -227,7 +227,11 @@ class Handover {
   // Frees the marks under the component's former paths, which would count as other files' marks.
   void forget_replaced() {
     for (const PositionKey& key : replaced_keys_) own_.positions->remove(key);
-    for (const auto& [sequence, mark] : replaced_) own_.marks->free(mark);
+    // After a kill, a position without marks would pass for one that Grafana Alloy has left. If the
+    // save fails, the next one is tried within seconds and reports the error.
+    if (!replaced_keys_.empty()) (void)StoredPositions{own_.positions, own_.marks}.save();
+    for (const auto& [sequence, mark] : replaced_)
+      if (mark.sequence() == sequence) own_.marks->free(mark);
   }
 
  private:

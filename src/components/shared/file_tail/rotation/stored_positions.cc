@@ -19,13 +19,19 @@ Result<StoredPositions> StoredPositions::open(const std::string& folder,
   return opened;
 }
 
+Result<> StoredPositions::save() const {
+  TRY(positions->save([&](uint64_t text) { marks->set_publishing(text); }));
+  marks->set_published(positions->text_hash());
+  return {};
+}
+
 // The merge is idempotent, so it is simply repeated after a kill.
 Result<> StoredPositions::absorb(const std::string& folder) const {
   if (!inspect(folder)) return {};
   TRY(const StoredPositions other, open(folder, nullptr));
   TRY(marks->absorb(*other.marks));
   for (const auto& [key, position] : other.positions->all()) positions->put(key, position);
-  TRY(positions->save([&](uint64_t text) { marks->set_publishing(text); }));
+  TRY(save());
   std::error_code error;
   std::filesystem::remove_all(folder, error);
   if (error) return fail("remove " + folder + ": " + error.message());

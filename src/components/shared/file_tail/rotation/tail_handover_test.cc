@@ -90,6 +90,39 @@ TEST_CASE("a start that doesn't find the folder of a log gives none of its files
   CHECK(read_both(run, *tail) == "two three ");
 }
 
+TEST_CASE(
+    "a removed target takes failed lines from the copy of a log that is truncated just then") {
+  struct Holder final : LogsReceiver {
+    Result<> receive(const LogBatch& batch) override {
+      if (!is_holding) std::exchange(on_retry, [] {})();
+      if (!is_holding) return collector.receive(batch);
+      held.push_back(batch.delivery);
+      return {};
+    }
+    bool is_holding = true;
+    std::vector<DeliveryPointer> held;
+    std::function<void()> on_retry;
+    Collector collector;
+  };
+  const TestFolder folder;
+  folder.write(many("one"));
+  Run run(folder);
+  const auto holder = std::make_shared<Holder>();
+  run.fanout.set_receivers({holder});
+  run.read();
+  folder.write("two\n");
+  run.read();
+  run.tail->retire(*inspect(folder.log));
+  run.read();
+  REQUIRE(holder->held.size() == 2);
+  holder->is_holding = false;
+  holder->on_retry = [&] { folder.rotate_by_copy(); };
+  for (const auto& delivery : std::exchange(holder->held, {})) delivery->fail();
+  run.read();
+  CHECK(brief(holder->collector.lines) == "[one] two ");
+  CHECK(run.tail->counters().lost_bytes == 0);
+}
+
 TEST_CASE("a file of another file system is another file, though it has the same inode number") {
   const TestFolder folder;
   folder.write("one\n");
