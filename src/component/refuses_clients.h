@@ -27,10 +27,8 @@ class AuthenticatorOf : public Authenticator {
   void refuse_clients() final { accepted_->set(nullptr); }
 
  protected:
-  std::shared_ptr<const Current<Credentials>> accept(std::shared_ptr<const Credentials> next) {
-    accepted_->set(std::move(next));
-    return accepted_;
-  }
+  void accept(std::shared_ptr<const Credentials> next) { accepted_->set(std::move(next)); }
+  std::shared_ptr<const Current<Credentials>> accepted() const { return accepted_; }
 
  private:
   const std::shared_ptr<Current<Credentials>> accepted_ = std::make_shared<Current<Credentials>>();

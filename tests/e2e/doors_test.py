@@ -398,6 +398,23 @@ class Language(DoorStory):
                 self.assertEqual(alloy.reload(config % before)[0], 200)
                 eventually(lambda: status() == 200)
 
+    def test_a_changed_file_of_an_authenticator_revives_no_revoked_user(self):
+        door, user = Door("otelcol.exporter.prometheus_endpoint/auth", self.certificate), self.folder / "user"
+        user.write_text("first")
+        config = (f'otelcol.auth.basic "a" {{\nclient_auth {{ username_file = "{user}" }}\n%s\n}}\n'
+                  + door.text("otelcol.auth.basic.a.handler"))
+        def status():
+            return http(f"http://127.0.0.1:{door.port}/metrics", auth=("ann", "old"))[0]
+        def evaluations():
+            return alloy.metric_sum("alloy_component_evaluation_seconds_count")
+        alloy = self.enter(Alloy(self.folder, config % 'htpasswd { inline = "ann:old" }', args=["--stability.level=experimental"]))
+        eventually(lambda: status() == 200)
+        self.assertEqual((alloy.reload(config % 'htpasswd { inline = "bob:new" }\ntypo = 1')[0], status()), (400, 401))
+        before = evaluations()
+        user.write_text("second")
+        eventually(lambda: evaluations() > before)
+        self.assertEqual(status(), 401)
+
     def test_a_module_that_has_lost_its_declare_serves_nobody_against_its_arguments(self):
         door, library = Door("otelcol.exporter.prometheus_endpoint/auth", self.certificate), self.folder / "library.alloy"
         declare = 'declare "m" {\nargument "h" { optional = true }\n' + door.text("argument.h.value") + "}\n"

@@ -48,14 +48,10 @@ class AuthComponent : public ComponentWith<Arguments, AuthExports> {
   using ComponentWith<Arguments, AuthExports>::ComponentWith;
 
   Result<> update(Arguments arguments) final {
-    std::vector<OwnerFile> former = std::exchange(files_, {});
-    Result<AuthHandlerPointer> handler = make_handler(arguments);
-    if (!handler) {
-      files_ = std::move(former);
-      return std::unexpected(std::move(handler).error());
-    }
+    TRY(AuthHandlerPointer handler, renew_handler(arguments));
+    accept_clients(arguments);
     arguments_ = std::move(arguments);
-    this->set_exports({.handler = *std::move(handler)});
+    this->set_exports({.handler = std::move(handler)});
     changed_->notify();
     return {};
   }
@@ -65,7 +61,9 @@ class AuthComponent : public ComponentWith<Arguments, AuthExports> {
     while (!stop.stop_requested()) {
       co_await changed_->wait(stop, files_.empty() ? Duration::max() : look_interval);
       if (std::ranges::none_of(files_, &OwnerFile::has_other_owner)) continue;
-      if (const Result<> renewed = update(arguments_); !renewed) {
+      if (Result<AuthHandlerPointer> renewed = renew_handler(arguments_)) {
+        this->set_exports({.handler = *std::move(renewed)});
+      } else {
         this->logger().error("can't follow the change of a file, so nothing is sent",
                              {{"err", renewed.error()}});
       }
@@ -74,12 +72,21 @@ class AuthComponent : public ComponentWith<Arguments, AuthExports> {
 
  protected:
   virtual Result<AuthHandlerPointer> make_handler(const Arguments& arguments) = 0;
+  // Only new arguments say who may come in. A changed file must not revive users that were revoked.
+  virtual void accept_clients(const Arguments&) {}
   // make_handler() calls this for each file that may name an owner.
   OwnerFile watch(OwnerFile::Place place) {
     return files_.emplace_back(std::move(place), changed_);
   }
 
  private:
+  Result<AuthHandlerPointer> renew_handler(const Arguments& arguments) {
+    std::vector<OwnerFile> former = std::exchange(files_, {});
+    Result<AuthHandlerPointer> handler = make_handler(arguments);
+    if (!handler) files_ = std::move(former);
+    return handler;
+  }
+
   const std::shared_ptr<Event> changed_ = std::make_shared<Event>();
   Arguments arguments_;
   std::vector<OwnerFile> files_;

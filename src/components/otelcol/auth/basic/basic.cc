@@ -192,9 +192,11 @@ class Basic final : public AuthComponent<Arguments>, public AuthenticatorOf<Know
     std::optional<OwnerFile> user_file;
     if (arguments.client_auth && !arguments.client_auth->username_file.empty())
       user_file = watch({arguments.client_auth->username_file});
-    return std::make_shared<Handler>(
-        arguments, std::move(user_file), options().executor,
-        accept(std::make_shared<KnownUsers>(users_in(arguments), logger())));
+    return std::make_shared<Handler>(arguments, std::move(user_file), options().executor,
+                                     accepted());
+  }
+  void accept_clients(const Arguments& arguments) override {
+    accept(std::make_shared<KnownUsers>(users_in(arguments), logger()));
   }
 };
 

@@ -104,9 +104,10 @@ class Bearer final : public ComponentWith<Arguments, AuthExports>,
  public:
   using ComponentWith::ComponentWith;
   Result<> update(Arguments arguments) override {
-    const auto accepted = std::make_shared<const Accepted>(arguments);
-    if (accepted->values.empty()) logger().warn("token is empty, so servers refuse every client");
-    set_exports({.handler = std::make_shared<Handler>(arguments, accept(accepted))});
+    const auto tokens = std::make_shared<const Accepted>(arguments);
+    if (tokens->values.empty()) logger().warn("token is empty, so servers refuse every client");
+    accept(tokens);
+    set_exports({.handler = std::make_shared<Handler>(arguments, accepted())});
     return {};
   }
 };
