@@ -208,16 +208,17 @@ TEST_CASE("a log goes on under its former path after a change of paths and a kil
     FileTable table(folder.path);
     Source source(folder, table, "a");
     source.ask_for(folder.log + "-link");
-    REQUIRE(source.work_until([&] {
-      const auto states = source.targets.states();
-      return !states.empty() && states.front().durable.bytes == 8;
-    }));
+    REQUIRE(source.read_until("two") == "two ");
+    REQUIRE(source.work_until([&] { return source.targets.states().front().durable.bytes == 8; }));
     std::filesystem::copy(own, folder.path + "/killed");
   }
   std::filesystem::remove_all(own);
   std::filesystem::rename(folder.path + "/killed", own);
   folder.write("three\n");
-  CHECK(read_as(folder, "a", "three") == "three ");
+  folder.let_time_pass();
+  std::filesystem::rename(folder.log, folder.log + ".1");
+  folder.write("four\nfive\n");
+  CHECK(read_as(folder, "a", "five") == "three four five ");
 }
 
 TEST_CASE("a renamed component goes on with files that have left their paths during the stop") {
