@@ -197,28 +197,34 @@ TEST_CASE("marks that were taken over outlast a kill beside the positions of Gra
   CHECK(read_as(folder, "b", "two") == "two ");
 }
 
-TEST_CASE("a log goes on under its former path after a change of paths and a kill") {
-  const TestFolder folder;
-  const std::string own = folder.path + "/loki.source.file.a";
-  std::filesystem::create_symlink(folder.log, folder.log + "-link");
-  folder.write("one\n");
-  read_as(folder, "a", "one");
-  folder.write("two\n");
-  {
-    FileTable table(folder.path);
-    Source source(folder, table, "a");
-    source.ask_for(folder.log + "-link");
-    REQUIRE(source.read_until("two") == "two ");
-    REQUIRE(source.work_until([&] { return source.targets.states().front().durable.bytes == 8; }));
-    std::filesystem::copy(own, folder.path + "/killed");
+TEST_CASE("a log goes on after a change of its path or labels, a kill and another change") {
+  using Change = std::tuple<std::string, std::string, std::string>;
+  for (const Change& change : {Change("-link", "j", "j"), {"", "k", "j"}, {"", "k", "l"}}) {
+    const std::string ending = std::get<0>(change), job = std::get<1>(change);
+    const std::string last_job = std::get<2>(change);
+    CAPTURE(ending + job + last_job);
+    const TestFolder folder;
+    const std::string own = folder.path + "/loki.source.file.a";
+    std::filesystem::create_symlink(folder.log, folder.log + "-link");
+    folder.write("one\n");
+    read_as(folder, "a", "one");
+    folder.write("two\n");
+    {
+      FileTable table(folder.path);
+      Source source(folder, table, "a");
+      source.ask_for(folder.log + ending, job);
+      REQUIRE(source.read_until("two") == "two ");
+      REQUIRE(source.work_until([&] { return source.targets.states()[0].durable.bytes == 8; }));
+      std::filesystem::copy(own, folder.path + "/killed");
+    }
+    std::filesystem::remove_all(own);
+    std::filesystem::rename(folder.path + "/killed", own);
+    folder.write("three\n");
+    folder.let_time_pass();
+    std::filesystem::rename(folder.log, folder.log + ".1");
+    folder.write("four\nfive\n");
+    CHECK(read_as(folder, "a", "five", last_job) == "three four five ");
   }
-  std::filesystem::remove_all(own);
-  std::filesystem::rename(folder.path + "/killed", own);
-  folder.write("three\n");
-  folder.let_time_pass();
-  std::filesystem::rename(folder.log, folder.log + ".1");
-  folder.write("four\nfive\n");
-  CHECK(read_as(folder, "a", "five") == "three four five ");
 }
 
 TEST_CASE("a renamed component goes on with files that have left their paths during the stop") {

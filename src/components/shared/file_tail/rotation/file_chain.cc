@@ -72,15 +72,29 @@ bool FileChain::load() {
 bool FileChain::load_from_other_labels() {
   ReadMarks& marks = turn_.marks();
   PositionsFile& positions = turn_.environment.positions;
-  for (const auto& [other, position] : positions.all_of(turn_.key.path)) {
-    if (other.labels == turn_.key.labels || turn_.environment.is_target_key(other)) continue;
-    const std::vector<ReadMark> known = marks.find(other);
-    if (known.empty() || !marks.agree(known.back(), published_position(positions, other))) continue;
+  const auto take = [&](const std::vector<ReadMark>& known, const PositionKey& entry) {
     for (const ReadMark mark : known) marks.move(mark, turn_.key);
-    positions.remove(other);
+    positions.remove(entry);
     return load();
+  };
+  std::vector<ReadMark> unlisted = marks.find_path(turn_.key.path);
+  std::optional<PositionKey> outdated;
+  for (const auto& [other, position] : positions.all_of(turn_.key.path)) {
+    const std::vector<ReadMark> known = marks.find(other);
+    for (const ReadMark mark : known) std::erase(unlisted, mark);
+    if (known.empty() && (!outdated || other == turn_.key)) outdated = other;
+    if (other.labels == turn_.key.labels || turn_.environment.is_target_key(other)) continue;
+    if (!known.empty() && marks.agree(known.back(), published_position(positions, other)))
+      return take(known, other);
   }
-  return false;
+  // After a change of labels and a kill, positions.yml still names the former labels.
+  if (!outdated || unlisted.empty()) return false;
+  const ReadMark last = unlisted.back();
+  if (last.is_finished() || last.published() != ReadMark::unpublished || last.handed_on_ns() != 0 ||
+      turn_.environment.open_files.has(last))
+    return false;
+  std::erase_if(unlisted, [&](ReadMark mark) { return mark.labels_key() != last.labels_key(); });
+  return take(unlisted, *outdated);
 }
 
 void FileChain::move_to(const PositionKey& key) {
