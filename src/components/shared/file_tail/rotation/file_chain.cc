@@ -14,6 +14,19 @@ namespace {
 // This many finished files are remembered, plus one for each rotated file that exists.
 constexpr size_t finished_max = 16;
 
+// Tells whether the marks are those of a target that was reading, has never saved its position, and
+// exists no more.
+bool are_left_by_a_kill(const std::vector<ReadMark>& marks, const Turn& turn) {
+  const ReadMark last = marks.back();
+  const auto is_owner = [&](const std::shared_ptr<Tail>& tail) {
+    return ReadMarks::key_of(tail->key().labels) == last.labels_key();
+  };
+  const auto is_open = [&](ReadMark mark) { return turn.environment.open_files.has(mark); };
+  return !last.is_finished() && last.published() == ReadMark::unpublished &&
+         last.handed_on_ns() == 0 && std::ranges::none_of(marks, is_open) &&
+         std::ranges::none_of(turn.environment.targets_of(turn.key.path), is_owner);
+}
+
 }  // namespace
 
 FileChain::~FileChain() {
@@ -82,19 +95,17 @@ bool FileChain::load_from_other_labels() {
   for (const auto& [other, position] : positions.all_of(turn_.key.path)) {
     const std::vector<ReadMark> known = marks.find(other);
     for (const ReadMark mark : known) std::erase(unlisted, mark);
-    if (known.empty() && (!outdated || other == turn_.key)) outdated = other;
-    if (other.labels == turn_.key.labels || turn_.environment.is_target_key(other)) continue;
+    if (other == turn_.key) outdated = other;
+    if (other == turn_.key || turn_.environment.is_target_key(other)) continue;
+    if (known.empty() && !outdated) outdated = other;
     if (!known.empty() && marks.agree(known.back(), published_position(positions, other)))
       return take(known, other);
   }
   // After a change of labels and a kill, positions.yml still names the former labels.
-  if (!outdated || unlisted.empty()) return false;
-  const ReadMark last = unlisted.back();
-  if (last.is_finished() || last.published() != ReadMark::unpublished || last.handed_on_ns() != 0 ||
-      turn_.environment.open_files.has(last))
-    return false;
-  std::erase_if(unlisted, [&](ReadMark mark) { return mark.labels_key() != last.labels_key(); });
-  return take(unlisted, *outdated);
+  if (!outdated || unlisted.empty() || !marks.are_ahead_of_positions()) return false;
+  const uint64_t labels = unlisted.back().labels_key();
+  std::erase_if(unlisted, [&](ReadMark mark) { return mark.labels_key() != labels; });
+  return are_left_by_a_kill(unlisted, turn_) && take(unlisted, *outdated);
 }
 
 void FileChain::move_to(const PositionKey& key) {

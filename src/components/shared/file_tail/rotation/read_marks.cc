@@ -90,7 +90,7 @@ Result<> ReadMarks::load(std::optional<uint64_t> positions_text, uint64_t boot) 
   is_unchanged_ = positions_text == first.published || positions_text == first.publishing;
   // The header's `device` field holds the boot id until a clean shutdown clears it.
   const uint64_t last_boot = std::exchange(first.device, boot);
-  const bool may_have_lost_power = last_boot != 0 && last_boot != boot;
+  may_have_lost_power_ = last_boot != 0 && last_boot != boot;
   for (size_t i = 0; i < blocks_.size(); ++i) {
     for (size_t j = i == 0 ? 1 : 0; j < block_records; ++j) {
       ReadMark::Record* record = &blocks_[i][j];
@@ -103,13 +103,13 @@ Result<> ReadMarks::load(std::optional<uint64_t> positions_text, uint64_t boot) 
       }
       // After a power loss, a mark may be ahead of the queue on disk. The position in positions.yml
       // is safe, because it was written after the lines.
-      if (ReadMark mark(record); may_have_lost_power && !mark.is_finished())
+      if (ReadMark mark(record); may_have_lost_power_ && !mark.is_finished())
         mark.set_offset(std::min(mark.offset(), std::max<int64_t>(mark.published(), 0)));
       next_sequence_ = std::max(next_sequence_, record->sequence + 1);
       enter(record);
     }
   }
-  load_delivered(!may_have_lost_power);
+  load_delivered(!may_have_lost_power_);
   return {};
 }
 

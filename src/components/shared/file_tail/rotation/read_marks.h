@@ -246,6 +246,8 @@ class ReadMarks {
   bool agree(ReadMark mark, int64_t position) const {
     return is_unchanged_ || mark.agrees_with(position);
   }
+  // Tells whether neither another program nor a loss of power has left the marks behind.
+  bool are_ahead_of_positions() const { return is_unchanged_ && !may_have_lost_power_; }
 
  private:
   static constexpr size_t block_records = 512;
@@ -269,6 +271,7 @@ class ReadMarks {
   const std::string path_;
   Descriptor file_ GUARDED_BY(mutex_);
   bool is_unchanged_ = false;  // No other program has changed positions.yml.
+  bool may_have_lost_power_ = false;
   int64_t opened_ns_ = 0;
   ReadMark::Record* header_ = nullptr;  // The first record, which stays where it is mapped.
   std::atomic<int64_t> first_run_ns_ = 0;
