@@ -456,6 +456,8 @@ TEST_CASE_FIXTURE(CostFixture, "a stage breaks the queries of its streams") {
   const char* drop = R"(signal=logs&match={__service__="shop"}&action=drop)";
   CHECK(breaks(drop, R"(rate({zone="a"} |= "x" | json [5m]))"));
   CHECK(breaks(drop, R"({app="shop", level="unseen"})"));
+  CHECK(breaks(drop, R"({zone="a", level="unseen"})"));
+  CHECK_FALSE(breaks(drop, R"({zone="b", level="unseen"})"));
   CHECK_FALSE(breaks(drop, R"({app="bank"})"));
   CHECK(breaks(drop, R"({service_name="a"})"));
   CHECK(ask("cost/try", drop, "expr: up == 0").contains(R"("queries":0,)"));

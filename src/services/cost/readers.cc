@@ -88,6 +88,15 @@ bool stays_whole(const Use& use, const Matcher& own) {
   });
 }
 
+// These labels say where a stream comes from. Any other may be taken from its lines, as a level is,
+// and get a value tomorrow that an alert waits for.
+bool names_origin(std::string_view label) {
+  constexpr std::string_view places[] = {
+      "cluster",   "env",  "environment", "filename", "host",   "hostname", "instance",
+      "namespace", "node", "node_name",   "pod",      "region", "unit",     "zone"};
+  return contains(places, label) || contains(stream_services, label);
+}
+
 // Each of many remedies has its own lists.
 bool has_room_for_reader() {
   EvaluationBudget* const budget = ThreadBudget::current();
@@ -109,6 +118,7 @@ void Readers::add_labels(std::span<const Label> labels) {
   const bool is_otlp = value_of(labels, family_label) == otlp_family;
   const bool is_complete = !is_otlp && value_of(labels, overflow_label).empty();
   const auto may_accept = [&](const Matcher& matcher) {
+    if (signal_ == Signal::logs && !names_origin(matcher.label)) return true;
     const bool is_service = matcher.label == "service_name" && signal_ == Signal::logs;
     const std::string_view value =
         value_of(labels, is_service && is_otlp ? otlp_service_label : matcher.label);
