@@ -31,18 +31,27 @@ bool is_of_family(std::string_view name, std::string_view family, FamilyType typ
 
 void DeclaredTypes::sort() {
   if (is_sorted_) return;
-  std::ranges::sort(families_, {}, &Family::name);
+  // Some senders repeat a family with each of its series.
+  const auto key = [](const Family& each) { return std::pair(each.name, each.type); };
+  std::ranges::sort(families_, {}, key);
+  families_.erase(std::ranges::unique(families_, {}, key).begin(), families_.end());
   is_sorted_ = true;
 }
 
 FamilyType DeclaredTypes::type_of(std::string_view name) {
+  // Go's client library gives this gauge's name to the family of a counter too, and Prometheus only
+  // passes the counter's type on.
+  if (name == "go_memstats_alloc_bytes") return FamilyType::gauge;
   sort();
   // A family has either the name of its series, or that name without its suffix.
   for (const std::string_view family : {name, name.substr(0, name.rfind('_'))}) {
-    const auto found = std::ranges::lower_bound(families_, family, {}, &Family::name);
-    if (found != families_.end() && found->name == family &&
-        is_of_family(name, family, found->type))
-      return found->type;
+    FamilyType type = FamilyType::unknown;
+    // Beside another family of its name, a counter only has the series that ends in _total.
+    for (const Family& each : std::ranges::equal_range(families_, family, {}, &Family::name))
+      if (is_of_family(name, family, each.type) &&
+          (type == FamilyType::unknown || type == FamilyType::counter))
+        type = each.type;
+    if (type != FamilyType::unknown) return type;
   }
   return FamilyType::unknown;
 }

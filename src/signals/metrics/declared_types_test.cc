@@ -23,4 +23,17 @@ TEST_CASE("a series has the declared type of its family") {
   CHECK(types.type_of("requests") == FamilyType::unknown);
 }
 
+TEST_CASE("a gauge keeps its type beside the family of a counter with its name") {
+  for (const bool is_gauge_first : {true, false}) {
+    DeclaredTypes types;
+    types.add("bytes", is_gauge_first ? FamilyType::gauge : FamilyType::counter);
+    types.add("bytes", is_gauge_first ? FamilyType::counter : FamilyType::gauge);
+    types.add("go_memstats_alloc_bytes", FamilyType::counter);
+    CHECK(types.type_of("bytes") == FamilyType::gauge);
+    CHECK(types.type_of("bytes_total") == FamilyType::counter);
+    CHECK(types.type_of("go_memstats_alloc_bytes") == FamilyType::gauge);
+    CHECK(types.type_of("go_memstats_alloc_bytes_total") == FamilyType::counter);
+  }
+}
+
 }  // namespace alloy
