@@ -15,7 +15,8 @@ void OrderedSamples::offer(const OfferedSample& offered) {
   }
   if (offered.start_ms != OfferedSample::no_start) {
     created_.push_back({offered.series, offered.start_ms, time_ms});
-    if (offered.start_ms < time_ms && offered.start_ms > newest_ms) mark_start(offered);
+    const int64_t sent_ms = newest_ms == SeriesTimes::none ? times_.unknown_until_ms() : newest_ms;
+    if (offered.start_ms < time_ms && offered.start_ms > sent_ms) mark_start(offered);
   }
   // Samples from later than this have a wrong clock: those that follow may well be older.
   constexpr int64_t ahead_max_ms = int64_t{10} * 60 * 1000;

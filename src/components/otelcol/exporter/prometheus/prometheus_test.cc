@@ -19,7 +19,7 @@ namespace {
 // Converts requests one after the other, as the component does.
 struct Fixture {
   SeriesStore store;
-  SeriesTimes times{store};
+  SeriesTimes times{store, 5000};
   Arguments arguments;
   size_t dropped = 0;
   size_t late = 0;
@@ -204,9 +204,14 @@ TEST_CASE("a zero marks each start of a counter once") {
         start, time);
     return f.convert_metric(metric).size();
   };
-  CHECK(count(10, 20) == 2);
-  CHECK(count(10, 30) == 1);
-  CHECK(count(35, 40) == 2);
+  SUBCASE("unless an earlier run may have") { CHECK(count(4, 20) == 1); }
+  SUBCASE("also if the series is forgotten in between") {
+    CHECK(count(10, 20) == 2);
+    CHECK(count(10, 30) == 1);
+    CHECK(count(35, 40) == 2);
+    f.times.tidy(real_clock().steady() + 1h, 0s);
+    CHECK(count(35, 50) == 1);
+  }
 }
 
 namespace {

@@ -17,7 +17,11 @@ class SeriesTimes {
   using Newest = std::unordered_map<const Series*, int64_t>;  // Unix time in milliseconds.
   static constexpr int64_t none = INT64_MIN;                  // The series is new.
 
-  explicit SeriesTimes(SeriesStore& store) : store_(store) {}
+  // An earlier run may have sent samples until `begun_ms`.
+  SeriesTimes(SeriesStore& store, int64_t begun_ms) : store_(store), unknown_until_ms_(begun_ms) {}
+
+  // A series that seems new may have had samples up to this time.
+  int64_t unknown_until_ms() const { return unknown_until_ms_; }
 
   int64_t newest(const Series& series) const {
     const auto known = known_.find(&series);
@@ -38,7 +42,11 @@ class SeriesTimes {
   void tidy(SteadyTime now, Duration interval) {
     if (now - tidied_at_ < interval) return;
     tidied_at_ = now;
-    std::erase_if(known_, [&](const auto& each) { return now - each.second.seen_at > unseen_max; });
+    std::erase_if(known_, [&](const auto& each) {
+      if (now - each.second.seen_at <= unseen_max) return false;
+      unknown_until_ms_ = std::max(unknown_until_ms_, each.second.newest_ms);
+      return true;
+    });
   }
 
  private:
@@ -51,6 +59,7 @@ class SeriesTimes {
   };
 
   SeriesStore& store_;
+  int64_t unknown_until_ms_;
   std::unordered_map<const Series*, Known> known_;
   SteadyTime tidied_at_;
 };
