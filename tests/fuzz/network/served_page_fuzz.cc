@@ -47,7 +47,7 @@ void run(uint8_t choice, std::string encoded) {
                           otlp::RequestBudget(encoded.size()));
   if (!read) return;
   ManualClock clock;
-  ServedSeries served(clock, {});
+  ServedSeries served(clock, {}, nullptr);
   ServedSeries::Dropped dropped;
   served.set_expiration(1min);
   for (ReadMetric& metric : read->metrics) served.add(std::move(metric), dropped);

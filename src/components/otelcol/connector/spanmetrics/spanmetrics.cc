@@ -1,6 +1,7 @@
 // otelcol.connector.spanmetrics counts spans and measures how long they take.
 #include <array>
 
+#include "base/memory/memory_budget.h"
 #include "base/mutex.h"
 #include "components/otelcol/connector/spanmetrics/arguments.h"
 #include "components/otelcol/connector/spanmetrics/report.h"
@@ -86,6 +87,14 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     Arguments arguments;
     ResourcesBySender resources;
   };
+
+  // A flush and the components behind it need the other half of the memory.
+  bool has_its_share_of_memory() const REQUIRES(mutex_) {
+    constexpr size_t series_bytes = 256;
+    const MemoryBudget* const memory = options().services.find<MemoryBudget>();
+    return memory != nullptr && memory->limit() > 0 &&
+           sizes_.bytes + sizes_.series * series_bytes >= memory->limit() / 2;
+  }
 
   Duration interval() override {
     const MutexLock lock(mutex_);
@@ -259,6 +268,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     otlp::Digest key = is_affordable ? key_of(attributes) : otlp::Digest();
     Attributes shown = attributes;
     const bool is_full = sizes_.series >= series_max || sizes_.bytes >= bytes_max ||
+                         has_its_share_of_memory() ||
                          (limit > 0 && static_cast<int64_t>(map.size()) >= limit);
     const bool is_overflow = !is_affordable || (is_full && !map.contains(key));
     if (is_overflow) {

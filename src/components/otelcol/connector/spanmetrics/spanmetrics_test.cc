@@ -1,3 +1,4 @@
+#include "base/memory/memory_budget.h"
 #include "components/otelcol/shared/testing/test_requests.h"
 
 namespace alloy {
@@ -53,6 +54,19 @@ TEST_CASE("otelcol.connector.spanmetrics counts what is beyond its limit as one 
   CHECK(passed.contains("otel.metric.overflow"));
   CHECK(passed.contains(R"("asInt":"2")"));
   CHECK(!passed.contains("duration"));
+}
+
+TEST_CASE("otelcol.connector.spanmetrics leaves half of the memory to its flush") {
+  MemoryBudget memory(1000, real_clock(), [] { return uint64_t{0}; });
+  TestProcessor metrics(otelcol_connector_spanmetrics, "histogram {\n explicit {}\n}");
+  metrics.harness().services().add(memory);
+  metrics.harness().start();
+  metrics.passed(otlp::Signal::traces, spans_json(R"({"name":"first"},{"name":"second"})"));
+  metrics.harness().stop();
+  const std::string passed = metrics.passed();
+  CHECK(passed.contains("first"));
+  CHECK(!passed.contains("second"));
+  CHECK(passed.contains("otel.metric.overflow"));
 }
 
 TEST_CASE("otelcol.connector.spanmetrics counts the spans that a sampled one stands for") {

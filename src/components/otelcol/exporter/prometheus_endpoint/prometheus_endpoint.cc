@@ -95,7 +95,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
       : ExportedReceiver(options.global_id() + ".input"),
         metrics_(options.metrics),
         limits_(OutputLimits::of(options.services)),
-        served_(options.clock, limits_),
+        served_(options.clock, limits_, options.services.find<MemoryBudget>()),
         taken_(options.metrics.counter("otelcol_exporter_prometheus_endpoint_points_total",
                                        "Data points that were taken to be served.",
                                        flow::out(flow::metrics))) {}

@@ -109,10 +109,30 @@ TEST_CASE(
             .contains("Content-Encoding: gzip"));
 }
 
+TEST_CASE("a large page takes no new series while memory is short") {
+  using namespace exporter_prometheus_endpoint;
+  ManualClock clock;
+  uint64_t used = 95'000;
+  MemoryBudget memory(100'000, clock, [&] { return used; });
+  ServedSeries served(clock, {}, &memory);
+  served.set_expiration(1min);
+  ServedSeries::Dropped dropped;
+  const auto add = [&](const char* name) {
+    auto read = read_points(histogram_with_long_label(1000, 7, name), {}, otlp::RequestBudget());
+    served.add(std::move(read.value().metrics.at(0)), dropped);
+  };
+  for (const char* name : {"a", "b", "a"}) add(name);
+  CHECK(dropped.page_full == 1);
+  used = 0;
+  clock.advance(1s);
+  add("b");
+  CHECK(served.snapshot().size() == 2);
+}
+
 TEST_CASE("a full page takes new values, and new series when old ones have expired") {
   using namespace exporter_prometheus_endpoint;
   ManualClock clock;
-  ServedSeries served(clock, {.page_bytes = 25'000});
+  ServedSeries served(clock, {.page_bytes = 25'000}, nullptr);
   served.set_expiration(1min);
   ServedSeries::Dropped dropped;
   const auto add = [&](const char* name) {

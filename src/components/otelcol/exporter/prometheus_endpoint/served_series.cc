@@ -49,7 +49,8 @@ void ServedSeries::add(ReadMetric metric, Dropped& dropped) {
     const size_t total = page_bytes_ - (former != nullptr ? former->page_bytes : 0) + bytes;
     if (bytes > limits_.point_bytes) {
       ++dropped.too_large;
-    } else if (total > limits_.page_bytes && total > page_bytes_) {
+    } else if (total > page_bytes_ &&
+               (total > limits_.page_bytes || (former == nullptr && lacks_memory()))) {
       ++dropped.page_full;
     } else {
       page_bytes_ = total;
@@ -64,6 +65,12 @@ void ServedSeries::add(ReadMetric metric, Dropped& dropped) {
   if (!family.points.empty()) return;
   page_bytes_ -= head_bytes;
   families_.erase(named);
+}
+
+// A connector goes on reporting while receivers refuse data. A small page isn't to blame for that.
+bool ServedSeries::lacks_memory() const {
+  return memory_ != nullptr && page_bytes_ > memory_->limit() / 16 &&
+         memory_->is_at_least(MemoryLevel::high);
 }
 
 void ServedSeries::clear() {

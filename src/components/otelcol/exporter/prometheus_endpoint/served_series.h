@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "base/memory/memory_budget.h"
 #include "base/mutex.h"
 #include "components/otelcol/exporter/prometheus_endpoint/point_reader.h"
 #include "components/otelcol/shared/exporting/output_budget.h"
@@ -14,7 +15,9 @@ namespace alloy::otelcol::exporter_prometheus_endpoint {
 // It is thread-safe.
 class ServedSeries {
  public:
-  ServedSeries(Clock& clock, const OutputLimits& limits) : clock_(clock), limits_(limits) {}
+  // `memory` may be null.
+  ServedSeries(Clock& clock, const OutputLimits& limits, MemoryBudget* memory)
+      : clock_(clock), limits_(limits), memory_(memory) {}
 
   // These count the points that are left out.
   struct Dropped {
@@ -37,10 +40,12 @@ class ServedSeries {
     std::map<std::string_view, std::shared_ptr<const LabelledPoint>> points = {};
   };
 
+  bool lacks_memory() const REQUIRES(mutex_);
   void remove_expired(SteadyTime now) REQUIRES(mutex_);
 
   Clock& clock_;
   const OutputLimits limits_;
+  MemoryBudget* const memory_;
   Mutex mutex_;
   Duration expiration_ GUARDED_BY(mutex_){};
   std::map<std::string, Family, std::less<>> families_ GUARDED_BY(mutex_);
