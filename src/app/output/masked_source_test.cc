@@ -49,6 +49,7 @@ TEST_CASE("excerpts keep their columns and lose their secrets, also if they can'
 d`
   headers = {"X-Token" = "e", "Accept" = "f"}
   // password = "old"
+  password = 'g' // ann's
   bearer_token = "open
   username = "ann")",
                           find_schema) == R"(known.kind "a" {
@@ -58,6 +59,7 @@ d`
 *`
   headers = {"X-Token" = "*", "Accept" = "f"}
   // password = "***"
+  password = '*' // ann's
   bearer_token = "****
   username = "ann")");
 }
