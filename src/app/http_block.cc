@@ -316,7 +316,8 @@ class HttpBlock final : public runtime::ConfiguredService {
     co_return Result<>();
   }
 
-  void refuse_clients() override {
+  void refuse_clients(Except except) override {
+    if (except == Except::reloads) return http_.refuse_all_but_reloads();
     http_.set_auth(HttpAuth());
     http_.set_node_trust(HttpService::NodeTrust::none);
   }
@@ -331,7 +332,7 @@ class HttpBlock final : public runtime::ConfiguredService {
                            policy == net::ClientAuth::refuse_all;
     if (is_strict && has_new_guard(schema_of<HttpArguments>, &applied_, &only_tls)) {
       logger_.warn("client certificates can't be checked, so every request is refused");
-      refuse_clients();
+      refuse_clients(Except::nothing);
     } else if (auto auth = auth_of(wanted)) {
       http_.set_auth(std::move(auth));
     }

@@ -39,7 +39,8 @@ class ConfiguredService {
   // (first load: always called once).
   virtual Task<Result<>> configure(std::shared_ptr<const void> arguments) = 0;
   // Lets nobody in until the next configure(). Only a service whose block has guards needs it.
-  virtual void refuse_clients() {}
+  enum class Except : unsigned char { nothing, reloads };
+  virtual void refuse_clients(Except) {}
 };
 
 class ModuleLock;

@@ -101,6 +101,13 @@ const syntax::Expression* expression_named(syntax::Body body, std::string_view n
   return last;
 }
 
+bool is_required(const syntax::BlockStatement& argument) {
+  const syntax::Expression* const optional = expression_named(argument.body, "optional");
+  if (optional == nullptr) return true;
+  const auto* literal = syntax::as<syntax::LiteralExpression>(*optional);
+  return literal != nullptr && literal->text == "false";
+}
+
 // A server with a `listen_port` runs without its block too. All others are gone with theirs.
 bool switches_server_on(const Schema& schema) {
   if (find_field(schema, nullptr, "listen_port")) return false;
@@ -265,6 +272,8 @@ Value empty_choices_of(syntax::Body declared, const Scope& declarer, syntax::Bod
     EmptyChoice choice = EmptyChoice::left_out;
     if (const auto* value = expression_named(given, block->label)) {
       choice = empty_choice_of(*value, &user);
+    } else if (is_required(*block)) {
+      choice = EmptyChoice::none;
     } else if (const auto* otherwise = expression_named(block->body, "default")) {
       if (empty_choice_of(*otherwise, &declarer) == EmptyChoice::none) choice = EmptyChoice::none;
     }

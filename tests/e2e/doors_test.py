@@ -519,6 +519,28 @@ class Language(DoorStory):
             alloy.child.send_signal(signal.SIGHUP)
             eventually(lambda: http(alloy.url("/-/healthy"))[0] == status, what=path)
 
+    def test_a_module_whose_new_guard_is_a_missing_argument_leaves_no_door_open(self):
+        door = Door("otelcol.receiver.otlp/http/auth", self.certificate)
+        config = 'declare "m" {\notelcol.exporter.nop "end" { }\n%s\n%s}\nm "a" { }\n'
+        for declared in ("", "optional = false"):
+            plain = config % ("", door.text(None))
+            with self.subTest(declared), Alloy(self.folder, plain, args=["--stability.level=experimental"]) as alloy:
+                eventually(lambda: is_listening(door.port))
+                guarded = config % (f'argument "h" {{ {declared} }}', door.text("argument.h.value"))
+                self.assertEqual(alloy.reload(guarded)[0], 400)
+                self.assertFalse(is_listening(door.port))
+
+    def test_a_new_password_beside_a_mistake_leaves_only_reloads_and_probes_open(self):
+        block = 'http {\nauth {\nbasic {\nusername = "me"\npassword = %s\n}\n}\n}\n'
+        alloy = self.run_with("")
+        def statuses():
+            return [http(alloy.url(path))[0] for path in ("/api/v1/components", "/-/support", "/-/ready")]
+        for password in ("{}.missing", '"a"\ntypo = 1'):
+            self.assertEqual(alloy.reload(block % password)[0], 400)
+            self.assertEqual(statuses(), [401, 401, 200])
+            self.assertEqual(alloy.reload("")[0], 200)
+            self.assertEqual(http(alloy.url("/api/v1/components"))[0], 200)
+
     def test_the_guards_of_the_http_block(self):
         tls = f'tls {{\n cert_file = "{self.certificate.cert}"\n key_file = "{self.certificate.key}"\n%s = %s\n'
         basic = 'auth {\n basic {\n username = "me"\n'

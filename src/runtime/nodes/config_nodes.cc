@@ -158,14 +158,15 @@ Task<Outcome> ServiceNode::evaluate(BlockContext context) {
 }
 
 Task<std::string> ServiceNode::shut_for_new_guards(BlockContext context) {
-  // After a mistake in the block, the route for reloading has to stay open, as in Grafana Alloy.
   const auto* const scope = dynamic_cast<const NodeScope*>(context.scope.get());
-  if (scope == nullptr || scope->lacking_path().empty()) co_return "";
+  const bool is_waiting = scope != nullptr && !scope->lacking_path().empty();
   const std::string warning = guards_in_text_.find_new(
       *service_.arguments(), context.block->body, context.evaluation(), context.wanted_guards());
   if (warning.empty()) co_return warning;
   logger_.warn(warning);
-  service_.refuse_clients();
+  // After a mistake in the block, the route for reloading has to stay open, as in Grafana Alloy.
+  using enum ConfiguredService::Except;
+  service_.refuse_clients(is_waiting ? nothing : reloads);
   const MutexLock lock(mutex_);
   arguments_.reset();
   co_return warning;

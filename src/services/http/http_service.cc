@@ -6,6 +6,7 @@
 
 #include <fmt/ranges.h>
 
+#include "base/contains.h"
 #include "base/mutex.h"
 #include "cluster/gossip/http_transport.h"
 #include "component/components_within.h"
@@ -134,6 +135,7 @@ struct HttpService::State {
   std::atomic<const ComponentDirectory*> directory = nullptr;
   std::atomic<const ComponentDirectory*> remote_directory = nullptr;
   std::atomic<bool> is_open = false;
+  std::atomic<bool> takes_only_reloads = false;
   std::atomic<bool> is_ready = false;
   std::atomic<NodeTrust> node_trust = NodeTrust::none;
   StopSource closing;
@@ -374,7 +376,10 @@ void HttpService::set_auth(std::optional<HttpAuth> auth) {
   auto shared = auth ? std::make_shared<const HttpAuth>(*std::move(auth)) : nullptr;
   MutexLock lock(state_->mutex);
   state_->auth = std::move(shared);
+  state_->takes_only_reloads = false;
 }
+
+void HttpService::refuse_all_but_reloads() { state_->takes_only_reloads = true; }
 
 Result<> HttpService::set_tls(std::optional<net::TlsServerOptions> tls) {
   return state_->server ? state_->server->set_tls(std::move(tls)) : Result<>();
@@ -382,12 +387,17 @@ Result<> HttpService::set_tls(std::optional<net::TlsServerOptions> tls) {
 
 Task<ServerResponse> HttpService::answer(ServerRequest request) const {
   if (!state_->is_open) return ready(not_ready());
+  constexpr std::string_view kept_routes[] = {"/-/reload", "/-/ready", "/-/healthy"};
+  const auto is_shut = [this, is_kept = contains(kept_routes, std::string_view(request.path))] {
+    return state_->takes_only_reloads && !is_kept;
+  };
+  const bool was_shut = is_shut();  // It is read first, because set_auth() clears it last.
   const auto auth = state_->current_auth();
   // The other nodes are not the user's clients, and have no credentials to send.
   const bool is_cluster = request.path.starts_with(cluster::transport_path);
-  if (auth && !is_cluster &&
-      !auth->allows(request,
-                    counterpart_of(request.path, ui_base(state_->options.ui_path_prefix)))) {
+  const std::string base = ui_base(state_->options.ui_path_prefix);
+  if (!is_cluster &&
+      (was_shut || (auth && !auth->allows(request, counterpart_of(request.path, base))))) {
     state_->options.logger.info("failed to authenticate request", {{"path", request.path}});
     ServerResponse refused{.status = 401};
     refused.headers.set("WWW-Authenticate", "Basic realm=\"Restricted\"");
@@ -399,7 +409,7 @@ Task<ServerResponse> HttpService::answer(ServerRequest request) const {
                                     state_->router.links_to(request));
   if (!passed) return ready(plain_text(403, passed.error().message() + "\n"));
   return streamed_while(
-      [this, auth, is_cluster] { return is_cluster || state_->current_auth() == auth; },
+      [=, this] { return is_cluster || (state_->current_auth() == auth && !is_shut()); },
       state_->serve_restated(std::move(request)));
 }
 

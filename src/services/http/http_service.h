@@ -99,6 +99,8 @@ class HttpService final : public ComponentHttp {
   // Sets how clients authenticate (none: not at all), and the certificate of the server (none:
   // plain HTTP).
   void set_auth(std::optional<HttpAuth> auth);
+  // Until the next set_auth(), only probes, reloads and other nodes get an answer.
+  void refuse_all_but_reloads();
   Result<> set_tls(std::optional<net::TlsServerOptions> tls);
 
   // The answer to a request from outside. Public for tests, which need no socket.
