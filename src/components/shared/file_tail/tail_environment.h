@@ -61,6 +61,9 @@ struct TailEnvironment {
   // Returns the targets of a path, whatever their labels are.
   using Tails = std::vector<std::shared_ptr<Tail>>;
   std::function<Tails(const std::string& path)> targets_of = [](const auto&) { return Tails(); };
+  // Returns the keys of a path's targets, including those that are ending or await their file.
+  using Keys = std::vector<PositionKey>;
+  std::function<Keys(const std::string& path)> keys_of = [](const auto&) { return Keys(); };
   // Archives are unpacked into data_folder. Long operations poll is_stopped to end early.
   std::string data_folder = "/tmp";
   std::function<bool()> is_stopped = [] { return false; };

@@ -62,6 +62,7 @@ TailEnvironment TailedTargets::make_environment() {
               },
           .find_target = [this](const PositionKey& key) { return find_target(key); },
           .targets_of = [this](const std::string& path) { return targets_of(path); },
+          .keys_of = [this](const std::string& path) { return keys_of(path); },
           .data_folder = options_.data_folder,
           .is_stopped = [this] { return is_stopped_.load(); },
           .table = options_.table};
@@ -129,7 +130,8 @@ bool TailedTargets::reconcile(const FileSearch& search) {
     std::ranges::for_each(retired_, renew);
   }
   is_complete_ = search.has_patterns || !has_links;  // A link may be retargeted at any time.
-  relabel(wanted);
+  relabel(find_missing(wanted), wanted);
+  relabel(wanted, wanted);
   retire_others(wanted);
   std::vector<std::shared_ptr<Tail>> fresh = begin_new(wanted);
   std::vector<std::shared_ptr<Tail>> vanished = begin_vanished(wanted, fresh);
@@ -176,27 +178,6 @@ void TailedTargets::leave_out_quiet(Labels& wanted, Duration age_max,
     return tail == tails_.end() ||
            (file && tail->second->durable() == Tail::Durable{file->inode, file->size});
   });
-}
-
-// A target that only has other labels than before keeps its position.
-void TailedTargets::relabel(const Labels& wanted) {
-  const MutexLock lock(mutex_);
-  for (const auto& [key, labels] : wanted) {
-    if (tails_.contains(key)) continue;
-    const auto same_path = [&](const auto& entry) {
-      return entry.first.path == key.path && !wanted.contains(entry.first);
-    };
-    auto begin = tails_.lower_bound({key.path, ""});
-    auto end = begin;
-    while (end != tails_.end() && end->first.path == key.path) ++end;
-    const auto former = std::find_if(begin, end, same_path);
-    if (former == end) continue;
-    auto node = tails_.extract(former);
-    node.key() = key;
-    node.mapped()->set_key(key, series_of(key, labels));
-    queue_.wake(node.mapped());
-    tails_.insert(std::move(node));
-  }
 }
 
 const std::shared_ptr<const TailSettings>& TailedTargets::settings_of(

@@ -24,6 +24,9 @@ inline constexpr std::string_view exclude_label = "__path_exclude__";
 // Returns the labels for a target's lines: all except those that begin with two underscores.
 LabelSet public_labels(const Target& target);
 
+// Tells whether the target's pattern names the path, and doesn't exclude it.
+bool has_pattern_for(const Target& target, const std::string& path);
+
 // The files to read, and how to find them.
 struct FileSearch {
   TargetList targets;         // Each target names a file in the label __path__.
@@ -126,7 +129,9 @@ class TailedTargets {
   TailEnvironment::Tails targets_of(const std::string& path) const;
   std::optional<Labels> find_wanted(const FileSearch& search, const HangingMounts& hanging);
   std::vector<std::string> paths_besides(const Labels& wanted) const;
-  void relabel(const Labels& wanted);
+  TailEnvironment::Keys keys_of(const std::string& path) const;
+  Labels find_missing(const Labels& wanted) const;
+  void relabel(const Labels& next, const Labels& wanted);
   void leave_out_quiet(Labels& wanted, Duration age_max, const HangingMounts& hanging) const;
   bool leave_out_second_names(Labels& wanted, const HangingMounts& hanging);
   void take_over_marks(Labels& wanted, const HangingMounts& hanging);

@@ -8,14 +8,6 @@
 namespace alloy::file_tail {
 namespace {
 
-bool has_pattern_for(const Target& target, const std::string& path) {
-  const auto matches = [&](std::string_view text) {
-    const auto pattern = Glob::parse(text);
-    return pattern && pattern->matches(path);
-  };
-  return matches(target.get(path_label)) && !matches(target.get(exclude_label));
-}
-
 std::optional<Target> find_in(const std::vector<TargetList>& lists, const PositionKey& key) {
   for (const TargetList& patterns : lists)
     for (const Target& target : patterns)
@@ -40,6 +32,14 @@ LabelSet public_labels(const Target& target) {
   std::vector<Label> labels = target.labels();
   std::erase_if(labels, [](const Label& label) { return label.name.starts_with("__"); });
   return LabelSet::from_sorted(labels);
+}
+
+bool has_pattern_for(const Target& target, const std::string& path) {
+  const auto matches = [&](std::string_view text) {
+    const auto pattern = Glob::parse(text);
+    return pattern && pattern->matches(path);
+  };
+  return matches(target.get(path_label)) && !matches(target.get(exclude_label));
 }
 
 bool FileSearch::asks_for(const std::string& path) const {

@@ -227,6 +227,45 @@ TEST_CASE("a log goes on after a change of its path or labels, a kill and anothe
   }
 }
 
+TEST_CASE("a log that a rotation has left without a file has one reader after a change of labels") {
+  for (const bool is_noticed : {true, false}) {
+    CAPTURE(is_noticed);
+    const TestFolder folder;
+    folder.write("one\n");
+    FileTable table(folder.path);
+    Source source(folder, table, "a");
+    source.ask_for(folder.path + "/*.log");
+    REQUIRE(source.read_until("one") == "one ");
+    std::filesystem::rename(folder.log, folder.log + ".1");
+    if (is_noticed) source.ask_for(folder.path + "/*.log");
+    source.ask_for(folder.path + "/*.log", "k");
+    const PositionKey former{folder.log, R"({job="j"})"};
+    CHECK(source.work_until([&] { return source.stored.marks->find(former).empty(); }));
+    folder.write("two\n");
+    CHECK(source.read_until("two") == "one two ");
+  }
+}
+
+TEST_CASE("a log goes on under other labels after a kill that came before any position") {
+  const TestFolder folder;
+  const std::string own = folder.path + "/loki.source.file.a";
+  folder.write("one\n");
+  {
+    FileTable table(folder.path);
+    Source source(folder, table, "a");
+    source.ask_for(folder.log);
+    REQUIRE(source.work_until([&] {
+      const auto states = source.targets.states();
+      return !states.empty() && states[0].durable.bytes == 4;
+    }));
+    std::filesystem::copy(own, folder.path + "/killed");
+  }
+  std::filesystem::remove_all(own);
+  std::filesystem::rename(folder.path + "/killed", own);
+  folder.write("two\n");
+  CHECK(read_as(folder, "a", "two", "k") == "two ");
+}
+
 TEST_CASE("a renamed component goes on with files that have left their paths during the stop") {
   const TestFolder folder;
   folder.write("one\n");

@@ -14,19 +14,6 @@ namespace {
 // This many finished files are remembered, plus one for each rotated file that exists.
 constexpr size_t finished_max = 16;
 
-// Tells whether the marks are those of a target that was reading, has never saved its position, and
-// exists no more.
-bool are_left_by_a_kill(const std::vector<ReadMark>& marks, const Turn& turn) {
-  const ReadMark last = marks.back();
-  const auto is_owner = [&](const std::shared_ptr<Tail>& tail) {
-    return ReadMarks::key_of(tail->key().labels) == last.labels_key();
-  };
-  const auto is_open = [&](ReadMark mark) { return turn.environment.open_files.has(mark); };
-  return !last.is_finished() && last.published() == ReadMark::unpublished &&
-         last.handed_on_ns() == 0 && std::ranges::none_of(marks, is_open) &&
-         std::ranges::none_of(turn.environment.targets_of(turn.key.path), is_owner);
-}
-
 }  // namespace
 
 FileChain::~FileChain() {
@@ -85,27 +72,28 @@ bool FileChain::load() {
 bool FileChain::load_from_other_labels() {
   ReadMarks& marks = turn_.marks();
   PositionsFile& positions = turn_.environment.positions;
+  const std::string& path = turn_.key.path;
+  std::vector<ReadMark> left = marks.find_path(path);
+  for (const PositionKey& key : turn_.environment.keys_of(path))
+    std::erase_if(left, [&](ReadMark mark) { return mark.has_labels(key.labels); });
   const auto take = [&](const std::vector<ReadMark>& known, const PositionKey& entry) {
     for (const ReadMark mark : known) marks.move(mark, turn_.key);
     positions.remove(entry);
     return load();
   };
-  std::vector<ReadMark> unlisted = marks.find_path(turn_.key.path);
-  std::optional<PositionKey> outdated;
-  for (const auto& [other, position] : positions.all_of(turn_.key.path)) {
+  for (const auto& [other, position] : positions.all_of(path)) {
+    if (std::erase_if(left, [&](ReadMark mark) { return mark.has_labels(other.labels); }) == 0)
+      continue;
     const std::vector<ReadMark> known = marks.find(other);
-    for (const ReadMark mark : known) std::erase(unlisted, mark);
-    if (other == turn_.key) outdated = other;
-    if (other == turn_.key || turn_.environment.is_target_key(other)) continue;
-    if (known.empty() && !outdated) outdated = other;
     if (!known.empty() && marks.agree(known.back(), published_position(positions, other)))
       return take(known, other);
   }
-  // After a change of labels and a kill, positions.yml still names the former labels.
-  if (!outdated || unlisted.empty() || !marks.are_ahead_of_positions()) return false;
-  const uint64_t labels = unlisted.back().labels_key();
-  std::erase_if(unlisted, [&](ReadMark mark) { return mark.labels_key() != labels; });
-  return are_left_by_a_kill(unlisted, turn_) && take(unlisted, *outdated);
+  // Marks have no entry in positions.yml after a kill, or if their log was missing for a while.
+  if (left.empty() || left.back().handed_on_ns() != 0 || !marks.are_ahead_of_positions())
+    return false;
+  const uint64_t labels = left.back().labels_key();
+  std::erase_if(left, [&](ReadMark mark) { return mark.labels_key() != labels; });
+  return take(left, turn_.key);
 }
 
 void FileChain::move_to(const PositionKey& key) {

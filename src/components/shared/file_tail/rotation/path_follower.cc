@@ -27,8 +27,9 @@ bool PathFollower::start() {
   is_link_ = ::lstat(turn_.key.path.c_str(), &link) == 0 && S_ISLNK(link.st_mode);
   auto found = open_at_path();
   // An earlier run may have left the archive alone. Then nobody has asked who has read its text.
-  if (turn_.is_compressed() && found && files_.size() == 1 && files_.last().position() == 0 &&
-      files_.last().known().is(*found))
+  // If a rotation has renamed it since, that is up to the target of its new name.
+  if (turn_.is_compressed() && files_.size() == 1 && files_.last().position() == 0 &&
+      (turn_.settings->is_compressed_target || (found && files_.last().known().is(*found))))
     files_.finish(files_.last());
   const int64_t born = found ? found->info.born_ns : 0;
   if (!files_.empty() || take_inherited(found))
