@@ -166,6 +166,7 @@ class Backend(Server):
     def __init__(self):
         self.items, self.bytes = collections.defaultdict(list), collections.Counter()
         self.lock, self.tenants = threading.Lock(), {}
+        self.status = 200  # What it answers when it has stored a request.
         outer, scrapes = self, itertools.count()
 
         class Handler(Quiet):
@@ -186,7 +187,7 @@ class Backend(Server):
                     if not fails:
                         outer.items[key] += items
                         outer.bytes[key] += size
-                self.send_response(503 if fails else 200)
+                self.send_response(503 if fails else outer.status)
                 self.send_header("X-Prometheus-Remote-Write-Samples-Written", str(len(items)))
                 self.send_header("Content-Type", "application/proto")
                 self.send_header("Content-Length", "0")
@@ -312,6 +313,12 @@ class Bill(Pipelines):
         self.assertEqual(rows(self.alloy, "sent_items", signal="traces", by="__name__"), {"GET /0": 20, "GET /1": 20})
         self.assertEqual({key: size for key, size in rows(self.alloy, "sent_bytes", signal="traces", by="__attribute__").items() if "db." in key},
                          dict.fromkeys(("db.statement", "spanevent.db.statement", "spanlink.db.statement"), 40 * 223))
+
+    def test_lines_count_that_a_backend_stores_beside_a_bad_one(self):
+        self.backend.status = 400
+        self.post("loki", "/loki/api/v1/push", {"streams": [{"stream": {"app": "shop"}, "values": [[str(time.time_ns()), "line"]]}]})
+        eventually(self.backend.bill, 60, "the line")
+        self.assert_agreement()
 
     def test_all_types_of_points_count_for_the_tenant_that_is_passed_on(self):
         self.reload("""

@@ -339,6 +339,9 @@ TEST_CASE_FIXTURE(CostFixture, "the lag of totals breaks queries that a low rate
   CHECK(has_broken(grafana + R"({"conditions": [{"evaluator": {"type": "lt"}}]}}]})"));
   CHECK(has_broken(grafana + R"({"type": "math", "expression": "$A < 5"}}]})"));
   CHECK(has_broken(grafana + R"({"conditions": [{"evaluator": {"type": "gt"}}]}}]})"));
+  const char* two = "{title: T, condition: C, data: [{expr: sum(ready)}, {expr: sum(wanted)}]}";
+  scrape("ready", "123");
+  CHECK(ask("cost/try", "match=ready&without=pod", std::string("- ") + two).contains("will lag"));
   CHECK(ask("cost/try", rule, R"({"name": "f", "type": "adhoc", "filters": [{"key": "pod"}]})")
             .contains("its saved filters"));
 }

@@ -184,9 +184,8 @@ void Readers::add_branch(const Branch& branch) {
   }
 }
 
-// The uses of a query stand side by side.
 bool Readers::is_uneven(const Use& use) const {
-  const auto others = std::ranges::equal_range(usage_.uses, use.query, {}, &Use::query);
+  const auto others = std::ranges::equal_range(usage_.uses, use.group, {}, &Use::group);
   if (use.has_offset) return false;
   // A quantile minds only a lag among its own buckets.
   if (use.takes_rate && !use.feels_lag) return split_.contains(&use);
@@ -269,7 +268,7 @@ void Readers::add_uneven_through_records(std::map<size_t, std::string>& broken) 
   const std::set<const Use*> lagging = with_later_readers(found_);
   const std::set<const Use*> split = with_later_readers(split_);
   for (const Use* use : lagging) {
-    const auto others = std::ranges::equal_range(usage_.uses, use->query, {}, &Use::query);
+    const auto others = std::ranges::equal_range(usage_.uses, use->group, {}, &Use::group);
     const auto is_punctual = [&](const Use& other) {
       return &other != use && (!lagging.contains(&other) || split.contains(&other));
     };

@@ -281,6 +281,7 @@ Result<> Usage::add_query(Query query) {
       query.kind == recording_rule || query.has_outer_condition || finder.compares();
   for (Use& use : found) {
     use.query = queries.size();
+    use.group = query.has_outer_condition ? query.first_of_alert : use.query;
     use.needs_true_rate = needs_true_rate;
     uses.push_back(std::move(use));
   }

@@ -26,6 +26,7 @@ struct Query {
   bool may_be_promql = true;
   bool may_be_logql = true;
   bool has_outer_condition = false;  // An alert of Grafana has its conditions beside its queries.
+  size_t first_of_alert = 0;         // The index of the first query of such an alert.
 };
 inline constexpr std::string_view recording_rule = "recording rule";
 
@@ -38,6 +39,7 @@ struct Use {
   bool accepts_name(std::string_view name) const;
 
   size_t query = 0;
+  size_t group = 0;  // It is the same for uses whose results may be combined, and never falls.
   Matchers matchers = {};  // Without those whose value depends on a variable.
   std::set<std::string, std::less<>> selecting = {};
   bool has_name = false;

@@ -70,6 +70,7 @@ struct Owner {
   std::string_view dashboard;
   std::string_view source;
   bool has_outer_condition = false;
+  size_t first_of_alert = 0;
 };
 
 struct QueryFinder {
@@ -107,6 +108,7 @@ Result<> QueryFinder::read_yaml(std::string_view text) {
 
 void QueryFinder::walk(const YamlNode& node, Owner owner) {
   if (!has_time_for(node.members.size())) return;
+  if (!owner.has_outer_condition) owner.first_of_alert = usage.queries.size();
   if (node.is_map()) owner.learn(node);
   for (const YamlNode& item : node.items) walk(item, owner);
   for (const YamlMember& member : node.members) {
@@ -142,7 +144,8 @@ Query QueryFinder::query_at(const YamlNode& node, const Owner& owner) const {
           .text = node.text,
           .may_be_promql = owner.source != "loki",
           .may_be_logql = owner.source != "prometheus",
-          .has_outer_condition = owner.has_outer_condition};
+          .has_outer_condition = owner.has_outer_condition,
+          .first_of_alert = owner.first_of_alert};
 }
 
 void QueryFinder::give_up(const Query& query, std::string_view why) {

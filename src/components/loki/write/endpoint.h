@@ -35,6 +35,7 @@ class EndpointObserver final : public outgoing::HttpObserver {
   void prepare(const outgoing::Transport::Attempt& attempt, net::Request& request) const override;
   std::string tenant(const queue::Record& record) const override;
   void itemize(const queue::Record& record, cost::Tally& tally) const override;
+  bool is_billed_despite_bad_items() const override { return true; }
   std::string example(const queue::Record& record) const override { return first_entry_of(record); }
   bool drop_outdated(queue::Record& record) override;
   std::vector<queue::Record> halve(const queue::Record& record,

@@ -343,7 +343,9 @@ void Sender::conclude_part(Request& request, Answer answer, const Transport& tra
   const bool is_kept = !is_delivered || !answer.error.empty();
   const std::string key = is_kept ? key_ : std::string();
   lock.unlock();
-  if (is_delivered) count_cost(request.record, transport);
+  const bool has_bad_items = answer.status == 400 && request.is_loaded && !answer.is_harmful;
+  if (is_delivered || (has_bad_items && transport.listener().is_billed_despite_bad_items()))
+    count_cost(request.record, transport);
   if (is_delivered && request.note && request.later_parts.empty()) request.note->clear();
   try {
     if (is_kept && request.source && request.is_loaded && options_.set_aside)

@@ -59,6 +59,8 @@ class SendObserver {
   virtual std::string example(const queue::Record&) const { return {}; }
   // Counts the items of a delivered record for the page "Cost", if it has left the program.
   virtual void itemize(const queue::Record&, cost::Tally&) const {}
+  // Mimir and Loki answer 400 for one bad item, but store the others and charge for them.
+  virtual bool is_billed_despite_bad_items() const { return false; }
   // The hashes of the series in the record, so that records without a common one can be under way
   // together. If there are none, the record's lane decides. `scratch` is memory to work in.
   virtual std::vector<uint64_t> order_keys(const queue::Record&, std::string& /*scratch*/) const {
