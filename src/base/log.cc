@@ -2,12 +2,12 @@
 
 #include <chrono>
 #include <optional>
-#include <unistd.h>
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include "base/formats/url_credentials.h"
+#include "base/system/stream_output.h"
 #include "base/text.h"
 
 namespace alloy {
@@ -166,11 +166,7 @@ struct LogSink::Pending {
 LogSink::LogSink(Write write, Clock& clock) : write_(std::move(write)), clock_(clock) {
   if (!write_)
     write_ = [](std::string_view line) {
-      while (!line.empty()) {
-        const ssize_t n = ::write(STDERR_FILENO, line.data(), line.size());
-        if (n <= 0) return;
-        line.remove_prefix(static_cast<size_t>(n));
-      }
+      (void)StreamOutput::standard_error().write_or_skip(line);
     };
 }
 

@@ -301,7 +301,7 @@ class CostlyWork(Story):
                   + f'otelcol.exporter.file "f" {{ path = "{self.folder}/pipe" }}')
         alloy = self.start_and_push(config, "logs", "otelcol.processor.batch.b", LONG_LOG)
         eventually(lambda: os.read(reader, 1), what="the write to begin")
-        self.assertEqual(alloy.stop(), 1)
+        self.assertEqual(alloy.stop(), 0)
 
     def test_a_certificate_that_nobody_writes_is_an_error(self):
         os.mkfifo(self.folder / "pipe")

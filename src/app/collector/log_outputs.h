@@ -1,7 +1,6 @@
 // Writes the log of `alloy otel` to the places that `service.telemetry.logs.output_paths` names.
 #pragma once
 
-#include <cstdio>
 #include <memory>
 #include <span>
 #include <string>
@@ -9,6 +8,7 @@
 #include <vector>
 
 #include "base/mutex.h"
+#include "base/system/stream_output.h"
 
 namespace alloy::app {
 
@@ -20,7 +20,7 @@ class LogOutputs {
   void write(std::string_view line);
 
  private:
-  using Stream = std::shared_ptr<std::FILE>;
+  using Stream = std::shared_ptr<StreamOutput>;
 
   Mutex mutex_;
   std::vector<Stream> streams_ GUARDED_BY(mutex_);

@@ -1,11 +1,8 @@
 // otelcol.exporter.debug prints the telemetry that it gets.
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <fmt/format.h>
 
 #include "base/current.h"
-#include "base/system/open_output.h"
+#include "base/system/stream_output.h"
 #include "base/text.h"
 #include "components/otelcol/exporter/debug/sampler.h"
 #include "components/otelcol/exporter/debug/telemetry_text.h"
@@ -65,48 +62,12 @@ Counts count(std::string_view encoded) {
   return counts;
 }
 
-// A file that lines are added to.
-class Output {
- public:
-  static Result<std::shared_ptr<Output>> open(const std::string& path) {
-    if (path == "stdout") return std::shared_ptr<Output>(new Output(STDOUT_FILENO, false));
-    if (path == "stderr") return std::shared_ptr<Output>(new Output(STDERR_FILENO, false));
-    const int file = open_log_output(path, 0666);
-    if (file < 0)
-      return fail(fmt::format("open {}: {}", path, std::generic_category().message(errno)));
-    return std::shared_ptr<Output>(new Output(file, true));
-  }
-  ~Output() {
-    if (is_owned_) ::close(file_);
-  }
-  Output(const Output&) = delete;
-  Output& operator=(const Output&) = delete;
-
-  bool is_standard_stream() const { return !is_owned_; }
-
-  // Fails silently, because there is no better place for reporting it.
-  void write(std::string_view text) const {
-    while (!text.empty()) {
-      const ssize_t written = ::write(file_, text.data(), text.size());
-      if (written < 0 && errno == EINTR) continue;
-      if (written <= 0) return;
-      text.remove_prefix(static_cast<size_t>(written));
-    }
-  }
-
- private:
-  Output(int file, bool is_owned) : file_(file), is_owned_(is_owned) {}
-
-  const int file_;
-  const bool is_owned_;
-};
-
 enum class Verbosity : uint8_t { basic, normal, detailed };
 
 struct Setup {
   Verbosity verbosity = Verbosity::basic;
   std::shared_ptr<Sampler> sampler;
-  std::vector<std::shared_ptr<Output>> outputs;  // Empty: the program's log.
+  std::vector<std::shared_ptr<StreamOutput>> outputs;  // Empty: the program's log.
 };
 
 class Input final : public ExportedReceiver<otlp::Batch> {
@@ -175,10 +136,10 @@ class Input final : public ExportedReceiver<otlp::Batch> {
     line += fields.size() == 0 ? "\n" : "}\n";
     for (const auto& output : setup.outputs) {
       // The log goes there too, and shows references instead of their values. The fields are ours.
-      if (stored_ != nullptr && output->is_standard_stream() && fields.size() == 0)
-        output->write(stored_->masked(line));
+      if (stored_ != nullptr && output->is_standard() && fields.size() == 0)
+        (void)output->write_or_skip(stored_->masked(line));
       else
-        output->write(line);
+        (void)output->write_or_skip(line);
     }
   }
 
@@ -216,8 +177,9 @@ class DebugExporter final : public ComponentWith<Arguments, ConsumerExports> {
     if (!a.use_internal_logger) {
       if (a.output_paths.empty()) a.output_paths = {"stdout"};
       for (const std::string& path : a.output_paths) {
-        TRY(auto output, Output::open(path));
-        setup.outputs.push_back(std::move(output));
+        auto output = StreamOutput::open(path);
+        if (!output) return fail(fmt::format("open {}: {}", path, output.error().message()));
+        setup.outputs.push_back(*std::move(output));
       }
     } else if (!a.output_paths.empty()) {
       logger().warn("output_paths is not used when use_internal_logger is true");

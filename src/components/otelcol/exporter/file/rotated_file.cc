@@ -79,6 +79,8 @@ Result<> RotatedFile::open_file(Start start) {
   }
   if (file_ >= 0) ::close(file_);
   file_ = file;
+  stream_.reset();
+  if (S_ISFIFO(status.st_mode) || ::isatty(file) == 1) stream_.emplace(file);
   size_ = static_cast<uint64_t>(status.st_size);
   return {};
 }
@@ -87,6 +89,7 @@ Result<> RotatedFile::write(std::string_view record) {
   if (file_ < 0) TRY(open_file(Start::append));
   if (file_ < 0) return fail(fmt::format("the pipe {} has no reader", path_), ErrorKind::full);
   if (rotation_ && size_ > 0 && size_ + record.size() > rotation_->bytes_max) TRY(put_aside());
+  if (stream_) return stream_->write(record);
   size_t done = 0;
   while (done < record.size()) {
     const ssize_t written = ::write(file_, record.data() + done, record.size() - done);
@@ -96,7 +99,7 @@ Result<> RotatedFile::write(std::string_view record) {
       continue;
     }
     const auto failure = system_failure("write", path_);
-    // Half a record would make the rest of the file unreadable. A pipe has no end to cut.
+    // Half a record would make the rest of the file unreadable. A device has no end to cut.
     if (done > 0 && ::ftruncate(file_, static_cast<off_t>(size_)) != 0 && errno != EINVAL) {
       return system_failure("truncate", path_);
     }

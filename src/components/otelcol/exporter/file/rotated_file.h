@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/system/stream_output.h"
 
 namespace alloy::otelcol::exporter_file {
 
@@ -33,7 +34,7 @@ class RotatedFile {
   RotatedFile(const RotatedFile&) = delete;
   RotatedFile& operator=(const RotatedFile&) = delete;
 
-  // After an error nothing of the record is in the file.
+  // After an error nothing of the record is in the file. A pipe gets the rest of it later.
   Result<> write(std::string_view record);
   // Descriptors of what the disk may not have yet: of this file, and of those that were put aside.
   // The caller syncs and closes them, elsewhere, while this one is written to.
@@ -55,6 +56,7 @@ class RotatedFile {
   std::optional<Rotation> rotation_;
   Clock& clock_;
   int file_ = -1;
+  std::optional<StreamOutput> stream_;  // It is set if the file is a pipe or a terminal.
   uint64_t size_ = 0;
   bool is_synced_ = true;
   std::vector<int> put_aside_;  // Not synced yet.

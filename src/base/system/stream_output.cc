@@ -1,0 +1,99 @@
+#include "base/system/stream_output.h"
+
+#include <cerrno>
+#include <poll.h>
+#include <sys/stat.h>
+#include <system_error>
+#include <unistd.h>
+#include <utility>
+
+#include <climits>
+#include <fmt/format.h>
+
+#include "base/system/open_output.h"
+
+namespace alloy {
+namespace {
+
+bool is_regular_file(int descriptor) {
+  struct stat status = {};
+  return ::fstat(descriptor, &status) == 0 && S_ISREG(status.st_mode);
+}
+
+}  // namespace
+
+StreamOutput::StreamOutput(int descriptor, Duration patience)
+    : descriptor_(descriptor), patience_(patience), is_file_(is_regular_file(descriptor)) {}
+
+// The standard streams are never destroyed, because other threads may log while the program exits.
+StreamOutput& StreamOutput::standard_error() {
+  static auto* const output = new StreamOutput(STDERR_FILENO);
+  return *output;
+}
+
+Result<std::shared_ptr<StreamOutput>> StreamOutput::open(const std::string& name) {
+  static auto* const standard_output = new StreamOutput(STDOUT_FILENO);
+  if (name == "stdout" || name == "stderr")
+    return std::shared_ptr<StreamOutput>(name == "stdout" ? standard_output : &standard_error(),
+                                         [](StreamOutput*) {});
+  const int file = open_log_output(name, 0666);
+  if (file < 0) return fail(std::generic_category().message(errno));
+  return std::shared_ptr<StreamOutput>(new StreamOutput(file), [file](StreamOutput* output) {
+    delete output;
+    ::close(file);
+  });
+}
+
+bool StreamOutput::is_standard() const { return descriptor_ <= STDERR_FILENO; }
+
+Result<> StreamOutput::write(std::string_view text) {
+  const MutexLock lock(mutex_);
+  return write_whole(text);
+}
+
+Result<> StreamOutput::write_or_skip(std::string_view line) {
+  const MutexLock lock(mutex_);
+  if (skipped_ > 0 &&
+      write_whole(fmt::format("{} lines were left out while nobody read them\n", skipped_)))
+    skipped_ = 0;
+  const Result<> written = write_whole(line);
+  if (written || written.error().kind() != ErrorKind::full) return written;
+  if (line != unfinished_) ++skipped_;
+  return {};
+}
+
+Result<> StreamOutput::write_whole(std::string_view text) {
+  if (!unfinished_.empty()) {
+    TRY(write_pieces(unfinished_, unfinished_done_));
+    // A sender that was refused repeats its text.
+    if (std::exchange(unfinished_, {}) == text) return {};
+  }
+  size_t done = 0;
+  const Result<> written = write_pieces(text, done);
+  if (!written && done > 0 && is_stalled_) {
+    unfinished_ = text;
+    unfinished_done_ = done;
+  }
+  return written;
+}
+
+// The descriptor may be shared with other programs, so it stays blocking. A pipe that is ready has
+// room for PIPE_BUF bytes.
+Result<> StreamOutput::write_pieces(std::string_view text, size_t& done) {
+  while (done < text.size()) {
+    pollfd wanted = {.fd = descriptor_, .events = POLLOUT, .revents = 0};
+    const int ready =
+        is_file_ ? 1 : ::poll(&wanted, 1, is_stalled_ ? 0 : static_cast<int>(patience_ / 1ms));
+    is_stalled_ = ready == 0;
+    if (is_stalled_) return fail("nobody reads the output", ErrorKind::full);
+    const std::string_view piece = text.substr(done, is_file_ ? text.size() : size_t{PIPE_BUF});
+    const ssize_t written = ready < 0 ? -1 : ::write(descriptor_, piece.data(), piece.size());
+    if (written > 0)
+      done += static_cast<size_t>(written);
+    else if (written == 0 || (errno != EINTR && errno != EAGAIN))
+      return std::unexpected(Error::from_errno("write"));
+  }
+  return {};
+}
+
+}  // namespace alloy
