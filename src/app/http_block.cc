@@ -317,9 +317,9 @@ class HttpBlock final : public runtime::ConfiguredService {
   }
 
   void refuse_clients(Except except) override {
+    http_.set_node_trust(HttpService::NodeTrust::none);
     if (except == Except::reloads) return http_.refuse_all_but_reloads();
     http_.set_auth(HttpAuth());
-    http_.set_node_trust(HttpService::NodeTrust::none);
   }
 
  private:

@@ -198,7 +198,7 @@ class ExcerptMasker {
   void run() {
     for (size_t at = 0; at < text_.size();) {
       const char c = text_[at];
-      if (c == '"' || c == '`' || (c == '\'' && is_in_secret_)) {
+      if (c == '"' || c == '`' || (c == '\'' && is_in_secret_ && !is_part_of_name(text_[at - 1]))) {
         at = take_string(at);
       } else if (is_part_of_name(c)) {
         at = take_name(at);

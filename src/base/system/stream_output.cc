@@ -22,8 +22,8 @@ bool is_regular_file(int descriptor) {
 
 }  // namespace
 
-StreamOutput::StreamOutput(int descriptor, Duration patience)
-    : descriptor_(descriptor), patience_(patience), is_file_(is_regular_file(descriptor)) {}
+StreamOutput::StreamOutput(int descriptor, Duration timeout)
+    : descriptor_(descriptor), timeout_(timeout), is_file_(is_regular_file(descriptor)) {}
 
 // The standard streams are never destroyed, because other threads may log while the program exits.
 StreamOutput& StreamOutput::standard_error() {
@@ -83,7 +83,7 @@ Result<> StreamOutput::write_pieces(std::string_view text, size_t& done) {
   while (done < text.size()) {
     pollfd wanted = {.fd = descriptor_, .events = POLLOUT, .revents = 0};
     const int ready =
-        is_file_ ? 1 : ::poll(&wanted, 1, is_stalled_ ? 0 : static_cast<int>(patience_ / 1ms));
+        is_file_ ? 1 : ::poll(&wanted, 1, is_stalled_ ? 0 : static_cast<int>(timeout_ / 1ms));
     is_stalled_ = ready == 0;
     if (is_stalled_) return fail("nobody reads the output", ErrorKind::full);
     const std::string_view piece = text.substr(done, is_file_ ? text.size() : size_t{PIPE_BUF});

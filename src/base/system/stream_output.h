@@ -17,14 +17,14 @@ namespace alloy {
 class StreamOutput {
  public:
   // The caller keeps the descriptor open, and closes it.
-  explicit StreamOutput(int descriptor, Duration patience = 2s);
+  explicit StreamOutput(int descriptor, Duration timeout = 2s);
   static StreamOutput& standard_error();
   // Opens "stdout", "stderr" or a path, to which lines are added.
   static Result<std::shared_ptr<StreamOutput>> open(const std::string& name);
 
   bool is_standard() const;
 
-  // Fails with ErrorKind::full once the reader has taken nothing for `patience`, and from then on
+  // Fails with ErrorKind::full once the reader has taken nothing for `timeout`, and from then on
   // at once until it reads again. A text that has been begun is finished before the next one.
   Result<> write(std::string_view text);
   // Leaves the line out in that case, and later says how many are missing.
@@ -35,7 +35,7 @@ class StreamOutput {
   Result<> write_pieces(std::string_view text, size_t& done) REQUIRES(mutex_);
 
   const int descriptor_;
-  const Duration patience_;
+  const Duration timeout_;
   const bool is_file_;
   Mutex mutex_;
   bool is_stalled_ GUARDED_BY(mutex_) = false;

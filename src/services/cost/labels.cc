@@ -4,11 +4,6 @@
 #include "signals/metrics/series_grouping.h"
 
 namespace alloy::cost {
-namespace {
-
-constexpr std::array<std::string_view, 3> stream_services = {"service_name", "app", "job"};
-
-}  // namespace
 
 std::span<const std::string_view> service_sources(std::span<const Label> labels) {
   const std::string_view family = value_of(labels, family_label);

@@ -32,6 +32,7 @@ inline constexpr std::string_view resource_prefix = "resource.";
 inline constexpr std::string_view event_prefix = "spanevent.";
 inline constexpr std::string_view link_prefix = "spanlink.";
 inline constexpr std::string_view otlp_service_label = "resource.service.name";
+inline constexpr std::array<std::string_view, 3> stream_services = {"service_name", "app", "job"};
 // This one isn't stored. It stands for the last of service_sources().
 inline constexpr std::string_view service_label = "__service__";
 

@@ -91,10 +91,11 @@ bool stays_whole(const Use& use, const Matcher& own) {
 // These labels say where a stream comes from. Any other may be taken from its lines, as a level is,
 // and get a value tomorrow that an alert waits for.
 bool names_origin(std::string_view label) {
-  constexpr std::string_view places[] = {
-      "cluster",   "env",  "environment", "filename", "host",   "hostname", "instance",
-      "namespace", "node", "node_name",   "pod",      "region", "unit",     "zone"};
-  return contains(places, label) || contains(stream_services, label);
+  constexpr std::string_view places[] = {"cluster",   "container", "env",       "environment",
+                                         "filename",  "host",      "hostname",  "instance",
+                                         "namespace", "node",      "node_name", "pod",
+                                         "region",    "service",   "unit",      "zone"};
+  return label.starts_with("k8s_") || contains(places, label) || contains(stream_services, label);
 }
 
 // Each of many remedies has its own lists.

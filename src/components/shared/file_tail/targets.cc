@@ -130,8 +130,8 @@ bool TailedTargets::reconcile(const FileSearch& search) {
     std::ranges::for_each(retired_, renew);
   }
   is_complete_ = search.has_patterns || !has_links;  // A link may be retargeted at any time.
-  relabel(find_missing(wanted), wanted);
-  relabel(wanted, wanted);
+  relabel_missing(wanted);
+  relabel(wanted);
   retire_others(wanted);
   std::vector<std::shared_ptr<Tail>> fresh = begin_new(wanted);
   std::vector<std::shared_ptr<Tail>> vanished = begin_vanished(wanted, fresh);

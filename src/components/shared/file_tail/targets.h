@@ -130,8 +130,9 @@ class TailedTargets {
   std::optional<Labels> find_wanted(const FileSearch& search, const HangingMounts& hanging);
   std::vector<std::string> paths_besides(const Labels& wanted) const;
   TailEnvironment::Keys keys_of(const std::string& path) const;
-  Labels find_missing(const Labels& wanted) const;
-  void relabel(const Labels& next, const Labels& wanted);
+  void relabel_missing(const Labels& wanted);
+  void relabel(const Labels& wanted);
+  bool move_reader(const PositionKey& former, const LabelSet& labels);
   void leave_out_quiet(Labels& wanted, Duration age_max, const HangingMounts& hanging) const;
   bool leave_out_second_names(Labels& wanted, const HangingMounts& hanging);
   void take_over_marks(Labels& wanted, const HangingMounts& hanging);

@@ -17,10 +17,10 @@ TailEnvironment::Keys TailedTargets::keys_of(const std::string& path) const {
   return keys;
 }
 
-// Returns the new labels of logs that no search finds, since a rotation has left no new file yet.
-TailedTargets::Labels TailedTargets::find_missing(const Labels& wanted) const {
+// Follows the patterns of logs that no search finds, since a rotation has left no new file yet.
+void TailedTargets::relabel_missing(const Labels& wanted) {
   const FileSearch& search = *previous_;
-  if (search.would_find) return {};
+  if (search.would_find) return;
   std::vector<PositionKey> missing;
   std::set<std::string, std::less<>> new_labels;
   for (const auto& [key, labels] : wanted) new_labels.insert(key.labels);
@@ -35,7 +35,7 @@ TailedTargets::Labels TailedTargets::find_missing(const Labels& wanted) const {
   std::ranges::for_each(tails_, add);
   std::ranges::for_each(retired_, add);
   lock.unlock();
-  if (missing.empty()) return {};
+  if (missing.empty()) return;
   // A local.file_match is taken to serve this component if its labels have just come here.
   std::vector<Target> patterns;
   if (search.has_patterns) {
@@ -45,39 +45,42 @@ TailedTargets::Labels TailedTargets::find_missing(const Labels& wanted) const {
       for (const Target& each : list)
         if (new_labels.contains(public_labels(each).describe())) patterns.push_back(each);
   }
-  Labels found;
   for (const PositionKey& key : missing) {
-    const auto finds_it = [&](const Target& each) { return has_pattern_for(each, key.path); };
+    const auto finds_it = [&](const Target& each) {
+      return has_pattern_for(each, key.path) &&
+             !find_target({key.path, public_labels(each).describe()});
+    };
     const auto pattern = std::ranges::find_if(patterns, finds_it);
-    if (pattern == patterns.end() || search.find_pattern(key, options_.table)) continue;
-    LabelSet labels = public_labels(*pattern);
-    PositionKey next{key.path, labels.describe()};
-    found.emplace(std::move(next), std::move(labels));
+    if (pattern != patterns.end() && !search.find_pattern(key, options_.table))
+      move_reader(key, public_labels(*pattern));
   }
-  return found;
 }
 
-// Gives each new key of `next` the reader of its path, if that reader isn't wanted any more. A
-// reader that awaits its file counts too, or both would read that file when it comes.
-void TailedTargets::relabel(const Labels& next, const Labels& wanted) {
-  const auto take_from = [&](auto& tails, const PositionKey& key, const LabelSet& labels) {
-    for (auto at = tails.lower_bound({key.path, ""});
-         at != tails.end() && at->first.path == key.path; ++at) {
-      if (wanted.contains(at->first) || next.contains(at->first) || at->second->is_retired())
-        continue;
-      auto node = tails.extract(at);
-      node.key() = key;
-      node.mapped()->set_key(key, series_of(key, labels));
-      queue_.wake(node.mapped());
-      tails.insert(std::move(node));
-      return true;
-    }
-    return false;
+// Gives each new target the reader of its path, if that reader isn't wanted any more. One that
+// awaits its file counts too, or both would read that file.
+void TailedTargets::relabel(const Labels& wanted) {
+  for (const auto& [key, labels] : wanted) {
+    if (find_target(key)) continue;
+    for (const PositionKey& former : keys_of(key.path))
+      if (!wanted.contains(former) && move_reader(former, labels)) break;
+  }
+}
+
+// Returns false if the reader is ending.
+bool TailedTargets::move_reader(const PositionKey& former, const LabelSet& labels) {
+  const PositionKey key{former.path, labels.describe()};
+  const auto move_in = [&](auto& tails) {
+    const auto found = tails.find(former);
+    if (found == tails.end() || found->second->is_retired()) return false;
+    auto node = tails.extract(found);
+    node.key() = key;
+    node.mapped()->set_key(key, series_of(key, labels));
+    queue_.wake(node.mapped());
+    tails.insert(std::move(node));
+    return true;
   };
   const MutexLock lock(mutex_);
-  for (const auto& [key, labels] : next)
-    if (!tails_.contains(key) && !retired_.contains(key) && !take_from(tails_, key, labels))
-      take_from(retired_, key, labels);
+  return move_in(tails_) || move_in(retired_);
 }
 
 }  // namespace alloy::file_tail

@@ -56,7 +56,7 @@ class Input final : public ExportedReceiver<otlp::Batch>,
                                              flow::left_out(flow::metrics, "other_signal"))),
         sweeps_(sweep_when_tight(options, [this] {
           const MutexLock lock(mutex_);
-          times_.tidy(clock_.steady(), Duration::zero());
+          times_.tidy(clock_.steady(), to_unix_milliseconds(clock_.wall()), Duration::zero());
         })) {}
 
   Result<> check(const Arguments& arguments) const {
@@ -118,7 +118,7 @@ class Input final : public ExportedReceiver<otlp::Batch>,
   // check and then overtake each other.
   Result<> pass_news(Converter& converter, const DeliveryPointer& delivery, Duration gc_frequency) {
     const MutexLock lock(mutex_);
-    times_.tidy(clock_.steady(), gc_frequency);
+    times_.tidy(clock_.steady(), to_unix_milliseconds(clock_.wall()), gc_frequency);
     OrderedSamples news(times_, to_unix_milliseconds(clock_.wall()));
     for (const OfferedSample& sample : converter.samples()) news.offer(sample);
     MetricBatch made = news.batch();

@@ -209,7 +209,7 @@ TEST_CASE("a zero marks each start of a counter once") {
     CHECK(count(10, 20) == 2);
     CHECK(count(10, 30) == 1);
     CHECK(count(35, 40) == 2);
-    f.times.tidy(real_clock().steady() + 1h, 0s);
+    f.times.tidy(real_clock().steady() + 1h, 4'000'000, 0s);
     CHECK(count(35, 50) == 1);
   }
 }

@@ -39,12 +39,14 @@ class SeriesTimes {
   }
 
   // Forgets series without recent samples, at most once per interval.
-  void tidy(SteadyTime now, Duration interval) {
+  void tidy(SteadyTime now, int64_t now_ms, Duration interval) {
     if (now - tidied_at_ < interval) return;
     tidied_at_ = now;
     std::erase_if(known_, [&](const auto& each) {
       if (now - each.second.seen_at <= unseen_max) return false;
-      unknown_until_ms_ = std::max(unknown_until_ms_, each.second.newest_ms);
+      // The clock of one sender may be ahead.
+      const int64_t seen_ms = now_ms - (now - each.second.seen_at) / 1ms;
+      unknown_until_ms_ = std::max(unknown_until_ms_, std::min(each.second.newest_ms, seen_ms));
       return true;
     });
   }

@@ -1,8 +1,10 @@
 #include "components/shared/file_tail/rotation/file_chain.h"
 
 #include <algorithm>
+#include <set>
 #include <unistd.h>
 
+#include "base/contains.h"
 #include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/rotation/log_traces.h"
 #include "components/shared/file_tail/start_position.h"
@@ -73,16 +75,22 @@ bool FileChain::load_from_other_labels() {
   ReadMarks& marks = turn_.marks();
   PositionsFile& positions = turn_.environment.positions;
   const std::string& path = turn_.key.path;
+  const std::vector<PositionKey> present = turn_.environment.keys_of(path);
   std::vector<ReadMark> left = marks.find_path(path);
-  for (const PositionKey& key : turn_.environment.keys_of(path))
-    std::erase_if(left, [&](ReadMark mark) { return mark.has_labels(key.labels); });
+  std::set<uint64_t> owned;
+  for (const PositionKey& key : present) owned.insert(ReadMarks::key_of(key.labels));
+  // A reader that has just got other labels may not have moved its marks yet.
+  for (const ReadMark mark : left)
+    if (turn_.environment.open_files.has(mark)) owned.insert(mark.labels_key());
+  std::erase_if(left, [&](ReadMark mark) { return owned.contains(mark.labels_key()); });
   const auto take = [&](const std::vector<ReadMark>& known, const PositionKey& entry) {
     for (const ReadMark mark : known) marks.move(mark, turn_.key);
     positions.remove(entry);
     return load();
   };
   for (const auto& [other, position] : positions.all_of(path)) {
-    if (std::erase_if(left, [&](ReadMark mark) { return mark.has_labels(other.labels); }) == 0)
+    const uint64_t labels = ReadMarks::key_of(other.labels);
+    if (std::erase_if(left, [&](ReadMark mark) { return mark.labels_key() == labels; }) == 0)
       continue;
     const std::vector<ReadMark> known = marks.find(other);
     if (!known.empty() && marks.agree(known.back(), published_position(positions, other)))
@@ -93,6 +101,8 @@ bool FileChain::load_from_other_labels() {
     return false;
   const uint64_t labels = left.back().labels_key();
   std::erase_if(left, [&](ReadMark mark) { return mark.labels_key() != labels; });
+  for (const auto& [other, position] : positions.all_of(path))
+    if (!contains(present, other) && marks.find(other).empty()) positions.remove(other);
   return take(left, turn_.key);
 }
 

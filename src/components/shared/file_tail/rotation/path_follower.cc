@@ -28,9 +28,13 @@ bool PathFollower::start() {
   auto found = open_at_path();
   // An earlier run may have left the archive alone. Then nobody has asked who has read its text.
   // If a rotation has renamed it since, that is up to the target of its new name.
-  if (turn_.is_compressed() && files_.size() == 1 && files_.last().position() == 0 &&
-      (turn_.settings->is_compressed_target || (found && files_.last().known().is(*found))))
-    files_.finish(files_.last());
+  if (turn_.is_compressed() && files_.size() == 1 && files_.last().position() == 0) {
+    const KnownFile archive = files_.last().known();
+    const auto renamed = folder_.find_renamed(archive.identity);
+    if ((found && archive.is(*found)) ||
+        (renamed && turn_.environment.is_target_key({renamed->path, turn_.key.labels})))
+      files_.finish(files_.last());
+  }
   const int64_t born = found ? found->info.born_ns : 0;
   if (!files_.empty() || take_inherited(found))
     resume(std::move(found));

@@ -46,8 +46,6 @@ bool ReadMarks::is_in_use(const std::string& path) {
   return file && ::flock(file->get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
 
-bool ReadMark::has_labels(std::string_view labels) const { return labels_key() == hash(labels); }
-
 uint64_t ReadMarks::key_of(std::string_view path) { return hash(path); }
 
 std::vector<uint64_t> ReadMarks::keys() {

@@ -72,7 +72,6 @@ class ReadMark {
   // The keys are the hashes that ReadMarks::key_of() returns.
   uint64_t path_key() const { return load(record_->path); }
   uint64_t labels_key() const { return load(record_->labels); }
-  bool has_labels(std::string_view labels) const;
   bool has_path_of(ReadMark other) const {
     return load(record_->path) == load(other.record_->path);
   }
