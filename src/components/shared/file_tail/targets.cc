@@ -110,7 +110,7 @@ bool TailedTargets::reconcile(const FileSearch& search) {
   if (!found) return false;  // Files that are already being read continue.
   Labels wanted = *std::move(found);
   const bool has_links = leave_out_second_names(wanted, hanging);
-  take_over_marks(wanted, hanging);
+  std::vector<PositionKey> inherited = take_over_marks(wanted, hanging);
   if (search.has_patterns) leave_out_quiet(wanted, search.ignore_older_than, hanging);
   const auto settings = std::make_shared<TailSettings>(search.settings);
   std::ranges::move(exclusions_of(search), std::back_inserter(settings->excluded));
@@ -135,7 +135,12 @@ bool TailedTargets::reconcile(const FileSearch& search) {
   retire_others(wanted);
   std::vector<std::shared_ptr<Tail>> fresh = begin_new(wanted);
   std::vector<std::shared_ptr<Tail>> vanished = begin_vanished(wanted, fresh);
-  if (is_first) begin_rotated_away(search, hanging, vanished);
+  if (is_first) {
+    count_passed_logs(search, hanging);
+    inherited.clear();
+    for (const auto& [key, position] : options_.positions->all()) inherited.push_back(key);
+  }
+  if (!inherited.empty()) begin_rotated_away(inherited, hanging, vanished);
   for (const auto& tail : fresh) tail->load();
   for (const auto& tail : vanished) {
     tail->load();
@@ -276,19 +281,25 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_vanished(
   return vanished;
 }
 
+void TailedTargets::count_passed_logs(const FileSearch& search, const HangingMounts& hanging) {
+  const std::vector<std::string> passed = find_passed_logs(search, patterns_of(search), hanging);
+  if (passed.empty()) return;
+  options_.logger.warn(
+      "logs seem to have been created and rotated away since the last run; they aren't read, "
+      "because nothing shows whether they would have been targets, and with which labels",
+      {{"files", passed.size()}, {"first", passed.front()}});
+  const MutexLock lock(mutex_);
+  losses_.vanished += passed.size();
+}
+
 // Recreates the targets of logs that no search finds, because a rotation has left no new file.
-void TailedTargets::begin_rotated_away(const FileSearch& search, const HangingMounts& hanging,
+void TailedTargets::begin_rotated_away(std::span<const PositionKey> keys,
+                                       const HangingMounts& hanging,
                                        std::vector<std::shared_ptr<Tail>>& vanished) {
+  const FileSearch& search = *previous_;
   const TargetList patterns = patterns_of(search);
-  const std::vector<std::string> passed = find_passed_logs(search, patterns, hanging);
-  if (!passed.empty()) {
-    options_.logger.warn(
-        "logs seem to have been created and rotated away since the last run; they aren't read, "
-        "because nothing shows whether they would have been targets, and with which labels",
-        {{"files", passed.size()}, {"first", passed.front()}});
-  }
   std::vector<std::string> gone;
-  for (const auto& [key, position] : options_.positions->all()) {
+  for (const PositionKey& key : keys) {
     if (hanging.concern(key.path) || find_target(key) || inspect(key.path)) continue;
     const std::vector<ReadMark> marks = options_.marks->find(key);
     if (!marks.empty() && marks.back().handed_on_ns() != 0) continue;
@@ -316,7 +327,7 @@ void TailedTargets::begin_rotated_away(const FileSearch& search, const HangingMo
         {{"files", gone.size()}, {"first", gone.front()}});
   }
   const MutexLock lock(mutex_);
-  losses_.vanished += passed.size() + gone.size();
+  losses_.vanished += gone.size();
 }
 
 void TailedTargets::forget(const std::shared_ptr<Tail>& tail) {

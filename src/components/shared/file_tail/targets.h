@@ -135,7 +135,9 @@ class TailedTargets {
   bool move_reader(const PositionKey& former, const LabelSet& labels);
   void leave_out_quiet(Labels& wanted, Duration age_max, const HangingMounts& hanging) const;
   bool leave_out_second_names(Labels& wanted, const HangingMounts& hanging);
-  void take_over_marks(Labels& wanted, const HangingMounts& hanging);
+  std::set<PositionKey> find_left(const FileTable::Section& section, const Labels& wanted,
+                                  const HangingMounts& hanging);
+  std::vector<PositionKey> take_over_marks(Labels& wanted, const HangingMounts& hanging);
   void retire_at_once(const std::string& path);
   bool is_undecided() const REQUIRES(mutex_);
   void leave_table();
@@ -149,7 +151,8 @@ class TailedTargets {
   std::vector<std::shared_ptr<Tail>> begin_new(const Labels& wanted);
   std::vector<std::shared_ptr<Tail>> begin_vanished(const Labels& wanted,
                                                     std::span<const std::shared_ptr<Tail>> fresh);
-  void begin_rotated_away(const FileSearch& search, const HangingMounts& hanging,
+  void count_passed_logs(const FileSearch& search, const HangingMounts& hanging);
+  void begin_rotated_away(std::span<const PositionKey> keys, const HangingMounts& hanging,
                           std::vector<std::shared_ptr<Tail>>& vanished);
   TargetList patterns_of(const FileSearch& search) const;
   std::vector<std::string> find_passed_logs(const FileSearch& search, const TargetList& patterns,
@@ -177,8 +180,10 @@ class TailedTargets {
   SearchedFolders searched_;
   // Maps the targets that wait for their former readers to the start of the wait.
   std::map<PositionKey, SteadyTime> awaited_;
-  std::set<uint64_t> unknown_;   // The path keys of the last claims, which quiet files repeat.
-  bool has_found_left_ = false;  // Only reconcile() uses this, to call FileTable::find_left() once.
+  std::set<uint64_t> unknown_;  // The path keys of the last claims, which quiet files repeat.
+  // Only find_left() uses these logs of former components, and the table's count when it got them.
+  std::vector<PositionKey> left_;
+  std::optional<uint64_t> seen_departures_;
   const int64_t begun_ns_ = file_time_now();
   // Folders with vanished files changed at these times. Only wake_returned() uses them.
   std::map<std::string, int64_t, std::less<>> folders_;

@@ -1,6 +1,7 @@
 // This part of TailedTargets deals with the program's table of files.
 #include <algorithm>
 
+#include "base/contains.h"
 #include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/targets.h"
 
@@ -113,12 +114,35 @@ void TailedTargets::retire_at_once(const std::string& path) {
   }
 }
 
-// Targets that have to wait for their former readers are taken out of `wanted`.
-void TailedTargets::take_over_marks(Labels& wanted, const HangingMounts& hanging) {
+// Returns the logs of former components that this one would find if they had a file. Its targets
+// may come late, and so may the end of the former component, so it asks during its first minute.
+std::set<PositionKey> TailedTargets::find_left(const FileTable::Section& section,
+                                               const Labels& wanted, const HangingMounts& hanging) {
+  const bool is_young = file_time_now() - begun_ns_ < 60 * second_ns;
+  const uint64_t departures = options_.table->departures();
+  if (!seen_departures_ || (is_young && departures != *seen_departures_)) {
+    seen_departures_ = departures;
+    left_ = options_.table->find_left(section, hanging);
+  }
+  std::set<PositionKey> found;
+  std::erase_if(left_, [&](const PositionKey& key) {
+    // The patterns of a local.file_match don't say which component they serve.
+    const auto has_labels = [&](const auto& entry) { return entry.first.labels == key.labels; };
+    const FileTable* table = std::ranges::any_of(wanted, has_labels) ? options_.table : nullptr;
+    if (previous_->find_pattern(key, table)) found.insert(key);
+    return !is_young || found.contains(key);
+  });
+  return found;
+}
+
+// Targets that have to wait for their former readers are taken out of `wanted`. Returns the logs
+// without a file that have been taken over.
+std::vector<PositionKey> TailedTargets::take_over_marks(Labels& wanted,
+                                                        const HangingMounts& hanging) {
   MutexLock lock(mutex_);
   const auto section = section_;
   lock.unlock();
-  if (section == nullptr) return;
+  if (section == nullptr) return {};
   const SteadyTime now = options_.clock.steady();
   auto since = std::exchange(awaited_, {});
   const auto unknown = std::exchange(unknown_, {});
@@ -147,15 +171,10 @@ void TailedTargets::take_over_marks(Labels& wanted, const HangingMounts& hanging
         previous_->had_pattern_for(log))
       claim(log);
   }
-  if (!std::exchange(has_found_left_, true)) {
-    for (const PositionKey& key : options_.table->find_left(*section, hanging)) {
-      // The patterns of a local.file_match don't say which component they serve.
-      const auto has_labels = [&](const auto& entry) { return entry.first.labels == key.labels; };
-      const FileTable* table = std::ranges::any_of(wanted, has_labels) ? options_.table : nullptr;
-      if (!since.contains(key) && previous_->find_pattern(key, table)) claim(key);
-    }
-  }
-  if (claims.empty()) return;
+  const std::set<PositionKey> left = find_left(*section, wanted, hanging);
+  for (const PositionKey& key : left)
+    if (!wanted.contains(key) && !contains(claims, key, &FileTable::Claim::key)) claim(key);
+  if (claims.empty()) return {};
   FileTable::Heir heir{*section, directories_, {}, [this](const PositionKey& key) {
                          return previous_->asks_for(key.path) ||
                                 previous_->find_pattern(key, options_.table);
@@ -163,7 +182,10 @@ void TailedTargets::take_over_marks(Labels& wanted, const HangingMounts& hanging
   for (const auto& [key, labels] : wanted) heir.wanted.insert(heir.wanted.end(), key.path);
   for (const FileTable::Claim& each : claims) heir.wanted.insert(each.key.path);
   options_.table->hand_over(heir, claims);
+  std::vector<PositionKey> taken;
   for (const FileTable::Claim& each : claims) {
+    if (left.contains(each.key) && each.has_to_wait) left_.push_back(each.key);
+    if (left.contains(each.key) && !each.from.empty()) taken.push_back(each.key);
     if (!each.from.empty())
       options_.logger.info(each.from == options_.data_folder
                                ? "going on where another path to the log has stopped"
@@ -176,6 +198,7 @@ void TailedTargets::take_over_marks(Labels& wanted, const HangingMounts& hanging
     wanted.erase(each.key);
     for (const PositionKey& key : rotated[each.key]) wanted.erase(key);
   }
+  return taken;
 }
 
 }  // namespace alloy::file_tail

@@ -468,8 +468,9 @@ TEST_CASE("a position of Grafana Alloy counts for another link") {
 }
 
 TEST_CASE("a log that has lost its file before a stop is finished or counted by the next run") {
-  for (const bool is_rotated : {true, false}) {
-    CAPTURE(is_rotated);
+  for (const int kind : {0, 1, 2, 3}) {
+    CAPTURE(kind);
+    const bool is_rotated = kind % 2 == 0, is_renamed = kind >= 2;
     const TestFolder folder;
     folder.write("one\n");
     FileTable table(folder.path);
@@ -480,7 +481,8 @@ TEST_CASE("a log that has lost its file before a stop is finished or counted by 
     std::filesystem::rename(folder.log, folder.path + (is_rotated ? "/a.log.1" : "/elsewhere"));
     const int refusals = source->gate->refusals;
     REQUIRE(source->work_until([&] { return source->gate->refusals > refusals + 2; }));
-    source.emplace(folder, table, "a");
+    source.emplace(folder, table, is_renamed ? "b" : "a");
+    if (is_renamed) source->ask_for(folder.path + "/other");  // Its targets come late.
     source->ask_for(folder.log);
     if (is_rotated) CHECK(source->read_until("one") == "one ");
     CHECK(source->targets.losses().bytes == (is_rotated ? 0 : 4));

@@ -65,6 +65,8 @@ class FileTable {
   // Finds the marks that earlier runs have left, before the first hand_over(). Returns their
   // targets that have no file any more, since no search finds these. The call blocks.
   std::vector<PositionKey> find_left(const Section& heir, const HangingMounts& hanging);
+  // Counts the calls of leave(), after which find_left() may find more.
+  uint64_t departures() const { return departures_; }
   // Describes the component that claims paths and inherits their marks.
   struct Heir {
     const Section& section;
@@ -113,6 +115,7 @@ class FileTable {
   const outgoing::StoredData* const stored_;
   SerialMutex huge_batch_turn_;
   std::atomic<uint64_t> lost_bytes_ = 0;
+  std::atomic<uint64_t> departures_ = 0;
   Mutex handover_mutex_;  // It is locked before mutex_.
   std::set<std::string> searched_ GUARDED_BY(handover_mutex_);
   // The folder of a former component stays closed until one of its ReadMarks::keys() is claimed.
@@ -120,6 +123,7 @@ class FileTable {
     std::string folder;
     std::vector<uint64_t> keys;  // The keys are sorted.
     std::vector<PositionKey> vanished = {};
+    std::vector<PositionKey> unchecked = {};  // Nobody has looked yet whether these have a file.
   };
   std::vector<Left> left_ GUARDED_BY(handover_mutex_);  // Older folders come first.
   mutable Mutex mutex_;

@@ -303,7 +303,15 @@ std::vector<PositionKey> FileTable::find_left(const Section& heir, const Hanging
   for (const auto& section : sections())
     if (section->positions) note_places({section->positions, section->marks}, hanging);
   std::vector<PositionKey> vanished;
-  for (const Left& left : left_) std::ranges::copy(left.vanished, std::back_inserter(vanished));
+  for (Left& left : left_) {
+    for (const PositionKey& key : std::exchange(left.unchecked, {})) {
+      if (hanging.concern(key.path) || inspect(key.path)) continue;
+      left.vanished.push_back(key);
+      left.keys.push_back(ReadMarks::key_of(name_in(key.path)));  // The log may be on a new disk.
+    }
+    std::ranges::sort(left.keys);
+    std::ranges::copy(left.vanished, std::back_inserter(vanished));
+  }
   return vanished;
 }
 
@@ -366,18 +374,22 @@ std::vector<const FileTable::Section*> FileTable::open_left(
 void FileTable::leave(const Section& section) {
   const MutexLock handover(handover_mutex_);
   note_left(section.folder, {section.positions, section.marks});
+  ++departures_;
   const MutexLock lock(mutex_);
   std::erase_if(sections_, [&](const auto& other) { return other.lock().get() == &section; });
 }
 
 void FileTable::note_left(const std::string& folder, const StoredPositions& stored) {
   std::vector<uint64_t> keys = stored.marks->keys();
-  for (const auto& [key, position] : stored.positions->all())
+  std::vector<PositionKey> targets;
+  for (const auto& [key, position] : stored.positions->all()) {
     keys.push_back(ReadMarks::key_of(key.path));
+    targets.push_back(key);
+  }
   std::ranges::sort(keys);
   std::erase_if(left_, [&](const Left& left) { return left.folder == folder; });
   if (left_.size() == left_folders_max) left_.erase(left_.begin());
-  left_.push_back({folder, std::move(keys)});
+  left_.push_back({.folder = folder, .keys = std::move(keys), .unchecked = std::move(targets)});
 }
 
 void FileTable::find_left_folders(const std::string& root, const HangingMounts& hanging) {
@@ -408,13 +420,6 @@ void FileTable::find_left_folders(const std::string& root, const HangingMounts& 
     if (!stored) continue;
     note_places(*stored, hanging);
     note_left(folder, *stored);
-    Left& left = left_.back();
-    for (const auto& [key, position] : stored->positions->all()) {
-      if (hanging.concern(key.path) || inspect(key.path)) continue;
-      left.vanished.push_back(key);
-      left.keys.push_back(ReadMarks::key_of(name_in(key.path)));  // The log may be on a new disk.
-    }
-    std::ranges::sort(left.keys);
   }
 }
 
