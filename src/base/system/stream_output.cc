@@ -1,6 +1,7 @@
 #include "base/system/stream_output.h"
 
 #include <cerrno>
+#include <map>
 #include <poll.h>
 #include <sys/stat.h>
 #include <system_error>
@@ -20,10 +21,36 @@ bool is_regular_file(int descriptor) {
   return ::fstat(descriptor, &status) == 0 && S_ISREG(status.st_mode);
 }
 
+// The notice has the format of the line that follows it.
+std::string notice_of(uint64_t skipped, std::string_view line) {
+  constexpr std::string_view message = "lines were left out while nobody read them";
+  return line.starts_with('{')
+             ? fmt::format("{{\"level\":\"warn\",\"msg\":\"{}\",\"lines\":{}}}\n", message, skipped)
+             : fmt::format("level=warn msg=\"{}\" lines={}\n", message, skipped);
+}
+
 }  // namespace
 
 StreamOutput::StreamOutput(int descriptor, Duration timeout)
-    : descriptor_(descriptor), timeout_(timeout), is_file_(is_regular_file(descriptor)) {}
+    : descriptor_(descriptor),
+      timeout_(timeout),
+      is_file_(is_regular_file(descriptor)),
+      stream_(stream_of(descriptor)) {}
+
+std::shared_ptr<StreamOutput::Stream> StreamOutput::stream_of(int descriptor) {
+  struct Streams {
+    Mutex mutex;
+    std::map<std::pair<dev_t, ino_t>, std::shared_ptr<Stream>> by_inode GUARDED_BY(mutex);
+  };
+  static auto* const all = new Streams();
+  struct stat status = {};
+  if (::fstat(descriptor, &status) != 0 || S_ISREG(status.st_mode))
+    return std::make_shared<Stream>();
+  const MutexLock lock(all->mutex);
+  std::shared_ptr<Stream>& stream = all->by_inode[{status.st_dev, status.st_ino}];
+  if (stream == nullptr) stream = std::make_shared<Stream>();
+  return stream;
+}
 
 // The standard streams are never destroyed, because other threads may log while the program exits.
 StreamOutput& StreamOutput::standard_error() {
@@ -47,32 +74,33 @@ Result<std::shared_ptr<StreamOutput>> StreamOutput::open(const std::string& name
 bool StreamOutput::is_standard() const { return descriptor_ <= STDERR_FILENO; }
 
 Result<> StreamOutput::write(std::string_view text) {
-  const MutexLock lock(mutex_);
+  const MutexLock lock(stream_->mutex);
   return write_whole(text);
 }
 
 Result<> StreamOutput::write_or_skip(std::string_view line) {
-  const MutexLock lock(mutex_);
-  if (skipped_ > 0 &&
-      write_whole(fmt::format("{} lines were left out while nobody read them\n", skipped_)))
-    skipped_ = 0;
+  const MutexLock lock(stream_->mutex);
+  if (stream_->skipped > 0 && write_whole(notice_of(stream_->skipped, line))) stream_->skipped = 0;
   const Result<> written = write_whole(line);
-  if (written || written.error().kind() != ErrorKind::full) return written;
-  if (line != unfinished_) ++skipped_;
+  if (written || !stream_->is_stalled) return written;
+  if (line != stream_->unfinished) ++stream_->skipped;
   return {};
 }
 
 Result<> StreamOutput::write_whole(std::string_view text) {
-  if (!unfinished_.empty()) {
-    TRY(write_pieces(unfinished_, unfinished_done_));
+  if (!stream_->unfinished.empty()) {
+    const Result<> finished = write_pieces(stream_->unfinished, stream_->unfinished_done);
+    // The next reader of a named pipe must not get the rest of a text.
+    if (!finished && !stream_->is_stalled) stream_->unfinished.clear();
+    TRY(finished);
     // A sender that was refused repeats its text.
-    if (std::exchange(unfinished_, {}) == text) return {};
+    if (std::exchange(stream_->unfinished, {}) == text) return {};
   }
   size_t done = 0;
   const Result<> written = write_pieces(text, done);
-  if (!written && done > 0 && is_stalled_) {
-    unfinished_ = text;
-    unfinished_done_ = done;
+  if (!written && done > 0 && stream_->is_stalled) {
+    stream_->unfinished = text;
+    stream_->unfinished_done = done;
   }
   return written;
 }
@@ -83,9 +111,10 @@ Result<> StreamOutput::write_pieces(std::string_view text, size_t& done) {
   while (done < text.size()) {
     pollfd wanted = {.fd = descriptor_, .events = POLLOUT, .revents = 0};
     const int ready =
-        is_file_ ? 1 : ::poll(&wanted, 1, is_stalled_ ? 0 : static_cast<int>(timeout_ / 1ms));
-    is_stalled_ = ready == 0;
-    if (is_stalled_) return fail("nobody reads the output", ErrorKind::full);
+        is_file_ ? 1
+                 : ::poll(&wanted, 1, stream_->is_stalled ? 0 : static_cast<int>(timeout_ / 1ms));
+    stream_->is_stalled = ready == 0;
+    if (stream_->is_stalled) return fail("nobody reads the output", ErrorKind::full);
     const std::string_view piece = text.substr(done, is_file_ ? text.size() : size_t{PIPE_BUF});
     const ssize_t written = ready < 0 ? -1 : ::write(descriptor_, piece.data(), piece.size());
     if (written > 0)

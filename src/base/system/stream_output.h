@@ -31,17 +31,23 @@ class StreamOutput {
   Result<> write_or_skip(std::string_view line);
 
  private:
-  Result<> write_whole(std::string_view text) REQUIRES(mutex_);
-  Result<> write_pieces(std::string_view text, size_t& done) REQUIRES(mutex_);
+  // All writers of one pipe share this, also one after another, so that their texts never mix.
+  struct Stream {
+    Mutex mutex;
+    bool is_stalled GUARDED_BY(mutex) = false;
+    std::string unfinished GUARDED_BY(mutex);
+    size_t unfinished_done GUARDED_BY(mutex) = 0;
+    uint64_t skipped GUARDED_BY(mutex) = 0;
+  };
+
+  static std::shared_ptr<Stream> stream_of(int descriptor);
+  Result<> write_whole(std::string_view text) REQUIRES(stream_->mutex);
+  Result<> write_pieces(std::string_view text, size_t& done) REQUIRES(stream_->mutex);
 
   const int descriptor_;
   const Duration timeout_;
   const bool is_file_;
-  Mutex mutex_;
-  bool is_stalled_ GUARDED_BY(mutex_) = false;
-  std::string unfinished_ GUARDED_BY(mutex_);
-  size_t unfinished_done_ GUARDED_BY(mutex_) = 0;
-  uint64_t skipped_ GUARDED_BY(mutex_) = 0;
+  const std::shared_ptr<Stream> stream_;
 };
 
 }  // namespace alloy

@@ -24,13 +24,13 @@ TEST_CASE("a pipe that nobody reads refuses texts, and gets each begun one whole
   CHECK(refused.error().kind() == ErrorKind::full);
   CHECK(output.write_or_skip("skipped\n"));
   drain();
-  CHECK(output.write(large));
+  CHECK(StreamOutput(ends[1]).write(large));
   drain();
   CHECK(got == large);
   got.clear();
   CHECK(output.write_or_skip("next\n"));
   drain();
-  CHECK(got == "1 lines were left out while nobody read them\nnext\n");
+  CHECK(got == "level=warn msg=\"lines were left out while nobody read them\" lines=1\nnext\n");
   ::close(ends[0]);
   ::close(ends[1]);
 }
