@@ -307,6 +307,7 @@ void TailedTargets::begin_rotated_away(std::span<const PositionKey> keys,
     const bool is_gone = !pattern || count_rotated(directories_, key.path) == 0;
     int64_t lost = 0;
     for (const ReadMark mark : marks) lost += options_.marks->undelivered_bytes(mark);
+    if (options_.table != nullptr && options_.table->has_counted(key.path)) lost = 0;
     const MutexLock lock(mutex_);
     if (is_gone && lost > 0) {
       losses_.bytes += static_cast<uint64_t>(lost);
@@ -368,7 +369,8 @@ Task<> TailedTargets::run(StopToken stop) {
       if (!hanging.concern(key.path)) tail->announce_pause();
     const auto abandon = [&](const auto& entry) {
       const int64_t lost = hanging.concern(entry.first.path) ? 0 : entry.second->abandon_deleted();
-      if (options_.table != nullptr) options_.table->leave_lost_bytes(static_cast<uint64_t>(lost));
+      if (options_.table != nullptr)
+        options_.table->leave_lost_bytes(entry.first.path, static_cast<uint64_t>(lost));
     };
     std::ranges::for_each(tails_, abandon);
     std::ranges::for_each(retired_, abandon);

@@ -135,8 +135,7 @@ class TailedTargets {
   bool move_reader(const PositionKey& former, const LabelSet& labels);
   void leave_out_quiet(Labels& wanted, Duration age_max, const HangingMounts& hanging) const;
   bool leave_out_second_names(Labels& wanted, const HangingMounts& hanging);
-  std::set<PositionKey> find_left(const FileTable::Section& section, const Labels& wanted,
-                                  const HangingMounts& hanging);
+  std::set<PositionKey> find_left(const FileTable::Section& section, const HangingMounts& hanging);
   std::vector<PositionKey> take_over_marks(Labels& wanted, const HangingMounts& hanging);
   void retire_at_once(const std::string& path);
   bool is_undecided() const REQUIRES(mutex_);

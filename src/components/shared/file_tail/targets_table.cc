@@ -1,7 +1,6 @@
 // This part of TailedTargets deals with the program's table of files.
 #include <algorithm>
 
-#include "base/contains.h"
 #include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/targets.h"
 
@@ -115,21 +114,23 @@ void TailedTargets::retire_at_once(const std::string& path) {
 }
 
 // Returns the logs of former components that this one would find if they had a file. Its targets
-// may come late, and so may the end of the former component, so it asks during its first minute.
+// may come late, so each search of its first minute asks again.
 std::set<PositionKey> TailedTargets::find_left(const FileTable::Section& section,
-                                               const Labels& wanted, const HangingMounts& hanging) {
+                                               const HangingMounts& hanging) {
   const bool is_young = file_time_now() - begun_ns_ < 60 * second_ns;
   const uint64_t departures = options_.table->departures();
   if (!seen_departures_ || (is_young && departures != *seen_departures_)) {
     seen_departures_ = departures;
     left_ = options_.table->find_left(section, hanging);
   }
+  if (left_.empty()) return {};
+  // The patterns of a local.file_match don't say which component they serve, but its labels do.
+  std::set<std::string> labels;
+  for (const Target& target : previous_->targets) labels.insert(public_labels(target).describe());
   std::set<PositionKey> found;
   std::erase_if(left_, [&](const PositionKey& key) {
-    // The patterns of a local.file_match don't say which component they serve.
-    const auto has_labels = [&](const auto& entry) { return entry.first.labels == key.labels; };
-    const FileTable* table = std::ranges::any_of(wanted, has_labels) ? options_.table : nullptr;
-    if (previous_->find_pattern(key, table)) found.insert(key);
+    const bool has_labels = previous_->would_find || labels.contains(key.labels);
+    if (has_labels && previous_->find_pattern(key, options_.table)) found.insert(key);
     return !is_young || found.contains(key);
   });
   return found;
@@ -171,9 +172,11 @@ std::vector<PositionKey> TailedTargets::take_over_marks(Labels& wanted,
         previous_->had_pattern_for(log))
       claim(log);
   }
-  const std::set<PositionKey> left = find_left(*section, wanted, hanging);
-  for (const PositionKey& key : left)
-    if (!wanted.contains(key) && !contains(claims, key, &FileTable::Claim::key)) claim(key);
+  const std::set<PositionKey> left = find_left(*section, hanging);
+  std::set<PositionKey> unclaimed = left;
+  for (const FileTable::Claim& each : claims) unclaimed.erase(each.key);
+  for (const PositionKey& key : unclaimed)
+    if (!wanted.contains(key)) claim(key);
   if (claims.empty()) return {};
   FileTable::Heir heir{*section, directories_, {}, [this](const PositionKey& key) {
                          return previous_->asks_for(key.path) ||

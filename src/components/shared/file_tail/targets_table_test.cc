@@ -468,7 +468,7 @@ TEST_CASE("a position of Grafana Alloy counts for another link") {
 }
 
 TEST_CASE("a log that has lost its file before a stop is finished or counted by the next run") {
-  for (const int kind : {0, 1, 2, 3}) {
+  for (const int kind : {0, 1, 2, 3, 5}) {
     CAPTURE(kind);
     const bool is_rotated = kind % 2 == 0, is_renamed = kind >= 2;
     const TestFolder folder;
@@ -479,6 +479,7 @@ TEST_CASE("a log that has lost its file before a stop is finished or counted by 
     source->ask_for(folder.log);
     REQUIRE(source->work_until([&] { return source->gate->refusals > 0; }));
     std::filesystem::rename(folder.log, folder.path + (is_rotated ? "/a.log.1" : "/elsewhere"));
+    if (kind == 5) std::filesystem::remove(folder.path + "/elsewhere");
     const int refusals = source->gate->refusals;
     REQUIRE(source->work_until([&] { return source->gate->refusals > refusals + 2; }));
     source.emplace(folder, table, is_renamed ? "b" : "a");

@@ -95,4 +95,16 @@ bool FileTable::is_of_other_log(const FoundFile& file, const Log& log) const {
   });
 }
 
+void FileTable::leave_lost_bytes(const std::string& path, uint64_t bytes) {
+  constexpr size_t counted_max = 10'000;
+  lost_bytes_ += bytes;
+  const MutexLock lock(mutex_);
+  if (bytes > 0 && counted_.size() < counted_max) counted_.insert(path);
+}
+
+bool FileTable::has_counted(const std::string& path) {
+  const MutexLock lock(mutex_);
+  return counted_.erase(path) > 0;
+}
+
 }  // namespace alloy::file_tail

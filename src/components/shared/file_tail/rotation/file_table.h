@@ -95,7 +95,9 @@ class FileTable {
   bool knows(const std::string& path) const;
 
   // A component that ends takes its metrics with it, so another one counts its last losses.
-  void leave_lost_bytes(uint64_t bytes) { lost_bytes_ += bytes; }
+  void leave_lost_bytes(const std::string& path, uint64_t bytes);
+  // Tells, once, whether the loss that the path's marks show has been left here already.
+  bool has_counted(const std::string& path);
   uint64_t take_lost_bytes() { return lost_bytes_.exchange(0); }
 
   // See ReadEnvironment::turn_for().
@@ -127,6 +129,7 @@ class FileTable {
   };
   std::vector<Left> left_ GUARDED_BY(handover_mutex_);  // Older folders come first.
   mutable Mutex mutex_;
+  std::set<std::string> counted_ GUARDED_BY(mutex_);
   std::vector<std::weak_ptr<const Section>> sections_ GUARDED_BY(mutex_);
   std::vector<std::weak_ptr<const TargetList>> patterns_ GUARDED_BY(mutex_);
 };
