@@ -305,7 +305,7 @@ TEST_CASE_FIXTURE(CostFixture,
 }
 
 TEST_CASE_FIXTURE(CostFixture, "the lag of totals breaks queries that a low rate would mislead") {
-  for (const char* name : {"a_total", "b_total"}) scrape(name, "123");
+  for (const char* name : {"a_total", "b_total", "ready"}) scrape(name, "123");
   const std::string_view rule = "match=a_total&without=pod";
   const auto breaks_form = [&](std::string_view remedy, std::string_view form) {
     return breaks(remedy, fmt::format(fmt::runtime(form), "sum(rate(a_total[5m]))",
@@ -330,6 +330,7 @@ TEST_CASE_FIXTURE(CostFixture, "the lag of totals breaks queries that a low rate
     return ask("cost/try", rule, file).contains(R"("broken":1)");
   };
   CHECK(has_broken("record: r\nexpr: sum(rate(a_total[5m]))"));
+  CHECK(has_broken("title: T\nrecord: {metric: r}\ndata: [{expr: 'sum(rate(a_total[5m]))'}]"));
   CHECK(has_broken("alert: a\nfor: 2m\nexpr: sum(rate(a_total[5m])) > 90"));
   CHECK(has_broken("alert: a\nfor: 0s\nexpr: sum(rate(a_total[5m])) > 90"));
   CHECK(has_broken("targets: [{expr: 'sum(rate(a_total[5m]))'}]\nalert: {evaluator: {type: lt}}"));
@@ -340,7 +341,6 @@ TEST_CASE_FIXTURE(CostFixture, "the lag of totals breaks queries that a low rate
   CHECK(has_broken(grafana + R"({"type": "math", "expression": "$A < 5"}}]})"));
   CHECK(has_broken(grafana + R"({"conditions": [{"evaluator": {"type": "gt"}}]}}]})"));
   const char* two = "{title: T, condition: C, data: [{expr: sum(ready)}, {expr: sum(wanted)}]}";
-  scrape("ready", "123");
   CHECK(ask("cost/try", "match=ready&without=pod", std::string("- ") + two).contains("will lag"));
   CHECK(ask("cost/try", rule, R"({"name": "f", "type": "adhoc", "filters": [{"key": "pod"}]})")
             .contains("its saved filters"));
@@ -442,6 +442,7 @@ TEST_CASE_FIXTURE(CostFixture, "no saving adds up the replicas of a sender") {
     for (const char* replica : {"a", "b"})
       send({{"__name__", "a"}, {"pod", pod}, {"prometheus_replica", replica}});
   CHECK(ask("cost/savings", "", "expr: sum(a)").contains(R"("without":["pod"])"));
+  CHECK(ask("cost/try", "match=a&without=pod").contains("it needs replica_label"));
 }
 
 TEST_CASE_FIXTURE(CostFixture, "one of several files that can't be read is listed as unchecked") {

@@ -89,7 +89,15 @@ std::string aggregate_text(const Grouping& grouping, const Branch& branch) {
       gauges.insert(name);
     }
   }
-  return fmt::format("// In a {} in front of the writer:\n", named::aggregator) +
+  // Each replica's own total would begin at another time, and jump when the backend changes over.
+  const auto replica = std::ranges::find_if(
+      branch.labels, [](std::string_view name) { return trim(name, "_").ends_with("replica"); });
+  const std::string pairs =
+      replica == branch.labels.end()
+          ? ""
+          : fmt::format("// If senders scrape the same targets, it needs replica_label = {}.\n",
+                        quote(*replica));
+  return fmt::format("// In a {} in front of the writer:\n", named::aggregator) + pairs +
          "// Several collectors need clustering there, or a label of their own in each result.\n" +
          comment_about("The sum of these is unlikely to mean anything", meaningless) +
          comment_about("These are added as gauges, unless their sender or `type` says otherwise",

@@ -55,6 +55,12 @@ struct Owner {
       take("alert", "alert");
     } else if (!node.text_of("record").empty()) {
       take("record", recording_rule);
+    } else if (const YamlNode* const record = node.find("record");
+               record != nullptr && !record->text_of("metric").empty()) {
+      // Grafana's own recording rules have this form.
+      name = record->text_of("metric");
+      kind = recording_rule;
+      has_outer_condition = true;
     } else if (node.find("title") != nullptr || node.find("targets") != nullptr) {
       take("title", node.find("condition") != nullptr ? "alert" : "panel");
       has_outer_condition = kind == "alert" || node.find("alert") != nullptr;
