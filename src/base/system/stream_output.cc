@@ -89,10 +89,7 @@ Result<> StreamOutput::write_or_skip(std::string_view line) {
 
 Result<> StreamOutput::write_whole(std::string_view text) {
   if (!stream_->unfinished.empty()) {
-    const Result<> finished = write_pieces(stream_->unfinished, stream_->unfinished_done);
-    // The next reader of a named pipe must not get the rest of a text.
-    if (!finished && !stream_->is_stalled) stream_->unfinished.clear();
-    TRY(finished);
+    TRY(write_pieces(stream_->unfinished, stream_->unfinished_done));
     // A sender that was refused repeats its text.
     if (std::exchange(stream_->unfinished, {}) == text) return {};
   }
