@@ -62,7 +62,7 @@ class ComponentNode final : public Node, private SingletonHost {
   };
   using Arguments = std::shared_ptr<const void>;
 
-  // What the API shows of the component.
+  // The API shows these parts of the component together, so they have to be of one moment.
   struct Shown {
     Health health;
     Arguments arguments;

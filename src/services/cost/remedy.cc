@@ -90,8 +90,10 @@ std::string aggregate_text(const Grouping& grouping, const Branch& branch) {
     }
   }
   // Each replica's own total would begin at another time, and jump when the backend changes over.
-  const auto replica = std::ranges::find_if(
-      branch.labels, [](std::string_view name) { return trim(name, "_").ends_with("replica"); });
+  // A rule may not name that label in `by`.
+  const auto replica = std::ranges::find_if(branch.labels, [&](std::string_view name) {
+    return trim(name, "_").ends_with("replica") && !(grouping.by && grouping.keeps(name));
+  });
   const std::string pairs =
       replica == branch.labels.end()
           ? ""

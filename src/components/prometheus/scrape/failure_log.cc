@@ -33,8 +33,7 @@ void FailureLog::write(WallTime time, std::string_view job, std::string_view url
   line += R"(,"target":)";
   append_json_string(line, url);
   line += "}\n";
-  // One write: lines of several scrapes stay whole.
-  [[maybe_unused]] const auto written = ::write(file_, line.data(), line.size());
+  (void)output_.write_or_skip(line);
 }
 
 }  // namespace alloy::prometheus::scrape

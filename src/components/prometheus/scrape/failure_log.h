@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/system/stream_output.h"
 
 namespace alloy::prometheus::scrape {
 
@@ -22,8 +23,9 @@ class FailureLog {
   void write(WallTime time, std::string_view job, std::string_view url, std::string_view error);
 
  private:
-  explicit FailureLog(int file) : file_(file) {}
+  explicit FailureLog(int file) : file_(file), output_(file) {}
   int file_;
+  StreamOutput output_;
 };
 
 }  // namespace alloy::prometheus::scrape
