@@ -53,6 +53,22 @@ TEST_CASE("after a kill, only the lines that were held back are read again") {
   CHECK(Run(folder).read().empty());
 }
 
+TEST_CASE("a copy shows the log's names although the truncation follows the delivery at once") {
+  const TestFolder folder;
+  folder.write("one\n");
+  {
+    HoldingRun first(folder);
+    first.run.read();
+    run_steps(folder, {"cp a.log a.log00000"});
+    first.run.read();
+    folder.write("open\n");
+    first.run.read();
+    first.holder->holds.clear();
+  }
+  run_steps(folder, {"echo two > a.log", "cp a.log a.log00001", "echo three > a.log"});
+  CHECK(Run(folder).read() == "two three ");
+}
+
 TEST_CASE("delivered ranges don't count after a loss of power") {
   const TestFolder folder;
   const std::string path = folder.path + "/read_marks";

@@ -159,7 +159,7 @@ bool DiskFolder::has_content_of_log(const FoundFile& found, const std::vector<Re
     if (made < read.born_ns || !has_text(read) ||
         find_renamed(is_noted ? marks.back().identity() : read) || !may_be_copy(found, read))
       continue;
-    if (is_noted) mark.set_offset(read.print.end());
+    if (is_noted && marks.back().offset() >= read.print.end()) mark.set_offset(read.print.end());
     return true;
   }
   return false;

@@ -96,6 +96,7 @@ class PathFollower {
   int64_t folder_changed_ns_ = 0;     // The folder's time at the last find_continuations().
   int64_t passed_until_ns_ = 0;       // The folder had this time at the last add_passed().
   std::optional<int64_t> copied_at_;  // Copies are checked again when delivery passes this offset.
+  int64_t compared_at_ = 0;           // The last file had this position at that check.
   bool was_missing_ = false;          // See ReadHistory::was_missing.
   bool is_waiting_ = false;
   bool is_skipped_ = false;

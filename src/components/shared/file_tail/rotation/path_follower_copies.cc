@@ -30,10 +30,12 @@ void PathFollower::mark_copies_as_read(const LogFile& file, int64_t before_ns) {
 
 // Marks copies that the log has outgrown, as they can't be compared with it after a truncation.
 void PathFollower::note_outgrown_copies() {
-  if (!copied_at_ || files_.empty() || files_.last().committed() == *copied_at_) return;
-  if (files_.last().position() == 0) return;
-  copied_at_.reset();
+  if (!copied_at_ || files_.empty()) return;
   const LogFile& last = files_.last();
+  if (last.position() == 0) return;
+  const bool has_read_on = std::exchange(compared_at_, last.position()) != last.position();
+  if (!has_read_on && last.committed() == *copied_at_) return;
+  copied_at_.reset();
   if (!last.is_open() || turn_.is_compressed()) return;
   folder_.find_paths();
   for (const FoundFile& copy : folder_.find_similar(last.mark().born_ns(), no_time_limit)) {
@@ -42,9 +44,12 @@ void PathFollower::note_outgrown_copies() {
     const bool may_grow =
         copy.info.changed_ns + 10 * second_ns > folder_.now_ns() || folder_.is_being_written(copy);
     if (may_grow || size >= last.committed()) copied_at_ = last.committed();
-    if (size >= last.committed() || !ends_line_at(copy, size)) continue;
+    // The proof of a name can't wait for the delivery, which the truncation may follow at once.
+    const bool is_rotated = is_clearly_rotated(name_in(copy.path), folder_);
+    if (size >= (is_rotated ? last.committed() : last.position()) || !ends_line_at(copy, size))
+      continue;
     if (turn_.state.is_at_path(copy.info.inode)) continue;  // The log is a hard link to this file.
-    if (is_clearly_rotated(name_in(copy.path), folder_))
+    if (is_rotated)
       files_.mark_as_read(copy);
     else if (!folder_.is_being_written(copy))
       files_.mark_as_possible_copy(copy);
