@@ -69,6 +69,37 @@ class MatchedFiles(Story):
         self.expect("one", "rest")
         eventually(lambda: alloy.metric_sum("loki_source_file_lost_bytes_total") == len("excluded\n"))
 
+    def test_a_kill_before_the_first_save_loses_no_log_that_has_no_file_afterwards(self):
+        self.append("one")
+        self.log.with_name("deleted.log").write_text("other\n")
+        alloy = self.start()
+        self.expect("one", "other")
+        alloy.kill()
+        self.append("rest")
+        self.log.rename(f"{self.log}.1")
+        self.log.with_name("deleted.log").unlink()
+        alloy.start()
+        eventually(lambda: "rest" in self.sink.lines, what="the rest")
+        eventually(lambda: alloy.metric_sum("loki_source_file_vanished_files_total") == 1)
+
+    def test_a_log_without_a_file_is_finished_under_the_labels_and_the_name_of_the_next_start(self):
+        self.log.with_name("other.log").write_text("other\n")
+        alloy = self.start()
+        lines = ["other"]
+        config = alloy.config_path.read_text()
+        for job, name in (("second", "logs"), ("third", "renamed")):
+            self.log = self.log.with_name(f"{job}.log")
+            lines += [f"before {job}", f"rest for {job}"]
+            self.append(lines[-2])
+            self.expect(*lines[:-1])
+            self.assertEqual(alloy.stop(), 0)
+            self.append(lines[-1])
+            self.log.rename(f"{self.log}.1")
+            alloy.config_path.write_text(config.replace('[{', f'[{{job = "{job}", ').replace('.file "logs"', f'.file "{name}"'))
+            alloy.start()
+            self.expect(*lines)
+            self.assertIn(f'{{filename="{self.log}", job="{job}"}}', self.sink.labels)
+
     def test_a_file_with_two_names_is_read_once(self):
         self.append("one")
         os.link(self.log, self.log.with_name("b.log"))

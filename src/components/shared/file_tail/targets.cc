@@ -135,11 +135,13 @@ bool TailedTargets::reconcile(const FileSearch& search) {
   retire_others(wanted);
   std::vector<std::shared_ptr<Tail>> fresh = begin_new(wanted);
   std::vector<std::shared_ptr<Tail>> vanished = begin_vanished(wanted, fresh);
+  count_passed_logs(search, hanging);
   if (is_first) {
-    count_passed_logs(search, hanging);
     inherited.clear();
     for (const auto& [key, position] : options_.positions->all()) inherited.push_back(key);
+    note_unmatched(inherited, hanging);
   }
+  relabel_unmatched(inherited);
   if (!inherited.empty()) begin_rotated_away(inherited, hanging, vanished);
   for (const auto& tail : fresh) tail->load();
   for (const auto& tail : vanished) {
@@ -281,7 +283,10 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_vanished(
   return vanished;
 }
 
+// A renamed component only learns of its last run when it takes over its first log.
 void TailedTargets::count_passed_logs(const FileSearch& search, const HangingMounts& hanging) {
+  const int64_t last_run = options_.marks->last_run_ns();
+  if (std::exchange(counted_since_ns_, last_run) == last_run) return;
   const std::vector<std::string> passed = find_passed_logs(search, patterns_of(search), hanging);
   if (passed.empty()) return;
   options_.logger.warn(
@@ -418,6 +423,8 @@ void TailedTargets::wake_returned() {
 }
 
 void TailedTargets::save_positions() {
+  ReadMarks& marks = *options_.marks;
+  const size_t noted = marks.new_logs().size();
   std::vector<std::shared_ptr<Tail>> tails;
   {
     const MutexLock lock(mutex_);
@@ -429,7 +436,6 @@ void TailedTargets::save_positions() {
     mounts_.touch_files([positions = options_.positions] { positions->forget_missing_files(); });
   for (const auto& tail : tails) tail->publish_begin();
   forget_departed();
-  ReadMarks& marks = *options_.marks;
   marks.note_running();
   if (const auto kept = marks.keep_file(); !kept)
     options_.logger.error("error keeping the read marks", {{"error", kept.error()}});
@@ -438,6 +444,8 @@ void TailedTargets::save_positions() {
     return;
   }
   for (const auto& tail : tails) tail->publish_end();
+  if (const auto removed = marks.new_logs().remove_first(noted); !removed)
+    options_.logger.error("error writing positions file", {{"error", removed.error()}});
 }
 
 std::vector<TailState> TailedTargets::states() const {

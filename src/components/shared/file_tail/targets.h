@@ -27,6 +27,9 @@ LabelSet public_labels(const Target& target);
 // Tells whether the target's pattern names the path, and doesn't exclude it.
 bool has_pattern_for(const Target& target, const std::string& path);
 
+// Returns the key under which one of the patterns would read a log, if possible the former one.
+std::optional<PositionKey> key_under(std::span<const Target> patterns, const PositionKey& former);
+
 // The files to read, and how to find them.
 struct FileSearch {
   TargetList targets;         // Each target names a file in the label __path__.
@@ -48,6 +51,8 @@ struct FileSearch {
   std::multimap<std::string, Glob> exclusions_by_labels() const;
   // Returns the pattern that would find a missing file, here or in a local.file_match of `table`.
   std::optional<Target> find_pattern(const PositionKey& key, const FileTable* table) const;
+  // Returns the own patterns, or those of each local.file_match whose labels a target has.
+  std::vector<Target> serving_patterns(const FileTable* table) const;
 };
 
 // The state of a target.
@@ -131,6 +136,9 @@ class TailedTargets {
   std::vector<std::string> paths_besides(const Labels& wanted) const;
   TailEnvironment::Keys keys_of(const std::string& path) const;
   void relabel_missing(const Labels& wanted);
+  void note_unmatched(std::span<const PositionKey> former, const HangingMounts& hanging);
+  void relabel_unmatched(std::vector<PositionKey>& inherited);
+  bool awaits_targets() const;
   void relabel(const Labels& wanted);
   bool move_reader(const PositionKey& former, const LabelSet& labels);
   void leave_out_quiet(Labels& wanted, Duration age_max, const HangingMounts& hanging) const;
@@ -183,6 +191,9 @@ class TailedTargets {
   // Only find_left() uses these logs of former components, and the table's count when it got them.
   std::vector<PositionKey> left_;
   std::optional<uint64_t> seen_departures_;
+  // No pattern has the labels of these rotated logs of the last run. Only reconcile() uses them.
+  std::vector<PositionKey> unmatched_;
+  std::optional<int64_t> counted_since_ns_;  // The last run, as count_passed_logs() has seen it.
   const int64_t begun_ns_ = file_time_now();
   // Folders with vanished files changed at these times. Only wake_returned() uses them.
   std::map<std::string, int64_t, std::less<>> folders_;

@@ -1,6 +1,7 @@
 // This part of TailedTargets lets a target that only has other labels than before keep its reader.
 #include <algorithm>
 
+#include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/targets.h"
 
 namespace alloy::file_tail {
@@ -54,6 +55,32 @@ void TailedTargets::relabel_missing(const Labels& wanted) {
     if (pattern != patterns.end() && !search.find_pattern(key, options_.table))
       move_reader(key, public_labels(*pattern));
   }
+}
+
+// Finds the logs that have been rotated away during a stop, while their labels were changed.
+void TailedTargets::note_unmatched(std::span<const PositionKey> former,
+                                   const HangingMounts& hanging) {
+  for (const PositionKey& key : former) {
+    if (hanging.concern(key.path) || inspect(key.path)) continue;
+    const std::vector<ReadMark> marks = options_.marks->find(key);
+    if (!marks.empty() && marks.back().handed_on_ns() == 0 &&
+        !previous_->find_pattern(key, options_.table) && count_rotated(directories_, key.path) > 0)
+      unmatched_.push_back(key);
+  }
+}
+
+// Puts such logs into `inherited` under their new labels, as soon as the targets show these.
+void TailedTargets::relabel_unmatched(std::vector<PositionKey>& inherited) {
+  if (unmatched_.empty() || awaits_targets()) return;
+  const std::vector<Target> patterns = previous_->serving_patterns(options_.table);
+  std::set<PositionKey> keys(inherited.begin(), inherited.end());
+  for (const PositionKey& former : std::exchange(unmatched_, {})) {
+    const auto key = key_under(patterns, former);
+    if (!key || !options_.marks->find(*key).empty()) continue;
+    keys.erase(former);
+    keys.insert(*key);
+  }
+  inherited.assign(keys.begin(), keys.end());
 }
 
 // Gives each new target the reader of its path, if that reader isn't wanted any more. One that

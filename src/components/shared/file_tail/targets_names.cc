@@ -42,6 +42,31 @@ bool has_pattern_for(const Target& target, const std::string& path) {
   return matches(target.get(path_label)) && !matches(target.get(exclude_label));
 }
 
+std::optional<PositionKey> key_under(std::span<const Target> patterns, const PositionKey& former) {
+  std::optional<PositionKey> first;
+  for (const Target& pattern : patterns) {
+    if (!former.path.starts_with(fixed_start(pattern.get(path_label))) ||
+        !has_pattern_for(pattern, former.path))
+      continue;
+    PositionKey key{former.path, public_labels(pattern).describe()};
+    if (key == former) return key;
+    if (!first) first = std::move(key);
+  }
+  return first;
+}
+
+std::vector<Target> FileSearch::serving_patterns(const FileTable* table) const {
+  if (has_patterns) return {targets.begin(), targets.end()};
+  if (would_find || table == nullptr) return {};
+  std::set<std::string> labels;
+  for (const Target& target : targets) labels.insert(public_labels(target).describe());
+  std::vector<Target> patterns;
+  for (const TargetList& list : table->patterns())
+    for (const Target& each : list)
+      if (labels.contains(public_labels(each).describe())) patterns.push_back(each);
+  return patterns;
+}
+
 bool FileSearch::asks_for(const std::string& path) const {
   return std::ranges::any_of(targets, [&](const Target& target) {
     return has_patterns ? has_pattern_for(target, path) : target.get(path_label) == path;

@@ -66,6 +66,11 @@ bool TailedTargets::is_undecided() const {
          file_time_now() - begun_ns_ < 10 * second_ns;
 }
 
+// The labels of a local.file_match only come with its first file, which may take long.
+bool TailedTargets::awaits_targets() const {
+  return !previous_->has_patterns && !previous_->would_find && previous_->targets.empty();
+}
+
 void TailedTargets::finish() {
   save_positions();
   leave_table();
@@ -124,14 +129,13 @@ std::set<PositionKey> TailedTargets::find_left(const FileTable::Section& section
     left_ = options_.table->find_left(section, hanging);
   }
   if (left_.empty()) return {};
-  // The patterns of a local.file_match don't say which component they serve, but its labels do.
-  std::set<std::string> labels;
-  for (const Target& target : previous_->targets) labels.insert(public_labels(target).describe());
+  const std::vector<Target> patterns = previous_->serving_patterns(options_.table);
   std::set<PositionKey> found;
-  std::erase_if(left_, [&](const PositionKey& key) {
-    const bool has_labels = previous_->would_find || labels.contains(key.labels);
-    if (has_labels && previous_->find_pattern(key, options_.table)) found.insert(key);
-    return !is_young || found.contains(key);
+  std::erase_if(left_, [&](const PositionKey& former) {
+    const bool is_found = previous_->would_find && previous_->would_find(former.path);
+    const auto key = is_found ? former : key_under(patterns, former);
+    if (key) found.insert(*key);
+    return key || (!is_young && !awaits_targets());
   });
   return found;
 }

@@ -109,6 +109,7 @@ bool FileChain::load_from_other_labels() {
 void FileChain::move_to(const PositionKey& key) {
   for (const auto& file : files_) turn_.marks().move(file->mark(), key);
   for (const ReadMark mark : finished_) turn_.marks().move(mark, key);
+  is_noted_ = false;
 }
 
 bool FileChain::open(LogFile& file, FoundFile found) {
@@ -356,6 +357,10 @@ void FileChain::show() {
                          return !is_read || !file->is_settled();
                        });
   turn_.state.show(empty() ? nullptr : &last(), is_gone, turn_.is_compressed());
+  if (is_gone) is_noted_ = false;
+  if (is_gone || empty() || std::exchange(is_noted_, true)) return;
+  if (const auto noted = turn_.marks().new_logs().add(turn_.key); !noted)
+    turn_.logger().warn("error noting a new log", {{"error", noted.error()}});
 }
 
 }  // namespace alloy::file_tail

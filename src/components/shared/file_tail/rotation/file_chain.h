@@ -89,6 +89,7 @@ class FileChain {
   Turn& turn_;
   std::deque<std::unique_ptr<LogFile>> files_;
   std::vector<ReadMark> finished_;
+  bool is_noted_ = false;  // positions.yml or the list of new logs names the target.
 };
 
 }  // namespace alloy::file_tail

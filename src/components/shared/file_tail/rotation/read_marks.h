@@ -15,6 +15,7 @@
 
 #include "base/mutex.h"
 #include "components/shared/file_tail/rotation/file_identity.h"
+#include "components/shared/file_tail/rotation/new_logs.h"
 #include "components/shared/positions.h"
 
 namespace alloy::file_tail {
@@ -249,6 +250,8 @@ class ReadMarks {
   // Tells whether neither another program nor a loss of power has left the marks behind.
   bool are_ahead_of_positions() const { return is_unchanged_ && !may_have_lost_power_; }
 
+  NewLogs& new_logs() { return new_logs_; }
+
  private:
   static constexpr size_t block_records = 512;
   static constexpr size_t block_size = block_records * sizeof(ReadMark::Record);
@@ -269,6 +272,7 @@ class ReadMarks {
   static void erase(Index& index, uint64_t key, const ReadMark::Record* record);
 
   const std::string path_;
+  NewLogs new_logs_{path_ + ".logs"};
   Descriptor file_ GUARDED_BY(mutex_);
   bool is_unchanged_ = false;  // No other program has changed positions.yml.
   bool may_have_lost_power_ = false;

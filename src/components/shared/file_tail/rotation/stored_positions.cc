@@ -5,6 +5,19 @@
 #include "base/system/private_storage.h"
 
 namespace alloy::file_tail {
+namespace {
+
+// Adds the positions that a kill has kept from being saved.
+void add_unsaved(const StoredPositions& stored) {
+  if (!stored.marks->are_ahead_of_positions()) return;
+  for (const PositionKey& key : stored.marks->new_logs().candidates()) {
+    const std::vector<ReadMark> marks = stored.marks->find(key);
+    if (!marks.empty() && marks.back().handed_on_ns() == 0 && !stored.positions->get(key))
+      stored.positions->put(key, std::to_string(marks.back().offset()));
+  }
+}
+
+}  // namespace
 
 Result<StoredPositions> StoredPositions::open(const std::string& folder,
                                               outgoing::StoredData* stored,
@@ -16,6 +29,7 @@ Result<StoredPositions> StoredPositions::open(const std::string& folder,
                                        : PositionsFile::open(path, stored, legacy));
   TRY(opened.marks, ReadMarks::open(folder + "/read_marks", opened.positions->text_hash()));
   if (const auto saved = inspect(path)) opened.marks->note_positions_time(saved->modified_ns);
+  add_unsaved(opened);
   return opened;
 }
 
