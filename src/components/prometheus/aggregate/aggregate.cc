@@ -140,7 +140,9 @@ Task<> Aggregate::restore(Duration interval, Duration stale_after) {
   const Duration age_max = std::max<Duration>(stale_after, 5min) + interval;
   auto* const memory = options().services.find<MemoryBudget>();
   const uint64_t room = memory != nullptr ? memory->room() : UINT64_MAX;
+  bool has_crashed = false;
   const auto [was_shared, state] = co_await run_blocking(options().executor.blocking(), [&] {
+    has_crashed = has_crashed_since_state(options().data_path);
     saved_names_ = read_misleading_names(options().data_path);
     return std::pair(is_state_shared(options().data_path),
                      read_state(options().data_path, age_max, room));
@@ -150,6 +152,7 @@ Task<> Aggregate::restore(Duration interval, Duration stale_after) {
   const Duration age =
       std::chrono::floor<std::chrono::seconds>(std::chrono::steady_clock::now() - program_started);
   aggregator_->restore(records, std::max(overlap() - age, Duration()));
+  if (has_crashed) aggregator_->note_crash();
   has_found_totals_ = !records.empty();
   if (!has_found_totals_ && overlap() > age)
     logger().info("the results begin after max_overlap, because no totals are stored");

@@ -203,6 +203,11 @@ void Aggregator::restore(std::string_view records, Duration overlap) {
   inputs_.set(static_cast<double>(table_.inputs_count()));
 }
 
+void Aggregator::note_crash() {
+  const MutexLock lock(mutex_);
+  table_.note_crash(now_ms_);
+}
+
 // The disk doesn't have the former rules, but a result's labels say which ones its rule kept. A
 // result with a prefix isn't found, and no query adds it to the series either.
 void Aggregator::find_stored_place(const Series& series) {

@@ -199,6 +199,10 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
   // Samples that have waited for a new owner lack the targets of the node that failed.
   const int64_t began_ms = sample.time_ms - (sample.is_moved() ? int64_t{next.step_ms} : 0);
   if (!is_total && !next.is_start) group.progress.begin_at(std::max(began_ms, placed_ms_));
+  if (!is_total && group.lost_markers.adopted_s != 0 && group.lost_markers.resumed_s == 0) {
+    group.lost_markers.resumed_s = sample.arrived_s;
+    group.lost_markers.resumed_ms = sample.time_ms;
+  }
   keep_histogram(number, histogram);
   last = next;
   group.has_state = true;
@@ -240,12 +244,15 @@ Counted Table::count_end(InputNumber number, const Reading& marker) {
 void Table::end_gauge_if_overdue(InputNumber number, uint32_t now_s) {
   const Reading& last = inputs_[number].reading;
   const Group& group = group_of(number);
-  if (!last.is_scraped || last.has_ended || !group.is_here || group.is_total()) return;
+  if (last.has_ended || !group.is_here || group.is_total()) return;
+  const int64_t step_ms = group.step_of(last);
+  if (!last.is_scraped && (step_ms == 0 || !group.lost_markers.may_concern(last))) return;
   // Arrivals are only known to the second.
   const int64_t delay_ms = std::max<int64_t>(timing_.delay_max_ms, 2000);
-  const int64_t arrived_ms = int64_t{last.arrived_s} * 1000;
-  if (is_overdue(last, group, last.step_ms, delay_ms, now_s))
-    count_end(number, {.time_ms = std::max(last.time_ms + last.step_ms, arrived_ms)});
+  const int64_t missed_ms =
+      last.is_scraped ? int64_t{last.arrived_s} * 1000 : group.lost_markers.resumed_ms;
+  if (is_overdue(last, group, step_ms, delay_ms, now_s))
+    count_end(number, {.time_ms = std::max(last.time_ms + step_ms, missed_ms)});
 }
 
 Counted Table::count_increase(InputNumber number, const Reading& sample, const Buckets* histogram) {

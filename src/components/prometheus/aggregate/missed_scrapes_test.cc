@@ -43,6 +43,32 @@ struct Targets {
 
 }  // namespace
 
+TEST_CASE("pushed gauges that have ended just before a crash don't count beside their successors") {
+  for (const int away_s : {0, 100}) {
+    CAPTURE(away_s);
+    Bench bench{30s};
+    const int64_t begin_ms = bench.now_ms();
+    const auto push = [&](int64_t time_ms, const std::string& second, double value = 5) {
+      bench.push_at(time_ms, {{"g,pod=a", 5}, {"g,pod=" + second, value}});
+    };
+    bench.pass(200, [&](int second) {
+      if (second % 10 == 0) push(bench.now_ms(), "b");
+    });
+    push(bench.now_ms(), "b", stale_marker());
+    bench.clock.advance(1s);
+    bench.start();
+    bench.aggregator->note_crash();
+    bench.pass(away_s);
+    int64_t next_ms = begin_ms + 201'000;
+    bench.pass(400, [&](int) {
+      for (; next_ms <= bench.now_ms(); next_ms += 10'000) push(next_ms, "c");
+    });
+    const History& sums = bench.backend->histories.at("g");
+    CHECK(sums.back().time_ms > bench.now_ms() - 90'000);
+    for (const auto& [time_ms, value] : sums) CHECK_MESSAGE(value == 10, (time_ms - begin_ms));
+  }
+}
+
 TEST_CASE("a result has all targets after an event that has skipped some of their scrapes") {
   using Event = void (*)(Targets&);
   const auto restart = [](Targets& targets) {

@@ -78,6 +78,11 @@ Result<> write_state(const std::string& folder, std::string records, Moment mome
   return replace_private_file(path, run_identity(folder));
 }
 
+bool has_crashed_since_state(const std::string& folder) {
+  std::error_code ignored;
+  return std::filesystem::exists(folder + "/run_identity", ignored);
+}
+
 Result<> mark_state_shared(const std::string& folder) {
   std::error_code ignored;
   std::filesystem::remove(totals_file(folder).path, ignored);

@@ -24,6 +24,8 @@ Result<std::string> read_state(const std::string& folder, Duration age_max = 5mi
 // falls to anything but zero looks like an increase of its whole value.
 enum class Moment : uint8_t { running, stop };
 Result<> write_state(const std::string& folder, std::string records, Moment moment);
+// Tells whether the last state wasn't written at a stop. Ask it before read_state().
+bool has_crashed_since_state(const std::string& folder);
 
 // Replaces the totals by a mark that other nodes may go on with the results. write_state() removes
 // the mark.

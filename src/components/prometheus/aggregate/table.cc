@@ -253,6 +253,7 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
   if (group.progress.is_copy && !(theirs.is_copy && theirs.written_ms == group.progress.written_ms))
     group.progress = {};
   group.has_state = true;
+  group.lost_markers = {.adopted_s = theirs.is_copy ? static_cast<uint32_t>(now_ms / 1000) : 0};
   // The other total goes on from its own readings, also where ours are newer.
   const bool is_further_record = theirs.written_ms == group.progress.written_ms;
   group.progress.is_replaced = is_further_record ? group.progress.is_replaced && !group.is_here
@@ -282,6 +283,11 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
     adopt_input(record, input, now_ms);
   }
   return has_all;
+}
+
+void Table::note_crash(int64_t now_ms) {
+  for (Group& group : groups_)
+    group.lost_markers = {.adopted_s = static_cast<uint32_t>(now_ms / 1000)};
 }
 
 void Table::adopt_input(const Record& record, const Record::Input& input, int64_t now_ms) {

@@ -42,6 +42,19 @@ struct Input {
   uint32_t slot = no_slot;     // The slot of the Series that last brought a sample here.
 };
 
+// A crash loses the staleness markers that came after the last saving, and senders don't repeat
+// them. So once a result gets samples again, its other pushed gauges must prove that they go on.
+struct LostMarkers {
+  bool may_concern(const Reading& reading) const {
+    return reading.arrived_s <= adopted_s && reading.time_ms < resumed_ms && !reading.is_scraped;
+  }
+
+  uint32_t adopted_s = 0;  // When the saved state was taken over, or 0 if no crash came after it.
+  // The arrival and the timestamp of the first sample since then.
+  uint32_t resumed_s = 0;
+  int64_t resumed_ms = never;
+};
+
 // One result, with all of its outputs.
 struct Group {
   enum class Form : uint8_t { number, histogram, gauge_histogram };
@@ -102,6 +115,7 @@ struct Group {
   uint32_t restarts = 0;     // How often the total had to begin at zero again.
   int64_t ended_ms = never;  // The time of the newest staleness marker of an input.
   Progress progress;
+  LostMarkers lost_markers;
 };
 
 // An output that no rule has any more, and the time of its staleness marker.
@@ -192,6 +206,8 @@ class Table {
   // Joins a record that has totals with what is here. Returns false if that would have added more
   // inputs than `room`.
   bool adopt(const Record& record, int64_t now_ms, size_t room);
+  // Says that a crash has followed the saving of all records that have been adopted.
+  void note_crash(int64_t now_ms);
   // Appends the state of the chosen groups as records.
   void write(const OwnerTest& is_chosen, int64_t now_ms, std::string& out);
   // Forgets the state of the chosen groups, which another node now has.
@@ -254,8 +270,10 @@ class Table {
   void begin_round(int64_t now_ms, int64_t step_ms = 0);
   bool is_overdue(const Reading& reading, const Group& group, int64_t step_ms, int64_t delay_ms,
                   uint32_t now_s) const {
+    const bool is_unproven = !reading.has_ended && group.lost_markers.may_concern(reading);
+    const uint32_t since_s = is_unproven ? group.lost_markers.resumed_s : reading.arrived_s;
     // Another replica takes over up to one step after a sample was due.
-    int64_t due_ms = int64_t{reading.arrived_s} * 1000 + step_ms * (group.has_replicas ? 2 : 1);
+    int64_t due_ms = int64_t{since_s} * 1000 + step_ms * (group.has_replicas ? 2 : 1);
     if (reading.is_scraped && !reading.has_ended && due_ms + delay_ms > new_round_.first_ms)
       due_ms = std::max(due_ms, new_round_.last_ms + std::max(step_ms, new_round_.step_ms));
     return int64_t{now_s} * 1000 >= due_ms + delay_ms;
