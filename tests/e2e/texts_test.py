@@ -4,6 +4,7 @@ The lists of functions, routes and commands come from the program, so a new one 
 import json
 import pathlib
 import re
+import signal
 import socket
 import subprocess
 import unittest
@@ -476,6 +477,21 @@ class Commands(Story):
             editor.diagnostics(path, "".join(f'\nimport.file "m{i}" {{ filename = "{self.folder}/m" }}' for i in range(500)))
             answer = editor.ask("textDocument/completion", textDocument={"uri": path.as_uri()}, position={"line": 0, "character": 0})
             self.assertIn(len(answer["result"]["items"]), range(10_000, 150_000))
+
+    def test_a_component_stops_compiling_when_the_program_ends(self):
+        alloy = self.enter(Alloy(self.folder, "logging {}"))
+        alloy.config_path.write_text("""loki.process "a" {
+            forward_to = []
+            dynamic "stage.regex" {
+                for_each = range(5000)
+                content { expression = `(?P<a>\\pL{200})` }
+            }
+        }""")
+        before = alloy.metric_sum("process_resident_memory_bytes")
+        alloy.child.send_signal(signal.SIGHUP)
+        eventually(lambda: alloy.metric_sum("process_resident_memory_bytes") > before + 100 * MIB, what="the compilation")
+        self.assertEqual(alloy.stop(), 0)
+        self.assertIn("the program is stopping", alloy.log())
 
     def test_a_load_stops_when_the_program_ends(self):
         alloy = Alloy(self.folder, "locals {\n" + "".join(f"a{i} = {ENDLESS}\n" for i in range(500)) + "}")

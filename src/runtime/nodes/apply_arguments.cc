@@ -12,6 +12,7 @@
 #include "base/memory/memory_limit.h"
 #include "runtime/environment.h"
 #include "runtime/reload/standstill.h"
+#include "text/patterns/compile_pattern.h"
 
 namespace alloy::runtime {
 namespace {
@@ -65,13 +66,14 @@ Error component_ceiling_error() {
 }
 
 Task<Result<>> apply_arguments(Component* component, std::shared_ptr<const void> arguments,
-                               uint64_t ceiling_bytes, AnyExecutor strand) {
+                               uint64_t ceiling_bytes, StopToken stop, AnyExecutor strand) {
   if (ceiling_bytes == 0) co_return std::unexpected(component_ceiling_error());
   const AnyExecutor own = co_await boost::asio::this_coro::executor;
   const auto application = std::make_shared<Application>();
   {
     // On a strand that the caller is in, a coroutine runs during this call until it first waits.
     const MemoryCeiling ceiling(ceiling_bytes);
+    const CompilationStop compilation_stop(std::move(stop));
     boost::asio::co_spawn(strand ? strand : own,
                           apply_into(component, std::move(arguments), application),
                           boost::asio::detached);

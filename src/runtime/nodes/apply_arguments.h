@@ -16,6 +16,7 @@ Error component_ceiling_error();
 // component first suspends, so it doesn't cover reading stored data on another thread.
 // The calling thread must be inside `strand`, which defaults to the coroutine's own.
 Task<Result<>> apply_arguments(Component* component, std::shared_ptr<const void> arguments,
-                               uint64_t ceiling_bytes, AnyExecutor strand = nullptr);
+                               uint64_t ceiling_bytes, StopToken stop,
+                               AnyExecutor strand = nullptr);
 
 }  // namespace alloy::runtime

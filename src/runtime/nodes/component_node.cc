@@ -228,9 +228,10 @@ Task<> ComponentNode::build_copy(Environment* copies) const {
 Task<Result<>> ComponentNode::apply_to(Instance* instance, Arguments arguments) {
   Component* const component = instance->component.get();
   const uint64_t ceiling_bytes = component_ceiling_bytes(environment_);
+  const StopToken& stop = environment_.options.stop;
   if (is_running_ && is_in_standstill(strand_))
-    return apply_arguments(component, std::move(arguments), ceiling_bytes, strand_);
-  auto applying = apply_arguments(component, std::move(arguments), ceiling_bytes);
+    return apply_arguments(component, std::move(arguments), ceiling_bytes, stop, strand_);
+  auto applying = apply_arguments(component, std::move(arguments), ceiling_bytes, stop);
   if (!is_running_) return applying;
   // A running component is updated on its own strand, where its other work runs.
   return boost::asio::co_spawn(strand_, std::move(applying), boost::asio::use_awaitable);

@@ -2,8 +2,11 @@
 
 #include <algorithm>
 #include <charconv>
+#include <stdexcept>
 
 #include <re2/re2.h>
+
+#include "base/clock.h"
 
 namespace alloy {
 namespace {
@@ -65,8 +68,22 @@ uint64_t search_bytes(const re2::RE2& pattern, size_t text_bytes) {
 
 }  // namespace
 
+CompilationStop::CompilationStop(std::stop_token stop)
+    : stop_(std::move(stop)), outer_(std::exchange(current_, this)) {}
+
+CompilationStop::~CompilationStop() { current_ = outer_; }
+
+void CompilationStop::throw_if_reached() {
+  if (current_ == nullptr || !current_->stop_.stop_requested()) return;
+  const SteadyTime now = real_clock().steady();
+  const SteadyTime noticed = current_->noticed_at_.value_or(now);
+  current_->noticed_at_ = noticed;
+  if (now - noticed > 1s) throw std::runtime_error("the program is stopping");
+}
+
 Result<std::shared_ptr<const re2::RE2>> compile_pattern(const std::string& source,
                                                         int64_t bytes_max) {
+  CompilationStop::throw_if_reached();
   re2::RE2::Options options;
   options.set_log_errors(false);
   options.set_max_mem(bytes_max);

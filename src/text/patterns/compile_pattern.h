@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/error.h"
@@ -13,6 +14,25 @@ namespace alloy {
 
 // This is the default of RE2.
 inline constexpr int64_t pattern_bytes_usual = int64_t{8} << 20;
+
+// Ends the update of a component with countless patterns a second after `stop`. Like MemoryCeiling,
+// it throws, since our own constants expect no error. It must not live across a co_await.
+class CompilationStop {
+ public:
+  explicit CompilationStop(std::stop_token stop);
+  ~CompilationStop();
+  CompilationStop(const CompilationStop&) = delete;
+  CompilationStop& operator=(const CompilationStop&) = delete;
+
+  static void throw_if_reached();
+
+ private:
+  static inline constinit thread_local CompilationStop* current_ = nullptr;
+
+  const std::stop_token stop_;
+  CompilationStop* const outer_;
+  std::optional<std::chrono::steady_clock::time_point> noticed_at_;
+};
 
 // Only fails if the budget is spent. The result says with ok() whether the pattern is valid.
 Result<std::shared_ptr<const re2::RE2>> compile_pattern(const std::string& source,
