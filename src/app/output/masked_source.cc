@@ -64,7 +64,8 @@ std::string line_ends_of(std::string_view text, LineBreaks lines) {
 
 class Masker {
  public:
-  explicit Masker(const FindSchema& find_schema) : find_schema_(find_schema) {}
+  Masker(std::string_view text, const FindSchema& find_schema)
+      : text_(text), find_schema_(find_schema) {}
 
   void add(const runtime::ModelBlock& block) {
     using enum runtime::BlockKind;
@@ -74,7 +75,8 @@ class Masker {
       walk(text.body, block.kind == custom ? nullptr : find_schema_(text.name));
   }
 
-  std::string apply(std::string text, LineBreaks lines) {
+  std::string apply(LineBreaks lines) {
+    std::string text(text_);
     std::vector<std::pair<Span, Secrecy>> all;
     for (const Span& span : found_) all.emplace_back(span, Secrecy::whole);
     for (const Span& span : urls_) all.emplace_back(span, Secrecy::url);
@@ -118,6 +120,7 @@ class Masker {
           mask_credentials(*attribute->value, test);
         }
         mask_declared_secrets(*attribute->value);
+        mask_composed_urls(*attribute->value);
       } else if (const auto* block = syntax::as<BlockStatement>(*statement)) {
         const Field* field = schema ? find_field(schema->fields, block->name) : nullptr;
         const bool is_known = field != nullptr && field->secrecy == Secrecy::none;
@@ -133,6 +136,21 @@ class Masker {
     const auto* name = call ? syntax::as<syntax::IdentifierExpression>(*call->value) : nullptr;
     if (name != nullptr && name->identifier.name == "to_secret") return mask(expression);
     for (const Expression* part : syntax::parts_of(expression)) mask_declared_secrets(*part);
+  }
+
+  // No part shows by itself that it is a password, so the parts are judged together.
+  void mask_composed_urls(const Expression& expression) {
+    if (syntax::as<syntax::BinaryExpression>(expression) == nullptr &&
+        syntax::as<syntax::CallExpression>(expression) == nullptr) {
+      for (const Expression* part : syntax::parts_of(expression)) mask_composed_urls(*part);
+      return;
+    }
+    std::vector<Span> parts;
+    find_strings(expression, parts);
+    std::string joined;
+    for (const auto& [start, end] : parts)
+      joined += text_.substr(start.offset + 1, end.offset - start.offset - 1);
+    if (parts.size() > 1 && hide_url_credentials(joined) != joined) mask(expression);
   }
 
   // Any part of a URL that is put together may be its password or key.
@@ -153,6 +171,7 @@ class Masker {
       if (is_credential(each.name.name) || each.name.name.contains('\\')) mask(*each.value);
   }
 
+  const std::string_view text_;
   const FindSchema& find_schema_;
   std::vector<Span> found_;
   std::vector<Span> urls_;
@@ -183,10 +202,10 @@ std::optional<std::string> mask(const syntax::SourcePointer& source, const FindS
   if (!commented) return std::nullopt;
   const auto file = syntax::parse_file(source->name, without_comments(**commented, lines));
   if (!file) return std::nullopt;
-  Masker masker(find_schema);
+  Masker masker((*file)->source()->text, find_schema);
   runtime::Model::of(runtime::statements_of((*file)->body(), *file))
       ->for_each_block([&](const auto&, const runtime::ModelBlock& block) { masker.add(block); });
-  return masker.apply((*file)->source()->text, lines);
+  return masker.apply(lines);
 }
 
 // Goes by names alone, and takes comments for text: they often have an older secret.

@@ -40,6 +40,18 @@ std::string mask(std::string text) {
                       });
 }
 
+TEST_CASE("a URL that is put together shows no credentials, and all else") {
+  const auto with_url = [](std::string_view url) {
+    return mask("known.kind \"a\" {\nurl = " + std::string(url) + "\n}");
+  };
+  for (const std::string_view url :
+       {R"("https://ann:" + "hunter2" + "@host")", R"("http://" + user + ":hunter2@host")",
+        R"(string.format("http://%s:%s@host", "ann", "hunter2"))",
+        R"("http://host/" + path + "?token=hunter2")"})
+    CHECK_MESSAGE(!with_url(url).contains("hunter2"), url);
+  CHECK(with_url(R"("http://" + host + ":80/push")").contains(":80/push"));
+}
+
 TEST_CASE("excerpts keep their columns and lose their secrets, also if they can't be parsed") {
   const auto find_schema = [](std::string_view) { return &schema_of<Arguments>; };
   CHECK(mask_for_excerpts(R"(known.kind "a" {
