@@ -99,6 +99,29 @@ class MatchedFiles(Story):
             alloy.start()
             self.expect(*lines)
             self.assertIn(f'{{filename="{self.log}", job="{job}"}}', self.sink.labels)
+            self.assertEqual(alloy.metric_sum("loki_source_file_vanished_files_total"), 0)
+
+    def test_a_log_without_a_file_is_counted_if_relabelling_gave_it_its_labels(self):
+        self.append("one")
+        self.log.with_name("other.log").write_text("other\n")
+        config = CONFIG.format(folder=self.log.parent, pattern="*.log", url=self.sink.url)
+        alloy = self.enter(Alloy(self.folder, config.replace("local.file_match.logs.targets", "discovery.relabel.r.output") + """
+            discovery.relabel "r" {
+              targets = local.file_match.logs.targets
+              rule {
+                source_labels = ["__path__"]
+                regex         = ".*/(a).log"
+                target_label  = "tenant"
+              }
+            }"""))
+        self.expect("one", "other")
+        self.assertEqual(alloy.stop(), 0)
+        self.append("rest")
+        self.log.rename(f"{self.log}.1")
+        alloy.start()
+        eventually(lambda: alloy.metric_sum("loki_source_file_vanished_files_total") == 1)
+        self.assertEqual(alloy.stop(), 0)
+        self.expect("one", "other")
 
     def test_a_file_with_two_names_is_read_once(self):
         self.append("one")

@@ -29,6 +29,12 @@ void find_strings(const Expression& expression, std::vector<Span>& found) {
   for (const Expression* part : syntax::parts_of(expression)) find_strings(*part, found);
 }
 
+bool has_object(const Expression& expression) {
+  return syntax::as<syntax::ObjectExpression>(expression) != nullptr ||
+         std::ranges::any_of(syntax::parts_of(expression),
+                             [](const Expression* part) { return has_object(*part); });
+}
+
 // The struct that blocks of this type are.
 const Schema* block_schema(const MemberType& type) {
   const MemberType* inner = &type;
@@ -140,8 +146,9 @@ class Masker {
 
   // No part shows by itself that it is a password, so the parts are judged together.
   void mask_composed_urls(const Expression& expression) {
-    if (syntax::as<syntax::BinaryExpression>(expression) == nullptr &&
-        syntax::as<syntax::CallExpression>(expression) == nullptr) {
+    const bool composes = syntax::as<syntax::BinaryExpression>(expression) != nullptr ||
+                          syntax::as<syntax::CallExpression>(expression) != nullptr;
+    if (!composes || has_object(expression)) {
       for (const Expression* part : syntax::parts_of(expression)) mask_composed_urls(*part);
       return;
     }

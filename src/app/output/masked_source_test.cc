@@ -50,6 +50,7 @@ TEST_CASE("a URL that is put together shows no credentials, and all else") {
         R"("http://host/" + path + "?token=hunter2")"})
     CHECK_MESSAGE(!with_url(url).contains("hunter2"), url);
   CHECK(with_url(R"("http://" + host + ":80/push")").contains(":80/push"));
+  CHECK(with_url(R"(array.concat([{a = "http://a"}], [{b = "ops@host"}]))").contains("ops@host"));
 }
 
 TEST_CASE("excerpts keep their columns and lose their secrets, also if they can't be parsed") {

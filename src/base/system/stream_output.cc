@@ -95,7 +95,7 @@ Result<> StreamOutput::write_whole(std::string_view text) {
   }
   size_t done = 0;
   const Result<> written = write_pieces(text, done);
-  if (!written && done > 0 && stream_->is_stalled) {
+  if (!written && done > 0 && !is_file_) {
     stream_->unfinished = text;
     stream_->unfinished_done = done;
   }

@@ -199,9 +199,10 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
   // Samples that have waited for a new owner lack the targets of the node that failed.
   const int64_t began_ms = sample.time_ms - (sample.is_moved() ? int64_t{next.step_ms} : 0);
   if (!is_total && !next.is_start) group.progress.begin_at(std::max(began_ms, placed_ms_));
-  if (!is_total && group.lost_markers.adopted_s != 0 && group.lost_markers.resumed_s == 0) {
-    group.lost_markers.resumed_s = sample.arrived_s;
-    group.lost_markers.resumed_ms = sample.time_ms;
+  if (LostMarkers& lost = group.lost_markers;
+      !is_total && !sample.is_scraped && lost.adopted_s != 0 && lost.resumed_s == 0) {
+    lost.resumed_s = sample.arrived_s;
+    lost.resumed_ms = sample.time_ms;
   }
   keep_histogram(number, histogram);
   last = next;
@@ -245,7 +246,7 @@ void Table::end_gauge_if_overdue(InputNumber number, uint32_t now_s) {
   const Reading& last = inputs_[number].reading;
   const Group& group = group_of(number);
   if (last.has_ended || !group.is_here || group.is_total()) return;
-  const int64_t step_ms = group.step_of(last);
+  const int64_t step_ms = last.step_ms;
   if (!last.is_scraped && (step_ms == 0 || !group.lost_markers.may_concern(last))) return;
   // Arrivals are only known to the second.
   const int64_t delay_ms = std::max<int64_t>(timing_.delay_max_ms, 2000);

@@ -285,8 +285,8 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_vanished(
 
 // A renamed component only learns of its last run when it takes over its first log.
 void TailedTargets::count_passed_logs(const FileSearch& search, const HangingMounts& hanging) {
-  const int64_t last_run = options_.marks->last_run_ns();
-  if (std::exchange(counted_since_ns_, last_run) == last_run) return;
+  const int64_t since = options_.marks->unwatched_since_ns();
+  if (std::exchange(counted_since_ns_, since) == since) return;
   const std::vector<std::string> passed = find_passed_logs(search, patterns_of(search), hanging);
   if (passed.empty()) return;
   options_.logger.warn(

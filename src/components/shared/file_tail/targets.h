@@ -28,7 +28,9 @@ LabelSet public_labels(const Target& target);
 bool has_pattern_for(const Target& target, const std::string& path);
 
 // Returns the key under which one of the patterns would read a log, if possible the former one.
-std::optional<PositionKey> key_under(std::span<const Target> patterns, const PositionKey& former);
+// Other labels only count if `is_new` accepts them.
+std::optional<PositionKey> key_under(std::span<const Target> patterns, const PositionKey& former,
+                                     const std::function<bool(const std::string& labels)>& is_new);
 
 // The files to read, and how to find them.
 struct FileSearch {
@@ -193,6 +195,7 @@ class TailedTargets {
   std::optional<uint64_t> seen_departures_;
   // No pattern has the labels of these rotated logs of the last run. Only reconcile() uses them.
   std::vector<PositionKey> unmatched_;
+  std::set<std::string> former_labels_;      // These are all labels of that run.
   std::optional<int64_t> counted_since_ns_;  // The last run, as count_passed_logs() has seen it.
   const int64_t begun_ns_ = file_time_now();
   // Folders with vanished files changed at these times. Only wake_returned() uses them.

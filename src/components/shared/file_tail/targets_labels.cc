@@ -67,18 +67,29 @@ void TailedTargets::note_unmatched(std::span<const PositionKey> former,
         !previous_->find_pattern(key, options_.table) && count_rotated(directories_, key.path) > 0)
       unmatched_.push_back(key);
   }
+  if (unmatched_.empty()) return;
+  for (const PositionKey& key : former) former_labels_.insert(key.labels);
 }
 
-// Puts such logs into `inherited` under their new labels, as soon as the targets show these.
+// Keeps such logs out of `inherited` until the targets show their new labels, if they have any.
 void TailedTargets::relabel_unmatched(std::vector<PositionKey>& inherited) {
-  if (unmatched_.empty() || awaits_targets()) return;
-  const std::vector<Target> patterns = previous_->serving_patterns(options_.table);
+  if (unmatched_.empty()) return;
   std::set<PositionKey> keys(inherited.begin(), inherited.end());
-  for (const PositionKey& former : std::exchange(unmatched_, {})) {
-    const auto key = key_under(patterns, former);
-    if (!key || !options_.marks->find(*key).empty()) continue;
-    keys.erase(former);
-    keys.insert(*key);
+  for (const PositionKey& former : unmatched_) keys.erase(former);
+  if (awaits_targets() && file_time_now() - begun_ns_ < first_targets_ns) {
+    is_complete_ = false;
+  } else {
+    const std::vector<Target> patterns = previous_->serving_patterns(options_.table);
+    for (const PositionKey& former : std::exchange(unmatched_, {})) {
+      // Labels that were there before are no sign of a change, but of relabelling on the way.
+      const auto is_new = [&](const std::string& labels) {
+        const PositionKey key{former.path, labels};
+        return (previous_->has_patterns || !former_labels_.contains(labels)) &&
+               !keys.contains(key) && options_.marks->find(key).empty();
+      };
+      keys.insert(key_under(patterns, former, is_new).value_or(former));
+    }
+    former_labels_.clear();
   }
   inherited.assign(keys.begin(), keys.end());
 }

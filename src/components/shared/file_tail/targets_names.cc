@@ -42,7 +42,8 @@ bool has_pattern_for(const Target& target, const std::string& path) {
   return matches(target.get(path_label)) && !matches(target.get(exclude_label));
 }
 
-std::optional<PositionKey> key_under(std::span<const Target> patterns, const PositionKey& former) {
+std::optional<PositionKey> key_under(std::span<const Target> patterns, const PositionKey& former,
+                                     const std::function<bool(const std::string& labels)>& is_new) {
   std::optional<PositionKey> first;
   for (const Target& pattern : patterns) {
     if (!former.path.starts_with(fixed_start(pattern.get(path_label))) ||
@@ -50,7 +51,7 @@ std::optional<PositionKey> key_under(std::span<const Target> patterns, const Pos
       continue;
     PositionKey key{former.path, public_labels(pattern).describe()};
     if (key == former) return key;
-    if (!first) first = std::move(key);
+    if (!first && is_new(key.labels)) first = std::move(key);
   }
   return first;
 }
@@ -202,7 +203,7 @@ std::vector<std::string> TailedTargets::find_passed_logs(const FileSearch& searc
            (may_be_relabelled && options_.table->knows(log));
   };
   const auto is_searched = [&](const std::string& path) { return search.may_find(path, patterns); };
-  const int64_t since = options_.marks->last_run_ns();
+  const int64_t since = options_.marks->unwatched_since_ns();
   std::vector<std::string> passed;
   for (const std::string& folder : folders) {
     if (const auto info = inspect(folder); !info || info->changed_ns <= since) continue;

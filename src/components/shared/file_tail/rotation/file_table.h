@@ -23,6 +23,9 @@
 
 namespace alloy::file_tail {
 
+// A component has its first targets within this time.
+inline constexpr int64_t first_targets_ns = 3 * second_ns;
+
 // The class is thread-safe.
 class FileTable {
  public:
@@ -65,6 +68,8 @@ class FileTable {
   // Finds the marks that earlier runs have left, before the first hand_over(). Returns their
   // targets that have no file any more, since no search finds these. The call blocks.
   std::vector<PositionKey> find_left(const Section& heir, const HangingMounts& hanging);
+  // Tells whether a former component had a target with these labels.
+  bool have_left_labels(const std::string& labels);
   // Counts the calls of leave(), after which find_left() may find more.
   uint64_t departures() const { return departures_; }
   // Describes the component that claims paths and inherits their marks.

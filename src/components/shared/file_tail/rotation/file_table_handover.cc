@@ -16,8 +16,6 @@ constexpr size_t left_folders_max = 1000;
 constexpr Duration handover_wait_max = 30s;
 // Two components learn of one change of their targets within this time.
 constexpr Duration targets_skew_max = 250ms;
-// A component has its first targets within this time.
-constexpr int64_t first_targets_ns = 3 * second_ns;
 
 // Holds one target's progress in a log. Positions from Grafana Alloy come without marks.
 struct Reading {
@@ -315,6 +313,13 @@ std::vector<PositionKey> FileTable::find_left(const Section& heir, const Hanging
   return vanished;
 }
 
+bool FileTable::have_left_labels(const std::string& labels) {
+  const MutexLock lock(handover_mutex_);
+  return std::ranges::any_of(left_, [key = ReadMarks::key_of(labels)](const Left& left) {
+    return std::ranges::binary_search(left.keys, key);
+  });
+}
+
 void FileTable::hand_over(const Heir& heir, std::vector<Claim>& claims) {
   const MutexLock lock(handover_mutex_);
   const auto running = sections();
@@ -383,7 +388,7 @@ void FileTable::note_left(const std::string& folder, const StoredPositions& stor
   std::vector<uint64_t> keys = stored.marks->keys();
   std::vector<PositionKey> targets;
   for (const auto& [key, position] : stored.positions->all()) {
-    keys.push_back(ReadMarks::key_of(key.path));
+    keys.insert(keys.end(), {ReadMarks::key_of(key.path), ReadMarks::key_of(key.labels)});
     targets.push_back(key);
   }
   std::ranges::sort(keys);

@@ -86,7 +86,7 @@ Result<> ReadMarks::load(std::optional<uint64_t> positions_text, uint64_t boot) 
         ReadMark::as_bits(std::chrono::system_clock::now().time_since_epoch() / 1ns);
   }
   first_run_ns_ = static_cast<int64_t>(first.begun_ns);
-  last_run_ns_ = static_cast<int64_t>(first.seen_ns);
+  unwatched_since_ns_ = last_run_ns_ = static_cast<int64_t>(first.seen_ns);
   is_unchanged_ = positions_text == first.published || positions_text == first.publishing;
   // The header's `device` field holds the boot id until a clean shutdown clears it.
   const uint64_t last_boot = std::exchange(first.device, boot);
@@ -248,6 +248,7 @@ void ReadMarks::succeed(ReadMarks& other) {
   if (first_run_ns_ < opened_ns_) return;
   first_run_ns_ = other.first_run_ns_.load();
   last_run_ns_ = other.last_run_ns_.load();
+  unwatched_since_ns_ = static_cast<int64_t>(ReadMark::load(other.header().seen_ns));
   ReadMark::store(header().begun_ns, ReadMark::as_bits(first_run_ns_));
   if (inherited_ns() == 0)
     ReadMark::store(header().modified_ns, ReadMark::as_bits(other.inherited_ns()));

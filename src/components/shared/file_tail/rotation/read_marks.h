@@ -229,8 +229,8 @@ class ReadMarks {
   // Files created after this time are new to the component: they appeared recently, or while the
   // program wasn't running. Older files existed before they became targets.
   int64_t new_since_ns();
-  // Returns about when the component last ran, or the start of this run if it is the first.
-  int64_t last_run_ns() const { return last_run_ns_; }
+  // Returns about when the component or its predecessor last ran, or else the start of this run.
+  int64_t unwatched_since_ns() const { return unwatched_since_ns_; }
   // Returns when another program wrote positions.yml, or 0. This program's saves don't change it.
   int64_t inherited_ns() { return static_cast<int64_t>(ReadMark::load(header().modified_ns)); }
   void note_positions_time(int64_t time) {
@@ -280,6 +280,7 @@ class ReadMarks {
   ReadMark::Record* header_ = nullptr;  // The first record, which stays where it is mapped.
   std::atomic<int64_t> first_run_ns_ = 0;
   std::atomic<int64_t> last_run_ns_ = 0;  // The run before this one ended at about this time.
+  std::atomic<int64_t> unwatched_since_ns_ = 0;
   Mutex mutex_;
   std::vector<Block> blocks_ GUARDED_BY(mutex_);
   std::vector<ReadMark::Record*> free_ GUARDED_BY(mutex_);
