@@ -104,18 +104,21 @@ void PodLogReader::add(std::string_view line, int64_t now_ns, std::vector<PodLog
 void PodLogReader::begin_line(std::string_view line, int64_t now_ns) {
   line_bytes_ = time_bytes_ = 0;
   const std::optional<int64_t> time = time_of_line(line);
+  const bool is_first = !std::exchange(has_begun_, true);
+  line_ns_.reset();
   if (!time) {
+    // The kubelet sends the later parts of a line that began before the requested time without one.
+    const bool is_known = replayed_until_ && (is_first || replayed_until_->lines_at_last > 0);
     // Only the server's times move the position.
-    line_ns_ = untimed_ns_ = now_ns;
+    if (!is_known) line_ns_ = now_ns;
     return;
   }
   time_bytes_ = line.find(' ') + 1;
-  line_ns_.reset();
   const Known known = replayed_until_ ? replay(*time) : Known::no;
   if (known == Known::in_part) line_ns_ = time;
   if (known != Known::no) return;
   replayed_until_.reset();
-  if (*time < std::max(position_.last_ns, untimed_ns_) - disorder_max_ns) {
+  if (*time < position_.last_ns - disorder_max_ns) {
     ++dropped_;
     return;
   }

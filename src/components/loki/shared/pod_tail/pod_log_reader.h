@@ -72,8 +72,7 @@ class PodLogReader {
   bool has_gap_ = false;
   std::optional<int64_t> line_ns_;  // The time of the last line, unless it was left out.
   std::string server_error_;
-  // A line without a time counts as read now, as in Grafana Alloy, but only in this answer.
-  int64_t untimed_ns_ = 0;
+  bool has_begun_ = false;
 };
 
 }  // namespace alloy::loki

@@ -57,11 +57,22 @@ TEST_CASE("standard output and standard error may overtake each other") {
   CHECK(read(second, text + "2024-01-01T00:00:01.3Z next\n") == std::vector<std::string>{"next\n"});
 }
 
-TEST_CASE("a line without a time is of now, and what is older comes too late") {
+TEST_CASE("a line without a time makes no other line come too late") {
   PodLogReader reader({});
-  CHECK(read(reader, "no time\n2024-01-01T00:00:01Z b\n") == std::vector<std::string>{"no time\n"});
-  CHECK(reader.take_dropped() == 1);
-  CHECK(reader.position() == PodLogPosition{});
+  CHECK(read(reader, "no time\n2024-01-01T00:00:01Z b\n") ==
+        std::vector<std::string>{"no time\n", "b\n"});
+  CHECK(reader.take_dropped() == 0);
+  CHECK(reader.position() ==
+        PodLogPosition{.last_ns = 1'704'067'201'000'000'000, .lines_at_last = 1});
+}
+
+TEST_CASE("the end of a known line, which a new answer has without its time, is left out") {
+  for (const uint64_t lines_at_last : {0U, 1U}) {
+    PodLogReader reader({.last_ns = 1'704'067'201'000'000'000, .lines_at_last = lines_at_last});
+    CHECK(read(reader, "its end\n2024-01-01T00:00:01Z a\n2024-01-01T00:00:02Z b\n") ==
+          std::vector<std::string>{"b\n"});
+    CHECK_FALSE(reader.take_gap());
+  }
 }
 
 TEST_CASE("the last text of an answer is the server's error if it has no time") {
