@@ -9,6 +9,7 @@
 //   }
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
@@ -36,6 +37,8 @@ class AnswerStream {
                                                       std::optional<SteadyTime> deadline,
                                                       StopToken stop);
 
+  void set_unread_max(size_t bytes) { unread_max_ = bytes; }
+
   // The status and headers of the response; 0 and empty before read() has returned.
   int status() const;
   std::string status_line() const;
@@ -43,7 +46,7 @@ class AnswerStream {
  private:
   Result<> take(std::string_view piece);
 
-  const size_t unread_max_;
+  std::atomic<size_t> unread_max_;
   std::shared_ptr<Throttle> throttle_ = std::make_shared<Throttle>();
   Event changed_;
   mutable Mutex mutex_;

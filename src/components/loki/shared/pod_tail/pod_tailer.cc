@@ -32,8 +32,7 @@ constexpr Duration crash_age_max = 60s;
 constexpr Duration connection_lasts = 10s;
 // A stream is checked this often for lines that have stopped arriving.
 constexpr Duration silence_interval = 1s;
-// While so much waits for the receivers, no more is read.
-constexpr size_t waiting_bytes_max = size_t{256} << 10;
+constexpr size_t error_bytes_max = size_t{256} << 10;
 constexpr Duration open_line_wait = 60s;
 constexpr int64_t nanoseconds_a_microsecond = 1000;
 constexpr std::string_view exact_prefix = "cursor-exact-";
@@ -251,7 +250,7 @@ std::string PodTailer::log_url(Run run) const {
 
 // One connection, to its end. Its end is no error, nor is that of its lifetime.
 Task<Result<>> PodTailer::tail(Run run, StopToken stop) {
-  const auto stream = std::make_shared<net::AnswerStream>(waiting_bytes_max);
+  const auto stream = std::make_shared<net::AnswerStream>(StreamRoom::unread_bytes_min);
   net::Request request{.url = log_url(run), .timeout = connection_lifetime, .body_size_max = 0};
   request.on_head = [this](const net::Response& head) {
     if (head.is_success()) settings_.opened->notify();
@@ -279,7 +278,9 @@ Task<Result<>> PodTailer::tail(Run run, StopToken stop) {
 }
 
 Task<Result<>> PodTailer::read(net::AnswerStream* stream, Run run, StopToken stop) {
+  using enum PodLogReader::Part;
   Clock& clock = environment_.clock;
+  StreamRoom::Seat seat(*environment_.room);
   PodLogReader reader(position_.value_or(PodLogPosition{}));
   std::string rest;
   Result<std::optional<std::string>> next;
@@ -290,9 +291,11 @@ Task<Result<>> PodTailer::read(net::AnswerStream* stream, Run run, StopToken sto
     if (!next || *next == "") break;
     if (*next) rest += **next;
     const bool is_log = stream->status() == 200;
-    if (is_log) CO_TRY(co_await hand_on(&reader, &rest, run, stop));
+    if (is_log) CO_TRY(co_await hand_on(&reader, &rest, more_to_come, run, stop));
+    if (is_log && !co_await seat.admit(stream, rest.size(), stop))
+      CO_TRY(co_await hand_on(&reader, &rest, overdue, run, stop));
     const bool is_silent = !*next && may_fall_silent && rhythm_.is_broken(clock.steady());
-    goes_on = !is_overdue() && !is_silent && (is_log || rest.size() < waiting_bytes_max);
+    goes_on = !is_overdue() && !is_silent && (is_log || rest.size() < error_bytes_max);
   }
   const int status = stream->status();
   if (status != 200) {
@@ -310,16 +313,15 @@ Task<Result<>> PodTailer::read(net::AnswerStream* stream, Run run, StopToken sto
 }
 
 // Leaves the line that is still open in `rest`.
-Task<Result<>> PodTailer::hand_on(PodLogReader* reader, std::string* rest, Run run,
-                                  StopToken stop) {
-  using enum PodLogReader::Part;
+Task<Result<>> PodTailer::hand_on(PodLogReader* reader, std::string* rest, PodLogReader::Part part,
+                                  Run run, StopToken stop) {
   const auto batch = std::make_shared<Batch>(std::move(*rest));
   const std::string_view text = batch->text;
   const int64_t now_ns = environment_.clock.wall().time_since_epoch().count();
-  size_t used = reader->read(text, more_to_come, now_ns, batch->lines);
+  size_t used = reader->read(text, part, now_ns, batch->lines);
   if (batch->lines.empty() && is_overdue())
-    used += reader->read(text.substr(used), overdue, now_ns, batch->lines);
-  *rest = text.substr(used);
+    used += reader->read(text.substr(used), PodLogReader::Part::overdue, now_ns, batch->lines);
+  *rest = used == 0 ? std::move(batch->text) : std::string(text.substr(used));
   note_losses(*reader, run);
   if (!batch->lines.empty()) {
     // The server no longer has the line that is held.

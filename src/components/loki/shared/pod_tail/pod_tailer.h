@@ -16,6 +16,7 @@
 #include "components/loki/shared/pod_tail/pod_log_reader.h"
 #include "components/loki/shared/pod_tail/pod_state.h"
 #include "components/loki/shared/pod_tail/pod_target.h"
+#include "components/loki/shared/stream_room.h"
 #include "components/shared/kubernetes/api/api_client.h"
 #include "components/shared/kubernetes/api/api_health.h"
 #include "net/http/client/answer_stream.h"
@@ -32,6 +33,7 @@ struct PodTailEnvironment {
   Logger logger;
   Counter& dropped_lines;  // Counts lines that are out of order.
   kubernetes::ApiHealth& health;
+  std::unique_ptr<StreamRoom> room;
   // Returns the counter of places where a log may lack lines that the kubelet no longer serves.
   std::function<Counter&(std::string reason)> gaps;
 };
@@ -91,7 +93,8 @@ class PodTailer {
   Task<> catch_up(StopToken stop);
   Task<Result<>> tail(Run run, StopToken stop);
   Task<Result<>> read(net::AnswerStream* stream, Run run, StopToken stop);
-  Task<Result<>> hand_on(PodLogReader* reader, std::string* rest, Run run, StopToken stop);
+  Task<Result<>> hand_on(PodLogReader* reader, std::string* rest, PodLogReader::Part part, Run run,
+                         StopToken stop);
   Task<> hold(PodLogReader* reader, std::string rest, StopToken stop);
   Task<> let_go(StopToken stop);
   Task<Result<>> deliver(std::shared_ptr<Batch> batch, PodLogPosition behind, StopToken stop);

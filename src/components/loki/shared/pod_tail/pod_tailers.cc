@@ -56,6 +56,8 @@ PodTailers::PodTailers(const Options& options, std::shared_ptr<Forwarder> forwar
                        std::move(metric), "Total number of lines that were left out.",
                        flow::lost(flow::logs), {{"reason", "out_of_order"}}),
                    .health = health_,
+                   .room = std::make_unique<StreamRoom>(options.services.find<MemoryBudget>(),
+                                                        options.clock),
                    .gaps = [&metrics = options.metrics](std::string reason) -> Counter& {
                      return metrics.counter("loki_source_kubernetes_log_gaps_total",
                                             "Number of places where a log may lack lines.",

@@ -277,7 +277,7 @@ Task<Result<>> ContainerTail::follow(StopToken stop) {
   set_running(true);
   CO_TRY(std::string url, co_await engine_->url_of(logs_path(), stop));
   TaskGroup filling(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
-  const auto stream = std::make_shared<net::AnswerStream>();
+  const auto stream = std::make_shared<net::AnswerStream>(StreamRoom::unread_bytes_min);
   StopSource give_up;
   const std::stop_callback pass_on(stop, [&give_up] { give_up.request_stop(); });
   net::Request request{.url = std::move(url), .timeout = 0s, .body_size_max = 0};
@@ -294,9 +294,11 @@ Task<Result<>> ContainerTail::follow(StopToken stop) {
 
 Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, LogStream::Form form,
                                    bool is_alive, StopToken stop) {
+  StreamRoom::Seat seat(environment_.room);
   std::string refusal;
   std::optional<SteadyTime> backlog_end;  // It is set once this answer has begun.
   while (true) {
+    if (backlog_end) CO_TRY(co_await make_room(&seat, stream.get(), stop));
     std::optional<SteadyTime> deadline = answer_ ? std::optional(due_) : std::nullopt;
     if (backlog_end && !answer_->has_held()) deadline = answer_->log.deadline();
     CO_TRY(const auto next, co_await stream->read_until(&environment_.clock, deadline, stop));
@@ -343,6 +345,16 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
   }
   co_await let_go(stop);
   co_return Result<>();
+}
+
+Task<Result<>> ContainerTail::make_room(StreamRoom::Seat* seat, net::AnswerStream* stream,
+                                        StopToken stop) {
+  LogStream& log = answer_->log;
+  const size_t open_bytes = log.held_bytes(Output::standard) + log.held_bytes(Output::error);
+  if (co_await seat->admit(stream, open_bytes, stop)) co_return Result<>();
+  std::vector<LogLine> pieces;
+  log.flush(SteadyTime::max(), pieces);
+  co_return co_await hand_on(std::move(pieces), std::move(stop));
 }
 
 struct ContainerTail::Batch {

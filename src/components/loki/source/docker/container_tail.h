@@ -10,6 +10,7 @@
 #include "base/mutex.h"
 #include "component/component.h"
 #include "components/loki/shared/forwarder.h"
+#include "components/loki/shared/stream_room.h"
 #include "components/loki/source/docker/log_stream.h"
 #include "components/shared/cursors/saved_positions.h"
 #include "components/shared/docker_engine.h"
@@ -81,6 +82,7 @@ struct Environment {
   Counter& entries;
   Counter& parsing_errors;
   MetricRegistry& metrics;
+  StreamRoom& room;
   MemoryBudget* memory;  // It is null where there is no budget.
 };
 
@@ -128,6 +130,7 @@ class ContainerTail {
   Task<Result<>> read(std::shared_ptr<net::AnswerStream> stream, LogStream::Form form,
                       bool is_alive, StopToken stop);
   Task<Result<>> hand_on(std::vector<LogLine> lines, StopToken stop);
+  Task<Result<>> make_room(StreamRoom::Seat* seat, net::AnswerStream* stream, StopToken stop);
   Task<> let_go(StopToken stop);
   void begin_answer(LogStream::Form form);
   SeriesRef series_of(std::string_view output, const RelabelRulesPointer& rules) const;

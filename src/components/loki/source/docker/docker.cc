@@ -153,6 +153,7 @@ class Docker final : public AwaitingComponentWith<Arguments> {
   const std::shared_ptr<Forwarder> forwarder_;
   Counter& entries_;
   Counter& parsing_errors_;
+  StreamRoom room_{options().services.find<MemoryBudget>(), clock()};
   PositionsOwner owner_{options()};
   std::shared_ptr<Places> places_;
   // Stores the targets that are being read: a value for each id and name of a label.
@@ -267,6 +268,7 @@ void Docker::begin(const std::string& id, const LabelSet& labels) {
                   .entries = entries_,
                   .parsing_errors = parsing_errors_,
                   .metrics = options().metrics,
+                  .room = room_,
                   .memory = options().services.find<MemoryBudget>()},
       logger().with({{"component", "tailer"}, {"container", "docker/" + id}}), engine_, id, labels,
       arguments_->relabel_rules);
