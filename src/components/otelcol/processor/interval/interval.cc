@@ -1,5 +1,6 @@
 // otelcol.processor.interval passes on only the last point of each series in an interval.
 
+#include "base/memory/memory_budget.h"
 #include "base/mutex.h"
 #include "components/otelcol/processor/interval/last_points.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
@@ -101,16 +102,22 @@ class Interval final : public FlushingProcessor<Arguments> {
 
   void flush(Flush) override {
     MutexLock lock(mutex_);
-    const LastPoints points = std::exchange(points_, {});
+    LastPoints points = std::exchange(points_, LastPoints(bytes_max()));
     lock.unlock();
-    for (auto& [sender, metrics] : points.encode()) {
+    points.pass_on([this](const std::string& sender, otlp::Part metrics) {
       send(std::move(metrics.encoded), metrics.items, sender);
-    }
+    });
+  }
+
+  size_t bytes_max() const {
+    const MemoryBudget* const memory = options().services.find<MemoryBudget>();
+    const bool has_limit = memory != nullptr && memory->limit() > 0;
+    return std::min(LastPoints::bytes_usual_max, has_limit ? memory->limit() / 3 : SIZE_MAX);
   }
 
   Mutex mutex_;
   Arguments arguments_ GUARDED_BY(mutex_);
-  LastPoints points_ GUARDED_BY(mutex_);
+  LastPoints points_ GUARDED_BY(mutex_){bytes_max()};
 };
 
 }  // namespace

@@ -1,3 +1,4 @@
+#include "base/memory/memory_budget.h"
 #include "components/otelcol/shared/testing/test_requests.h"
 
 namespace alloy {
@@ -53,6 +54,22 @@ TEST_CASE("otelcol.processor.interval keeps the same series of two tenants apart
         return metrics_json(fmt::format(
             R"({{"name":"m","description":"{}","gauge":{{"dataPoints":[{{}}]}}}})", tenant));
       });
+}
+
+TEST_CASE("otelcol.processor.interval holds a share of the memory, and passes it on in pieces") {
+  MemoryBudget memory(12 << 20, real_clock(), [] { return uint64_t{0}; });
+  TestProcessor interval(otelcol_processor_interval, "");
+  interval.harness().services().add(memory);
+  interval.harness().start();
+  for (int i = 0; i < 50; ++i) {
+    const std::string gauge = fmt::format(
+        R"({{"name":"m","gauge":{{"dataPoints":[{{"attributes":[{{"key":"{}"}}]}}]}}}})",
+        std::string(100'000, 'x') + std::to_string(i));
+    CHECK(interval.passed(otlp::Signal::metrics, metrics_json(gauge)).empty() == (i < 42));
+  }
+  interval.harness().stop();
+  CHECK(interval.consumer().items() == 50);
+  CHECK(interval.consumer().take().size() == 4);
 }
 
 TEST_CASE("otelcol.processor.interval keeps a resource once for all its points") {

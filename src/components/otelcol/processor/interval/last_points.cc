@@ -1,11 +1,14 @@
 #include "components/otelcol/processor/interval/last_points.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/protobuf.h"
 
 namespace alloy::otelcol::interval {
 namespace {
+
+constexpr size_t batch_bytes = size_t{1} << 20;
 
 // The fields in which a resource or scope has itself and its schema URL.
 template <class Message>
@@ -48,13 +51,13 @@ bool LastPoints::keep(const otlp::Attributes& attributes, uint64_t time, std::st
     point.time = time;
     return true;
   }
-  if (series_ >= series_max || bytes_ >= bytes_max) return false;
+  if (series_ >= series_max || bytes_ >= bytes_max_) return false;
   Node& data = node_at(Level::data);
   Node& point = nodes_.emplace_back(Node{.field = 1, .own = std::string(encoded), .time = time});
   data.inner.push_back(&point);
   by_key_.emplace(key, &point);
   ++series_;
-  bytes_ += encoded.size();
+  bytes_ += sizeof point + encoded.size();
   return true;
 }
 
@@ -98,21 +101,31 @@ LastPoints::Node LastPoints::make_node(Level level) const {
   return node;
 }
 
-void LastPoints::append(const Node& node, std::string& out) {
-  if (node.inner.empty()) return protobuf::append_bytes_field(out, node.field, node.own);
-  std::string content = node.own;
-  for (const Node* inner : node.inner) append(*inner, content);
-  protobuf::append_bytes_field(out, node.field, content);
+// Appends what is left within the node, until `room` is used up.
+void LastPoints::append_inner(Node& node, size_t& room, std::string& out) {
+  while (node.passed < node.inner.size() && room > 0) {
+    Node& inner = *node.inner[node.passed];
+    // A head is repeated in each batch, so a large one gets as many bytes of points.
+    room = std::max(room, inner.own.size());
+    std::string content = inner.own;
+    append_inner(inner, room, content);
+    protobuf::append_bytes_field(out, inner.field, content);
+    room -= std::min(room, inner.own.size());
+    if (inner.passed == inner.inner.size()) ++node.passed;
+  }
 }
 
-std::vector<LastPoints::OfSender> LastPoints::encode() const {
-  std::vector<OfSender> all;
-  for (const Node* sender : senders_) {
-    otlp::Part& metrics = all.emplace_back(OfSender{.sender = sender->own}).metrics;
-    for (const Node* resource : sender->inner) append(*resource, metrics.encoded);
-    metrics.items = otlp::count_items(otlp::Signal::metrics, metrics.encoded);
+void LastPoints::pass_on(
+    const std::function<void(const std::string& sender, otlp::Part metrics)>& take) {
+  for (Node* sender : senders_) {
+    while (sender->passed < sender->inner.size()) {
+      otlp::Part metrics;
+      size_t room = batch_bytes;
+      append_inner(*sender, room, metrics.encoded);
+      metrics.items = otlp::count_items(otlp::Signal::metrics, metrics.encoded);
+      take(sender->own, std::move(metrics));
+    }
   }
-  return all;
 }
 
 }  // namespace alloy::otelcol::interval

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <deque>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -19,18 +20,17 @@ class LastPoints {
  public:
   // Points of further series are refused.
   static constexpr size_t series_max = 1'000'000;
-  static constexpr size_t bytes_max = size_t{256} << 20;
+  static constexpr size_t bytes_usual_max = size_t{256} << 20;
+
+  explicit LastPoints(size_t bytes_max) : bytes_max_(bytes_max) {}
 
   // Tells where the next points come from. The context has to live until the next call.
   void begin_metric(const std::string& sender, const ottl::Context& context);
   // Keeps a point of that metric unless a later one is there. False if there is no room.
   bool keep(const otlp::Attributes& attributes, uint64_t time, std::string_view encoded);
 
-  struct OfSender {
-    std::string sender;
-    otlp::Part metrics;
-  };
-  std::vector<OfSender> encode() const;
+  // Hands all points over, in batches of about a MiB. Call it once.
+  void pass_on(const std::function<void(const std::string& sender, otlp::Part metrics)>& take);
 
  private:
   enum class Level : uint8_t { sender, resource, scope, metric, data };
@@ -40,13 +40,15 @@ class LastPoints {
     std::string own;     // Encoded; for a sender, its identity.
     uint64_t time = 0;   // That of a point.
     std::vector<Node*> inner;
+    size_t passed = 0;  // So many of the inner nodes have been passed on whole.
   };
 
   // Returns the node of the current metric at a level, which is made if necessary.
   Node& node_at(Level level);
   Node make_node(Level level) const;
-  static void append(const Node& node, std::string& out);
+  static void append_inner(Node& node, size_t& room, std::string& out);
 
+  size_t bytes_max_;
   std::deque<Node> nodes_;
   std::vector<Node*> senders_;
   boost::unordered_flat_map<otlp::Digest, Node*, otlp::DigestHash> by_key_;
