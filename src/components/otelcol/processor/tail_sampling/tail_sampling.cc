@@ -12,6 +12,7 @@
 #include "components/otelcol/processor/tail_sampling/spans_by_trace.h"
 #include "components/otelcol/shared/processing/holding_processor.h"
 #include "components/shared/cache_sweeps.h"
+#include "text/hex.h"
 
 namespace alloy::otelcol::tail_sampling {
 namespace {
@@ -21,6 +22,7 @@ constexpr size_t batch_bytes_max = 1 << 20;  // After which the next batch begin
 constexpr int decisions_at_once = 100;
 // When memory is short, this many bytes go to disk at once.
 constexpr uint64_t relief_bytes = 4 << 20;
+constexpr uint64_t early_bytes_min = 4 << 20;
 // A disk that has refused is left alone for this long.
 constexpr Duration disk_pause = 10s;
 
@@ -149,7 +151,7 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
           mutex_.assume_held();
           return follow_decision(trace.first, trace.second, late);
         });
-        add(traces);
+        add(traces, late);
         for (const auto& [key, spans] : traces) added.push_back(key);
         traces = splitter.next_piece();
         // relieve() can't get the lock meanwhile.
@@ -189,7 +191,7 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     return true;
   }
 
-  void add(const SpansByTrace& traces) REQUIRES(mutex_) {
+  void add(const SpansByTrace& traces, SpansBySender& kept) REQUIRES(mutex_) {
     const SteadyTime now = options().clock.steady();
     const Duration after_root = arguments_.decision_wait_after_root_received;
     for (const auto& [key, spans] : traces) {
@@ -201,6 +203,10 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
       if (arguments_.maximum_trace_size_bytes > 0 && bytes > arguments_.maximum_trace_size_bytes) {
         metrics_.too_large.add();
         forget(key, metrics_.too_large_spans);
+      } else if (const auto judge = is_too_large_to_wait(bytes) ? judge_.get() : nullptr) {
+        options().logger.warn("a trace is decided early, since it is large for the memory limit",
+                              {{"trace_id", to_hex(key.id())}, {"bytes", bytes}});
+        decide_one(*judge, key, kept);
       } else if (traces_.size() > arguments_.num_traces) {
         forget_oldest();
       }
@@ -209,6 +215,12 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
       make_room(memory_bytes_max_ - std::min(relief_bytes, memory_bytes_max_ / 4));
     }
     show_sizes();
+  }
+
+  // A decision needs the whole trace in memory, and sending it takes several copies.
+  bool is_too_large_to_wait(uint64_t bytes) const {
+    return bytes > early_bytes_min && memory_ != nullptr && memory_->limit() > 0 &&
+           bytes > memory_->limit() / 8;
   }
 
   void forget(const TraceKey& key, Counter& spans) REQUIRES(mutex_) {

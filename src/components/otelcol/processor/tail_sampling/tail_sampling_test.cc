@@ -1,3 +1,4 @@
+#include "base/memory/memory_budget.h"
 #include "base/memory/memory_ceiling.h"
 #include "components/otelcol/shared/testing/test_requests.h"
 
@@ -42,6 +43,19 @@ TEST_CASE("otelcol.processor.tail_sampling keeps whole traces, and late spans fo
   CHECK(!kept.contains("two"));
   CHECK(send(span(1, "late") + "," + span(2, "later", 2)).contains("late\""));
   CHECK(send(span(2, "later", 2)).empty());
+  harness.stop();
+}
+
+TEST_CASE("otelcol.processor.tail_sampling decides a trace before it outgrows the memory") {
+  MemoryBudget memory(32 << 20, real_clock(), [] { return uint64_t{0}; });
+  TestProcessor sampling(otelcol_processor_tail_sampling,
+                         "policy {\n name = \"all\"\n type = \"always_sample\"\n}");
+  ComponentHarness& harness = sampling.harness();
+  harness.services().add(memory);
+  harness.start();
+  for (int i = 0; i < 6; ++i)
+    sampling.passed(otlp::Signal::traces, spans_json(span(1, std::string(1'000'000, 'x'))));
+  CHECK(harness.wait_until([&] { return sampling.consumer().items() == 6; }));
   harness.stop();
 }
 
