@@ -61,7 +61,8 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
   const std::shared_ptr<Aggregator> aggregator_;
   std::unique_ptr<Sharing> sharing_;  // Null if the program has no cluster.
   bool is_clustered_ = false;
-  bool has_replica_label_ = false;
+  std::string replica_label_;
+  std::string saved_replica_label_;
   bool is_restored_ = false;
   Moment moment_ = Moment::running;
   std::optional<Duration> overlap_max_;
@@ -106,7 +107,7 @@ Task<Result<>> Aggregate::update(Arguments arguments) {
   }
   aggregator_->configure(std::move(rules), arguments);
   is_clustered_ = arguments.clustering.enabled;
-  has_replica_label_ = !arguments.replica_label.empty();
+  replica_label_ = arguments.replica_label;
   overlap_max_ = arguments.max_overlap;
   if (!std::exchange(is_restored_, true))
     co_await restore(arguments.interval, arguments.stale_after);
@@ -143,6 +144,7 @@ Task<> Aggregate::restore(Duration interval, Duration stale_after) {
   bool has_crashed = false;
   const auto [was_shared, state] = co_await run_blocking(options().executor.blocking(), [&] {
     has_crashed = has_crashed_since_state(options().data_path);
+    saved_replica_label_ = read_replica_label(options().data_path);
     saved_names_ = read_misleading_names(options().data_path);
     return std::pair(is_state_shared(options().data_path),
                      read_state(options().data_path, age_max, room));
@@ -152,7 +154,7 @@ Task<> Aggregate::restore(Duration interval, Duration stale_after) {
   const Duration age =
       std::chrono::floor<std::chrono::seconds>(std::chrono::steady_clock::now() - program_started);
   aggregator_->restore(records, std::max(overlap() - age, Duration()));
-  if (has_crashed) aggregator_->note_crash();
+  if (has_crashed || saved_replica_label_ != replica_label_) aggregator_->doubt_pushed_gauges();
   has_found_totals_ = !records.empty();
   if (!has_found_totals_ && overlap() > age)
     logger().info("the results begin after max_overlap, because no totals are stored");
@@ -283,7 +285,7 @@ void Aggregate::check_removed_labels() {
   needed.keep_those_behind(options().global_id());
   for (const auto& [label, match] : checked_labels_) {
     if (label_doubts_.size() == doubts_max) break;
-    if (!has_replica_label_ && (label == "__replica__" || label == "prometheus_replica")) {
+    if (replica_label_.empty() && (label == "__replica__" || label == "prometheus_replica")) {
       label_doubts_.push_back(fmt::format(
           "a rule adds up over {0}, so replicas count twice: set replica_label = \"{0}\"", label));
     } else if (const std::string_view reader = needed.by_whom(label); !reader.empty()) {
@@ -299,9 +301,12 @@ Task<Result<>> Aggregate::save(std::string records) {
   // A node that has failed to join has learnt neither that it has peers nor that it is alone.
   if (sharing_ && sharing_->is_stranded()) co_return Result<>();
   const bool is_shared = sharing_ && sharing_->is_replaceable();
+  const std::string label = replica_label_;
   co_return co_await run_blocking(options().executor.blocking(), [&]() -> Result<> {
     const std::string& folder = options().data_path;
     TRY(is_shared ? mark_state_shared(folder) : write_state(folder, std::move(records), moment_));
+    if (label != saved_replica_label_) TRY(write_replica_label(folder, label));
+    saved_replica_label_ = label;
     if (auto names = aggregator_->misleading_names(); names != saved_names_) {
       TRY(write_misleading_names(folder, names));
       saved_names_ = std::move(names);

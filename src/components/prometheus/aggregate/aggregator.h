@@ -59,8 +59,8 @@ class Aggregator final : public outgoing::SamplesRelay {
   // Adopts the totals from disk, as far as the memory allows. The records must be well-formed.
   // Without any, results begin once a predecessor has had the time `overlap` to stop.
   void restore(std::string_view records, Duration overlap = {});
-  // Says that the former process has crashed since it saved these records.
-  void note_crash();
+  // Says that series of these records may have ended without a trace; see LostMarkers.
+  void doubt_pushed_gauges();
   // Counts the samples or adopts the totals in well-formed records of a cluster.
   void take_records(std::string_view records);
   // Sets which results are counted here. Returns the state of those that leave, and forgets it.

@@ -203,9 +203,9 @@ void Aggregator::restore(std::string_view records, Duration overlap) {
   inputs_.set(static_cast<double>(table_.inputs_count()));
 }
 
-void Aggregator::note_crash() {
+void Aggregator::doubt_pushed_gauges() {
   const MutexLock lock(mutex_);
-  table_.note_crash(now_ms_);
+  table_.doubt_pushed_gauges(now_ms_);
 }
 
 // The disk doesn't have the former rules, but a result's labels say which ones its rule kept. A

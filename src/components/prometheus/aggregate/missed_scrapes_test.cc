@@ -57,7 +57,7 @@ TEST_CASE("pushed gauges that have ended just before a crash don't count beside 
     push(bench.now_ms(), "b", stale_marker());
     bench.clock.advance(1s);
     bench.start();
-    bench.aggregator->note_crash();
+    bench.aggregator->doubt_pushed_gauges();
     bench.pass(away_s);
     int64_t next_ms = begin_ms + 201'000;
     bench.pass(400, [&](int) {

@@ -94,6 +94,14 @@ bool is_state_shared(const std::string& folder) {
   return std::filesystem::exists(mark_path(folder), ignored);
 }
 
+std::string read_replica_label(const std::string& folder) {
+  return read_file(folder + "/replica_label").value_or("");
+}
+
+Result<> write_replica_label(const std::string& folder, std::string_view label) {
+  return replace_private_file(folder + "/replica_label", label);
+}
+
 std::set<uint64_t> read_misleading_names(const std::string& folder) {
   const std::string text = types_file(folder).read().value_or("");
   std::set<uint64_t> names;

@@ -32,6 +32,10 @@ bool has_crashed_since_state(const std::string& folder);
 Result<> mark_state_shared(const std::string& folder);
 bool is_state_shared(const std::string& folder);
 
+// The ids of the stored series were made with this `replica_label`.
+std::string read_replica_label(const std::string& folder);
+Result<> write_replica_label(const std::string& folder, std::string_view label);
+
 // See Table::misleading_names(). They are empty if the file is damaged.
 std::set<uint64_t> read_misleading_names(const std::string& folder);
 Result<> write_misleading_names(const std::string& folder, const std::set<uint64_t>& names);

@@ -285,7 +285,7 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
   return has_all;
 }
 
-void Table::note_crash(int64_t now_ms) {
+void Table::doubt_pushed_gauges(int64_t now_ms) {
   for (Group& group : groups_)
     group.lost_markers = {.adopted_s = static_cast<uint32_t>(now_ms / 1000)};
 }

@@ -44,12 +44,13 @@ struct Input {
 
 // A crash loses the staleness markers that came after the last saving, and senders don't repeat
 // them. So once a result gets samples again, its other pushed gauges must prove that they go on.
+// The same holds if all series have other ids, because `replica_label` was changed during a stop.
 struct LostMarkers {
   bool may_concern(const Reading& reading) const {
     return reading.arrived_s <= adopted_s && reading.time_ms < resumed_ms && !reading.is_scraped;
   }
 
-  uint32_t adopted_s = 0;  // When the saved state was taken over, or 0 if no crash came after it.
+  uint32_t adopted_s = 0;  // When the saved state was taken over, or 0 if it lacks no markers.
   // The arrival and the timestamp of the first sample since then.
   uint32_t resumed_s = 0;
   int64_t resumed_ms = never;
@@ -206,8 +207,8 @@ class Table {
   // Joins a record that has totals with what is here. Returns false if that would have added more
   // inputs than `room`.
   bool adopt(const Record& record, int64_t now_ms, size_t room);
-  // Says that a crash has followed the saving of all records that have been adopted.
-  void note_crash(int64_t now_ms);
+  // Applies LostMarkers to all records that have been adopted.
+  void doubt_pushed_gauges(int64_t now_ms);
   // Appends the state of the chosen groups as records.
   void write(const OwnerTest& is_chosen, int64_t now_ms, std::string& out);
   // Forgets the state of the chosen groups, which another node now has.
