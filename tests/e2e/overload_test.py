@@ -32,6 +32,19 @@ prometheus.remote_write "sink" {{
   }}
 }}
 """
+CONNECTOR = """
+otelcol.receiver.otlp "in" {
+  http { endpoint = "127.0.0.1:%d" }
+  output { traces = [otelcol.connector.%s.c.input] }
+}
+otelcol.connector.%s "c" {
+  metrics_flush_interval = "2s"
+  %s
+  output { metrics = [otelcol.exporter.prometheus.out.input] }
+}
+otelcol.exporter.prometheus "out" { forward_to = [prometheus.remote_write.none.receiver] }
+prometheus.remote_write "none" {}
+"""
 
 
 class Targets(Server):
@@ -166,6 +179,25 @@ class Overload(Story):
         self.assertEqual(self.metric(r"alloy_requests_shed_total\{[^}]*\}"), 1)
         self.assertEqual(self.health("prometheus.receive_http.in")["state"], "unhealthy")
         self.assertEqual(self.metric("alloy_memory_level"), 4)
+
+    def test_the_series_that_connectors_make_for_prometheus_fit_into_the_limit(self):
+        self.limit = 200 * MIB
+        os.environ["GOMEMLIMIT"] = str(self.limit)
+        self.addCleanup(os.environ.pop, "GOMEMLIMIT")
+        for kind, settings in (("spanmetrics", "histogram { explicit {} }"), ("servicegraph", "")):
+            port = free_port()
+            (self.folder / kind).mkdir()
+            with self.subTest(kind), Alloy(self.folder / kind, CONNECTOR % (port, kind, kind, settings)) as self.alloy:
+                for request in range(100):
+                    spans = [{"traceId": f"{request + 1:016}{i:016}", "spanId": f"{i + 1:016}", "name": f"{request} {i}", "kind": 3,
+                              "attributes": [{"key": "db.name", "value": {"stringValue": f"{request} {i}"}}]} for i in range(1000)]
+                    body = {"resourceSpans": [{"resource": {"attributes": [{"key": "service.name", "value": {"stringValue": "a"}}]},
+                                               "scopeSpans": [{"spans": spans}]}]}
+                    push = urllib.request.Request(f"http://127.0.0.1:{port}/v1/traces", json.dumps(body).encode(),
+                                                  {"Content-Type": "application/json"})
+                    eventually(lambda push=push: urllib.request.urlopen(push, timeout=300).close() is None)
+                eventually(lambda: self.alloy.metric_sum("prometheus_forwarded_samples_total") > 2_000_000, 120, "a few flushes")
+                self.assert_within_limit()
 
     def test_what_a_peak_of_pushes_took_goes_back_to_the_system(self):
         port = free_port()

@@ -1,6 +1,7 @@
 // otelcol.connector.servicegraph pairs the spans of callers and called services, and measures the
 // calls between them.
 #include <map>
+#include <ranges>
 
 #include <fmt/format.h>
 
@@ -9,6 +10,7 @@
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/flushing_processor.h"
 #include "components/otelcol/shared/processing/recorded_histogram.h"
+#include "components/otelcol/shared/processing/series_share.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "signals/otlp/digest.h"
 
@@ -139,7 +141,12 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
   bool accepts(otlp::Signal signal) const override { return signal == otlp::Signal::traces; }
   Result<> configure(const Arguments& arguments) override {
     TRY(check_connector_output(arguments.output));
+    // A series has two histograms, and a flush encodes all points before it sends them.
+    const size_t buckets = 2 * (arguments.latency_histogram_buckets.size() + 4);
+    const SeriesShare share(options(), arguments.output,
+                            {.own_bytes = 1024 + 24 * buckets, .prometheus_series = buckets});
     const MutexLock lock(mutex_);
+    share_ = share;
     if (given_ && !differ_besides_output(*given_, arguments)) return {};
     // The series begin anew, after what they have counted has gone to the new outputs.
     retired_ = encode_all();
@@ -166,10 +173,12 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
  private:
   static constexpr size_t series_max = 100'000;
   static constexpr size_t series_bytes_max = size_t{64} << 20;
+  static constexpr ptrdiff_t series_per_batch = 1000;
   static constexpr Duration series_age_max = 15min;
   enum class Side : uint8_t { client, server };
-  using SeriesMap = std::map<otlp::Digest, Series>;   // The key is the hash of the attributes.
-  using Encoded = std::map<std::string, otlp::Part>;  // The key is the sender.
+  using SeriesMap = std::map<otlp::Digest, Series>;  // The key is the hash of the attributes.
+  using Some = std::ranges::subrange<SeriesMap::const_iterator>;
+  using Encoded = std::multimap<std::string, otlp::Part>;  // The key is the sender.
 
   Duration interval() override {
     const MutexLock lock(mutex_);
@@ -339,7 +348,8 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     if (arguments_.virtual_node_extra_label) add("virtual_node", call.virtual_node);
     for (const auto& [key, text] : call.dimensions) add(key, text);
     const otlp::Digest key = otlp::Digest().add(attributes);
-    if (series_count_ >= series_max || series_bytes_ >= series_bytes_max) {
+    if (series_count_ >= series_max || series_bytes_ >= series_bytes_max ||
+        share_.is_used_up(series_count_, 5 * series_bytes_)) {
       const auto known = series_.find(call.sender);
       if (known == series_.end() || !known->second.contains(key)) return dropped_.add();
     }
@@ -391,20 +401,27 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
   Encoded encode_all() REQUIRES(mutex_) {
     Encoded encoded;
     for (const auto& [sender, all] : series_) {
-      TelemetryBuilder<Metric> metrics;
-      auto& scope = metrics.add_scope(metrics.add_resource());
-      Scratch& scratch = metrics.scratch();
-      scope.scope.edit().name = "traces_service_graph";
-      add_counts(scope, "traces_service_graph_request_total", all, &Series::total, scratch);
-      add_counts(scope, "traces_service_graph_request_failed_total", all, &Series::failed, scratch);
-      add_durations(scope, "traces_service_graph_request_server", all, &Series::server, scratch);
-      add_durations(scope, "traces_service_graph_request_client", all, &Series::client, scratch);
-      encoded.emplace(sender, metrics.build());
+      for (auto end = all.begin(); end != all.end();) {
+        const auto begin = std::exchange(end, std::ranges::next(end, series_per_batch, all.end()));
+        encoded.emplace(sender, encode({begin, end}));
+      }
     }
     return encoded;
   }
 
-  void add_counts(otlp::ScopeItems<Metric>& scope, std::string_view name, const SeriesMap& all,
+  otlp::Part encode(Some all) REQUIRES(mutex_) {
+    TelemetryBuilder<Metric> metrics;
+    auto& scope = metrics.add_scope(metrics.add_resource());
+    Scratch& scratch = metrics.scratch();
+    scope.scope.edit().name = "traces_service_graph";
+    add_counts(scope, "traces_service_graph_request_total", all, &Series::total, scratch);
+    add_counts(scope, "traces_service_graph_request_failed_total", all, &Series::failed, scratch);
+    add_durations(scope, "traces_service_graph_request_server", all, &Series::server, scratch);
+    add_durations(scope, "traces_service_graph_request_client", all, &Series::client, scratch);
+    return metrics.build();
+  }
+
+  void add_counts(otlp::ScopeItems<Metric>& scope, std::string_view name, Some all,
                   int64_t Series::* count, Scratch& scratch) REQUIRES(mutex_) {
     const auto metric = Lazy<Metric>::create(scratch);
     metric.edit().name = name;
@@ -427,7 +444,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     return unix_nano() - static_cast<uint64_t>(arguments_.metrics_timestamp_offset.count());
   }
 
-  void add_durations(otlp::ScopeItems<Metric>& scope, std::string_view name, const SeriesMap& all,
+  void add_durations(otlp::ScopeItems<Metric>& scope, std::string_view name, Some all,
                      RecordedHistogram Series::* durations, Scratch& scratch) REQUIRES(mutex_) {
     const auto metric = Lazy<Metric>::create(scratch);
     metric.edit().name = name;
@@ -455,6 +472,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
   // By the trace, the client's span and the sender.
   std::map<std::string, Call> waiting_ GUARDED_BY(mutex_);
   std::map<std::string, SeriesMap> series_ GUARDED_BY(mutex_);  // The key is the sender.
+  SeriesShare share_ GUARDED_BY(mutex_);
   size_t series_count_ GUARDED_BY(mutex_) = 0;
   size_t series_bytes_ GUARDED_BY(mutex_) = 0;
   Scratch scratch_of_call_ GUARDED_BY(mutex_){size_t{4} << 10};

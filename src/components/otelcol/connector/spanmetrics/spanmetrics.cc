@@ -1,7 +1,6 @@
 // otelcol.connector.spanmetrics counts spans and measures how long they take.
 #include <array>
 
-#include "base/memory/memory_budget.h"
 #include "base/mutex.h"
 #include "components/otelcol/connector/spanmetrics/arguments.h"
 #include "components/otelcol/connector/spanmetrics/report.h"
@@ -10,6 +9,7 @@
 #include "components/otelcol/shared/processing/connector_output.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/flushing_processor.h"
+#include "components/otelcol/shared/processing/series_share.h"
 #include "ottl/functions/uuid.h"
 #include "signals/otlp/span_enums.h"
 
@@ -49,7 +49,12 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   Result<> configure(const Arguments& arguments) override {
     TRY(check_connector_output(arguments.output));
     if (arguments.resource_metrics_cache_size <= 0) return fail("must provide a positive size");
+    // Every other series is a histogram.
+    const size_t converted = (arguments.program->shape.bounds.size() + 4) / 2;
+    const SeriesShare share(options(), arguments.output,
+                            {.own_bytes = 256, .prometheus_series = converted});
     const MutexLock lock(mutex_);
+    share_ = share;
     if (reader_ && !differ_besides_output(arguments_, arguments)) return {};
     retired_ = {.arguments = arguments_, .resources = std::exchange(resources_, {})};
     arguments_ = arguments;
@@ -87,14 +92,6 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     Arguments arguments;
     ResourcesBySender resources;
   };
-
-  // A flush and the components behind it need the other half of the memory.
-  bool has_its_share_of_memory() const REQUIRES(mutex_) {
-    constexpr size_t series_bytes = 256;
-    const MemoryBudget* const memory = options().services.find<MemoryBudget>();
-    return memory != nullptr && memory->limit() > 0 &&
-           sizes_.bytes + sizes_.series * series_bytes >= memory->limit() / 2;
-  }
 
   Duration interval() override {
     const MutexLock lock(mutex_);
@@ -268,7 +265,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     otlp::Digest key = is_affordable ? key_of(attributes) : otlp::Digest();
     Attributes shown = attributes;
     const bool is_full = sizes_.series >= series_max || sizes_.bytes >= bytes_max ||
-                         has_its_share_of_memory() ||
+                         share_.is_used_up(sizes_.series, sizes_.bytes) ||
                          (limit > 0 && static_cast<int64_t>(map.size()) >= limit);
     const bool is_overflow = !is_affordable || (is_full && !map.contains(key));
     if (is_overflow) {
@@ -450,6 +447,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   std::optional<SpanReader> reader_ GUARDED_BY(mutex_);
   ResourcesBySender resources_ GUARDED_BY(mutex_);
   Sizes sizes_ GUARDED_BY(mutex_);
+  SeriesShare share_ GUARDED_BY(mutex_);
   uint64_t uses_ GUARDED_BY(mutex_) = 0;  // As in ResourceMetrics::last_use.
   uint64_t uses_at_flush_ GUARDED_BY(mutex_) = 0;
   Scratch scratch_of_series_ GUARDED_BY(mutex_){size_t{8} << 10};

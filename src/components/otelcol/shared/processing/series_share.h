@@ -1,0 +1,31 @@
+// Limits the series of a connector to half of the memory limit. That includes what they take behind
+// it: a writer for Prometheus keeps a series for each bucket, for as long as the connector sends
+// it.
+#pragma once
+
+#include "component/component.h"
+#include "components/otelcol/shared/consumer.h"
+
+namespace alloy::otelcol {
+
+class SeriesShare {
+ public:
+  // What one series of the connector is.
+  struct Size {
+    size_t own_bytes = 0;
+    size_t prometheus_series = 0;
+  };
+
+  SeriesShare() = default;
+  SeriesShare(const Options& component, const OutputArguments& output, Size size);
+
+  bool is_used_up(size_t series, size_t further_bytes) const {
+    return series * series_bytes_ + further_bytes >= bytes_max_;
+  }
+
+ private:
+  uint64_t bytes_max_ = UINT64_MAX;
+  size_t series_bytes_ = 0;
+};
+
+}  // namespace alloy::otelcol
