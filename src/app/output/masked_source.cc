@@ -29,7 +29,11 @@ void find_strings(const Expression& expression, std::vector<Span>& found) {
   for (const Expression* part : syntax::parts_of(expression)) find_strings(*part, found);
 }
 
+// An object from which only a member is taken doesn't count.
 bool has_object(const Expression& expression) {
+  if (syntax::as<syntax::IndexExpression>(expression) != nullptr ||
+      syntax::as<syntax::AccessExpression>(expression) != nullptr)
+    return false;
   return syntax::as<syntax::ObjectExpression>(expression) != nullptr ||
          std::ranges::any_of(syntax::parts_of(expression),
                              [](const Expression* part) { return has_object(*part); });

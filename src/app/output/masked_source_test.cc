@@ -46,7 +46,7 @@ TEST_CASE("a URL that is put together shows no credentials, and all else") {
   };
   for (const std::string_view url :
        {R"("https://ann:" + "hunter2" + "@host")", R"("http://" + user + ":hunter2@host")",
-        R"(string.format("http://%s:%s@host", "ann", "hunter2"))",
+        R"(string.format("http://%s:%s@%s", "ann", "hunter2", {a = "host"}[stage]))",
         R"("http://host/" + path + "?token=hunter2")"})
     CHECK_MESSAGE(!with_url(url).contains("hunter2"), url);
   CHECK(with_url(R"("http://" + host + ":80/push")").contains(":80/push"));

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <optional>
 
 #include "base/clock.h"
 #include "base/memory/memory_budget.h"
@@ -16,7 +17,7 @@ class StreamRoom {
   // An answer may be ahead of its reader by this much until its seat allows more.
   static constexpr size_t unread_bytes_min = size_t{16} << 10;
 
-  StreamRoom(const MemoryBudget* memory, Clock& clock);
+  StreamRoom(const MemoryBudget* memory, Clock& clock, size_t unread_bytes_max = 1 << 20);
 
   // The place of one answer.
   class Seat {
@@ -29,20 +30,26 @@ class StreamRoom {
     // Call it before each read. Long lines take turns, so it may wait. Returns false if the turns
     // are stuck, and the reader has to pass its `open_bytes` on as a piece.
     Task<bool> admit(net::AnswerStream* stream, size_t open_bytes, StopToken stop);
+    // Call it after each read. A turn that waits for the receivers isn't stuck.
+    void begin_delivery();
 
    private:
     bool take_turn();
     void end_turn();
+    void end_delivery();
 
     StreamRoom& room_;
     bool has_turn_ = false;
+    std::optional<SteadyTime> delivering_since_;
   };
 
  private:
   const uint64_t limit_;
+  const size_t unread_bytes_max_;
   Clock& clock_;
   std::atomic<size_t> seats_ = 0;
   std::atomic<size_t> free_turns_;
+  std::atomic<size_t> delivering_turns_ = 0;
   std::atomic<SteadyTime> last_turn_at_;  // When a turn last began.
 };
 

@@ -58,6 +58,17 @@ TEST_CASE("a long line is cut if those with the turns stay open") {
   CHECK_FALSE(streams.await(streams.admit(2, Streams::long_line), 1s));
 }
 
+TEST_CASE("a long line isn't cut while a turn waits for its receivers") {
+  Streams streams(32 << 20);
+  CHECK(streams.admit(0, Streams::long_line).get());
+  CHECK(streams.admit(1, Streams::long_line).get());
+  streams.seats[0].begin_delivery();
+  streams.clock.advance(1min);
+  auto third = streams.admit(2, Streams::long_line);
+  CHECK(streams.admit(0, 0).get());
+  CHECK(streams.await(std::move(third), 10ms));
+}
+
 TEST_CASE("without a memory limit, all long lines grow at once") {
   Streams streams(0);
   for (size_t seat = 0; seat < 3; ++seat) CHECK(streams.admit(seat, Streams::long_line).get());

@@ -27,11 +27,6 @@ LabelSet public_labels(const Target& target);
 // Tells whether the target's pattern names the path, and doesn't exclude it.
 bool has_pattern_for(const Target& target, const std::string& path);
 
-// Returns the key under which one of the patterns would read a log, if possible the former one.
-// Other labels only count if `is_new` accepts them.
-std::optional<PositionKey> key_under(std::span<const Target> patterns, const PositionKey& former,
-                                     const std::function<bool(const std::string& labels)>& is_new);
-
 // The files to read, and how to find them.
 struct FileSearch {
   TargetList targets;         // Each target names a file in the label __path__.
@@ -55,6 +50,10 @@ struct FileSearch {
   std::optional<Target> find_pattern(const PositionKey& key, const FileTable* table) const;
   // Returns the own patterns, or those of each local.file_match whose labels a target has.
   std::vector<Target> serving_patterns(const FileTable* table) const;
+  // Returns the keys under which those would read a former target's log, or only its former key.
+  std::vector<PositionKey> keys_under(
+      std::span<const Target> patterns, const PositionKey& former,
+      const std::function<bool(const std::string& labels)>& were_there) const;
 };
 
 // The state of a target.
@@ -195,7 +194,8 @@ class TailedTargets {
   std::optional<uint64_t> seen_departures_;
   // No pattern has the labels of these rotated logs of the last run. Only reconcile() uses them.
   std::vector<PositionKey> unmatched_;
-  std::set<std::string> former_labels_;      // These are all labels of that run.
+  bool has_counted_unmatched_ = false;
+  std::set<std::string> former_labels_;      // These are all labels of the last run.
   std::optional<int64_t> counted_since_ns_;  // The last run, as count_passed_logs() has seen it.
   const int64_t begun_ns_ = file_time_now();
   // Folders with vanished files changed at these times. Only wake_returned() uses them.

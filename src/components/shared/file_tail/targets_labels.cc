@@ -76,20 +76,22 @@ void TailedTargets::relabel_unmatched(std::vector<PositionKey>& inherited) {
   if (unmatched_.empty()) return;
   std::set<PositionKey> keys(inherited.begin(), inherited.end());
   for (const PositionKey& former : unmatched_) keys.erase(former);
-  if (awaits_targets() && file_time_now() - begun_ns_ < first_targets_ns) {
-    is_complete_ = false;
-  } else {
+  if (!awaits_targets()) {
     const std::vector<Target> patterns = previous_->serving_patterns(options_.table);
+    const auto were_there = [&](const std::string& text) { return former_labels_.contains(text); };
     for (const PositionKey& former : std::exchange(unmatched_, {})) {
-      // Labels that were there before are no sign of a change, but of relabelling on the way.
-      const auto is_new = [&](const std::string& labels) {
-        const PositionKey key{former.path, labels};
-        return (previous_->has_patterns || !former_labels_.contains(labels)) &&
-               !keys.contains(key) && options_.marks->find(key).empty();
-      };
-      keys.insert(key_under(patterns, former, is_new).value_or(former));
+      const std::vector<PositionKey> next = previous_->keys_under(patterns, former, were_there);
+      const auto free = std::ranges::find_if(next, [&](const PositionKey& key) {
+        return !keys.contains(key) && options_.marks->find(key).empty();
+      });
+      if (free != next.end()) keys.insert(*free);
+      if (free == next.end() && !has_counted_unmatched_) keys.insert(former);
     }
     former_labels_.clear();
+  } else if (file_time_now() - begun_ns_ < first_targets_ns) {
+    is_complete_ = false;
+  } else if (!std::exchange(has_counted_unmatched_, true)) {
+    keys.insert(unmatched_.begin(), unmatched_.end());  // They count as vanished for now.
   }
   inherited.assign(keys.begin(), keys.end());
 }

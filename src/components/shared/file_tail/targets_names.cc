@@ -21,6 +21,13 @@ std::string_view fixed_start(std::string_view pattern) {
   return pattern.starts_with('/') ? pattern.substr(0, pattern.find_first_of("*?[{\\")) : "";
 }
 
+// Takes the text of LabelSet::describe(), in which the quotes within values are escaped.
+size_t count_labels(std::string_view text) {
+  size_t count = 0;
+  for (size_t at = text.find("=\""); at != text.npos; at = text.find("=\"", at + 1)) ++count;
+  return count;
+}
+
 std::string behind_link(const std::string& path) {
   std::error_code ignored;
   return (folder_of(path) / std::filesystem::read_symlink(path, ignored)).lexically_normal();
@@ -42,18 +49,23 @@ bool has_pattern_for(const Target& target, const std::string& path) {
   return matches(target.get(path_label)) && !matches(target.get(exclude_label));
 }
 
-std::optional<PositionKey> key_under(std::span<const Target> patterns, const PositionKey& former,
-                                     const std::function<bool(const std::string& labels)>& is_new) {
-  std::optional<PositionKey> first;
+std::vector<PositionKey> FileSearch::keys_under(
+    std::span<const Target> patterns, const PositionKey& former,
+    const std::function<bool(const std::string& labels)>& were_there) const {
+  std::vector<PositionKey> keys;
   for (const Target& pattern : patterns) {
     if (!former.path.starts_with(fixed_start(pattern.get(path_label))) ||
         !has_pattern_for(pattern, former.path))
       continue;
     PositionKey key{former.path, public_labels(pattern).describe()};
-    if (key == former) return key;
-    if (!first && is_new(key.labels)) first = std::move(key);
+    if (key == former) return {key};
+    // Fewer labels, or ones that were there before, rather show relabelling on the way than an
+    // edit.
+    if (has_patterns ||
+        (count_labels(key.labels) >= count_labels(former.labels) && !were_there(key.labels)))
+      keys.push_back(std::move(key));
   }
-  return first;
+  return keys;
 }
 
 std::vector<Target> FileSearch::serving_patterns(const FileTable* table) const {

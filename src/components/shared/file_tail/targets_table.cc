@@ -130,16 +130,14 @@ std::set<PositionKey> TailedTargets::find_left(const FileTable::Section& section
   }
   if (left_.empty()) return {};
   const std::vector<Target> patterns = previous_->serving_patterns(options_.table);
-  // Labels that were there before are no sign of a change, but of relabelling on the way.
-  const auto is_new = [&](const std::string& labels) {
-    return previous_->has_patterns || !options_.table->have_left_labels(labels);
-  };
+  const auto were_there = std::bind_front(&FileTable::have_left_labels, options_.table);
   std::set<PositionKey> found;
   std::erase_if(left_, [&](const PositionKey& former) {
     const bool is_found = previous_->would_find && previous_->would_find(former.path);
-    const auto key = is_found ? former : key_under(patterns, former, is_new);
-    if (key) found.insert(*key);
-    return key || (!is_young && !awaits_targets());
+    const auto keys =
+        is_found ? std::vector{former} : previous_->keys_under(patterns, former, were_there);
+    found.insert(keys.begin(), keys.end());
+    return !keys.empty() || (!is_young && !awaits_targets());
   });
   return found;
 }

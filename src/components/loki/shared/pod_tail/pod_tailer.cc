@@ -289,6 +289,7 @@ Task<Result<>> PodTailer::read(net::AnswerStream* stream, Run run, StopToken sto
     next = co_await stream->read_until(
         &clock, may_fall_silent ? clock.steady() + silence_interval : due_, stop);
     if (!next || *next == "") break;
+    seat.begin_delivery();
     if (*next) rest += **next;
     const bool is_log = stream->status() == 200;
     if (is_log) CO_TRY(co_await hand_on(&reader, &rest, more_to_come, run, stop));

@@ -57,7 +57,7 @@ PodTailers::PodTailers(const Options& options, std::shared_ptr<Forwarder> forwar
                        flow::lost(flow::logs), {{"reason", "out_of_order"}}),
                    .health = health_,
                    .room = std::make_unique<StreamRoom>(options.services.find<MemoryBudget>(),
-                                                        options.clock),
+                                                        options.clock, size_t{256} << 10),
                    .gaps = [&metrics = options.metrics](std::string reason) -> Counter& {
                      return metrics.counter("loki_source_kubernetes_log_gaps_total",
                                             "Number of places where a log may lack lines.",

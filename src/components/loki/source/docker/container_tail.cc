@@ -302,6 +302,7 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
     std::optional<SteadyTime> deadline = answer_ ? std::optional(due_) : std::nullopt;
     if (backlog_end && !answer_->has_held()) deadline = answer_->log.deadline();
     CO_TRY(const auto next, co_await stream->read_until(&environment_.clock, deadline, stop));
+    seat.begin_delivery();
     if (!next && !backlog_end) co_return Result<>();
     if (!next) {
       std::vector<LogLine> pieces;

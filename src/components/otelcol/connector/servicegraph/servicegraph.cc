@@ -141,10 +141,10 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
   bool accepts(otlp::Signal signal) const override { return signal == otlp::Signal::traces; }
   Result<> configure(const Arguments& arguments) override {
     TRY(check_connector_output(arguments.output));
-    // A series has two histograms, and a flush encodes all points before it sends them.
-    const size_t buckets = 2 * (arguments.latency_histogram_buckets.size() + 4);
-    const SeriesShare share(options(), arguments.output,
-                            {.own_bytes = 1024 + 24 * buckets, .prometheus_series = buckets});
+    // A series has two histograms, and a flush encodes all points before it sends any.
+    const bool has_bounds = arguments.exponential_histogram_max_size <= 0;
+    const size_t buckets = has_bounds ? 2 * (arguments.latency_histogram_buckets.size() + 4) : 4;
+    const SeriesShare share(options(), arguments.output, 4, {1024 + 24 * buckets, buckets});
     const MutexLock lock(mutex_);
     share_ = share;
     if (given_ && !differ_besides_output(*given_, arguments)) return {};

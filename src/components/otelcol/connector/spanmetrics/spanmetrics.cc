@@ -50,8 +50,9 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     TRY(check_connector_output(arguments.output));
     if (arguments.resource_metrics_cache_size <= 0) return fail("must provide a positive size");
     // Every other series is a histogram.
-    const size_t converted = (arguments.program->shape.bounds.size() + 4) / 2;
-    const SeriesShare share(options(), arguments.output,
+    const size_t converted =
+        arguments.histogram.disable ? 1 : arguments.program->shape.bounds.size() / 2 + 2;
+    const SeriesShare share(options(), arguments.output, 2,
                             {.own_bytes = 256, .prometheus_series = converted});
     const MutexLock lock(mutex_);
     share_ = share;

@@ -18,12 +18,13 @@ bool leads_to_prometheus(const OutputArguments& output) {
 
 }  // namespace
 
-SeriesShare::SeriesShare(const Options& component, const OutputArguments& output, Size size)
+SeriesShare::SeriesShare(const Options& component, const OutputArguments& output, uint64_t parts,
+                         Size size)
     : series_bytes_(size.own_bytes) {
   constexpr size_t prometheus_series_bytes = 112;
   const MemoryBudget* const memory = component.services.find<MemoryBudget>();
   if (memory == nullptr || memory->limit() == 0) return;
-  bytes_max_ = memory->limit() / 2;
+  bytes_max_ = memory->limit() / parts;
   if (leads_to_prometheus(output))
     series_bytes_ += size.prometheus_series * prometheus_series_bytes;
 }

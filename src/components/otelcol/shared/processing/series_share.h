@@ -1,6 +1,6 @@
-// Limits the series of a connector to half of the memory limit. That includes what they take behind
-// it: a writer for Prometheus keeps a series for each bucket, for as long as the connector sends
-// it.
+// Limits the series of a connector to a part of the memory limit. That includes what they take
+// behind it: a writer for Prometheus keeps a series for each bucket, for as long as the connector
+// sends it.
 #pragma once
 
 #include "component/component.h"
@@ -17,7 +17,8 @@ class SeriesShare {
   };
 
   SeriesShare() = default;
-  SeriesShare(const Options& component, const OutputArguments& output, Size size);
+  // The share is the limit divided by `parts`.
+  SeriesShare(const Options& component, const OutputArguments& output, uint64_t parts, Size size);
 
   bool is_used_up(size_t series, size_t further_bytes) const {
     return series * series_bytes_ + further_bytes >= bytes_max_;
