@@ -123,6 +123,25 @@ class MatchedFiles(Story):
         self.assertEqual(alloy.stop(), 0)
         self.expect("one", "other")
 
+    def test_a_target_that_ends_during_a_stop_is_finished_but_not_one_that_ended_before(self):
+        earlier = self.log.with_name("earlier.log")
+        earlier.write_text("earlier\n")
+        self.append("one")
+        config = CONFIG.format(folder=self.log.parent, pattern="*.log", url=self.sink.url) + 'logging { level = "debug" }'
+        alloy = self.enter(Alloy(self.folder, config))
+        self.expect("one", "earlier")
+        alloy.reload(config.replace("*.log", "a.log"))
+        eventually(lambda: "stopped tailing file" in alloy.log())
+        self.assertEqual(alloy.stop(), 0)
+        with open(earlier, "a") as file:
+            file.write("unwanted\n")
+        self.append("last words")
+        alloy.config_path.write_text(config.replace("*.log", "nothing"))
+        alloy.start()
+        self.expect("one", "earlier", "last words")
+        self.assertEqual(alloy.stop(), 0)
+        self.expect("one", "earlier", "last words")
+
     def test_a_file_with_two_names_is_read_once(self):
         self.append("one")
         os.link(self.log, self.log.with_name("b.log"))

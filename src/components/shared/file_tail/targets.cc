@@ -140,6 +140,7 @@ bool TailedTargets::reconcile(const FileSearch& search) {
     inherited.clear();
     for (const auto& [key, position] : options_.positions->all()) inherited.push_back(key);
     note_unmatched(inherited, hanging);
+    note_followed(inherited, hanging);
   }
   relabel_unmatched(inherited);
   if (!inherited.empty()) begin_rotated_away(inherited, hanging, vanished);
@@ -157,6 +158,7 @@ bool TailedTargets::reconcile(const FileSearch& search) {
       queue_.wake(tail);
     }
   }
+  finish_removed(hanging);
   return is_complete_ && !awaits_mount_ && awaited_.empty();
 }
 

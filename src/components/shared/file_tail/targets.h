@@ -140,6 +140,9 @@ class TailedTargets {
   void note_unmatched(std::span<const PositionKey> former, const HangingMounts& hanging);
   void relabel_unmatched(std::vector<PositionKey>& inherited);
   bool awaits_targets() const;
+  void note_followed(std::span<const PositionKey> former, const HangingMounts& hanging);
+  void finish_removed(const HangingMounts& hanging);
+  void begin_removed(const PositionKey& key, const FileInfo& file);
   void relabel(const Labels& wanted);
   bool move_reader(const PositionKey& former, const LabelSet& labels);
   void leave_out_quiet(Labels& wanted, Duration age_max, const HangingMounts& hanging) const;
@@ -194,6 +197,9 @@ class TailedTargets {
   std::optional<uint64_t> seen_departures_;
   // No pattern has the labels of these rotated logs of the last run. Only reconcile() uses them.
   std::vector<PositionKey> unmatched_;
+  // The last run followed these logs to its end, and they have more. Their files are as at the
+  // start.
+  std::map<PositionKey, FileInfo> removed_;
   bool has_counted_unmatched_ = false;
   std::set<std::string> former_labels_;      // These are all labels of the last run.
   std::optional<int64_t> counted_since_ns_;  // The last run, as count_passed_logs() has seen it.

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "components/shared/cursors/position_labels.h"
 #include "components/shared/file_tail/targets.h"
 #include "signals/long_targets.h"
 
@@ -19,13 +20,6 @@ std::optional<Target> find_in(const std::vector<TargetList>& lists, const Positi
 // Returns the text with which all paths of a pattern begin.
 std::string_view fixed_start(std::string_view pattern) {
   return pattern.starts_with('/') ? pattern.substr(0, pattern.find_first_of("*?[{\\")) : "";
-}
-
-// Takes the text of LabelSet::describe(), in which the quotes within values are escaped.
-size_t count_labels(std::string_view text) {
-  size_t count = 0;
-  for (size_t at = text.find("=\""); at != text.npos; at = text.find("=\"", at + 1)) ++count;
-  return count;
 }
 
 std::string behind_link(const std::string& path) {
@@ -62,7 +56,8 @@ std::vector<PositionKey> FileSearch::keys_under(
     // Fewer labels, or ones that were there before, rather show relabelling on the way than an
     // edit.
     if (has_patterns ||
-        (count_labels(key.labels) >= count_labels(former.labels) && !were_there(key.labels)))
+        (public_labels(pattern).size() >= labels_of_position(former).value_or(LabelSet()).size() &&
+         !were_there(key.labels)))
       keys.push_back(std::move(key));
   }
   return keys;

@@ -1,11 +1,15 @@
 // This part of TailedTargets deals with the program's table of files.
 #include <algorithm>
 
+#include "components/shared/cursors/position_labels.h"
 #include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/targets.h"
 
 namespace alloy::file_tail {
 namespace {
+
+// Discovery is expected to bring a component's targets within this time.
+constexpr int64_t discovery_ns = 10 * second_ns;
 
 bool is_known(const std::string& path, const TargetsOptions& component) {
   const std::vector<ReadMark> own = component.marks->find_path(path);
@@ -63,12 +67,63 @@ void TailedTargets::announce(std::function<bool(const std::string& path)> asks_f
 // A new component without targets may just be waiting for its discovery, so it keeps its files.
 bool TailedTargets::is_undecided() const {
   return tails_.empty() && retired_.empty() && departed_.empty() &&
-         file_time_now() - begun_ns_ < 10 * second_ns;
+         file_time_now() - begun_ns_ < discovery_ns;
 }
 
 // The labels of a local.file_match only come with its first file, which may take long.
 bool TailedTargets::awaits_targets() const {
   return !previous_->has_patterns && !previous_->would_find && previous_->targets.empty();
+}
+
+// Only targets from outside, as of a pod, end while their files stay and the arguments do too.
+void TailedTargets::note_followed(std::span<const PositionKey> former,
+                                  const HangingMounts& hanging) {
+  if (previous_->has_patterns || previous_->would_find) return;
+  for (const PositionKey& key : former) {
+    if (hanging.concern(key.path) || !options_.marks->is_followed(key) || find_target(key))
+      continue;
+    const auto file = inspect(key.path);
+    if (file && has_unread_rest(key)) removed_.emplace(key, *file);
+  }
+}
+
+// A target that was removed during a stop reads its rest like any other removed one, once discovery
+// has had its time.
+void TailedTargets::finish_removed(const HangingMounts& hanging) {
+  const bool is_due = file_time_now() - begun_ns_ >= discovery_ns;
+  std::erase_if(removed_, [&](const auto& entry) {
+    const auto& [key, file] = entry;
+    const std::vector<ReadMark> marks = options_.marks->find(key);
+    if (marks.empty() || marks.back().handed_on_ns() != 0 || !keys_of(key.path).empty())
+      return true;
+    if (!is_due || hanging.concern(key.path)) return false;
+    if (options_.table == nullptr || !options_.table->is_awaited(key.path))
+      begin_removed(key, file);
+    return true;
+  });
+  if (!removed_.empty()) is_complete_ = false;
+}
+
+void TailedTargets::begin_removed(const PositionKey& key, const FileInfo& file) {
+  const std::optional<LabelSet> labels = labels_of_position(key);
+  const bool is_there = inspect(key.path).has_value();
+  MutexLock lock(mutex_);
+  const auto& settings = settings_of(key.path);
+  const auto excludes = [&](const Glob& pattern) { return pattern.matches(key.path); };
+  if (std::ranges::any_of(settings->excluded, excludes))
+    return options_.marks->set_followed(key, false);
+  if (!labels || !is_there) {
+    ++losses_.vanished;
+    options_.logger.warn("a removed target was not read to its end", {{"path", key.path}});
+    return;
+  }
+  const auto tail = std::make_shared<Tail>(environment_, key, series_of(key, *labels), settings);
+  retired_.emplace(key, tail);
+  lock.unlock();
+  tail->load();
+  tail->retire(file);
+  tail->open();
+  queue_.wake(tail);
 }
 
 void TailedTargets::finish() {

@@ -2,7 +2,9 @@
 
 #include <charconv>
 
+#include "base/backoff.h"
 #include "components/shared/cursors/saved_positions.h"
+#include "components/shared/kubernetes/api/informer.h"
 #include "services/http/component_json.h"
 #include "text/json_document.h"
 
@@ -15,6 +17,25 @@ constexpr Duration version_retry = 30s;
 // or a resource may be wrong for a moment.
 constexpr Duration gone_timeout = 1h;
 constexpr Duration gone_interval = 10min;
+// Discovery usually names the containers of the last run within this time.
+constexpr Duration discovery_wait = 3s;
+constexpr Duration look_timeout = 30s;
+// An entry with this in front of a position's path says that the log is being read.
+constexpr std::string_view open_prefix = "cursor-open:";
+
+PositionKey open_key(const PositionKey& key) {
+  return {std::string(open_prefix) + key.path, key.labels};
+}
+
+std::vector<PodTarget> find_open(const PositionsFile& positions) {
+  std::vector<PodTarget> open;
+  for (const auto& [key, value] : positions.all()) {
+    if (!key.path.starts_with(open_prefix)) continue;
+    if (auto target = pod_target_of({key.path.substr(open_prefix.size()), key.labels}))
+      open.push_back(*std::move(target));
+  }
+  return open;
+}
 
 }  // namespace
 
@@ -86,11 +107,13 @@ Task<> PodTailers::run(StopToken stop) {
   TaskGroup saving(strand_, TaskGroup::Strands::shared);
   saving.spawn(keep_saving(environment_.positions, executor_, environment_.clock, stop));
   saving.spawn(look_again(stop));
+  if (auto former = find_open(*environment_.positions); !former.empty())
+    saving.spawn(finish_ended(std::move(former), stop));
   while (co_await changed_.wait(stop) == Wake::notified) co_await reconcile(stop);
   for (const auto& [key, running] : all_running()) running->stop.request_stop();
   asking_.request_stop();
-  co_await tasks_.join();
   co_await saving.join();
+  co_await tasks_.join();
   co_await save_at_last(environment_.positions, executor_);
 }
 
@@ -126,7 +149,9 @@ void PodTailers::forget_gone(const std::map<Key, const PodTarget*>& wanted,
   const SteadyTime now = environment_.clock.steady();
   std::map<Key, SteadyTime> gone;
   for (const auto& [key, position] : environment_.positions->all()) {
-    if (PodTailer::is_exact(key) || wanted.contains(key) || elsewhere.contains(key.path)) continue;
+    if (PodTailer::is_exact(key) || key.path.starts_with(open_prefix) || wanted.contains(key) ||
+        elsewhere.contains(key.path))
+      continue;
     const auto known = gone_.find(key);
     const SteadyTime since = known != gone_.end() ? known->second : now;
     if (paths.contains(key.path) || now - since >= gone_timeout) {
@@ -170,10 +195,11 @@ void PodTailers::start(const PodTarget& target, StopToken stop) {
   auto running = std::make_unique<Running>();
   running->tailer = std::make_unique<PodTailer>(environment_, settings_, target);
   if (stop.stop_requested()) return;
+  environment_.positions->put(open_key(target.position_key()), "1");
   const MutexLock lock(mutex_);
   auto& place = running_[target.position_key()];
   place = std::move(running);
-  tasks_.spawn(follow(place.get()));
+  tasks_.spawn(follow(place.get(), std::move(stop)));
 }
 
 std::map<PodTailers::Key, PodTailers::Running*> PodTailers::all_running() const {
@@ -190,8 +216,47 @@ void PodTailers::forget(const Key& key) {
   environment_.positions->remove(PodTailer::exact_key(key));
 }
 
-Task<> PodTailers::follow(Running* running) {
+// No discovery may name a container that has ended during a stop, so its last target has to do.
+Task<> PodTailers::finish_ended(std::vector<PodTarget> former, StopToken stop) {
+  co_await environment_.clock.sleep(discovery_wait, stop);
+  for (const PodTarget& target : former) {
+    const Key key = target.position_key();
+    Result<std::string> pod = fail("the server hasn't answered");
+    const auto is_unknown = [&] { return !pod && pod.error().kind() != ErrorKind::not_found; };
+    for (Backoff backoff(1s, 1min); is_unknown() && !is_read(key.path) && !stop.stop_requested();) {
+      const auto client = settings_.client;
+      pod = co_await client->get(kubernetes::core_path(target.name_space, "pods", target.pod),
+                                 look_timeout, stop);
+      if (is_unknown()) co_await environment_.clock.sleep(backoff.next(), stop);
+    }
+    if (stop.stop_requested()) co_return;
+    MutexLock lock(mutex_);
+    if (running_.contains(key)) continue;
+    lock.unlock();
+    environment_.positions->remove(open_key(key));
+    if (is_read(key.path) || is_unknown()) continue;
+    if (!pod || is_another_pod(*pod, target.uid)) {
+      environment_.gaps("removed").add();
+      environment_.logger.warn("a pod was removed during a stop, and its log may have had a rest",
+                               {{"target", target.id()}});
+    } else if (read_container_runs(*pod, target.container).value_or(ContainerRuns{}).has_stopped) {
+      start(target, stop);
+      changed_.notify();  // It isn't wanted, so it is asked to finish.
+    }
+  }
+}
+
+// Tells whether this node or another one reads the container, with any labels.
+bool PodTailers::is_read(const std::string& path) const {
+  const MutexLock lock(mutex_);
+  const auto next = running_.lower_bound({path, ""});
+  return (next != running_.end() && next->first.path == path) || wanted_.elsewhere.contains(path);
+}
+
+Task<> PodTailers::follow(Running* running, StopToken stop) {
   co_await running->tailer->run(running->stop.get_token());
+  if (!stop.stop_requested())
+    environment_.positions->remove(open_key(running->tailer->target().position_key()));
   running->has_ended = true;
   ended_.notify();
 }

@@ -77,7 +77,9 @@ class PodTailers {
   // Only the strand removes any, so it may use them without the lock.
   std::map<Key, Running*> all_running() const;
   Task<> look_again(StopToken stop);
-  Task<> follow(Running* running);
+  Task<> follow(Running* running, StopToken stop);
+  Task<> finish_ended(std::vector<PodTarget> former, StopToken stop);
+  bool is_read(const std::string& path) const;
   Task<> learn_version(PodTailSettings settings, StopToken stop);
 
   Executor& executor_;

@@ -5,10 +5,12 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "components/shared/cursors/position_labels.h"
 
 namespace alloy::loki {
 namespace {
 
+constexpr std::string_view key_prefix = "cursor-";
 constexpr std::array<std::string_view, 12> cluster_labels = {
     "__pod_namespace__",
     "__pod_name__",
@@ -34,7 +36,7 @@ std::string first_of(const LabelSet& labels, std::string_view own, std::string_v
 std::string PodTarget::id() const { return fmt::format("{}/{}:{}", name_space, pod, container); }
 
 PositionKey PodTarget::position_key() const {
-  return {fmt::format("cursor-{}:{}", id(), uid), labels.describe()};
+  return {fmt::format("{}{}:{}", key_prefix, id(), uid), labels.describe()};
 }
 
 Result<PodTarget> make_pod_target(Target discovered, const LabelSet& labels,
@@ -68,6 +70,21 @@ Result<PodTarget> make_pod_target(Target discovered, const LabelSet& labels,
           fmt::format("invalid label value for {}: {}", quote(label.name), quote(label.value)));
   target.labels = builder.build();
   return target;
+}
+
+std::optional<PodTarget> pod_target_of(const PositionKey& key) {
+  const size_t slash = key.path.find('/');
+  const auto labels = labels_of_position(key);
+  if (!labels || !key.path.starts_with(key_prefix) || slash == std::string::npos)
+    return std::nullopt;
+  const auto names = split(std::string_view(key.path).substr(slash + 1), ':');
+  if (names.size() != 3) return std::nullopt;
+  return PodTarget{.discovered = {},
+                   .labels = *labels,
+                   .name_space = key.path.substr(key_prefix.size(), slash - key_prefix.size()),
+                   .pod = std::string(names[0]),
+                   .container = std::string(names[1]),
+                   .uid = std::string(names[2])};
 }
 
 LabelSet pod_cluster_labels(const Target& discovered) {

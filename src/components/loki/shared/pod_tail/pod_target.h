@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -36,6 +37,9 @@ enum class DiscoveredLabels : unsigned char { removed, kept };
 Result<PodTarget> make_pod_target(Target discovered, const LabelSet& labels,
                                   std::string_view default_job,
                                   DiscoveredLabels meta = DiscoveredLabels::removed);
+
+// Returns the target whose position_key() this is. It lacks the labels from discovery.
+std::optional<PodTarget> pod_target_of(const PositionKey& key);
 
 // Returns the labels that identify a container, by which the nodes of a cluster share them.
 LabelSet pod_cluster_labels(const Target& discovered);

@@ -288,7 +288,9 @@ Task<> Docker::follow(Followed* followed) {
 Task<> Docker::run(StopToken stop) {
   auto* const readers = options().services.find<DockerLogReaders>();
   if (readers != nullptr) ++readers->count;
-  co_await owner_.inherit(places_->files(), stop);
+  std::vector<PositionsOwner::File> files = places_->files();
+  files.insert(files.begin(), {targets_.get(), "targets.yml"});
+  co_await owner_.inherit(std::move(files), stop);
   TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
   tasks.spawn(Forwarder::run(forwarder_, stop));
   tasks.spawn(save_places(stop));

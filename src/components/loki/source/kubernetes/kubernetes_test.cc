@@ -1,3 +1,5 @@
+#include <filesystem>
+
 #include <doctest/doctest.h>
 
 #include "component/testing/component_harness.h"
@@ -313,6 +315,35 @@ TEST_CASE("loki.source.kubernetes reads the log of an ended container on without
   SUBCASE("and counts a gap if that fails") {
     f.server.refuse(500, "/log");
     f.server.disconnect(kubernetes::FakeApiServer::End::abrupt);
+    CHECK(f.source.wait_until([&] {
+      f.source.clock().advance(1s);
+      return f.source.metric("loki_source_kubernetes_log_gaps_total") == 1;
+    }));
+  }
+}
+
+TEST_CASE("loki.source.kubernetes finishes a container that has ended during a stop") {
+  Fixture first;
+  first.server.add_log_line(log_path, "2024-01-01T00:00:01Z one");
+  first.start();
+  REQUIRE(first.has_lines(1));
+  first.source.stop();
+  Fixture f;
+  std::filesystem::create_directories(f.source.make_options().data_path);
+  std::filesystem::copy(first.source.make_options().data_path, f.source.make_options().data_path);
+  f.configure("");
+  SUBCASE("from its position, under its former labels") {
+    f.server.answer_with(pod_path, terminated);
+    f.server.answer_with(log_path, "2024-01-01T00:00:01Z one\n2024-01-01T00:00:02Z two\n");
+    f.source.start();
+    REQUIRE(f.has_lines(1));
+    CHECK(f.collector->lines() ==
+          std::vector<std::string>{
+              "{instance=\"d/p:c\", job=\"loki.source.kubernetes.test\"} two\n"});
+  }
+  SUBCASE("or counts it if its pod is gone") {
+    f.server.refuse(404);
+    f.source.start();
     CHECK(f.source.wait_until([&] {
       f.source.clock().advance(1s);
       return f.source.metric("loki_source_kubernetes_log_gaps_total") == 1;

@@ -109,6 +109,7 @@ bool FileChain::load_from_other_labels() {
 void FileChain::move_to(const PositionKey& key) {
   for (const auto& file : files_) turn_.marks().move(file->mark(), key);
   for (const ReadMark mark : finished_) turn_.marks().move(mark, key);
+  turn_.marks().set_followed(key, true);
   is_noted_ = false;
 }
 
@@ -133,6 +134,7 @@ bool FileChain::note_place(Inode at_path) {
   const uint64_t place = place_of(turn_.key.path);
   if (!turn_.state.is_at_path(at_path)) return false;
   turn_.marks().set_place(turn_.key.path, place);
+  turn_.marks().set_followed(turn_.key, true);
   return true;
 }
 
@@ -333,6 +335,7 @@ void FileChain::count_lost(const LogFile& file, int64_t bytes, std::string_view 
 }
 
 void FileChain::leave() {
+  turn_.marks().set_followed(turn_.key, false);
   const bool begins_anew = turn_.state.begins_anew() && !turn_.is_compressed();
   const bool keeps_position = turn_.is_compressed() || (!begins_anew && !turn_.is_missing);
   // A target that returns resumes as after a restart, even if the file is rotated until then.

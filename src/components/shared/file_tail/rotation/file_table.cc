@@ -68,6 +68,12 @@ std::vector<TargetList> FileTable::patterns() const {
   return alive;
 }
 
+bool FileTable::is_awaited(const std::string& path) const {
+  return std::ranges::any_of(sections(), [&](const auto& section) {
+    return section->marks->find_path(path).empty() && section->asks_for(path);
+  });
+}
+
 bool FileTable::knows(const std::string& path) const {
   return std::ranges::any_of(
       sections(), [&](const auto& section) { return !section->marks->find_path(path).empty(); });

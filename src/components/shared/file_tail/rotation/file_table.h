@@ -96,6 +96,8 @@ class FileTable {
   };
   // Tells whether the file, which may be compressed, is known as that of another log. Blocks.
   bool is_of_other_log(const FoundFile& file, const Log& log) const;
+  // Tells whether a component asks for the path, and is yet to get marks for it.
+  bool is_awaited(const std::string& path) const;
   // Tells whether any running component has marks for the path.
   bool knows(const std::string& path) const;
 

@@ -23,7 +23,7 @@ constexpr uint64_t magic = 0x31736b72616d6c61;  // "almarks1"
 // `device` the path key of its mark.
 constexpr uint64_t range_magic = 0x3165676e61726c61;  // "alrange1"
 // A log's location is stored in a record that also looks free. `device` holds the path key, and
-// `inode` the location's hash.
+// `inode` the location's hash. `offset` has this value and the labels of the path's target, mixed.
 constexpr uint64_t place_magic = 0x316563616c706c61;  // "alplace1"
 
 uint64_t hash(std::string_view text) { return XXH3_64bits(text.data(), text.size()); }
@@ -138,8 +138,22 @@ void ReadMarks::set_place(std::string_view path, uint64_t place) {
   free_.pop_back();
   ReadMark::store(record->device, key);
   ReadMark::store(record->inode, place);
+  ReadMark::store(record->offset, 0);
   ReadMark::store_behind(record->path, place_magic);
   by_place_.emplace(place, record);
+}
+
+void ReadMarks::set_followed(const PositionKey& key, bool is_followed) {
+  if (is_followed == this->is_followed(key)) return;
+  const MutexLock lock(mutex_);
+  if (const auto found = places_.find(hash(key.path)); found != places_.end())
+    ReadMark::store(found->second->offset, is_followed ? hash(key.labels) ^ place_magic : 0);
+}
+
+bool ReadMarks::is_followed(const PositionKey& key) {
+  const MutexLock lock(mutex_);
+  const auto found = places_.find(hash(key.path));
+  return found != places_.end() && found->second->offset == (hash(key.labels) ^ place_magic);
 }
 
 void ReadMarks::free_place(uint64_t path_key) {

@@ -202,6 +202,10 @@ class ReadMarks {
   void set_place(std::string_view path, uint64_t place);
   // Returns the stored location of a path, or 0 if it is unknown.
   uint64_t place(uint64_t path_key);
+  // The location's record also says which target follows the path, so that the next run can tell
+  // it from targets that were removed long ago.
+  void set_followed(const PositionKey& key, bool is_followed);
+  bool is_followed(const PositionKey& key);
   std::vector<uint64_t> path_keys_at(uint64_t place);
 
   // Ranges beyond a mark's offset may have been delivered while a line before them is held back.
