@@ -34,9 +34,6 @@ constexpr Duration rotated_timeout_short = 5s;
 constexpr size_t rotated_many = 8;  // With more files than this, the short timeout applies.
 // A copy of a replaced file may contain more, so it is searched for during this time.
 constexpr Duration continuation_timeout = 10s;
-// If a removed target has a larger rest, none of it is read: the target may have been added by
-// mistake. The kubelet's files are smaller.
-constexpr int64_t last_read_bytes_max = int64_t{64} << 20;
 
 constexpr Duration closed_interval = 1s;
 

@@ -9,6 +9,10 @@
 
 namespace alloy::file_tail {
 
+// If a removed target has a larger rest, none of it is read: the target may have been added by
+// mistake. The kubelet's files are smaller.
+inline constexpr int64_t last_read_bytes_max = int64_t{64} << 20;
+
 // Other threads only use the TargetState part of a Tail.
 class Tail final : public TargetState, public std::enable_shared_from_this<Tail> {
  public:

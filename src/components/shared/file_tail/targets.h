@@ -197,9 +197,8 @@ class TailedTargets {
   std::optional<uint64_t> seen_departures_;
   // No pattern has the labels of these rotated logs of the last run. Only reconcile() uses them.
   std::vector<PositionKey> unmatched_;
-  // The last run followed these logs to its end, and they have more. Their files are as at the
-  // start.
-  std::map<PositionKey, FileInfo> removed_;
+  // The last run followed these logs, which have no target yet. Those with a rest have their file.
+  std::map<PositionKey, std::optional<FileInfo>> removed_;
   bool has_counted_unmatched_ = false;
   std::set<std::string> former_labels_;      // These are all labels of the last run.
   std::optional<int64_t> counted_since_ns_;  // The last run, as count_passed_logs() has seen it.

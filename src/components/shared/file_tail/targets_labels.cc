@@ -82,7 +82,7 @@ void TailedTargets::relabel_unmatched(std::vector<PositionKey>& inherited) {
     for (const PositionKey& former : std::exchange(unmatched_, {})) {
       const std::vector<PositionKey> next = previous_->keys_under(patterns, former, were_there);
       const auto free = std::ranges::find_if(next, [&](const PositionKey& key) {
-        return !keys.contains(key) && options_.marks->find(key).empty();
+        return key == former || (!keys.contains(key) && options_.marks->find(key).empty());
       });
       if (free != next.end()) keys.insert(*free);
       if (free == next.end() && !has_counted_unmatched_) keys.insert(former);

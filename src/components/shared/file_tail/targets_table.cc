@@ -75,30 +75,36 @@ bool TailedTargets::awaits_targets() const {
   return !previous_->has_patterns && !previous_->would_find && previous_->targets.empty();
 }
 
-// Only targets from outside, as of a pod, end while their files stay and the arguments do too.
+// A file that a component's own patterns don't find any more was excluded on purpose.
 void TailedTargets::note_followed(std::span<const PositionKey> former,
                                   const HangingMounts& hanging) {
-  if (previous_->has_patterns || previous_->would_find) return;
+  const bool searches = previous_->has_patterns || previous_->would_find;
   for (const PositionKey& key : former) {
     if (hanging.concern(key.path) || !options_.marks->is_followed(key) || find_target(key))
       continue;
     const auto file = inspect(key.path);
-    if (file && has_unread_rest(key)) removed_.emplace(key, *file);
+    removed_.emplace(
+        key, file && !searches && has_unread_rest(key) ? std::optional(*file) : std::nullopt);
   }
 }
 
 // A target that was removed during a stop reads its rest like any other removed one, once discovery
-// has had its time.
+// and other components have had their time.
 void TailedTargets::finish_removed(const HangingMounts& hanging) {
-  const bool is_due = file_time_now() - begun_ns_ >= discovery_ns;
+  const int64_t age_ns = file_time_now() - begun_ns_;
   std::erase_if(removed_, [&](const auto& entry) {
     const auto& [key, file] = entry;
     const std::vector<ReadMark> marks = options_.marks->find(key);
-    if (marks.empty() || marks.back().handed_on_ns() != 0 || !keys_of(key.path).empty())
-      return true;
-    if (!is_due || hanging.concern(key.path)) return false;
-    if (options_.table == nullptr || !options_.table->is_awaited(key.path))
-      begin_removed(key, file);
+    if (marks.empty() || !keys_of(key.path).empty()) return true;
+    // A large rest would count as lost, although a late target reads it.
+    const bool waits_longer =
+        file && file->size - marks.back().offset() > last_read_bytes_max && awaits_targets();
+    const int64_t due_ns =
+        waits_longer ? discovery_time_max / 1ns : discovery_ns + first_targets_ns;
+    if (age_ns < due_ns || hanging.concern(key.path)) return false;
+    options_.marks->set_followed(key, false);
+    const bool is_awaited = options_.table != nullptr && options_.table->is_awaited(key.path);
+    if (file && !is_awaited && marks.back().handed_on_ns() == 0) begin_removed(key, *file);
     return true;
   });
   if (!removed_.empty()) is_complete_ = false;
@@ -110,8 +116,7 @@ void TailedTargets::begin_removed(const PositionKey& key, const FileInfo& file) 
   MutexLock lock(mutex_);
   const auto& settings = settings_of(key.path);
   const auto excludes = [&](const Glob& pattern) { return pattern.matches(key.path); };
-  if (std::ranges::any_of(settings->excluded, excludes))
-    return options_.marks->set_followed(key, false);
+  if (std::ranges::any_of(settings->excluded, excludes)) return;
   if (!labels || !is_there) {
     ++losses_.vanished;
     options_.logger.warn("a removed target was not read to its end", {{"path", key.path}});

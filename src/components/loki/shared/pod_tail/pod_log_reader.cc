@@ -111,6 +111,7 @@ void PodLogReader::begin_line(std::string_view line, int64_t now_ns) {
     const bool is_known = replayed_until_ && (is_first || replayed_until_->lines_at_last > 0);
     // Only the server's times move the position.
     if (!is_known) line_ns_ = now_ns;
+    if (is_whole_log_) untimed_ns_ = now_ns;
     return;
   }
   time_bytes_ = line.find(' ') + 1;
@@ -118,7 +119,7 @@ void PodLogReader::begin_line(std::string_view line, int64_t now_ns) {
   if (known == Known::in_part) line_ns_ = time;
   if (known != Known::no) return;
   replayed_until_.reset();
-  if (*time < position_.last_ns - disorder_max_ns) {
+  if (*time < std::max(position_.last_ns, untimed_ns_) - disorder_max_ns) {
     ++dropped_;
     return;
   }

@@ -36,7 +36,8 @@ struct PodLogLine {
 
 class PodLogReader {
  public:
-  explicit PodLogReader(PodLogPosition from) : position_(from) {
+  explicit PodLogReader(PodLogPosition from, bool is_from_end = false)
+      : position_(from), is_whole_log_(from.last_ns == 0 && !is_from_end) {
     if (from.last_ns != 0) replayed_until_ = from;
   }
 
@@ -63,6 +64,7 @@ class PodLogReader {
   Known replay(int64_t time_ns);
 
   PodLogPosition position_;
+  const bool is_whole_log_;  // Other answers may begin within a line.
   // While the server repeats what went on before; its counts are what is still to be skipped.
   std::optional<PodLogPosition> replayed_until_;
   bool continues_ = false;  // The line that comes is the rest of one that went on in pieces.
@@ -72,6 +74,8 @@ class PodLogReader {
   bool has_gap_ = false;
   std::optional<int64_t> line_ns_;  // The time of the last line, unless it was left out.
   std::string server_error_;
+  // In a whole log, a line without a time counts as read now, as in Grafana Alloy.
+  int64_t untimed_ns_ = 0;
   bool has_begun_ = false;
 };
 

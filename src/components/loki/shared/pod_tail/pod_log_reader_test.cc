@@ -57,8 +57,15 @@ TEST_CASE("standard output and standard error may overtake each other") {
   CHECK(read(second, text + "2024-01-01T00:00:01.3Z next\n") == std::vector<std::string>{"next\n"});
 }
 
-TEST_CASE("a line without a time makes no other line come too late") {
+TEST_CASE("a line without a time is of now, and what is older comes too late") {
   PodLogReader reader({});
+  CHECK(read(reader, "no time\n2024-01-01T00:00:01Z b\n") == std::vector<std::string>{"no time\n"});
+  CHECK(reader.take_dropped() == 1);
+  CHECK(reader.position() == PodLogPosition{});
+}
+
+TEST_CASE("an answer that begins within a line loses none of the others") {
+  PodLogReader reader({}, true);
   CHECK(read(reader, "no time\n2024-01-01T00:00:01Z b\n") ==
         std::vector<std::string>{"no time\n", "b\n"});
   CHECK(reader.take_dropped() == 0);

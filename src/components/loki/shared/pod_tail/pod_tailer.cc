@@ -281,7 +281,7 @@ Task<Result<>> PodTailer::read(net::AnswerStream* stream, Run run, StopToken sto
   using enum PodLogReader::Part;
   Clock& clock = environment_.clock;
   StreamRoom::Seat seat(*environment_.room);
-  PodLogReader reader(position_.value_or(PodLogPosition{}));
+  PodLogReader reader(position_.value_or(PodLogPosition{}), settings_.tail_from_end);
   std::string rest;
   Result<std::optional<std::string>> next;
   for (bool goes_on = true; goes_on;) {

@@ -214,36 +214,45 @@ void PodTailers::forget(const Key& key) {
                            {{"path", key.path}, {"labels", key.labels}});
   environment_.positions->remove(key);
   environment_.positions->remove(PodTailer::exact_key(key));
+  environment_.positions->remove(open_key(key));
 }
 
 // No discovery may name a container that has ended during a stop, so its last target has to do.
 Task<> PodTailers::finish_ended(std::vector<PodTarget> former, StopToken stop) {
-  co_await environment_.clock.sleep(discovery_wait, stop);
-  for (const PodTarget& target : former) {
-    const Key key = target.position_key();
-    Result<std::string> pod = fail("the server hasn't answered");
-    const auto is_unknown = [&] { return !pod && pod.error().kind() != ErrorKind::not_found; };
-    for (Backoff backoff(1s, 1min); is_unknown() && !is_read(key.path) && !stop.stop_requested();) {
-      const auto client = settings_.client;
-      pod = co_await client->get(kubernetes::core_path(target.name_space, "pods", target.pod),
-                                 look_timeout, stop);
-      if (is_unknown()) co_await environment_.clock.sleep(backoff.next(), stop);
-    }
-    if (stop.stop_requested()) co_return;
-    MutexLock lock(mutex_);
-    if (running_.contains(key)) continue;
-    lock.unlock();
-    environment_.positions->remove(open_key(key));
-    if (is_read(key.path) || is_unknown()) continue;
-    if (!pod || is_another_pod(*pod, target.uid)) {
-      environment_.gaps("removed").add();
-      environment_.logger.warn("a pod was removed during a stop, and its log may have had a rest",
-                               {{"target", target.id()}});
-    } else if (read_container_runs(*pod, target.container).value_or(ContainerRuns{}).has_stopped) {
-      start(target, stop);
-      changed_.notify();  // It isn't wanted, so it is asked to finish.
-    }
+  for (Backoff backoff(discovery_wait, 1min); !former.empty();) {
+    if (co_await environment_.clock.sleep(backoff.next(), stop) != Wake::elapsed) break;
+    for (PodTarget& target : std::exchange(former, {}))
+      if (!co_await try_to_finish(target, stop)) former.push_back(std::move(target));
   }
+}
+
+// Returns false if the server hasn't said what has become of the container.
+Task<bool> PodTailers::try_to_finish(PodTarget target, StopToken stop) {
+  const Key key = target.position_key();
+  const auto client = settings_.client;
+  Result<std::string> pod;
+  if (!is_read(key.path))
+    pod = co_await client->get(kubernetes::core_path(target.name_space, "pods", target.pod),
+                               look_timeout, stop);
+  if (stop.stop_requested()) co_return false;
+  if (is_running(key) || !environment_.positions->get(open_key(key))) co_return true;
+  if (!pod && pod.error().kind() != ErrorKind::not_found) co_return false;
+  environment_.positions->remove(open_key(key));
+  if (is_read(key.path)) co_return true;
+  if (!pod || is_another_pod(*pod, target.uid)) {
+    environment_.gaps("removed").add();
+    environment_.logger.warn("a pod was removed during a stop, and its log may have had a rest",
+                             {{"target", target.id()}});
+  } else if (read_container_runs(*pod, target.container).value_or(ContainerRuns{}).has_stopped) {
+    start(target, stop);
+    changed_.notify();  // It isn't wanted, so it is asked to finish.
+  }
+  co_return true;
+}
+
+bool PodTailers::is_running(const Key& key) const {
+  const MutexLock lock(mutex_);
+  return running_.contains(key);
 }
 
 // Tells whether this node or another one reads the container, with any labels.

@@ -79,6 +79,8 @@ class PodTailers {
   Task<> look_again(StopToken stop);
   Task<> follow(Running* running, StopToken stop);
   Task<> finish_ended(std::vector<PodTarget> former, StopToken stop);
+  Task<bool> try_to_finish(PodTarget target, StopToken stop);
+  bool is_running(const Key& key) const;
   bool is_read(const std::string& path) const;
   Task<> learn_version(PodTailSettings settings, StopToken stop);
 
