@@ -81,6 +81,10 @@ struct Target {
 
 // The name without what the series of one family differ in: "_bucket", "_created" and the like.
 std::string_view family_name(std::string_view name);
+// Tells whether a series with this name describes a resource or a scope, and becomes no point.
+inline bool describes_origin(std::string_view name) {
+  return name == "target_info" || name == "otel_scope_info";
+}
 
 class Families {
  public:

@@ -1,5 +1,7 @@
 // otelcol.receiver.prometheus turns samples of prometheus components into metrics of OpenTelemetry.
+#include "base/memory/memory_budget.h"
 #include "base/mutex.h"
+#include "components/otelcol/receiver/prometheus/batch_pieces.h"
 #include "components/otelcol/receiver/prometheus/telemetry_writer.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/processing/converter_component.h"
@@ -43,6 +45,7 @@ class Converter final : public ExportedReceiver<MetricBatch>,
       : ExportedReceiver(options.global_id() + ".receiver"),
         store_(options.services.get<SeriesStore>()),
         version_(options.services.get<Identity>().version),
+        piece_samples_(piece_samples_of(options.services.find<MemoryBudget>())),
         dropped_(counter_of_dropped(options, "second_time_or_no_bound")),
         too_wide_(counter_of_dropped(options, "too_wide")),
         without_count_(counter_of_dropped(options, "no_count")),
@@ -69,13 +72,36 @@ class Converter final : public ExportedReceiver<MetricBatch>,
                                    flow::lost(flow::metrics), {{"reason", std::string(reason)}});
   }
 
+  // A piece takes about an eighth of the memory limit while it is converted.
+  static size_t piece_samples_of(const MemoryBudget* memory) {
+    constexpr uint64_t limit_per_sample = 8 * 512;
+    constexpr uint64_t samples_min = 10'000;
+    if (memory == nullptr || memory->limit() == 0) return SIZE_MAX;
+    return std::max(memory->limit() / limit_per_sample, samples_min);
+  }
+
   Result<> take(const MetricBatch& batch) override {
-    Written written;
     {
       const MutexLock lock(mutex_);
       for (const SeriesMetadata& told : batch.metadata) {
         known_.learn(told, family_name(store_.label(*told.series, metric_name_label)));
       }
+    }
+    if ((batch.samples.size() + batch.histograms.size()) / 2 <= piece_samples_)
+      return convert(batch);
+    MetricBatch part = batch;
+    for (const BatchPiece& piece : divide(batch, store_, piece_samples_)) {
+      part.samples = piece.samples;
+      part.histograms = piece.histograms;
+      TRY(convert(part));
+    }
+    return {};
+  }
+
+  Result<> convert(const MetricBatch& batch) {
+    Written written;
+    {
+      const MutexLock lock(mutex_);
       Families families(store_, known_, current_batch_target(), rules_ ? &*rules_ : nullptr);
       TRY(families.add(batch));
       dropped_.add(static_cast<double>(families.dropped()));
@@ -107,6 +133,7 @@ class Converter final : public ExportedReceiver<MetricBatch>,
 
   SeriesStore& store_;
   const std::string version_;
+  const size_t piece_samples_;
   Counter& dropped_;
   Counter& too_wide_;
   Counter& without_count_;

@@ -2,6 +2,7 @@
 
 #include "base/memory/memory_ceiling.h"
 #include "component/testing/component_harness.h"
+#include "components/otelcol/receiver/prometheus/batch_pieces.h"
 #include "components/otelcol/shared/testing/test_consumer.h"
 #include "components/otelcol/shared/unit_words.h"
 #include "services/identity.h"
@@ -72,6 +73,28 @@ struct Fixture {
 };
 
 }  // namespace
+
+TEST_CASE("the pieces of a large scrape keep points and small metrics whole") {
+  Fixture f;
+  f.add("target_info", 1);
+  for (int i = 0; i < 100; ++i) {
+    const std::string pod = std::to_string(i);
+    f.add("large_bucket", i, {{"le", "1"}, {"pod", pod}});
+    f.add("large_count", i, {{"pod", pod}});
+    f.add(i < 30 ? "one" : "two_" + std::to_string(i % 2), -1, {{"pod", pod}});
+  }
+  size_t samples = 0;
+  const auto pieces = receiver_prometheus::divide({.samples = f.samples}, f.store, 50);
+  for (const auto& piece : pieces) {
+    std::map<double, int> counts;
+    for (const Sample& sample : std::span(piece.samples).subspan(1)) ++counts[sample.value];
+    CHECK(piece.samples.front().series == f.samples.front().series);
+    for (const auto& [value, count] : counts) CHECK((value < 0 ? count >= 30 : count == 2));
+    samples += piece.samples.size() - 1;
+  }
+  CHECK(pieces.size() == 7);
+  CHECK(samples == 300);
+}
 
 TEST_CASE("otelcol.receiver.prometheus needs less than 700 bytes for an ordinary sample") {
   constexpr size_t count = 20'000;
