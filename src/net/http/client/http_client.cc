@@ -13,6 +13,7 @@
 #include "net/address.h"
 #include "net/http/client/answer_receiver.h"
 #include "net/http/client/authorization.h"
+#include "net/http/client/echoed_credentials.h"
 #include "net/http/client/exchange.h"
 #include "net/http/client/exchange_error.h"
 #include "net/http/client/in_memory.h"
@@ -119,6 +120,7 @@ struct Chain {
   std::optional<Url> first_url;  // If there was a redirect.
   std::string method;
   std::string_view body;
+  std::string authorization;  // The last hop has added this field.
   int body_lost_at = 0;
   SteadyTime deadline = SteadyTime::max();
 
@@ -338,6 +340,7 @@ Task<Result<>> HttpClient::State::hop(Chain* chain, AnswerReceiver* receiver, St
   if (has_credentials(*chain)) {
     CO_TRY(credentials, co_await authorization(chain, stop));
   }
+  chain->authorization = credentials;
   CO_TRY(const auto exchange, make_exchange(*chain, std::move(credentials)));
   const auto in_memory = options.in_memory.empty()
                              ? options.in_memory.end()
@@ -383,6 +386,7 @@ Task<Result<Response>> HttpClient::State::run(std::shared_ptr<State> self, Reque
     if (!result)
       co_return hop_error(chain.request.method, shown_url(), receiver, std::move(result).error());
     response.body_lost_at = chain.body_lost_at;
+    hide_echoed_credentials(response, chain.request, self->options, chain.authorization);
     if (!receiver.is_redirect()) co_return response;
     self->repeated.forget(chain.request);
     if (redirects == redirects_max) {
@@ -422,6 +426,11 @@ Task<Result<Response>> HttpClient::State::repeat(std::shared_ptr<State> self, Re
   if (Result<> done = finish_hop(std::move(outcome.result), receiver); !done) {
     CO_TRY(const Url url, parse_url(request.url));
     co_return hop_error(request.method, shown(url, false), receiver, std::move(done).error());
+  }
+  if (response.status >= 400) {
+    Chain chain{.request = request, .url = parse_url(request.url).value_or(Url())};
+    const auto authorization = co_await self->authorization(&chain, stop);
+    hide_echoed_credentials(response, request, self->options, authorization.value_or(""));
   }
   if (!receiver.is_redirect()) co_return response;
   // The server has begun to redirect. It is asked once more, in the way that can follow it.

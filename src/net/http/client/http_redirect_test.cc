@@ -46,6 +46,27 @@ TEST_CASE("redirects are followed, credentials stay with their host") {
   CHECK(get(executor, *stubborn, server.url("/near")).value().status == 302);
 }
 
+TEST_CASE("an error that quotes the request shows none of its credentials") {
+  Executor executor(2);
+  RunningServer server(executor, [](ServerRequest request) -> Task<ServerResponse> {
+    ServerResponse response;
+    response.status = 400;
+    response.body =
+        fmt::format("{} {} password-1 key-in-url tenant-name", request.headers.get("Authorization"),
+                    request.headers.get("X-Api-Key"));
+    co_return response;
+  });
+  HttpClientOptions options;
+  options.basic_auth = BasicAuth{.username = "a", .password = "password-1"};
+  options.headers.add("X-Api-Key", "key-in-header");
+  const auto client = make_redirected(executor, options);
+  // The second request takes the short way of repeated ones.
+  for (int i = 0; i < 2; ++i) {
+    CHECK(get(executor, *client, server.url("/?api_key=key-in-url&a=tenant-name")).value().body ==
+          "Basic xxxxxxxxxxxxxxxx xxxxxxxxxxxxx xxxxxxxxxx xxxxxxxxxx tenant-name");
+  }
+}
+
 TEST_CASE("what may be a secret does not follow a redirect to another host") {
   Executor executor(2);
   const auto show_headers = [](ServerRequest request) -> Task<ServerResponse> {

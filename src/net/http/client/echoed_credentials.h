@@ -1,0 +1,16 @@
+// Servers and proxies may quote a request in their error, which then goes into logs and pages.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "net/http/client/http_client.h"
+
+namespace alloy::net {
+
+// Overwrites the request's credentials in the body of an error. The size stays the same, so binary
+// formats remain readable. `authorization` is what the client has added to the headers.
+void hide_echoed_credentials(Response& response, const Request& request,
+                             const HttpClientOptions& options, std::string_view authorization);
+
+}  // namespace alloy::net
