@@ -2,6 +2,7 @@
 
 #include <cerrno>
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/inotify.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -66,6 +67,12 @@ Result<std::string> read_file(const std::string& path, size_t bytes_max) {
   while (true) {
     const ssize_t size = ::read(file.get(), buffer, sizeof buffer);
     if (size < 0 && errno == EINTR) continue;
+    if (size < 0 && errno == EAGAIN) {
+      pollfd readable = {.fd = file.get(), .events = POLLIN, .revents = 0};
+      if (::poll(&readable, 1, 5000) != 0) continue;
+      return fail(fmt::format("read {}: nothing was written to it for 5s", path),
+                  ErrorKind::timeout);
+    }
     if (size < 0) return std::unexpected(Error::from_errno(fmt::format("read {}", path)));
     if (size == 0) return content;
     if (content.size() + static_cast<size_t>(size) > bytes_max) return too_large();
