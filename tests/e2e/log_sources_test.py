@@ -161,6 +161,26 @@ class LogSources(Story):
         self.assertEqual(self.sink.repeated(), {})
 
 
+class RenamedSources(Story):
+
+    def test_each_container_goes_on_from_the_component_that_was_reading_it(self):
+        def entry(path, value):
+            return f"  ? path: {path}\n    labels: '{{}}'\n  : \"{value}\"\n"
+        # Each has inherited the position of the other's container, and of one that has ended since.
+        for own, other, ended in (("a", "b", 71), ("b", "a", 72)):
+            folder = self.folder / f"storage/loki.source.kubernetes.{own}"
+            folder.mkdir(parents=True)
+            (folder / "positions.yml").write_text("positions:\n" + entry(f"cursor-open:cursor-{own}", 1) + entry(f"cursor-{own}", 90)
+                                                  + entry(f"cursor-{other}", 10) + entry("cursor-ended", ended))
+        self.enter(Alloy(self.folder, f"""loki.source.kubernetes "heir" {{
+            targets    = []
+            forward_to = []
+            client {{ api_server = "http://127.0.0.1:{free_port()}" }}
+        }}"""))
+        taken = eventually((self.folder / "storage/loki.source.kubernetes.heir/positions.yml").read_text)
+        self.assertEqual([taken.count(f'"{value}"') for value in (90, 10, 71, 72)], [2, 0, 0, 1])
+
+
 class OpenBlocks(Story):
 
     def test_a_block_that_is_open_at_a_kill_is_completed_by_the_next_run(self):

@@ -1,6 +1,7 @@
 #include "components/shared/cursors/saved_positions.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <unistd.h>
 
@@ -18,6 +19,29 @@ constexpr Duration save_interval = 1s;
 constexpr const char* positions_name = "/positions.yml";
 // This file says that another component has gone on from the positions beside it, and when.
 constexpr const char* handed_on_name = "/handed_on";
+
+// Returns the folder from which each log goes on: the first one that has been reading it, or else
+// the one that has come furthest.
+Result<std::map<std::string, std::string, std::less<>>> choose_folders(
+    const std::vector<PositionsOwner::File>& files, const std::vector<std::string>& folders) {
+  std::map<std::string, std::string, std::less<>> chosen;
+  std::map<std::string, int64_t> ranks;
+  for (const std::string& folder : folders) {
+    for (const PositionsOwner::File& file : files) {
+      if (file.explain == nullptr) continue;
+      TRY(const auto former, PositionsFile::open(folder + "/" + file.name, nullptr));
+      for (const auto& [key, value] : former->all()) {
+        const auto [log, is_read] = file.explain(key);
+        const int64_t rank = is_read ? INT64_MAX : std::strtoll(value.c_str(), nullptr, 10);
+        const auto [best, is_first] = ranks.try_emplace(std::string(log), rank);
+        if (!is_first && rank <= best->second) continue;
+        best->second = rank;
+        chosen[best->first] = folder;
+      }
+    }
+  }
+  return chosen;
+}
 
 }  // namespace
 
@@ -118,13 +142,18 @@ std::vector<std::string> PositionsOwner::find_former_folders(const File& file) c
 Result<> PositionsOwner::take(const std::vector<File>& files,
                               const std::vector<std::string>& folders) const {
   if (!folders.empty()) TRY(make_private_folder(folder_));
-  for (const auto& [own, name, wanted] : folders.empty() ? std::vector<File>() : files) {
+  TRY(const auto chosen, choose_folders(files, folders));
+  for (const auto& [own, name, wanted, explain] : folders.empty() ? std::vector<File>() : files) {
     for (const auto& [key, position] : own->all()) own->remove(key);
     for (const std::string& folder : folders) {
       TRY(const auto former, PositionsFile::open(folder + "/" + name, nullptr));
       Positions taken = former->all();
       std::erase_if(taken, [&](const auto& each) {
         const PositionKey& key = each.first;
+        if (explain != nullptr) {
+          const auto found = chosen.find(explain(key).log);
+          return found == chosen.end() || found->second != folder;
+        }
         return wanted ? !wanted->contains(key) || own->get(key) : !own->all_of(key.path).empty();
       });
       for (const auto& [key, position] : taken) own->put(key, position);
@@ -134,7 +163,10 @@ Result<> PositionsOwner::take(const std::vector<File>& files,
   ::unlink((folder_ + handed_on_name).c_str());
   for (const std::string& folder : folders) {
     logger_.info("going on where another component has stopped", {{"positions", folder}});
-    TRY(replace_private_file(folder + handed_on_name, ""));
+    // Another heir may be writing it at the same time.
+    if (auto marked = replace_private_file(folder + handed_on_name, "");
+        !marked && !inspect(folder + handed_on_name))
+      return marked;
   }
   return {};
 }

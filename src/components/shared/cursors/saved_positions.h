@@ -23,11 +23,18 @@ class PositionsOwner {
  public:
   explicit PositionsOwner(const Options& component);
 
+  // Says what an entry means, for a source that reads many logs. It inherits the positions of all
+  // logs, also of those that it never reads, so a later heir has to tell which ones are current.
+  struct Entry {
+    std::string_view log;       // It is the same in all files, and borrowed from the key.
+    bool says_is_read = false;  // Otherwise its value begins with a number that rises.
+  };
   struct File {
     PositionsFile* positions;
     std::string name = "positions.yml";
     // If it is set, only these positions are taken, and only from components that have one.
     std::optional<std::set<PositionKey>> wanted = std::nullopt;
+    Entry (*explain)(const PositionKey& key) = nullptr;
   };
   // A source calls this before it reads, with positions.yml last. Returns whether it took any.
   Task<bool> inherit(std::vector<File> files, StopToken stop);

@@ -3,7 +3,6 @@
 #include <charconv>
 
 #include "base/backoff.h"
-#include "components/shared/cursors/saved_positions.h"
 #include "components/shared/kubernetes/api/informer.h"
 #include "services/http/component_json.h"
 #include "text/json_document.h"
@@ -90,6 +89,17 @@ PodTailers::~PodTailers() = default;
 
 void PodTailers::set_positions(std::shared_ptr<PositionsFile> positions) {
   environment_.positions = std::move(positions);
+}
+
+std::vector<PositionsOwner::File> PodTailers::files() const {
+  const auto explain = [](const PositionKey& key) {
+    const std::string_view path = key.path;
+    if (path.starts_with(open_prefix))
+      return PositionsOwner::Entry{path.substr(open_prefix.size()), true};
+    return PositionsOwner::Entry{
+        path.substr(PodTailer::is_exact(key) ? PodTailer::exact_key({}).path.size() : 0)};
+  };
+  return {{.positions = environment_.positions.get(), .explain = explain}};
 }
 
 void PodTailers::update(std::shared_ptr<kubernetes::ApiClient> client, bool tail_from_end) {

@@ -10,6 +10,7 @@
 #include "base/mutex.h"
 #include "component/component.h"
 #include "components/loki/shared/pod_tail/pod_tailer.h"
+#include "components/shared/cursors/saved_positions.h"
 
 namespace alloy::loki {
 
@@ -49,6 +50,9 @@ class PodTailers {
   // Takes effect at once for those that run, too.
   void update(std::shared_ptr<kubernetes::ApiClient> client, bool tail_from_end);
   void update(WantedPods wanted);
+
+  // Describes the positions for PositionsOwner::inherit().
+  std::vector<PositionsOwner::File> files() const;
 
   // The health of the component, which the tailers report to.
   kubernetes::ApiHealth& health() { return health_; }

@@ -158,6 +158,23 @@ std::string Places::text(const std::string& container_id, const std::string& lab
   return seconds_->get(key_of(container_id, labels)).value_or("");
 }
 
+std::vector<PositionsOwner::File> Places::files() const {
+  const auto explain = [](const PositionKey& key) {
+    const std::string_view path = key.path;
+    return PositionsOwner::Entry{
+        path.substr(path.starts_with(cursor_prefix) ? cursor_prefix.size() : 0)};
+  };
+  return {{.positions = exact_.get(), .name = "positions_exact.yml", .explain = explain},
+          {.positions = seconds_.get(), .explain = explain}};
+}
+
+void count_gap(MetricRegistry& metrics, std::string reason) {
+  metrics
+      .counter("loki_source_docker_log_gaps_total", "Number of places where a log may lack lines.",
+               {{"reason", std::move(reason)}})
+      .add();
+}
+
 Result<> Places::save() {
   TRY(exact_->save());
   return seconds_->save();
@@ -200,6 +217,10 @@ Task<> ContainerTail::run(std::shared_ptr<ContainerTail> self, StopToken stop) {
     if (reading.stop_requested()) break;
     if (!followed) {
       if (followed.error().kind() == ErrorKind::not_found) {
+        if (self->is_cut_) {
+          count_gap(self->environment_.metrics, "removed");
+          self->logger_.warn("a container was removed before its log was read to its end");
+        }
         self->logger_.info("container no longer exists, stopping tailer",
                            {{"err", followed.error()}});
         self->set_error(followed.error().message());
@@ -285,6 +306,7 @@ Task<Result<>> ContainerTail::follow(StopToken stop) {
       net::AnswerStream::fill(stream, engine_->client(), std::move(request), give_up.get_token()));
   const auto form = has_terminal ? LogStream::Form::terminal : LogStream::Form::frames;
   const auto read = co_await this->read(stream, form, is_alive, give_up.get_token());
+  is_cut_ = !read && (is_cut_ || stream->status() == 200);
   if (read && !is_alive && !answer_) end_read_ = finished;
   if (answer_ && !answer_->log.holds_text() && !answer_->has_held()) answer_.reset();
   give_up.request_stop();
@@ -367,6 +389,12 @@ Task<Result<>> ContainerTail::hand_on(std::vector<LogLine> lines, StopToken stop
   Place& skipped = answer_->skipped;
   const auto batch = std::make_shared<Batch>();
   Place reached = place_;
+  // An answer begins with the last known line, as long as the engine has that.
+  if (!lines.empty() && !std::exchange(answer_->has_lines, true) && place_.latest().count > 0 &&
+      lines.front().timestamp_ns > place_.latest().timestamp_ns) {
+    count_gap(environment_.metrics, "rotated");
+    logger_.warn("the log was rotated while it wasn't followed, so lines may be missing");
+  }
   for (LogLine& line : lines) {
     if (!answer_->remove_known(line)) continue;
     // Nothing that comes after a new line can have been delivered.

@@ -59,9 +59,7 @@ class Places {
   // The position file has the same format as Grafana Alloy's, with whole seconds.
   std::string text(const std::string& container_id, const std::string& labels) const;
   Result<> save();
-  std::vector<PositionsOwner::File> files() const {
-    return {{exact_.get(), "positions_exact.yml"}, {seconds_.get()}};
-  }
+  std::vector<PositionsOwner::File> files() const;
 
  private:
   Places(std::unique_ptr<PositionsFile> seconds, std::unique_ptr<PositionsFile> exact)
@@ -72,6 +70,9 @@ class Places {
   std::unique_ptr<PositionsFile> seconds_;
   std::unique_ptr<PositionsFile> exact_;
 };
+
+// Counts a place where a log may lack lines that the engine no longer has.
+void count_gap(MetricRegistry& metrics, std::string reason);
 
 // State that all tails of a component share. It outlives them.
 struct Environment {
@@ -119,6 +120,7 @@ class ContainerTail {
     // What the answer before held of each output, until this one shows that the engine still has
     // it.
     std::array<LogLine, 2> held = {};
+    bool has_lines = false;
     bool has_passed_latest = false;  // The line with the latest time, or a new one, has come.
 
     // Removes what an earlier answer has delivered. Returns false if that is all of the line.
@@ -154,6 +156,7 @@ class ContainerTail {
   SteadyTime due_ = {};  // They wait until then at most.
   StopSource reading_;
   bool is_leaving_ = false;
+  bool is_cut_ = false;   // The last answer has broken off.
   std::string end_read_;  // When the container ended, once its logs have been read after that.
   mutable Mutex mutex_;
   bool is_running_ GUARDED_BY(mutex_) = false;

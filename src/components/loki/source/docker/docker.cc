@@ -289,7 +289,9 @@ Task<> Docker::run(StopToken stop) {
   auto* const readers = options().services.find<DockerLogReaders>();
   if (readers != nullptr) ++readers->count;
   std::vector<PositionsOwner::File> files = places_->files();
-  files.insert(files.begin(), {targets_.get(), "targets.yml"});
+  const auto explain = [](const PositionKey& key) { return PositionsOwner::Entry{key.path, true}; };
+  files.insert(files.begin(),
+               {.positions = targets_.get(), .name = "targets.yml", .explain = explain});
   co_await owner_.inherit(std::move(files), stop);
   TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
   tasks.spawn(Forwarder::run(forwarder_, stop));
@@ -325,6 +327,11 @@ Task<> Docker::finish_ended(StopToken stop) {
       if (!about && about.error().kind() != ErrorKind::not_found)
         co_await clock().sleep(backoff.next(), stop);
       if (stop.stop_requested()) co_return;
+    }
+    if (!about) {
+      count_gap(options().metrics, "removed");
+      logger().warn("a container was removed during a stop, and its log may have had a rest",
+                    {{"container", "docker/" + id}});
     }
     if (find_followed(id) != nullptr) continue;
     const Positions stored = targets_->all_of(id);

@@ -316,6 +316,18 @@ TEST_CASE_FIXTURE(Fixture, "a container that has ended during a stop is read to 
   next.docker.start();
   REQUIRE(next.wait_for(1));
   CHECK(next.collector->lines() == Lines{R"({job="j"} last words)"});
+  CHECK(next.docker.metric("loki_source_docker_log_gaps_total") != 1);
+}
+
+TEST_CASE_FIXTURE(Fixture,
+                  "a log that the engine has rotated between two answers counts as a gap") {
+  engine.set_logs("a", "1970-01-01T00:00:01Z one\n");
+  REQUIRE(update(target_a));
+  docker.start();
+  REQUIRE(wait_for(1));
+  engine.set_logs("a", "1970-01-01T00:00:03Z three\n");
+  REQUIRE(wait_for(2));
+  CHECK(docker.metric("loki_source_docker_log_gaps_total") == 1);
 }
 
 TEST_CASE_FIXTURE(Fixture, "labels for all entries don't choose another target of a container") {

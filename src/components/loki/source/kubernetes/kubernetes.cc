@@ -107,7 +107,7 @@ Task<> SourceKubernetes::follow_cluster(StopToken stop) {
 }
 
 Task<> SourceKubernetes::run(StopToken stop) {
-  co_await owner_.inherit(*positions_, stop);
+  co_await owner_.inherit(tailers_.files(), stop);
   Cluster::Subscription subscription;
   if (auto* cluster = options().services.find<Cluster>())
     subscription = cluster->subscribe([this] { cluster_changed_.notify(); });

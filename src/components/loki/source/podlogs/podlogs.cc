@@ -147,7 +147,7 @@ Task<Result<>> SourcePodLogs::update(Arguments arguments) {
 }
 
 Task<> SourcePodLogs::run(StopToken stop) {
-  co_await owner_.inherit(*positions_, stop);
+  co_await owner_.inherit(tailers_.files(), stop);
   Cluster::Subscription subscription;
   if (auto* cluster = options().services.find<Cluster>())
     subscription = cluster->subscribe([this] { changed_.notify(); });
