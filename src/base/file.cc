@@ -67,7 +67,7 @@ Result<std::string> read_file(const std::string& path, size_t bytes_max) {
   while (true) {
     const ssize_t size = ::read(file.get(), buffer, sizeof buffer);
     if (size < 0 && errno == EINTR) continue;
-    if (size < 0 && errno == EAGAIN) {
+    if (size < 0 && errno == EAGAIN && S_ISFIFO(info.st_mode)) {
       pollfd readable = {.fd = file.get(), .events = POLLIN, .revents = 0};
       if (::poll(&readable, 1, 5000) != 0) continue;
       return fail(fmt::format("read {}: nothing was written to it for 5s", path),

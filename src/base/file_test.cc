@@ -3,6 +3,8 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <thread>
+#include <unistd.h>
 
 #include <doctest/doctest.h>
 
@@ -58,6 +60,18 @@ TEST_CASE("a file is read whole, and what can't be read says why as Go does") {
   CHECK(read_file(folder.path + "/none").error().kind() == ErrorKind::not_found);
   CHECK(read_file(folder.path).error().message() == "read " + folder.path + ": is a directory");
   CHECK(read_file(folder.write("large", "12345"), 4).error().kind() == ErrorKind::full);
+}
+
+TEST_CASE("a pipe is read to its end, although its writer is slow") {
+  int ends[2] = {};
+  REQUIRE(::pipe(ends) == 0);
+  const std::string text(1 << 20, 'x');  // The reader empties the pipe many times.
+  std::jthread writer([&] {
+    CHECK(::write(ends[1], text.data(), text.size()) == std::ssize(text));
+    ::close(ends[1]);
+  });
+  CHECK(read_file("/dev/fd/" + std::to_string(ends[0])) == text);
+  ::close(ends[0]);
 }
 
 TEST_CASE("a directory's changes are told until asked to stop") {

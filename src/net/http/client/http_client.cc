@@ -427,11 +427,6 @@ Task<Result<Response>> HttpClient::State::repeat(std::shared_ptr<State> self, Re
     CO_TRY(const Url url, parse_url(request.url));
     co_return hop_error(request.method, shown(url, false), receiver, std::move(done).error());
   }
-  if (response.status >= 400) {
-    Chain chain{.request = request, .url = parse_url(request.url).value_or(Url())};
-    const auto authorization = co_await self->authorization(&chain, stop);
-    hide_echoed_credentials(response, request, self->options, authorization.value_or(""));
-  }
   if (!receiver.is_redirect()) co_return response;
   // The server has begun to redirect. It is asked once more, in the way that can follow it.
   if (request.timeout > Duration::zero())

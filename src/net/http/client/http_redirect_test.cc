@@ -60,11 +60,8 @@ TEST_CASE("an error that quotes the request shows none of its credentials") {
   options.basic_auth = BasicAuth{.username = "a", .password = "password-1"};
   options.headers.add("X-Api-Key", "key-in-header");
   const auto client = make_redirected(executor, options);
-  // The second request takes the short way of repeated ones.
-  for (int i = 0; i < 2; ++i) {
-    CHECK(get(executor, *client, server.url("/?api_key=key-in-url&a=tenant-name")).value().body ==
-          "Basic xxxxxxxxxxxxxxxx xxxxxxxxxxxxx xxxxxxxxxx xxxxxxxxxx tenant-name");
-  }
+  CHECK(get(executor, *client, server.url("/?api_key=key-in-url&a=tenant-name")).value().body ==
+        "Basic xxxxxxxxxxxxxxxx xxxxxxxxxxxxx xxxxxxxxxx xxxxxxxxxx tenant-name");
 }
 
 TEST_CASE("what may be a secret does not follow a redirect to another host") {

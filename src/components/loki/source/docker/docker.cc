@@ -142,7 +142,7 @@ class Docker final : public AwaitingComponentWith<Arguments> {
   Task<> follow(Followed* followed);
   Task<> save_places(StopToken stop);
   Task<> forget_removed(StopToken stop);
-  Task<> finish_ended(StopToken stop);
+  Task<> finish_ended(std::set<std::string> ids, StopToken stop);
   void forget_target(const std::string& id);
   Result<> save();
   // Only the strand removes any, so it may use them without the lock.
@@ -297,7 +297,9 @@ Task<> Docker::run(StopToken stop) {
   tasks.spawn(Forwarder::run(forwarder_, stop));
   tasks.spawn(save_places(stop));
   tasks.spawn(forget_removed(stop));
-  tasks.spawn(finish_ended(stop));
+  std::set<std::string> former;
+  for (const auto& [key, value] : targets_->all()) former.insert(key.path);
+  tasks.spawn(finish_ended(std::move(former), stop));
   while (!stop.stop_requested()) {
     co_await reconcile();
     co_await changed_.wait(stop);
@@ -316,9 +318,7 @@ void Docker::forget_target(const std::string& id) {
 }
 
 // No discovery names a container that has ended during a stop, so its last target has to do.
-Task<> Docker::finish_ended(StopToken stop) {
-  std::set<std::string> ids;
-  for (const auto& [key, value] : targets_->all()) ids.insert(key.path);
+Task<> Docker::finish_ended(std::set<std::string> ids, StopToken stop) {
   for (const std::string& id : ids) {
     Result<JsonDocument> about = fail("the engine hasn't answered");
     for (Backoff backoff(1s, 1min); !about && about.error().kind() != ErrorKind::not_found;) {

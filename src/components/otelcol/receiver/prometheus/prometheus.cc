@@ -4,6 +4,7 @@
 #include "components/otelcol/receiver/prometheus/batch_pieces.h"
 #include "components/otelcol/receiver/prometheus/telemetry_writer.h"
 #include "components/otelcol/shared/consumer.h"
+#include "components/otelcol/shared/processing/batch_parts.h"
 #include "components/otelcol/shared/processing/converter_component.h"
 #include "components/shared/outgoing/storage/sample_route.h"
 #include "components/shared/outgoing/storage/served_by.h"
@@ -36,6 +37,15 @@ struct Exports {
     return fields(required<&Exports::receiver>("receiver", "Receives samples."));
   }
 };
+
+// A queue has to store a batch at once, which it wouldn't for a source with its own disk.
+DeliveryPointer storing_at_once(const DeliveryPointer& whole) {
+  return Delivery::create([whole](const Delivery::Settlement& settled) {
+    if (settled.outcome == Delivery::Outcome::failed &&
+        settled.refusal.code != StatusCode::invalid_argument)
+      whole->fail(settled.refusal);
+  });
+}
 
 class Converter final : public ExportedReceiver<MetricBatch>,
                         public CountTolerance,
@@ -89,13 +99,21 @@ class Converter final : public ExportedReceiver<MetricBatch>,
     }
     if ((batch.samples.size() + batch.histograms.size()) / 2 <= piece_samples_)
       return convert(batch);
-    MetricBatch part = batch;
+    Result<> first_error;
+    size_t number = 0;
     for (const BatchPiece& piece : divide(batch, store_, piece_samples_)) {
-      part.samples = piece.samples;
-      part.histograms = piece.histograms;
-      TRY(convert(part));
+      Result<> taken = pass_part(batch.delivery, {this, number++}, [&](DeliveryPointer own) {
+        MetricBatch part = batch;
+        part.samples = piece.samples;
+        part.histograms = piece.histograms;
+        part.delivery = std::move(own);
+        return convert(part);
+      });
+      // A client sends the rest again, but a scrape doesn't.
+      if (!taken && batch.delivery && taken.error().kind() != ErrorKind::invalid) return taken;
+      if (first_error) first_error = std::move(taken);
     }
-    return {};
+    return first_error;
   }
 
   Result<> convert(const MetricBatch& batch) {
@@ -113,15 +131,8 @@ class Converter final : public ExportedReceiver<MetricBatch>,
       }
     }
     if (written.points == 0) return {};
-    // A queue has to store this at once, which it wouldn't for a source with its own disk.
     DeliveryPointer delivery = batch.delivery;
-    if (delivery && delivery->is_stored()) {
-      delivery = Delivery::create([whole = batch.delivery](const Delivery::Settlement& settled) {
-        if (settled.outcome == Delivery::Outcome::failed &&
-            settled.refusal.code != StatusCode::invalid_argument)
-          whole->fail(settled.refusal);
-      });
-    }
+    if (delivery && delivery->is_stored()) delivery = storing_at_once(batch.delivery);
     auto taken = outputs_.receive({.signal = otlp::Signal::metrics,
                                    .encoded = written.encoded,
                                    .items = written.points,

@@ -87,8 +87,9 @@ TEST_CASE("the pieces of a large scrape keep points and small metrics whole") {
   const auto pieces = receiver_prometheus::divide({.samples = f.samples}, f.store, 50);
   for (const auto& piece : pieces) {
     std::map<double, int> counts;
-    for (const Sample& sample : std::span(piece.samples).subspan(1)) ++counts[sample.value];
-    CHECK(piece.samples.front().series == f.samples.front().series);
+    for (const Sample& sample : std::span(piece.samples).first(piece.samples.size() - 1))
+      ++counts[sample.value];
+    CHECK(piece.samples.back().series == f.samples.front().series);
     for (const auto& [value, count] : counts) CHECK((value < 0 ? count >= 30 : count == 2));
     samples += piece.samples.size() - 1;
   }
