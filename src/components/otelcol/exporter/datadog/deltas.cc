@@ -8,7 +8,8 @@ Deltas::Deltas(const Options& component)
     : clock_(component.clock),
       forgotten_(component.metrics.counter(
           "otelcol_exporter_datadog_streams_forgotten_total",
-          "Counters that were forgotten before their time because there are too many.")) {}
+          "Counters that were forgotten before their time because there are too many.")),
+      series_(component.services.find<MemoryBudget>()) {}
 
 void Deltas::set_lifetime(Duration lifetime) {
   const MutexLock lock(mutex_);

@@ -282,7 +282,7 @@ class CumulativeToDelta final : public Processor<Arguments> {
   Mutex mutex_;
   std::shared_ptr<const Settings> settings_ GUARDED_BY(mutex_);
   SeriesKeys keys_ GUARDED_BY(mutex_);  // For the current batch.
-  SeriesTable<LastPoint> table_ GUARDED_BY(mutex_);
+  SeriesTable<LastPoint> table_ GUARDED_BY(mutex_){options().services.find<MemoryBudget>()};
   std::map<MetricType, Counter*> converted_ GUARDED_BY(mutex_);
 };
 

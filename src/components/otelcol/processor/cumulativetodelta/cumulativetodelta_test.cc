@@ -1,3 +1,4 @@
+#include "components/otelcol/shared/processing/series_table.h"
 #include "components/otelcol/shared/testing/test_processor.h"
 
 namespace alloy {
@@ -37,6 +38,21 @@ TEST_CASE("otelcol.processor.cumulativetodelta gives the same difference when po
   deltas.consumer().set_full(false);
   CHECK(deltas.send(otlp::Signal::metrics, sum_at(20, 107), delivery));
   CHECK(deltas.passed().contains(R"("asInt":"7")"));
+}
+
+TEST_CASE("a table of series stops growing while memory is tight, if it takes much of it") {
+  ManualClock clock;
+  uint64_t used = 0;
+  MemoryBudget memory(4096, clock, [&] { return used; });
+  SeriesTable<int> table(&memory);
+  const auto add = [&](uint64_t key) {
+    return table.find_or_add(otlp::Digest().add(key), clock.steady(), 100) != nullptr;
+  };
+  CHECK((add(1) && add(2) && add(3)));
+  used = 3400;
+  clock.advance(1s);
+  CHECK(add(3));
+  CHECK_FALSE(add(4));
 }
 
 TEST_CASE("otelcol.processor.cumulativetodelta leaves metrics that aren't chosen") {

@@ -172,8 +172,9 @@ class DeltaToCumulative final : public Processor<Arguments> {
   Counter& points_;
   Mutex mutex_;
   Arguments arguments_ GUARDED_BY(mutex_);
-  SeriesKeys keys_ GUARDED_BY(mutex_);               // For the current batch.
-  SeriesTable<LastPoint> table_ GUARDED_BY(mutex_);  // The last points that were passed on.
+  SeriesKeys keys_ GUARDED_BY(mutex_);  // For the current batch.
+  // These last points were passed on.
+  SeriesTable<LastPoint> table_ GUARDED_BY(mutex_){options().services.find<MemoryBudget>()};
 };
 
 }  // namespace

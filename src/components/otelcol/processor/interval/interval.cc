@@ -112,7 +112,7 @@ class Interval final : public FlushingProcessor<Arguments> {
   size_t bytes_max() const {
     const MemoryBudget* const memory = options().services.find<MemoryBudget>();
     const bool has_limit = memory != nullptr && memory->limit() > 0;
-    return std::min(LastPoints::bytes_usual_max, has_limit ? memory->limit() / 3 : SIZE_MAX);
+    return std::min(LastPoints::bytes_max, has_limit ? memory->limit() / 3 : SIZE_MAX);
   }
 
   Mutex mutex_;

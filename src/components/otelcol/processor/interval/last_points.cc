@@ -51,7 +51,7 @@ bool LastPoints::keep(const otlp::Attributes& attributes, uint64_t time, std::st
     point.time = time;
     return true;
   }
-  if (series_ >= series_max || bytes_ >= bytes_max_) return false;
+  if (series_ >= series_max || bytes_ >= room_bytes_) return false;
   Node& data = node_at(Level::data);
   Node& point = nodes_.emplace_back(Node{.field = 1, .own = std::string(encoded), .time = time});
   data.inner.push_back(&point);

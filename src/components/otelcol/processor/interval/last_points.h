@@ -20,9 +20,9 @@ class LastPoints {
  public:
   // Points of further series are refused.
   static constexpr size_t series_max = 1'000'000;
-  static constexpr size_t bytes_usual_max = size_t{256} << 20;
+  static constexpr size_t bytes_max = size_t{256} << 20;
 
-  explicit LastPoints(size_t bytes_max) : bytes_max_(bytes_max) {}
+  explicit LastPoints(size_t room_bytes) : room_bytes_(room_bytes) {}
 
   // Tells where the next points come from. The context has to live until the next call.
   void begin_metric(const std::string& sender, const ottl::Context& context);
@@ -48,7 +48,7 @@ class LastPoints {
   Node make_node(Level level) const;
   static void append_inner(Node& node, size_t& room, std::string& out);
 
-  size_t bytes_max_;
+  size_t room_bytes_;
   std::deque<Node> nodes_;
   std::vector<Node*> senders_;
   boost::unordered_flat_map<otlp::Digest, Node*, otlp::DigestHash> by_key_;

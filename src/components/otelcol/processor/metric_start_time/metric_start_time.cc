@@ -200,7 +200,7 @@ class MetricStartTime final : public Processor<Arguments> {
   Arguments arguments_ GUARDED_BY(mutex_);
   std::optional<SearchExpression> start_metric_ GUARDED_BY(mutex_);
   SeriesKeys keys_ GUARDED_BY(mutex_);  // For the current batch.
-  SeriesTable<Series> table_ GUARDED_BY(mutex_);
+  SeriesTable<Series> table_ GUARDED_BY(mutex_){options().services.find<MemoryBudget>()};
 };
 
 }  // namespace

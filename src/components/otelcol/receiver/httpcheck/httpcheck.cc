@@ -12,6 +12,7 @@
 #include "components/shared/shown_url.h"
 #include "net/http/client/exchange_trace.h"
 #include "net/http/client/http_client.h"
+#include "net/http/client/kept_body.h"
 
 namespace alloy::otelcol::receiver_httpcheck {
 namespace {
@@ -214,19 +215,25 @@ class HttpChecker {
  private:
   Task<> perform(Check* check, Outcome* outcome, StopToken stop) {
     const SteadyTime begin = options_.clock.steady();
+    std::string body;
+    const auto take = [&](std::string_view piece) {
+      outcome->body_bytes += piece.size();
+      return check->target->validations.empty() ? Result<>()
+                                                : net::append_within_memory(body, piece);
+    };
     const auto response =
-        co_await request(check, is_traced_ ? &outcome->trace : nullptr, std::move(stop));
+        co_await request(check, take, is_traced_ ? &outcome->trace : nullptr, std::move(stop));
     outcome->duration = options_.clock.steady() - begin;
     if (!response) {
       outcome->status = std::unexpected(response.error());
       co_return;
     }
     outcome->status = response->status;
-    outcome->body_bytes = response->body.size();
-    outcome->verdicts = judge_body(response->body, check->target->validations);
+    outcome->verdicts = judge_body(body, check->target->validations);
   }
 
-  Task<Result<net::Response>> request(Check* check, net::ExchangeTrace* trace, StopToken stop) {
+  Task<Result<net::Response>> request(Check* check, std::function<Result<>(std::string_view)> take,
+                                      net::ExchangeTrace* trace, StopToken stop) {
     const Target& target = *check->target;
     if (check->client == nullptr) {
       CO_TRY(auto settings, target.client_options(identity_));
@@ -239,6 +246,7 @@ class HttpChecker {
                          .timeout = target.timeout > 0s ? target.timeout : 30s,
                          .body_size_max = body_bytes_max,
                          .trace = trace};
+    request.on_body = std::move(take);
     if (target.auto_content_type && !target.body.empty())
       request.headers.set("Content-Type", target.guessed_content_type());
     for (const auto& [name, secret] : target.headers) request.headers.set(name, secret.value);

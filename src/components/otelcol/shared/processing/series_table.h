@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "base/memory/memory_budget.h"
 #include "base/metrics.h"
 #include "ottl/context.h"
 #include "signals/otlp/digest.h"
@@ -33,6 +34,9 @@ class SeriesKeys {
 template <class State>
 class SeriesTable {
  public:
+  // `memory` is null where there is no budget.
+  explicit SeriesTable(MemoryBudget* memory) : memory_(memory) {}
+
   // Null if it is not there.
   State* find(const otlp::Digest& key, SteadyTime now) {
     const auto found = entries_.find(key);
@@ -44,13 +48,13 @@ class SeriesTable {
   // Null if it is not there and there is no room.
   State* find_or_add(const otlp::Digest& key, SteadyTime now, size_t size_max) {
     if (State* known = find(key, now)) return known;
-    return entries_.size() >= size_max ? nullptr : &add(key, now);
+    return is_full(size_max) ? nullptr : &add(key, now);
   }
   // A new series takes the place of the one that nothing came of for longest, which is counted.
   State& find_or_replace(const otlp::Digest& key, SteadyTime now, size_t size_max,
                          Counter& replaced) {
     if (State* known = find(key, now)) return *known;
-    if (entries_.size() >= size_max && !by_age_.empty()) {
+    if (is_full(size_max) && !by_age_.empty()) {
       forget_oldest();
       replaced.add();
     }
@@ -77,6 +81,13 @@ class SeriesTable {
   };
   using ByAge = std::list<Entry>;  // The least recently updated ones come first.
 
+  // A large table stops growing before memory is high. It would stay so, and all input be refused.
+  bool is_full(size_t size_max) const {
+    constexpr uint64_t limit_per_series = 4096;
+    return entries_.size() >= size_max ||
+           (memory_ != nullptr && entries_.size() > memory_->limit() / limit_per_series &&
+            memory_->is_at_least(MemoryLevel::tight));
+  }
   State& add(const otlp::Digest& key, SteadyTime now) {
     by_age_.push_back({.key = key, .seen = now, .state = {}});
     entries_.emplace(key, std::prev(by_age_.end()));
@@ -87,6 +98,7 @@ class SeriesTable {
     by_age_.pop_front();
   }
 
+  MemoryBudget* const memory_;
   ByAge by_age_;
   std::unordered_map<otlp::Digest, typename ByAge::iterator, otlp::DigestHash> entries_;
 };

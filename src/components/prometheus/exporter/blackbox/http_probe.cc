@@ -8,6 +8,7 @@
 #include "components/prometheus/exporter/blackbox/cookie_jar.h"
 #include "components/prometheus/exporter/blackbox/probe.h"
 #include "net/http/client/exchange_trace.h"
+#include "net/http/client/kept_body.h"
 #include "net/http/content_decoder.h"
 #include "net/tls/tls_material.h"
 #include "net/url.h"
@@ -43,8 +44,7 @@ class Body {
 
  private:
   Result<> keep(std::string_view piece) {
-    if (is_kept_) text_ += piece;
-    return {};
+    return is_kept_ ? net::append_within_memory(text_, piece) : Result<>();
   }
 
   bool is_kept_;
