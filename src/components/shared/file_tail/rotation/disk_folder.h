@@ -73,6 +73,7 @@ class DiskFolder final : public Folder {
   bool is_of_other_log(const FoundFile& found);
   bool is_in_foreign_folder(const std::string& path) const;
   bool leaves_folder_open(const FoundFile& found) const;
+  bool is_named_unlike_rotation(const FoundFile& found) const;
   bool is_in_shared_folder(const std::string& path) const;
   std::vector<FoundFile> list_rotated() const;
   void note_unreadable(const Window& window);

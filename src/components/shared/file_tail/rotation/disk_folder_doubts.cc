@@ -148,6 +148,26 @@ bool DiskFolder::is_in_shared_folder(const std::string& path) const {
   });
 }
 
+// An empty log may have been copied unseen, but not to app-2024-01-31.log while its rotations make
+// app.log.1. Programs give such names to their daily logs.
+bool DiskFolder::is_named_unlike_rotation(const FoundFile& found) const {
+  const auto has_whole_name = [&](const std::string& path) {
+    return std::ranges::any_of(
+        paths_, [&](const std::string& own) { return name_in(path).starts_with(name_in(own)); });
+  };
+  if (compression_by_name(found.path) != Compression::none || has_whole_name(found.path) ||
+      found.info.changed_ns > found.info.modified_ns || has_proven_form(name_in(found.path), *this))
+    return false;
+  const std::vector<ReadMark> marks = turn_.marks().find(turn_.key);
+  if (marks.empty() || !marks.back().head().empty()) return false;
+  int64_t known_since = no_time_limit;
+  for (const ReadMark mark : marks)
+    if (!mark.is_only_known()) known_since = std::min(known_since, mark.begun_ns());
+  return std::ranges::any_of(list_rotated(), [&](const FoundFile& file) {
+    return has_whole_name(file.path) && file.info.changed_ns > known_since;
+  });
+}
+
 // Notes rotated files that can't be opened. Reading continues, since they may stay unreadable.
 void DiskFolder::note_unreadable(const Window& window) {
   for (const FoundFile& file : list_rotated()) {

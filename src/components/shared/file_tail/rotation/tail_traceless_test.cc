@@ -44,6 +44,16 @@ TEST_CASE("a file in a folder that an empty log can't prove is counted") {
   CHECK(story.lost_bytes() == 0);
 }
 
+TEST_CASE("a daily log is no copy of an empty log whose rotations give other names") {
+  for (const bool is_running : {false, true}) {
+    CAPTURE(is_running);
+    Story story{is_running};
+    CHECK(story.after({"echo one > a.log"}) == "one ");
+    CHECK(story.after({"mv a.log a.log.1", ": > a.log"}).empty());
+    CHECK(story.after({"echo daily > a-2026-12-30.log", "echo two >> a.log"}) == "two ");
+  }
+}
+
 TEST_CASE("an archive of an unknown format is counted, although the log was empty") {
   Story story{false};
   CHECK(story.after({"printf older > a.log.1.xz; : > a.log"}).empty());
