@@ -13,8 +13,9 @@ namespace alloy::net {
 inline Result<> append_within_memory(std::string& body, std::string_view piece) {
   constexpr size_t step_bytes = 256 << 10;
   const size_t size = body.size() + piece.size();
-  if (size / step_bytes != body.size() / step_bytes && program_memory_limit() > 0) {
-    const size_t copied = size > body.capacity() ? body.size() : 0;
+  const size_t copied = size > body.capacity() ? body.size() : 0;
+  const bool is_due = size / step_bytes != body.size() / step_bytes || copied > step_bytes;
+  if (is_due && program_memory_limit() > 0) {
     if (resident_bytes() + copied + step_bytes > program_memory_limit())
       return fail("the body doesn't fit below the memory limit", ErrorKind::full);
   }

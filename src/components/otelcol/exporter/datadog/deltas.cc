@@ -22,7 +22,9 @@ Deltas::Answer Deltas::take(std::string_view series, uint64_t start, uint64_t ti
   const SteadyTime now = clock_.steady();
   series_.forget(now - lifetime_);
   const otlp::Digest key = otlp::Digest().add(series);
-  Last& last = series_.find_or_replace(key, now, series_max, forgotten_);
+  Last* const known = series_.find_or_replace(key, now, series_max, forgotten_);
+  if (known == nullptr) return {.kind = Answer::Kind::late};
+  Last& last = *known;
   if (last.is_known && time <= last.time) return {Answer::Kind::late, 0};
   const Last before = std::exchange(last, Last{.is_known = true, .time = time, .value = value});
   changes.emplace_back(key, before);

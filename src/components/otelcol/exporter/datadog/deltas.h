@@ -21,7 +21,7 @@ class Deltas {
     enum class Kind : unsigned char {
       rise,
       first,  // The counter is new or was reset.
-      late,   // Not newer than what was there before.
+      late,   // Not newer than what was there before, or there is no room for the counter.
     };
     Kind kind = Kind::first;
     double value = 0;

@@ -248,7 +248,10 @@ class CumulativeToDelta final : public Processor<Arguments> {
   bool becomes_difference(const ottl::Context& context, const Metric& metric,
                           const Lazy<Point>& point, SeriesSteps& steps) REQUIRES(mutex_) {
     const otlp::Digest key = key_of(context, metric, point.read());
-    LastPoint& last = table_.find_or_replace(key, options().clock.steady(), series_max, forgotten_);
+    LastPoint* const known =
+        table_.find_or_replace(key, options().clock.steady(), series_max, forgotten_);
+    if (known == nullptr) return false;
+    LastPoint& last = *known;
     const uint64_t time = point.read().time_unix_nano;
     if (!last.encoded.empty() && time < last.time) return false;
     std::string now;

@@ -53,6 +53,16 @@ TEST_CASE("a table of series stops growing while memory is tight, if it takes mu
   clock.advance(1s);
   CHECK(add(3));
   CHECK_FALSE(add(4));
+  MetricRegistry metrics;
+  const auto replace = [&](uint64_t key) {
+    return table.find_or_replace(otlp::Digest().add(key), clock.steady(), 100,
+                                 metrics.counter("replaced_total", "Replaced.")) != nullptr;
+  };
+  CHECK_FALSE(replace(4));
+  CHECK(replace(1));
+  clock.advance(5min);
+  CHECK(replace(4));
+  CHECK(table.size() == 3);
 }
 
 TEST_CASE("otelcol.processor.cumulativetodelta leaves metrics that aren't chosen") {

@@ -159,8 +159,10 @@ class MetricStartTime final : public Processor<Arguments> {
     const uint64_t time = point.read().time_unix_nano;
     const uint64_t start = point.read().start_time_unix_nano;
     if (start != 0 && start != time) return true;
-    Series& series = table_.find_or_replace(keys_.of(context, metric, point.read().attributes),
-                                            options().clock.steady(), series_max, forgotten_);
+    Series* const known = table_.find_or_replace(keys_.of(context, metric, point.read().attributes),
+                                                 options().clock.steady(), series_max, forgotten_);
+    if (known == nullptr) return true;  // It passes unchanged.
+    Series& series = *known;
     std::string now;
     point.append_to(now);
     if (series.last.empty()) {

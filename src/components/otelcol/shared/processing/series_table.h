@@ -50,15 +50,19 @@ class SeriesTable {
     if (State* known = find(key, now)) return known;
     return is_full(size_max) ? nullptr : &add(key, now);
   }
-  // A new series takes the place of the one that nothing came of for longest, which is counted.
-  State& find_or_replace(const otlp::Digest& key, SteadyTime now, size_t size_max,
+  // A new series takes the place of the one that nothing came of for longest, which is counted. If
+  // only memory is short, a live one stays, and the new one is counted and gets null. Series come
+  // in a cycle, so each would push out the next.
+  State* find_or_replace(const otlp::Digest& key, SteadyTime now, size_t size_max,
                          Counter& replaced) {
-    if (State* known = find(key, now)) return *known;
+    constexpr Duration idle_min = std::chrono::minutes(5);
+    if (State* known = find(key, now)) return known;
     if (is_full(size_max) && !by_age_.empty()) {
-      forget_oldest();
       replaced.add();
+      if (entries_.size() < size_max && now - by_age_.front().seen < idle_min) return nullptr;
+      forget_oldest();
     }
-    return add(key, now);
+    return &add(key, now);
   }
   void forget(SteadyTime last_seen_before) {
     while (!by_age_.empty() && by_age_.front().seen < last_seen_before) forget_oldest();

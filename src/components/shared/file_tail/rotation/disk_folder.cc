@@ -264,7 +264,11 @@ bool DiskFolder::is_excluded(const FoundFile& found) {
   };
   if (std::ranges::any_of(turn_.settings->excluded, excludes) || is_of_other_log(found))
     return true;
-  if (!is_in_shared_folder(found.path) && !is_named_unlike_rotation(found)) return false;
+  if (is_named_unlike_rotation(found)) {
+    report_neighbour(found);
+    return true;
+  }
+  if (!is_in_shared_folder(found.path)) return false;
   if (!is_packed(found) && is_clearly_rotated(name_in(found.path), *this))
     count_lost(found, found.info.size, unproven_reason);
   return true;

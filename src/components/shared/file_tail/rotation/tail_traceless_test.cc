@@ -51,6 +51,7 @@ TEST_CASE("a daily log is no copy of an empty log whose rotations give other nam
     CHECK(story.after({"echo one > a.log"}) == "one ");
     CHECK(story.after({"mv a.log a.log.1", ": > a.log"}).empty());
     CHECK(story.after({"echo daily > a-2026-12-30.log", "echo two >> a.log"}) == "two ");
+    CHECK(story.lost_bytes() == 0);
   }
 }
 
