@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <fcntl.h>
+#include <filesystem>
 #include <optional>
+#include <thread>
 #include <unistd.h>
 
 #include "base/contains.h"
@@ -22,6 +24,8 @@ constexpr Duration config_poll_frequency = 5s;
 constexpr Duration content_rest_time = 300ms;
 // A generator may pause between two blocks, but a program may also never close the file.
 constexpr Duration writer_wait_max = 1min;
+// Whoever starts the program or asks for a reload is waiting, so their patience is shorter.
+constexpr Duration requested_wait_max = 5s;
 // The pause between the attempts for one content doubles up to this.
 constexpr Duration config_retry_pause_max = 5min;
 
@@ -34,8 +38,11 @@ bool has_no_blocks(const syntax::SourcePointer& source) {
   });
 }
 
-bool is_open_for_writing(const std::string& path) {
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+bool is_open_for_writing(const syntax::SourcePointer& source) {
+  // To open and close a named pipe would break it for a writer that waits for the next reader.
+  if (std::error_code ignored; !std::filesystem::is_regular_file(source->name, ignored))
+    return false;
+  const int file = ::open(source->name.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (file < 0) return false;
   const bool is_open = has_writer(file) == true;
   ::close(file);
@@ -44,6 +51,15 @@ bool is_open_for_writing(const std::string& path) {
 
 }  // namespace
 
+Result<runtime::ConfigSource> read_finished_config(const std::string& path) {
+  for (Duration waited{};; waited += content_rest_time) {
+    TRY(auto source, runtime::read_config(path));
+    if (waited >= requested_wait_max || std::ranges::none_of(source.files, is_open_for_writing))
+      return source;
+    std::this_thread::sleep_for(content_rest_time);
+  }
+}
+
 Task<ConfigWatcher::Contents> ConfigWatcher::read() const {
   return run_blocking(options_.executor.blocking(), [this] {
     const auto source = runtime::read_config(options_.path);
@@ -51,7 +67,7 @@ Task<ConfigWatcher::Contents> ConfigWatcher::read() const {
     Contents contents{.hash = source->sha256()};
     for (const syntax::SourcePointer& file : source->files) {
       if (has_no_blocks(file)) contents.files_without_blocks.push_back(file->name);
-      contents.has_writer |= is_open_for_writing(file->name);
+      contents.has_writer |= is_open_for_writing(file);
     }
     contents.is_empty = contents.files_without_blocks.size() == source->files.size();
     if (!options_.lock_file.empty()) contents.hash += read_file(options_.lock_file).value_or("");

@@ -346,6 +346,17 @@ class Watch(Story):
             self.shows("first")
         self.shows("second")
 
+    def test_a_requested_reload_waits_for_the_generator_too(self):
+        self.alloy = self.enter(Alloy(self.folder, note("first")))
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            with open(self.alloy.config_path, "w", buffering=1) as file:
+                file.write("logging {\n")
+                reload = pool.submit(http, self.alloy.url("/-/reload"), method="POST")
+                concurrent.futures.wait([reload], timeout=0.5)
+                file.write("}\n" + note("second"))
+            self.assertEqual(reload.result()[0], 200)
+        self.shows("second")
+
     def test_it_tries_again_what_was_refused_for_a_missing_file(self):
         self.alloy = self.enter(Alloy(self.folder, note("first"), args=["--config.watch", "--config.on-failure=keep"]))
         late = self.folder / "later" / "token"
