@@ -58,8 +58,7 @@ TEST_CASE("otelcol.connector.spanmetrics counts what is beyond its limit as one 
 
 TEST_CASE("otelcol.connector.spanmetrics leaves half of the memory to its flush") {
   MemoryBudget memory(1000, real_clock(), [] { return uint64_t{0}; });
-  TestProcessor metrics(otelcol_connector_spanmetrics, "histogram {\n explicit {}\n}");
-  metrics.harness().services().add(memory);
+  TestProcessor metrics(otelcol_connector_spanmetrics, "histogram {\n explicit {}\n}", memory);
   metrics.harness().start();
   metrics.passed(otlp::Signal::traces, spans_json(R"({"name":"first"},{"name":"second"})"));
   metrics.harness().stop();

@@ -58,8 +58,7 @@ TEST_CASE("otelcol.processor.interval keeps the same series of two tenants apart
 
 TEST_CASE("otelcol.processor.interval holds a share of the memory, and passes it on in pieces") {
   MemoryBudget memory(12 << 20, real_clock(), [] { return uint64_t{0}; });
-  TestProcessor interval(otelcol_processor_interval, "");
-  interval.harness().services().add(memory);
+  TestProcessor interval(otelcol_processor_interval, "", memory);
   interval.harness().start();
   for (int i = 0; i < 50; ++i) {
     const std::string gauge = fmt::format(

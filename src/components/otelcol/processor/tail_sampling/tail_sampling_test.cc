@@ -49,9 +49,8 @@ TEST_CASE("otelcol.processor.tail_sampling keeps whole traces, and late spans fo
 TEST_CASE("otelcol.processor.tail_sampling decides a trace before it outgrows the memory") {
   MemoryBudget memory(32 << 20, real_clock(), [] { return uint64_t{0}; });
   TestProcessor sampling(otelcol_processor_tail_sampling,
-                         "policy {\n name = \"all\"\n type = \"always_sample\"\n}");
+                         "policy {\n name = \"all\"\n type = \"always_sample\"\n}", memory);
   ComponentHarness& harness = sampling.harness();
-  harness.services().add(memory);
   harness.start();
   for (int i = 0; i < 6; ++i)
     sampling.passed(otlp::Signal::traces, spans_json(span(1, std::string(1'000'000, 'x'))));

@@ -9,6 +9,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/memory/memory_budget.h"
 #include "component/testing/component_harness.h"
 #include "components/otelcol/shared/testing/test_consumer.h"
 
@@ -20,9 +21,13 @@ class TestProcessor {
   TestProcessor(const ComponentType& type, std::string_view arguments,
                 std::optional<otlp::Signal> only = std::nullopt)
       : outputs_(outputs_of(type, only)), harness_(type) {
-    use_as_output(harness_.variables(), consumer_);
-    const auto updated = update(arguments);
-    REQUIRE_MESSAGE(updated, (updated ? "" : updated.error().message()));
+    build(arguments);
+  }
+  // As in the program, the budget is there before the component is built.
+  TestProcessor(const ComponentType& type, std::string_view arguments, MemoryBudget& memory)
+      : outputs_(outputs_of(type, std::nullopt)), harness_(type) {
+    harness_.services().add(memory);
+    build(arguments);
   }
 
   Result<> update(std::string_view arguments) {
@@ -57,6 +62,12 @@ class TestProcessor {
   ComponentHarness& harness() { return harness_; }
 
  private:
+  void build(std::string_view arguments) {
+    use_as_output(harness_.variables(), consumer_);
+    const auto updated = update(arguments);
+    REQUIRE_MESSAGE(updated, (updated ? "" : updated.error().message()));
+  }
+
   static std::string outputs_of(const ComponentType& type, std::optional<otlp::Signal> only) {
     // Most connectors can't pass on anything else.
     const bool makes_metrics =
