@@ -10,7 +10,7 @@ namespace alloy::otelcol {
 
 class SeriesShare {
  public:
-  // What one series of the connector is.
+  // The connector states what one of its series costs, since only it knows its buckets.
   struct Size {
     size_t own_bytes = 0;
     size_t prometheus_series = 0;

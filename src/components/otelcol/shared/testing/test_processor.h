@@ -23,7 +23,7 @@ class TestProcessor {
       : outputs_(outputs_of(type, only)), harness_(type) {
     build(arguments);
   }
-  // As in the program, the budget is there before the component is built.
+  // This adds the budget first, because a component may size itself while it is built.
   TestProcessor(const ComponentType& type, std::string_view arguments, MemoryBudget& memory)
       : outputs_(outputs_of(type, std::nullopt)), harness_(type) {
     harness_.services().add(memory);
