@@ -1,4 +1,6 @@
 // otelcol.receiver.prometheus turns samples of prometheus components into metrics of OpenTelemetry.
+#include <bit>
+
 #include "base/memory/memory_budget.h"
 #include "base/mutex.h"
 #include "components/otelcol/receiver/prometheus/batch_pieces.h"
@@ -10,6 +12,7 @@
 #include "components/shared/outgoing/storage/served_by.h"
 #include "services/identity.h"
 #include "signals/metrics_receiver.h"
+#include "signals/otlp/digest.h"
 
 namespace alloy::otelcol::receiver_prometheus {
 namespace {
@@ -45,6 +48,17 @@ DeliveryPointer storing_at_once(const DeliveryPointer& whole) {
         settled.refusal.code != StatusCode::invalid_argument)
       whole->fail(settled.refusal);
   });
+}
+
+uint64_t digest_of(const BatchPiece& piece) {
+  otlp::Digest digest;
+  const auto add = [&](const auto& sample) {
+    digest.add(std::bit_cast<uint64_t>(sample.series));
+    digest.add(static_cast<uint64_t>(sample.timestamp_ms));
+  };
+  std::ranges::for_each(piece.samples, add);
+  std::ranges::for_each(piece.histograms, add);
+  return digest.hash();
 }
 
 class Converter final : public ExportedReceiver<MetricBatch>,
@@ -102,7 +116,8 @@ class Converter final : public ExportedReceiver<MetricBatch>,
     Result<> first_error;
     size_t number = 0;
     for (const BatchPiece& piece : divide(batch, store_, piece_samples_)) {
-      Result<> taken = pass_part(batch.delivery, {this, number++}, [&](DeliveryPointer own) {
+      const PartName name{this, number++, batch.delivery ? digest_of(piece) : 0};
+      Result<> taken = pass_part(batch.delivery, name, [&](DeliveryPointer own) {
         MetricBatch part = batch;
         part.samples = piece.samples;
         part.histograms = piece.histograms;

@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "base/memory/memory_budget.h"
 #include "base/memory/memory_ceiling.h"
 #include "component/testing/component_harness.h"
 #include "components/otelcol/receiver/prometheus/batch_pieces.h"
@@ -27,7 +28,8 @@ struct Fixture {
   std::vector<Exemplar> exemplars;
   std::vector<HistogramSample> histograms;
 
-  Fixture() {
+  explicit Fixture(MemoryBudget* memory = nullptr) {
+    if (memory != nullptr) receiver.services().add(*memory);
     receiver.services().add<SeriesStore>(store);
     receiver.services().add<Identity>(identity);
     use_as_output(receiver.variables(), consumer);
@@ -49,7 +51,7 @@ struct Fixture {
     if (type != FamilyType::unknown)
       metadata.push_back({made, {.type = type, .help = "h", .unit = "seconds"}});
   }
-  Result<> send() {
+  Result<> send(DeliveryPointer delivery = nullptr) {
     const auto exports = receiver.exports_value();
     const auto* handle = dynamic_cast<const Handle<MetricsReceiver>*>(
         exports.as_object()->find("receiver")->as_capsule().get());
@@ -58,7 +60,8 @@ struct Fixture {
                                                    .histograms = histograms,
                                                    .exemplars = exemplars,
                                                    .created = {},
-                                                   .metadata = metadata});
+                                                   .metadata = metadata,
+                                                   .delivery = std::move(delivery)});
     samples.clear();
     metadata.clear();
     exemplars.clear();
@@ -95,6 +98,17 @@ TEST_CASE("the pieces of a large scrape keep points and small metrics whole") {
   }
   CHECK(pieces.size() == 7);
   CHECK(samples == 300);
+}
+
+TEST_CASE("the pieces of two large batches with one delivery all pass, and each only once") {
+  MemoryBudget memory(32 << 20, real_clock(), [] { return uint64_t{0}; });
+  Fixture f(&memory);
+  const auto delivery = Delivery::create([](const Delivery::Settlement&) {});
+  for (const std::string_view name : {"one_path", "other_path", "one_path"}) {
+    for (int i = 0; i < 21'000; ++i) f.add(name, 1, {{"pod", std::to_string(i)}});
+    REQUIRE(f.send(delivery));
+  }
+  CHECK(f.consumer->items() == 42'000);
 }
 
 TEST_CASE("otelcol.receiver.prometheus needs less than 700 bytes for an ordinary sample") {

@@ -1,6 +1,7 @@
 #include "components/otelcol/shared/processing/batch_parts.h"
 
 #include <array>
+#include <bit>
 
 #include <fmt/format.h>
 
@@ -62,7 +63,10 @@ Result<> pass_part(const DeliveryPointer& whole, PartName name,
   // Their addresses stand for the numbers.
   static constexpr std::array<char, part_numbers_max> marks = {};
   const void* const mark = name.number < marks.size() ? &marks[name.number] : nullptr;
-  if (mark != nullptr && whole->is_taken_by(name.receiver, mark)) return {};
+  // The delivery only compares this address.
+  const auto* const taker =
+      std::bit_cast<const void*>(std::bit_cast<uint64_t>(name.receiver) ^ name.digest);
+  if (mark != nullptr && whole->is_taken_by(taker, mark)) return {};
   auto part = Delivery::create([whole](const Delivery::Settlement& settlement) {
     if (settlement.outcome == Delivery::Outcome::failed) whole->fail(settlement.refusal);
   });
@@ -70,7 +74,7 @@ Result<> pass_part(const DeliveryPointer& whole, PartName name,
   if (whole->is_shared()) part->mark_shared();
   part->set_admit(whole->admit());
   TRY(send(std::move(part)));
-  if (mark != nullptr) whole->mark_taken_by(name.receiver, {std::shared_ptr<void>(), mark});
+  if (mark != nullptr) whole->mark_taken_by(taker, {std::shared_ptr<void>(), mark});
   return {};
 }
 

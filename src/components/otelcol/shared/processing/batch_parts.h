@@ -14,6 +14,8 @@ namespace alloy::otelcol {
 struct PartName {
   const void* receiver = nullptr;
   size_t number = 0;
+  // Different batches may come with one delivery, along two paths. Their digests tell them apart.
+  uint64_t digest = 0;
 };
 
 // Calls `send` with the delivery of the part, unless that has been taken.
