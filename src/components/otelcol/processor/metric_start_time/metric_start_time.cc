@@ -161,7 +161,8 @@ class MetricStartTime final : public Processor<Arguments> {
     if (start != 0 && start != time) return true;
     Series* const known = table_.find_or_replace(keys_.of(context, metric, point.read().attributes),
                                                  options().clock.steady(), series_max, forgotten_);
-    if (known == nullptr) return true;  // It passes unchanged.
+    // A total among values that are counted from their first point would look like a leap.
+    if (known == nullptr) return arguments_.strategy != "subtract_initial_point";
     Series& series = *known;
     std::string now;
     point.append_to(now);
