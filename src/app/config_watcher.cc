@@ -38,10 +38,14 @@ bool has_no_blocks(const syntax::SourcePointer& source) {
   });
 }
 
+bool is_regular(const syntax::SourcePointer& source) {
+  std::error_code ignored;
+  return std::filesystem::is_regular_file(source->name, ignored);
+}
+
 bool is_open_for_writing(const syntax::SourcePointer& source) {
   // To open and close a named pipe would break it for a writer that waits for the next reader.
-  if (std::error_code ignored; !std::filesystem::is_regular_file(source->name, ignored))
-    return false;
+  if (!is_regular(source)) return false;
   const int file = ::open(source->name.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (file < 0) return false;
   const bool is_open = has_writer(file) == true;
@@ -54,8 +58,13 @@ bool is_open_for_writing(const syntax::SourcePointer& source) {
 Result<runtime::ConfigSource> read_finished_config(const std::string& path) {
   for (Duration waited{};; waited += content_rest_time) {
     TRY(auto source, runtime::read_config(path));
-    if (waited >= requested_wait_max || std::ranges::none_of(source.files, is_open_for_writing))
-      return source;
+    if (waited >= requested_wait_max) return source;
+    if (std::ranges::none_of(source.files, is_open_for_writing)) {
+      // A writer may have finished since the reading. A pipe can't be read twice.
+      if (!std::ranges::all_of(source.files, is_regular)) return source;
+      TRY(const auto again, runtime::read_config(path));
+      if (again.sha256() == source.sha256()) return source;
+    }
     std::this_thread::sleep_for(content_rest_time);
   }
 }
