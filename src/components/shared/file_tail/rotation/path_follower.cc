@@ -249,10 +249,11 @@ void PathFollower::add_passed(const FoundFile* at_path) {
       (at_path == nullptr && *changed == passed_until_ns_) || !folder_.prepare_search())
     return;
   if (*changed < folder_.now_ns()) passed_until_ns_ = *changed;
-  // Deleted files switch to their copies first, or a kill would lose their undelivered lines.
+  // Deleted files switch to their copies first, or the search would take a short copy for new text.
   for (size_t i = 0; i < files_.size(); ++i) {
     LogFile& file = files_[i];
-    if (!file.is_open() || file.committed() >= file.text_size()) continue;
+    if (!file.is_open() && !file.is_let_go()) continue;
+    if (file.is_open()) file.look();
     auto copy = find_continuation(files_.history(), file.known(), Inode(), folder_);
     if (copy) move_to_copy(file, *std::move(copy));
   }
