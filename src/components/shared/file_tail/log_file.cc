@@ -59,6 +59,7 @@ Result<> LogFile::open(Descriptor file, const ReadSettings& settings) {
   source_.reset();
   TRY(const FileInfo info, inspect(file_.get()));
   open_inode_ = info.inode;
+  real_path_hash_ = std::hash<std::string>()(real_path_of(file_.get()));
   size_ = info.size;
   modified_ns_ = info.modified_ns;
   watch_present_lines();
@@ -150,6 +151,10 @@ void LogFile::look() {
   links_ = info->links;
   modified_ns_ = info->modified_ns;
   is_fresh_ = file_time_now() - modified_ns_ < file_time_grain_ns;
+}
+
+bool LogFile::has_moved() const {
+  return real_path_hash_ != std::hash<std::string>()(real_path_of(file_.get()));
 }
 
 Result<> LogFile::skip_lines() {

@@ -176,6 +176,8 @@ class LogFile {
   // Returns when a change of the file's ctime, as by a rename, was last noticed.
   SteadyTime changed_at() const { return changed_at_; }
   void look();
+  // Tells whether the open file, or a folder above it, has been renamed or deleted since open().
+  bool has_moved() const;
 
   Inode inode() const { return mark_.inode(); }
   // Returns the inode of the open file, which may be a copy that the mark doesn't contain yet.
@@ -262,6 +264,7 @@ class LogFile {
   int64_t end_ = std::numeric_limits<int64_t>::max();
   int64_t size_ = 0;
   uint64_t links_ = 1;
+  size_t real_path_hash_ = 0;
   int64_t modified_ns_ = 0;
   bool is_fresh_ = false;     // The mtime is so recent that another write may not change it.
   bool is_doubtful_ = false;  // Set if the last data that was read didn't match.

@@ -34,25 +34,34 @@ void OpenFiles::remove(ReadMark mark) {
   if (const auto found = find(mark); found != readers_.end()) readers_.erase(found);
 }
 
-std::shared_ptr<Tail> OpenFiles::find_other(const FoundFile& found, const Tail& tail) {
-  // They may be the last references, so they are released after the lock.
-  std::vector<std::shared_ptr<Tail>> candidates;
-  {
-    const MutexLock lock(mutex_);
-    const auto [begin, end] = readers_.equal_range(found.info.inode.number);
-    for (auto at = begin; at != end; ++at) {
-      const Reader& reader = at->second;
-      // Another file system may use the same inode number for another file.
-      const bool is_it = (reader.is_open && reader.mark.inode() == found.info.inode) ||
-                         is_same_file(found, reader.mark);
-      if (reader.address == &tail || !is_it) continue;
-      if (auto other = reader.tail.lock()) candidates.push_back(std::move(other));
-    }
+// The results may be the last references, so the caller releases them after the lock.
+std::vector<std::shared_ptr<Tail>> OpenFiles::find_others(
+    Inode inode, const Tail& tail, const std::function<bool(const Reader&)>& is_it) {
+  std::vector<std::shared_ptr<Tail>> others;
+  const MutexLock lock(mutex_);
+  const auto [begin, end] = readers_.equal_range(inode.number);
+  for (auto at = begin; at != end; ++at) {
+    if (at->second.address == &tail || !is_it(at->second)) continue;
+    if (auto other = at->second.tail.lock()) others.push_back(std::move(other));
   }
+  return others;
+}
+
+std::shared_ptr<Tail> OpenFiles::find_other(const FoundFile& found, const Tail& tail) {
+  // Another file system may use the same inode number for another file.
+  const auto is_it = [&](const Reader& reader) {
+    return (reader.is_open && reader.mark.inode() == found.info.inode) ||
+           is_same_file(found, reader.mark);
+  };
   const std::string labels = tail.key().labels;
-  for (std::shared_ptr<Tail>& other : candidates)
+  for (std::shared_ptr<Tail>& other : find_others(found.info.inode, tail, is_it))
     if (other->key().labels == labels) return std::move(other);
   return nullptr;
+}
+
+bool OpenFiles::is_log_of_other(Inode inode, const Tail& tail) {
+  return std::ranges::any_of(find_others(inode, tail, &Reader::is_open),
+                             [&](const auto& other) { return other->is_at_path(inode); });
 }
 
 }  // namespace alloy::file_tail

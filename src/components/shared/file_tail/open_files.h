@@ -2,6 +2,7 @@
 // isn't read twice.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <unordered_map>
 
@@ -29,6 +30,8 @@ class OpenFiles {
   bool has(ReadMark mark);
   // Returns a target other than `tail` that reads the file with the same labels, or null.
   std::shared_ptr<Tail> find_other(const FoundFile& found, const Tail& tail);
+  // Tells whether a target other than `tail` reads the file under its own path. Blocks.
+  bool is_log_of_other(Inode inode, const Tail& tail);
   // Hold this lock from checking whether a file has a reader until adding one, so that two targets
   // don't both begin a file that is being renamed. Archives have their own lock, because comparing
   // them is slow.
@@ -45,6 +48,8 @@ class OpenFiles {
   };
   using Readers = std::unordered_multimap<uint64_t, Reader>;
   Readers::iterator find(ReadMark mark) REQUIRES(mutex_);
+  std::vector<std::shared_ptr<Tail>> find_others(Inode inode, const Tail& tail,
+                                                 const std::function<bool(const Reader&)>& is_it);
 
   SerialMutex taking_;
   SerialMutex taking_archive_;

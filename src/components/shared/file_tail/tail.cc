@@ -362,7 +362,11 @@ bool Tail::is_over(LogFile& file) const {
   if (is_last && (path_.is_waiting() || now - file.changed_at() < deleted_timeout)) return false;
   const Duration quiet = now - file.grown_at();
   const auto is_written = has_writer(file.descriptor());
-  if (is_written == false) {
+  // If a link was turned away from the file, its writer's further lines may be another target's.
+  const bool is_promoted = !is_last && is_written != false &&
+                           turn_.environment.open_files.is_log_of_other(file.open_inode(), *this) &&
+                           !file.has_moved();
+  if (is_written == false || is_promoted) {
     const int64_t modified_before = file.modified_ns();
     file.look();  // The last lines may have been written just before the writer closed it.
     return file.position() >= file.text_size() &&

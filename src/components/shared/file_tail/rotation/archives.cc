@@ -241,9 +241,7 @@ bool is_being_shredded(int descriptor) {
   const auto is_noise = [](unsigned char c) { return c > 0 && c < 0x1b && (c < '\t' || c > '\r'); };
   if (std::ranges::none_of(text, is_noise)) return false;
   const auto info = inspect(descriptor);
-  std::error_code ignored;
-  const std::string path =
-      std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(descriptor), ignored);
+  const std::string path = real_path_of(descriptor);
   return info && std::ranges::any_of(endings, [&](const Ending& ending) {
            const auto archive = open_found(path + std::string(ending.text));
            return archive && archive->info.born_ns >= info->born_ns &&

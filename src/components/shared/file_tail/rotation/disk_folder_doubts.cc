@@ -4,6 +4,7 @@
 
 #include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/rotation/disk_folder.h"
+#include "components/shared/file_tail/rotation/rotation_detector.h"
 #include "components/shared/file_tail/rotation/rotation_evidence.h"
 
 namespace alloy::file_tail {
@@ -148,8 +149,8 @@ bool DiskFolder::is_in_shared_folder(const std::string& path) const {
   });
 }
 
-// An empty log may have been copied unseen, but not to app-2024-01-31.log while its rotations make
-// app.log.1. Programs give such names to their daily logs.
+// Programs give names such as app-2024-01-31.log to their daily logs. An empty log may have been
+// copied there unseen, but not slowly, and not while its rotations make app.log.1.
 bool DiskFolder::is_named_unlike_rotation(const FoundFile& found) const {
   const auto has_whole_name = [&](const std::string& path) {
     return std::ranges::any_of(
@@ -160,6 +161,12 @@ bool DiskFolder::is_named_unlike_rotation(const FoundFile& found) const {
     return false;
   const std::vector<ReadMark> marks = turn_.marks().find(turn_.key);
   if (marks.empty() || !marks.back().head().empty()) return false;
+  // Even a slow disk copies a megabyte in a second.
+  const int64_t copy_ns = (10 + found.info.size / (1 << 20)) * second_ns;
+  const auto log = inspect(turn_.key.path);
+  if (log && !is_other_file(*log, marks.back().identity()) && found.info.is_birth_known &&
+      found.info.modified_ns > found.info.born_ns + copy_ns)
+    return true;
   int64_t known_since = no_time_limit;
   for (const ReadMark mark : marks)
     if (!mark.is_only_known()) known_since = std::min(known_since, mark.begun_ns());

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fcntl.h>
+#include <filesystem>
 #include <unistd.h>
 #include <xxhash.h>
 
@@ -97,6 +98,11 @@ Result<Descriptor> open_file(const std::string& path) {
   Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
   if (!file) return std::unexpected(Error::from_errno(fmt::format("open {}", path)));
   return file;
+}
+
+std::string real_path_of(int descriptor) {
+  std::error_code ignored;
+  return std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(descriptor), ignored);
 }
 
 }  // namespace alloy::file_tail

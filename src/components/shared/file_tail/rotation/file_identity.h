@@ -128,6 +128,9 @@ struct Identity {
 // Opens for reading. It blocks, and its errors are those of Error::from_errno().
 Result<Descriptor> open_file(const std::string& path);
 
+// Returns the present path of an open file, without links, or "" if that is unknown.
+std::string real_path_of(int descriptor);
+
 inline constexpr int64_t second_ns = 1'000'000'000;
 inline constexpr int64_t no_time_limit = std::numeric_limits<int64_t>::max();
 

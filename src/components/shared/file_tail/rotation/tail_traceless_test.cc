@@ -55,6 +55,47 @@ TEST_CASE("a daily log is no copy of an empty log whose rotations give other nam
   }
 }
 
+TEST_CASE("a file that was written for a minute is no copy of an empty log") {
+  for (const bool is_running : {false, true}) {
+    CAPTURE(is_running);
+    Story story{is_running};
+    CHECK(story.after({": > a.log"}).empty());
+    CHECK(story.after({"echo daily > a-2026-12-30.log; touch -d '1 minute' a-2026-12-30.log",
+                       "echo one >> a.log"}) == "one ");
+    CHECK(story.lost_bytes() == 0);
+  }
+}
+
+TEST_CASE("a link that is turned leaves its former file to the target that has it now") {
+  const TestFolder folder;
+  run_steps(folder, {"echo staged > one; : > two; ln -s one a.log"});
+  Run run(folder);
+  CHECK(run.read() == "staged ");
+  std::ofstream writer(folder.path + "/one", std::ios::app);
+  const auto add = [&](std::string_view line, Tail& reader) {
+    run.collector->lines.clear();
+    writer << line << std::endl;
+    run.read();
+    return run.read_with(reader);
+  };
+  run_steps(folder, {"ln -sf two a.log"});
+  CHECK(add("late", *run.tail) == "late ");
+  run_steps(folder, {"ln -s one live.log"});
+  const auto live = run.make_tail(PositionKey{folder.path + "/live.log", R"({env="live"})"});
+  run.read_with(*live);
+  run.read();
+  CHECK(add("promoted", *live) == "promoted ");
+}
+
+TEST_CASE("a log that is rewritten and then rotated goes on, also before the next one is there") {
+  Story story{true};
+  CHECK(story.after({"echo one > a.log"}) == "one ");
+  CHECK(story.after({"cp a.log new; echo two >> new; mv new a.log",
+                     "sleep 0.02; mv a.log a.log.1"}) == "two ");
+  CHECK(story.after({"echo three > a.log"}) == "three ");
+  CHECK(story.lost_bytes() == 0);
+}
+
 TEST_CASE("an archive of an unknown format is counted, although the log was empty") {
   Story story{false};
   CHECK(story.after({"printf older > a.log.1.xz; : > a.log"}).empty());
