@@ -1,15 +1,10 @@
 #include "app/config_watcher.h"
 
 #include <algorithm>
-#include <fcntl.h>
-#include <filesystem>
 #include <optional>
-#include <thread>
-#include <unistd.h>
 
 #include "base/contains.h"
 #include "base/file.h"
-#include "base/linux/file_info.h"
 #include "base/text.h"
 #include "runtime/config_source.h"
 #include "runtime/reload/config_watch.h"
@@ -24,8 +19,6 @@ constexpr Duration config_poll_frequency = 5s;
 constexpr Duration content_rest_time = 300ms;
 // A generator may pause between two blocks, but a program may also never close the file.
 constexpr Duration writer_wait_max = 1min;
-// Whoever starts the program or asks for a reload is waiting, so their patience is shorter.
-constexpr Duration requested_wait_max = 5s;
 // The pause between the attempts for one content doubles up to this.
 constexpr Duration config_retry_pause_max = 5min;
 
@@ -38,36 +31,7 @@ bool has_no_blocks(const syntax::SourcePointer& source) {
   });
 }
 
-bool is_regular(const syntax::SourcePointer& source) {
-  std::error_code ignored;
-  return std::filesystem::is_regular_file(source->name, ignored);
-}
-
-bool is_open_for_writing(const syntax::SourcePointer& source) {
-  // To open and close a named pipe would break it for a writer that waits for the next reader.
-  if (!is_regular(source)) return false;
-  const int file = ::open(source->name.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-  if (file < 0) return false;
-  const bool is_open = has_writer(file) == true;
-  ::close(file);
-  return is_open;
-}
-
 }  // namespace
-
-Result<runtime::ConfigSource> read_finished_config(const std::string& path) {
-  for (Duration waited{};; waited += content_rest_time) {
-    TRY(auto source, runtime::read_config(path));
-    if (waited >= requested_wait_max) return source;
-    if (std::ranges::none_of(source.files, is_open_for_writing)) {
-      // A writer may have finished since the reading. A pipe can't be read twice.
-      if (!std::ranges::all_of(source.files, is_regular)) return source;
-      TRY(const auto again, runtime::read_config(path));
-      if (again.sha256() == source.sha256()) return source;
-    }
-    std::this_thread::sleep_for(content_rest_time);
-  }
-}
 
 Task<ConfigWatcher::Contents> ConfigWatcher::read() const {
   return run_blocking(options_.executor.blocking(), [this] {
@@ -76,7 +40,7 @@ Task<ConfigWatcher::Contents> ConfigWatcher::read() const {
     Contents contents{.hash = source->sha256()};
     for (const syntax::SourcePointer& file : source->files) {
       if (has_no_blocks(file)) contents.files_without_blocks.push_back(file->name);
-      contents.has_writer |= is_open_for_writing(file);
+      contents.has_writer |= runtime::is_open_for_writing(file);
     }
     contents.is_empty = contents.files_without_blocks.size() == source->files.size();
     if (!options_.lock_file.empty()) contents.hash += read_file(options_.lock_file).value_or("");

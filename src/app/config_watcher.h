@@ -15,10 +15,6 @@
 
 namespace alloy::app {
 
-// Reads as runtime::read_config does, once no writer has the files open: a half-written file may
-// lack its guards. Blocks for some seconds at most, because a program may never close a file.
-Result<runtime::ConfigSource> read_finished_config(const std::string& path);
-
 class ConfigWatcher {
  public:
   struct Options {

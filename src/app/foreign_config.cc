@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "app/config_watcher.h"
 #include "app/service_blocks.h"
 #include "component/registry.h"
 #include "convert/convert.h"
@@ -16,7 +15,7 @@ Result<runtime::ConfigSource> read_any_config(const SourceOptions& options, cons
                                               const std::function<void(const std::string&)>& warn) {
   if (options.read) return options.read(warn);
   std::error_code ignored;
-  TRY(auto source, read_finished_config(path));
+  TRY(auto source, runtime::read_finished_config(path, warn));
   if (options.format == "alloy" || std::filesystem::is_directory(path, ignored)) return source;
   TRY(auto arguments, parse_extra_arguments(options.extra_args));
   const convert::Conversion converted =

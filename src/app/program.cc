@@ -284,8 +284,9 @@ runtime::ControllerOptions Program::controller_options() {
           .lock_file = options_.lock_file,
           .read = [this](const std::string& path) -> Result<runtime::ConfigSource> {
             if (one_shot_run_ != nullptr) return one_shot_run_->source;
-            return read_any_config(options_.source, path, [this](const std::string& loss) {
-              logger_.warn("converting the configuration: " + loss);
+            return read_any_config(options_.source, path, [this](const std::string& warning) {
+              const bool is_converted = options_.source.read || options_.source.format != "alloy";
+              logger_.warn(is_converted ? "converting the configuration: " + warning : warning);
             });
           },
           .stop = stop_.get_token()};

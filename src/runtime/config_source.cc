@@ -1,8 +1,13 @@
 #include "runtime/config_source.h"
 
+#include <algorithm>
+#include <fcntl.h>
 #include <filesystem>
+#include <thread>
+#include <unistd.h>
 
 #include "base/file.h"
+#include "base/linux/file_info.h"
 #include "runtime/testing/test_files.h"
 #include "text/digest.h"
 
@@ -31,6 +36,11 @@ Result<std::vector<std::string>> files_of(const std::string& directory) {
 std::string without_mark(std::string text) {
   if (text.starts_with("\xEF\xBB\xBF")) text.erase(0, 3);
   return text;
+}
+
+bool is_regular(const syntax::SourcePointer& source) {
+  std::error_code ignored;
+  return fs::is_regular_file(source->name, ignored);
 }
 
 }  // namespace
@@ -80,6 +90,36 @@ Result<ConfigSource> read_config(const std::string& path) {
     source.files.push_back(std::move(read));
   }
   return source;
+}
+
+bool is_open_for_writing(const syntax::SourcePointer& source) {
+  // To open and close a named pipe would break it for a writer that waits for the next reader.
+  if (!is_regular(source)) return false;
+  const int file = ::open(source->name.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  if (file < 0) return false;
+  const bool is_open = has_writer(file) == true;
+  ::close(file);
+  return is_open;
+}
+
+Result<ConfigSource> read_finished_config(const std::string& path,
+                                          const std::function<void(const std::string&)>& warn) {
+  constexpr std::chrono::milliseconds pause(300);
+  constexpr std::chrono::seconds wait_max(5);
+  for (std::chrono::milliseconds waited{};; waited += pause) {
+    TRY(auto source, read_config(path));
+    if (std::ranges::none_of(source.files, is_open_for_writing)) {
+      // A writer may have finished since the reading. A pipe can't be read twice.
+      if (!std::ranges::all_of(source.files, is_regular)) return source;
+      TRY(const auto again, read_config(path));
+      if (again.sha256() == source.sha256()) return source;
+    }
+    if (waited >= wait_max) {
+      if (warn) warn(path + " is still open for writing, so what is loaded may be only a part");
+      return source;
+    }
+    std::this_thread::sleep_for(pause);
+  }
 }
 
 }  // namespace alloy::runtime

@@ -1,6 +1,7 @@
 // The texts a configuration consists of, and reading them from a file or a directory.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -30,5 +31,12 @@ ConfigSource config_from_text(std::string name, std::string text, std::string mo
 // Reads a file (with any extension), or all *.alloy files right in a directory, in path order.
 // Errors are the reason alone: "open x: no such file or directory".
 Result<ConfigSource> read_config(const std::string& path);
+
+// Reads as read_config() does, once no writer has the files open: a half-written file may lack its
+// guards. A program may never close a file, so after some seconds it calls `warn`, if that is set,
+// and returns what is there.
+Result<ConfigSource> read_finished_config(const std::string& path,
+                                          const std::function<void(const std::string&)>& warn);
+bool is_open_for_writing(const syntax::SourcePointer& source);
 
 }  // namespace alloy::runtime

@@ -357,6 +357,13 @@ class Watch(Story):
             self.assertEqual(reload.result()[0], 200)
         self.shows("second")
 
+    def test_an_import_waits_for_the_generator_of_its_module_and_then_warns(self):
+        module = self.folder / "module.alloy"
+        with open(module, "w", buffering=1) as file:
+            file.write('declare "first" { }\n')
+            self.alloy = self.enter(Alloy(self.folder, f'import.file "m" {{ filename = "{module}" }}\nm.first "x" {{ }}\n'))
+            self.assertIn("module.alloy is still open for writing", self.alloy.log())
+
     def test_it_tries_again_what_was_refused_for_a_missing_file(self):
         self.alloy = self.enter(Alloy(self.folder, note("first"), args=["--config.watch", "--config.on-failure=keep"]))
         late = self.folder / "later" / "token"

@@ -126,8 +126,11 @@ class FileSource final : public ImportSource {
   }
 
   Task<Result<ConfigSource>> read(std::string filename) {
-    return run_blocking(environment_.options.executor.blocking(),
-                        [name = std::move(filename)] { return read_config(name); });
+    const ControllerOptions& options = environment_.options;
+    return run_blocking(options.executor.blocking(), [name = std::move(filename),
+                                                      logger = Logger(options.log_sink)] {
+      return read_finished_config(name, [&](const std::string& warning) { logger.warn(warning); });
+    });
   }
 
   Environment& environment_;
