@@ -83,6 +83,36 @@ Result<GroupText> read_json_group(JsonNode node) {
   return group;
 }
 
+// Returns the offset of a comma between two groups that has at least `size_min` bytes before it, or
+// npos. The text begins with a group.
+size_t find_cut(std::string_view text, size_t size_min) {
+  int depth = 0;
+  bool is_quoted = false;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i];
+    if (is_quoted && c == '\\') {
+      ++i;
+    } else if (is_quoted || c == '"') {
+      is_quoted = is_quoted != (c == '"');
+    } else if (c == '{' || c == '[') {
+      ++depth;
+    } else if ((c == '}' || c == ']') && --depth == 0 && i >= size_min) {
+      const std::string_view rest = trim(text.substr(i + 1));
+      if (rest.starts_with(',') && trim(rest.substr(1)).starts_with('{')) return text.find(',', i);
+    }
+  }
+  return std::string_view::npos;
+}
+
+Result<> add_json_groups(std::string_view list, GroupsBuilder& groups) {
+  TRY(const auto document, JsonDocument::parse(list));
+  for (const JsonNode& node : document.root().elements()) {
+    TRY(const auto group, read_json_group(node));
+    TRY(groups.add(group));
+  }
+  return document.check();
+}
+
 Result<std::string> yaml_text(const YamlNode& node) {
   if (node.is_null() || node.is_scalar()) return node.text;
   return fail(
@@ -128,13 +158,17 @@ Result<GroupText> read_yaml_group(const YamlNode& node) {
 }  // namespace
 
 Result<std::vector<TargetGroup>> read_json_groups(std::string_view text, GroupOrigin origin) {
-  TRY(const auto document, JsonDocument::parse(text));
+  // A parsed document takes several times its text, so a long list is parsed in pieces.
+  constexpr size_t piece_bytes = 256 << 10;
   GroupsBuilder groups(origin, text.size());
-  for (const JsonNode& node : document.root().elements()) {
-    TRY(const auto group, read_json_group(node));
-    TRY(groups.add(group));
+  if (text.size() <= piece_bytes || !trim(text).starts_with('[')) {
+    TRY(add_json_groups(text, groups));
+    return groups.take();
   }
-  TRY(document.check());
+  text.remove_prefix(text.find('[') + 1);
+  for (size_t cut; (cut = find_cut(text, piece_bytes)) != text.npos; text.remove_prefix(cut + 1))
+    TRY(add_json_groups(fmt::format("[{}]", text.substr(0, cut)), groups));
+  TRY(add_json_groups(fmt::format("[{}", text), groups));
   return groups.take();
 }
 

@@ -21,6 +21,20 @@ std::string yaml(const std::string& text) { return describe(read_yaml_groups(tex
 
 }  // namespace
 
+TEST_CASE("a long list of JSON groups gives what its groups give, and is as strict") {
+  const std::string group = R"({"targets":["a"],"labels":{"text":"\"}, {\\"}} )";
+  std::string list = " [" + group;
+  std::string expected = json("[" + group + "]");
+  const std::string targets = expected.substr(expected.find(' '));
+  for (int i = 1; i < 20'000; ++i) {
+    list += ",\n" + group;
+    expected += "f:" + std::to_string(i) + targets;
+  }
+  CHECK((json(list + "]\n") == expected));
+  for (const char* const end : {"", ",]", "]]", "],[{}]", ",null]", ",1]"})
+    CHECK(json(list + end).starts_with("error: "));
+}
+
 TEST_CASE("JSON groups become targets with their labels and origin") {
   CHECK(json(R"([{"targets":["a:1","b:1"],"labels":{"team":"x"}},)"
              R"({"targets":[]},{"Targets":["c:1"]}])") ==
