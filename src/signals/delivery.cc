@@ -2,8 +2,18 @@
 #include "signals/delivery.h"
 
 #include <algorithm>
+#include <array>
+#include <bit>
+#include <string_view>
+
+#include "base/contains.h"
 
 namespace alloy {
+namespace {
+
+constinit thread_local const Delivery::Fork* innermost_fork = nullptr;
+
+}  // namespace
 
 Refusal Refusal::of(const Error& error) {
   const bool is_permanent = error.kind() == ErrorKind::invalid;
@@ -49,7 +59,8 @@ void Delivery::fail(Refusal refusal) {
 
 void Delivery::note_queue(std::shared_ptr<const std::atomic<bool>> is_stalled) {
   const MutexLock lock(whole().mutex_);
-  whole().stalled_queues_.push_back(std::move(is_stalled));
+  auto& queues = whole().stalled_queues_;
+  if (!contains(queues, is_stalled)) queues.push_back(std::move(is_stalled));
 }
 
 bool Delivery::has_moving_queue() const {
@@ -57,20 +68,65 @@ bool Delivery::has_moving_queue() const {
   return std::ranges::any_of(whole().stalled_queues_, [](const auto& flag) { return !*flag; });
 }
 
+void Delivery::learn_admission(const Delivery& other) {
+  if (other.admit() == Admit::beyond_size && admit() == Admit::within_size)
+    set_admit(Admit::beyond_size);
+  MutexLock other_lock(other.whole().mutex_);
+  const auto queues = other.whole().stalled_queues_;
+  other_lock.unlock();
+  for (const auto& queue : queues) note_queue(queue);
+}
+
+Delivery::Fork::Fork(const Delivery* delivery, const void* fanout, size_t output)
+    : Fork(output == 0 ? nullptr : delivery, 0) {
+  if (whole_ == nullptr) return;
+  const std::array<uint64_t, 3> step = {delivery->way_from(outer_), std::bit_cast<uint64_t>(fanout),
+                                        output};
+  const auto bytes = std::bit_cast<std::array<char, sizeof step>>(step);
+  way_ = std::hash<std::string_view>()(std::string_view(bytes));
+}
+
+Delivery::Fork::Fork(const Delivery* delivery, uint64_t way)
+    : outer_(std::exchange(innermost_fork, this)),
+      whole_(delivery != nullptr ? &delivery->whole() : nullptr),
+      way_(way) {}
+
+Delivery::Fork::~Fork() { innermost_fork = outer_; }
+
+uint64_t Delivery::way() const { return way_from(innermost_fork); }
+
+uint64_t Delivery::way_before_fork() const {
+  return way_from(innermost_fork != nullptr ? innermost_fork->outer_ : nullptr);
+}
+
+// Forks of other deliveries don't count: a queue sends its batch again from another call.
+uint64_t Delivery::way_from(const Fork* fork) const {
+  while (fork != nullptr && fork->whole_ != &whole()) fork = fork->outer_;
+  return fork != nullptr ? fork->way_ : 0;
+}
+
 bool Delivery::is_taken_by(const void* fanout, const void* receiver) const {
   if (whole_ != nullptr) return whole_->is_taken_by(fanout, receiver);
   if (!is_partly_taken_.load(std::memory_order_acquire)) return false;
   const MutexLock lock(mutex_);
-  return std::ranges::any_of(taken_by_, [&](const auto& taker) {
-    return taker.first == fanout && taker.second.get() == receiver;
+  return std::ranges::any_of(taken_by_, [&](const Taker& taker) {
+    return taker.fanout == fanout && taker.receiver.get() == receiver && taker.way == way();
   });
 }
 
 void Delivery::mark_taken_by(const void* fanout, std::shared_ptr<const void> receiver) {
   if (whole_ != nullptr) return whole_->mark_taken_by(fanout, std::move(receiver));
   const MutexLock lock(mutex_);
-  taken_by_.emplace_back(fanout, std::move(receiver));
+  taken_by_.push_back({way(), fanout, std::move(receiver)});
   is_partly_taken_.store(true, std::memory_order_release);
+}
+
+void Delivery::forget_takers(const void* fanout) {
+  if (whole_ != nullptr) return whole_->forget_takers(fanout);
+  if (!is_partly_taken_.load(std::memory_order_acquire)) return;
+  const MutexLock lock(mutex_);
+  std::erase_if(taken_by_,
+                [&](const Taker& taker) { return taker.fanout == fanout && taker.way == way(); });
 }
 
 void Delivery::follow_branches(std::vector<Branch> failed_before) {
@@ -81,21 +137,30 @@ void Delivery::follow_branches(std::vector<Branch> failed_before) {
 // If nothing failed behind a fan-out and the batch comes again, it has changed, or is new.
 bool Delivery::skips(Branch branch) const {
   const std::vector<Branch>& failed = whole().failed_before_;
-  return std::ranges::find(failed, branch.fanout, &Branch::fanout) != failed.end() &&
-         std::ranges::find(failed, branch) == failed.end();
+  const auto is_beside = [&](const Branch& other) {
+    return other.fanout == branch.fanout && other.way == branch.way;
+  };
+  return std::ranges::any_of(failed, is_beside) && !contains(failed, branch);
+}
+
+DeliveryPointer Delivery::watch(DeliveryPointer parent, std::move_only_function<void()> failed) {
+  Delivery* const whole = &parent->whole();
+  auto delivery = create([parent = std::move(parent),
+                          failed = std::move(failed)](const Settlement& settlement) mutable {
+    if (settlement.outcome == Outcome::delivered) return;
+    parent->fail(settlement.refusal);
+    if (!settlement.refusal.is_permanent) failed();
+  });
+  delivery->whole_ = whole;
+  return delivery;
 }
 
 DeliveryPointer Delivery::for_branch(DeliveryPointer parent, Branch branch) {
   Delivery* const whole = &parent->whole();
-  auto delivery = create([parent = std::move(parent), whole, branch](const Settlement& settlement) {
-    if (settlement.outcome == Outcome::delivered) return;
-    parent->fail(settlement.refusal);
-    if (settlement.refusal.is_permanent) return;
+  return watch(std::move(parent), [whole, branch] {
     const MutexLock lock(whole->mutex_);
     whole->failed_branches_.push_back(branch);
   });
-  delivery->whole_ = whole;
-  return delivery;
 }
 
 }  // namespace alloy

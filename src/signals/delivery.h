@@ -33,6 +33,7 @@ struct Refusal {
   bool is_permanent = false;            // The same entries would be refused again.
   bool is_too_large = false;            // Fewer entries at a time may be taken.
   bool is_postponed = false;            // A reload was in the way, and no backend was tried.
+  bool is_counted = false;              // An exporter has counted the entries as lost.
   size_t refused_items = 0;             // If it isn't 0, the other items have been taken.
 
   // Makes the refusal for the error of a receiver.
@@ -46,7 +47,7 @@ enum class Admit : unsigned char {
   unstored,     // The source has other backends, and needs the answer of this one.
 };
 
-class Delivery {
+class Delivery : public std::enable_shared_from_this<Delivery> {
  public:
   enum class Outcome : unsigned char {
     delivered,
@@ -56,6 +57,7 @@ class Delivery {
   struct Branch {
     uint64_t fanout = 0;
     size_t receiver = 0;
+    uint64_t way = 0;  // The batch has come to the fan-out on this way().
     bool operator==(const Branch&) const = default;
   };
   struct Settlement {
@@ -74,6 +76,9 @@ class Delivery {
   // For a batch made of entries of several earlier ones: settles all of them with the same outcome.
   // Null where all of them are.
   static DeliveryPointer join(std::vector<DeliveryPointer> deliveries);
+  // Returns a delivery that has the origin() of `parent`, and fails that one with it. After a
+  // failure that may pass, it calls `failed` before the source can know.
+  static DeliveryPointer watch(DeliveryPointer parent, std::move_only_function<void()> failed);
 
   explicit Delivery(Settled settled) : settled_(std::move(settled)) {}
   ~Delivery();
@@ -102,13 +107,43 @@ class Delivery {
   void note_queue(std::shared_ptr<const std::atomic<bool>> is_stalled);
   // Tells whether a working backend would get nothing new while another queue refuses the entries.
   bool has_moving_queue() const;
+  // Entries that wait in a component hold up the next batch of a source. So the two deliveries tell
+  // each other their queues, and whether the source has asked for room beyond their size.
+  void learn_admission(const Delivery& other);
+
+  // Returns the source's delivery, which stays the same when a refused batch comes again.
+  DeliveryPointer origin() { return whole().shared_from_this(); }
+  // Ways that part at a fan-out may meet again, so a component can get several different batches
+  // with one delivery. Only its origin and its way together identify a batch that comes again.
+  uint64_t way() const;
+  // Returns the way up to the fan-out whose output is being called.
+  uint64_t way_before_fork() const;
+  // Whoever gives a delivery to several outputs keeps a Fork during the call of each. It is
+  // thread-local, so it must not live across a co_await.
+  class Fork {
+   public:
+    // The output with the number 0 continues the way, so a reload that adds a fork changes none.
+    Fork(const Delivery* delivery, const void* fanout, size_t output);
+    // Resumes the way of a batch that has been kept beyond its call.
+    Fork(const Delivery* delivery, uint64_t way);
+    ~Fork();
+    Fork(const Fork&) = delete;
+    Fork& operator=(const Fork&) = delete;
+
+   private:
+    friend Delivery;
+    const Fork* const outer_;
+    const Delivery* whole_ = nullptr;
+    uint64_t way_ = 0;
+  };
 
   // Tells a fan-out which receivers have already taken the batch when the source sends it again
-  // because others refused it. For this to work, a component that passes entries on creates at most
-  // one batch with the delivery that it got, or gives each batch its own delivery that holds the
-  // original.
+  // because others refused it. For this to work, a component passes at most one batch on with the
+  // delivery that it got. It gives any further one a Fork, or a delivery that holds the original.
   bool is_taken_by(const void* fanout, const void* receiver) const;
   void mark_taken_by(const void* fanout, std::shared_ptr<const void> receiver);
+  // The batch won't come again once all receivers have it, so whatever comes next is another one.
+  void forget_takers(const void* fanout);
 
   // A receiver can take a batch and fail its delivery later. A source that then hands the batch on
   // again says so before each attempt, with the branches that failed in the last one. Fan-outs then
@@ -122,6 +157,7 @@ class Delivery {
   // Returns the source's delivery, which has what all of its branches share.
   Delivery& whole() { return whole_ != nullptr ? *whole_ : *this; }
   const Delivery& whole() const { return whole_ != nullptr ? *whole_ : *this; }
+  uint64_t way_from(const Fork* fork) const;
 
   Settled settled_;
   Delivery* whole_ = nullptr;  // A branch keeps it alive through `settled_`.
@@ -134,8 +170,12 @@ class Delivery {
   std::atomic<Admit> admit_ = Admit::within_size;
   std::atomic<bool> is_partly_taken_ = false;  // Tells whether the list below has any elements.
   mutable Mutex mutex_;
-  // The fan-out and the receiver: what another one passes to the same receiver can be different.
-  std::vector<std::pair<const void*, std::shared_ptr<const void>>> taken_by_ GUARDED_BY(mutex_);
+  struct Taker {
+    uint64_t way = 0;
+    const void* fanout = nullptr;
+    std::shared_ptr<const void> receiver;
+  };
+  std::vector<Taker> taken_by_ GUARDED_BY(mutex_);
   std::vector<std::shared_ptr<const std::atomic<bool>>> stalled_queues_ GUARDED_BY(mutex_);
   std::optional<Refusal> refusal_ GUARDED_BY(mutex_);
   std::vector<Branch> failed_branches_ GUARDED_BY(mutex_);

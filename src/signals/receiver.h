@@ -2,6 +2,7 @@
 // the fan-out to several receivers, and the receivers that components export.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <functional>
@@ -95,7 +96,11 @@ class Fanout {
   Result<> pass(const Batch& batch);
 
  private:
-  using Receivers = std::shared_ptr<const std::vector<ReceiverPointer<Batch>>>;
+  struct Output {
+    ReceiverPointer<Batch> receiver;
+    size_t number = 0;  // It is part of a batch's way, and stays when other receivers change.
+  };
+  using Receivers = std::shared_ptr<const std::vector<Output>>;
 
   Result<> offer(const Batch& batch, const Receivers& receivers, Delivery* delivery);
   Receivers receivers() const {
@@ -105,8 +110,7 @@ class Fanout {
 
   std::function<void(const Batch&)> observer_;
   mutable Mutex mutex_;
-  Receivers receivers_ GUARDED_BY(mutex_) =
-      std::make_shared<const std::vector<ReceiverPointer<Batch>>>();
+  Receivers receivers_ GUARDED_BY(mutex_) = std::make_shared<const std::vector<Output>>();
 };
 
 // The receiver that a component exports under its name, for as long as the component runs.
@@ -160,9 +164,24 @@ class Relay : public ExportedReceiver<Batch> {
 template <class Batch>
 void Fanout<Batch>::set_receivers(std::vector<ReceiverPointer<Batch>> receivers) {
   std::erase(receivers, nullptr);
-  auto next = std::make_shared<const std::vector<ReceiverPointer<Batch>>>(std::move(receivers));
   const MutexLock lock(mutex_);
-  receivers_ = std::move(next);
+  std::vector<Output> next;
+  for (ReceiverPointer<Batch>& receiver : receivers)
+    next.push_back({std::move(receiver), SIZE_MAX});
+  for (const Output& former : *receivers_) {
+    const auto stays = [&](const Output& each) {
+      return each.receiver == former.receiver && each.number == SIZE_MAX;
+    };
+    if (const auto same = std::ranges::find_if(next, stays); same != next.end())
+      same->number = former.number;
+  }
+  // A new receiver gets the lowest free number, so it carries on for one that it replaces.
+  size_t free = 0;
+  for (Output& output : next) {
+    while (std::ranges::find(next, free, &Output::number) != next.end()) ++free;
+    if (output.number == SIZE_MAX) output.number = free;
+  }
+  receivers_ = std::make_shared<const std::vector<Output>>(std::move(next));
 }
 
 template <class Batch>
@@ -171,15 +190,15 @@ Result<> Fanout<Batch>::pass(const Batch& batch) {
   const Receivers receivers = this->receivers();
   Delivery* delivery = nullptr;
   if constexpr (requires { batch.delivery; }) delivery = batch.delivery.get();
-  const bool is_shared = delivery != nullptr && receivers->size() > 1 && delivery->is_stored() &&
-                         delivery->admit() != Admit::unstored;
-  if (is_shared) delivery->mark_shared();
+  const bool may_ask_for_more =
+      delivery != nullptr && receivers->size() > 1 && delivery->admit() != Admit::unstored;
+  if (may_ask_for_more && delivery->is_stored()) delivery->mark_shared();
   Result<> taken = offer(batch, receivers, delivery);
-  if (taken || !is_shared || taken.error().kind() != ErrorKind::full) return taken;
-  // The source would keep this batch and all later ones on disk, although other receivers can take
-  // them. So they wait at the receiver that is full instead.
-  for (const ReceiverPointer<Batch>& receiver : *receivers) {
-    if (!delivery->is_taken_by(this, receiver.get())) continue;
+  if (taken || !may_ask_for_more || taken.error().kind() != ErrorKind::full) return taken;
+  // The source would hold back all later batches, although other receivers can take them, and a
+  // client would repeat this one to them. So they wait at the receiver that is full instead.
+  for (const Output& output : *receivers) {
+    if (!delivery->is_taken_by(this, output.receiver.get())) continue;
     delivery->set_admit(Admit::beyond_size);
     return offer(batch, receivers, delivery);
   }
@@ -190,8 +209,9 @@ template <class Batch>
 Result<> Fanout<Batch>::offer(const Batch& batch, const Receivers& receivers, Delivery* delivery) {
   std::optional<Error> refused;
   std::vector<ReceiverPointer<Batch>> takers;
-  for (const ReceiverPointer<Batch>& receiver : *receivers) {
+  for (const auto& [receiver, number] : *receivers) {
     if (delivery != nullptr && delivery->is_taken_by(this, receiver.get())) continue;
+    const Delivery::Fork fork(delivery, this, number);
     if (const auto result = receiver->receive(batch); !result) {
       if (refused) {
         refused->join(result.error());
@@ -202,6 +222,7 @@ Result<> Fanout<Batch>::offer(const Batch& batch, const Receivers& receivers, De
       takers.push_back(receiver);
     }
   }
+  if (!refused && delivery != nullptr) delivery->forget_takers(this);
   if (!refused) return {};
   for (ReceiverPointer<Batch>& taker : takers) delivery->mark_taken_by(this, std::move(taker));
   return std::unexpected(*std::move(refused));

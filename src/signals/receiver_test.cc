@@ -104,6 +104,50 @@ TEST_CASE_FIXTURE(Fixture, "what reaches a receiver on another way doesn't count
   CHECK(first->lines == 2);
 }
 
+TEST_CASE_FIXTURE(Fixture,
+                  "two ways that meet again each bring their batch once, through reloads") {
+  struct Way final : LogsReceiver {
+    explicit Way(LogsFanout& next) : next(next) {}
+    Result<> receive(const LogBatch& batch) override { return next.receive(batch); }
+    LogsFanout& next;
+  };
+  const auto one = std::make_shared<Way>(fanout);
+  const auto other = std::make_shared<Way>(fanout);
+  LogsFanout source;
+  second->refuses = true;
+  const auto from = delivery();
+  const auto lines_after = [&](std::vector<LogsReceiverPointer> ways) {
+    source.set_receivers(std::move(ways));
+    CHECK(source.receive(batch(from)).has_value() != second->refuses);
+    return first->lines;
+  };
+  CHECK(lines_after({one}) == 1);
+  CHECK(lines_after({other, one}) == 2);
+  CHECK(lines_after({one, other}) == 2);
+  CHECK(lines_after({other}) == 2);
+  second->refuses = false;
+  CHECK(lines_after({other, std::make_shared<Way>(fanout)}) == 2);
+  CHECK(second->lines == 2);
+}
+
+TEST_CASE_FIXTURE(Fixture, "once all have a batch, the next with its delivery goes to all") {
+  const auto from = delivery();
+  second->refuses = true;
+  CHECK_FALSE(fanout.receive(batch(from)));
+  second->refuses = false;
+  CHECK(fanout.receive(batch(from)));
+  CHECK(fanout.receive(batch(from)));
+  CHECK(first->lines == 2);
+}
+
+TEST_CASE("a branch is only skipped if another one has failed on the same way") {
+  const auto delivery = Delivery::create({});
+  delivery->follow_branches({{.fanout = 1, .receiver = 1, .way = 7}});
+  CHECK(delivery->skips({.fanout = 1, .receiver = 2, .way = 7}));
+  CHECK_FALSE(delivery->skips({.fanout = 1, .receiver = 1, .way = 7}));
+  CHECK_FALSE(delivery->skips({.fanout = 1, .receiver = 2, .way = 0}));
+}
+
 TEST_CASE_FIXTURE(Fixture, "a fan-out is full only if every receiver that refused is") {
   first->refuses = second->refuses = true;
   second->kind = ErrorKind::stopped;

@@ -137,10 +137,10 @@ class Tenants(Processors):
                 self.answer(200, b"", "application/x-protobuf")
         server, client = self.enter(Server(Handler)), Client("spans")
 
-        def config(tenant):
+        def config(tenant, more=""):
             return (client.receiver("otelcol.connector.spanmetrics.s") + for_tenant(exporter("e", f"http://{server.address}"), tenant)
                     + block("otelcol.connector.spanmetrics", "s", 'histogram {\nexplicit { }\n}\nmetrics_flush_interval = "50ms"\n'
-                            + output("metrics", [f"{EXPORTER}.e.input"])))
+                            + more + output("metrics", [f"{EXPORTER}.e.input"])))
         self.start(config("a"))
         client.send(1, team="red")
         eventually(lambda: b"spans_red" in bodies["a"], what="the first tenant's series")
@@ -148,6 +148,10 @@ class Tenants(Processors):
         client.send(1, team="blue")
         eventually(lambda: b"spans_blue" in bodies["b"], what="the second tenant's series")
         self.assertNotIn(b"spans_red", bodies["b"])
+        self.reload(config("c", 'namespace = "other"\n'))
+        client.send(1, team="red")
+        eventually(lambda: b"spans_red" in bodies["c"], what="the series of a tenant that came with another edit")
+        self.assertNotIn(b"spans_blue", bodies["c"])
 
 
 if __name__ == "__main__":

@@ -150,6 +150,26 @@ void release_holds(std::vector<DeliveryPointer> holds, const DeliveryPointer& ba
   }
 }
 
+DeliveryPointer with_released(const DeliveryPointer& batch, std::vector<DeliveryPointer> released) {
+  std::erase(released, nullptr);
+  std::erase(released, batch);
+  if (released.empty()) return batch;
+  if (batch != nullptr) released.push_back(batch);
+  // A full writer must not hold back the other ones, as with the batches that these came in.
+  const bool is_stored = std::ranges::all_of(released, &Delivery::is_stored);
+  const DeliveryPointer first = released.front();
+  DeliveryPointer all = Delivery::join(std::move(released));
+  if (all == first) {
+    const auto pass_failure = [first](const Delivery::Settlement& settlement) {
+      if (settlement.outcome == Delivery::Outcome::failed) first->fail(settlement.refusal);
+    };
+    const LinesAttachment* attachment = attachment_of(first);
+    all = attachment ? make_attached(pass_failure, *attachment) : Delivery::create(pass_failure);
+  }
+  if (is_stored) all->mark_stored();
+  return all;
+}
+
 SourceState source_state(const DeliveryPointer& hold) {
   const LinesAttachment* attachment = attachment_of(hold);
   if (attachment == nullptr) return SourceState::unknown;

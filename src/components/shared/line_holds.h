@@ -64,6 +64,10 @@ void hold_line(const DeliveryPointer& batch, LineOrigin origin,
 // Moves the holds to `released`, except those that `batch` covers.
 void release_holds(std::vector<DeliveryPointer> holds, const DeliveryPointer& batch,
                    std::vector<DeliveryPointer>& released);
+// Returns the delivery for the output of `batch`, which may be null, together with released lines.
+// With any of those it is a new one, so that nobody takes them for an earlier batch that comes
+// again.
+DeliveryPointer with_released(const DeliveryPointer& batch, std::vector<DeliveryPointer> released);
 
 SourceState source_state(const DeliveryPointer& hold);
 // Tells whether no more lines will come in this run.

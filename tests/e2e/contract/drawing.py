@@ -9,7 +9,7 @@ from .graph import (API, ATTRIBUTES, BATCH, EXPORTER, FILE, LOKI_WRITE, OTLP, PR
 
 FEATURES = (*SOURCE_OF, "file-match", "processor", "batch", "bridge", "one-url", "unnamed",
             "parallel", "small-queue", "blocking", "waiting", "default-pauses", "stopped",
-            "failover", "routing", "memory")
+            "failover", "routing", "fork", "memory")
 PROCESSOR_FOR = {LOKI_WRITE: PROCESS, REMOTE_WRITE: RELABEL, PROFILE_WRITE: PROFILE_RELABEL,
                  EXPORTER: ATTRIBUTES}
 
@@ -109,4 +109,11 @@ class Drawing(random.Random):
                 if processor != ATTRIBUTES and self.chance(0.5):
                     end.drops = self.choice(TEAMS)
             outputs.append(end)
+        if self.chance(0.25, "fork"):
+            return self._fork(Node(processor, self.word(), outputs))
         return [Node(processor, self.word(), outputs)] if self.chance(0.4, "processor") else outputs
+
+    def _fork(self, meeting: Node) -> list[Node]:
+        """The teams part, and meet again in one processor."""
+        ways = [Node(meeting.kind, self.word(), [meeting], drops=team) for team in TEAMS]
+        return [Node(ROUTING, self.word(), ways)] if meeting.kind == ATTRIBUTES else ways

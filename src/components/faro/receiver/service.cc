@@ -191,7 +191,11 @@ Task<Result<>> Service::pass_on(wire::FaroPayload payload, SettingsPointer setti
                                 std::shared_ptr<const otlp::ClientContext> client, StopToken stop) {
   co_await SourceMaps::resolve(settings->source_maps, payload.exceptions, payload.meta.app.release,
                                stop);
+  const bool has_lines = !payload.logs.empty() || !payload.measurements.empty() ||
+                         !payload.exceptions.empty() || !payload.events.empty();
   const auto hand_on_traces = [&](const DeliveryPointer& delivery) {
+    // A full queue of traces must not keep the lines from their backend.
+    if (has_lines && logs_.has_receivers()) delivery->set_admit(Admit::beyond_size);
     return traces_.receive({.signal = otlp::Signal::traces,
                             .encoded = payload.traces,
                             .items = otlp::count_items(otlp::Signal::traces, payload.traces),

@@ -134,6 +134,42 @@ TEST_CASE("loki.process does not process a refused batch twice") {
   CHECK(outcome == Delivery::Outcome::delivered);
 }
 
+TEST_CASE("loki.process tells a refused batch from another one with the same delivery") {
+  Fixture process;
+  REQUIRE(process.configure("stage.decolorize { }"));
+  const auto delivery = Delivery::create([](auto) {});
+  const auto send = [&](size_t way) {
+    const Delivery::Fork fork(delivery.get(), &process, way);
+    return process.send({way == 0 ? "a" : "b"}, delivery).has_value();
+  };
+  process.sink->set_refuses(true);
+  CHECK(!send(0));
+  // A refused batch doesn't keep its source waiting, should that send it elsewhere.
+  CHECK(delivery.use_count() == 1);
+  process.sink->set_refuses(false);
+  CHECK(send(1));
+  CHECK(send(0));
+  CHECK(process.sink->take() == Lines{R"({job="t"} b)", R"({job="t"} a)"});
+}
+
+TEST_CASE("loki.process gives back held lines whose batch is refused and never comes again") {
+  Fixture process;
+  REQUIRE(process.configure("stage.multiline { firstline = \"^\\\\S\" }"));
+  process.harness.start();
+  std::atomic<bool> has_failed = false;
+  const auto note = [&](Delivery::Outcome outcome) {
+    has_failed = outcome == Delivery::Outcome::failed;
+  };
+  REQUIRE(process.send({"a"}, Delivery::create(note)));
+  process.sink->set_refuses(true);
+  CHECK(!process.send({"b"}, Delivery::create({})));
+  process.sink->set_refuses(false);
+  CHECK(process.harness.wait_until([&] {
+    process.harness.clock().advance(std::chrono::seconds(10));
+    return has_failed.load();
+  }));
+}
+
 TEST_CASE("loki.process keeps what thousands of sources have to hand on again") {
   Fixture process;
   REQUIRE(process.configure("stage.decolorize { }"));

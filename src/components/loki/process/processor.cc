@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/time/time_text.h"
+#include "components/shared/line_holds.h"
 #include "components/shared/outgoing/storage/served_by.h"
 #include "text/json/json_value.h"
 
@@ -17,15 +18,9 @@ constexpr size_t refused_few = 256;
 // A source that is refused can't bring the next part of a line, so waiting for it doesn't count
 // until the source has had this long to go on.
 constexpr Duration refusal_echo = std::chrono::seconds(2);
-
-DeliveryPointer joined(const DeliveryPointer& batch, std::vector<DeliveryPointer> released) {
-  if (batch != nullptr) released.push_back(batch);
-  // A full writer must not hold back the other ones, as with the batches that these came in.
-  const bool is_stored = std::ranges::all_of(released, &Delivery::is_stored);
-  DeliveryPointer all = Delivery::join(std::move(released));
-  if (all != nullptr && is_stored) all->mark_stored();
-  return all;
-}
+// A source that stays away so long has probably given its batch up, or sent it elsewhere. If it
+// does come again, it repeats that batch.
+constexpr Duration retry_wait_max = std::chrono::minutes(5);
 
 }  // namespace
 
@@ -80,21 +75,22 @@ Result<> Processor::process(const LogBatch& batch, const Suspects& suspects) {
     std::unique_ptr<Refused> refused;
     {
       const MutexLock lock(refused_mutex_);
-      const auto found = refused_.find(batch.delivery.get());
+      const auto found = refused_.find({batch.delivery->origin().get(), batch.delivery->way()});
       if (found != refused_.end()) {
         refused = std::move(found->second);
         refused_.erase(found);
       }
     }
     // The stages have seen these lines already.
-    if (refused != nullptr) {
-      auto result = send_again(*refused);
+    if (refused != nullptr && !refused->of_batch.expired()) {
+      auto result = send_again(*refused, batch.delivery);
       if (!result) remember(std::move(refused));
       return result;
     }
   }
   // Lines that a stage has let go by itself are older than this batch.
-  if (auto sent = send_refused_flushes(); !sent && sent.error().kind() == ErrorKind::full) {
+  if (auto sent = send_refused_flushes(batch.delivery);
+      !sent && sent.error().kind() == ErrorKind::full) {
     const MutexLock lock(refused_mutex_);
     flushes_from_ = clock_.steady() + refusal_echo;
     return sent;
@@ -129,24 +125,26 @@ Result<> Processor::send(Run& run, const LogBatch& batch) {
   if (live_.is_watched()) show("OUT", run.out);
   if (run.out.empty()) return {};
   const LogBatch out{.entries = run.out,
-                     .delivery = joined(batch.delivery, std::move(run.released)),
+                     .delivery = with_released(batch.delivery, std::move(run.released)),
                      .read_at_ns = batch.read_at_ns};
-  auto result = pass_on(out);
+  auto result = pass_before(batch.delivery, out);
   if (result) return result;
   if (batch.delivery == nullptr) {
     // Their sources won't send them again. Lines that were held back earlier fail with them.
     if (out.delivery != nullptr) out.delivery->fail();
     return result;
   }
-  remember(keep(out, batch.delivery));
+  auto refused = keep(out, batch.delivery);
+  refused->refusal = Refusal::of(result.error());
+  remember(std::move(refused));
   return result;
 }
 
 std::unique_ptr<Processor::Refused> Processor::keep(const LogBatch& batch,
-                                                    DeliveryPointer of_batch) {
+                                                    const DeliveryPointer& of_batch) {
   auto refused = std::make_unique<Refused>();
-  refused->of_batch = std::move(of_batch);
-  refused->delivery = batch.delivery;
+  if (of_batch != nullptr) refused->of_batch = of_batch->origin();
+  if (batch.delivery != of_batch) refused->joined = batch.delivery;
   refused->read_at_ns = batch.read_at_ns;
   refused->owner = route().key();
   for (const LogEntry& entry : batch.entries) {
@@ -160,48 +158,65 @@ std::unique_ptr<Processor::Refused> Processor::keep(const LogBatch& batch,
   return refused;
 }
 
-Result<> Processor::send_again(Refused& refused) {
-  if (refused.delivery && outgoing::has_replacement({refused.owner}, {route().key()})) {
-    refused.delivery->fail();  // Their source still has them, and knows whose they are.
+Result<> Processor::send_again(Refused& refused, const DeliveryPointer& waiting) {
+  DeliveryPointer delivery = refused.joined;
+  if (!delivery && !refused.of_batch.expired()) delivery = waiting;
+  if (delivery && outgoing::has_replacement({refused.owner}, {route().key()})) {
+    delivery->fail();  // Their source still has them, and knows whose they are.
     return {};
   }
-  return pass_on(refused.lines.batch(refused.delivery, refused.read_at_ns));
+  return pass_before(waiting, refused.lines.batch(std::move(delivery), refused.read_at_ns));
+}
+
+// The source of `waiting` decides whether a full queue may hold up its other receivers.
+Result<> Processor::pass_before(const DeliveryPointer& waiting, const LogBatch& out) {
+  if (!waiting || !out.delivery || out.delivery == waiting) return pass_on(out);
+  out.delivery->learn_admission(*waiting);
+  Result<> result = pass_on(out);
+  waiting->learn_admission(*out.delivery);
+  return result;
 }
 
 void Processor::remember(std::unique_ptr<Refused> refused) {
   const MutexLock lock(refused_mutex_);
-  if (refused->of_batch == nullptr) {
+  const DeliveryPointer of_batch = refused->of_batch.lock();
+  if (of_batch == nullptr) {
     refused_flushes_.push_back(std::move(refused));
     return;
   }
   flushes_from_ = clock_.steady() + refusal_echo;
   if (refused_.size() >= refused_many_) forget_abandoned();
-  const Delivery* key = refused->of_batch.get();
-  refused_[key] = std::move(refused);
+  refused->kept_until = clock_.steady() + retry_wait_max;
+  if (refused->joined && wake_) wake_();
+  refused_[{of_batch.get(), of_batch->way()}] = std::move(refused);
 }
 
 void Processor::forget_abandoned() {
-  std::erase_if(refused_, [](const auto& entry) {
+  std::erase_if(refused_, [now = clock_.steady()](const auto& entry) {
     const Refused& refused = *entry.second;
-    // One is its own, one that of the delivery that it goes on with.
-    const bool is_abandoned = refused.of_batch.use_count() == 2;
-    if (is_abandoned) refused.delivery->fail();
+    // A joined delivery keeps that of the batch alive, and the sources of both waiting.
+    const bool is_abandoned =
+        refused.joined ? now >= refused.kept_until : refused.of_batch.expired();
+    if (is_abandoned && refused.joined) refused.joined->fail(refused.refusal);
     return is_abandoned;
   });
   refused_many_ = std::max(2 * refused_.size(), refused_few);
 }
 
-Result<> Processor::send_refused_flushes() {
+Result<> Processor::send_refused_flushes(const DeliveryPointer& waiting) {
   const MutexLock lock(refused_mutex_);
   for (; !refused_flushes_.empty(); refused_flushes_.erase(refused_flushes_.begin()))
-    TRY(send_again(*refused_flushes_.front()));
+    TRY(send_again(*refused_flushes_.front(), waiting));
   return {};
 }
 
 Result<> Processor::release_due() {
-  if (const MutexLock lock(refused_mutex_); clock_.steady() < flushes_from_)
-    return fail("the receivers are full", ErrorKind::full);
-  Result<> result = send_refused_flushes();
+  {
+    const MutexLock lock(refused_mutex_);
+    forget_abandoned();
+    if (clock_.steady() < flushes_from_) return fail("the receivers are full", ErrorKind::full);
+  }
+  Result<> result = send_refused_flushes(nullptr);
   if (!result) return result;
   std::unique_ptr<Run> run;
   std::shared_ptr<Installed> installed;
@@ -216,7 +231,8 @@ Result<> Processor::release_due() {
   }
   if (!run->out.empty()) {
     if (live_.is_watched()) show("OUT", run->out);
-    const LogBatch out{.entries = run->out, .delivery = joined(nullptr, std::move(run->released))};
+    const LogBatch out{.entries = run->out,
+                       .delivery = with_released(nullptr, std::move(run->released))};
     run->all_suspects.blame_for([&] { result = pass_on(out); });
     if (!result) remember(keep(out, nullptr));
   }
@@ -227,14 +243,17 @@ Result<> Processor::release_due() {
 }
 
 std::optional<SteadyTime> Processor::next_flush() {
+  std::optional<SteadyTime> review;
   {
     const MutexLock lock(refused_mutex_);
     if (!refused_flushes_.empty()) return clock_.steady();
+    const auto is_joined = [](const auto& entry) { return entry.second->joined != nullptr; };
+    if (std::ranges::any_of(refused_, is_joined)) review = clock_.steady() + refusal_echo;
   }
   const MutexLock lock(mutex_);
   if (installed_ == nullptr || is_closed()) return std::nullopt;
   const auto next = installed_->pipeline->deadline();
-  if (!next) return std::nullopt;
+  if (!next) return review;
   // A line that comes now may have to go earlier than those that wait already.
   return std::min(*next, clock_.steady() + *installed_->pipeline->wait_min());
 }
@@ -245,7 +264,8 @@ std::unique_ptr<Processor::Refused> Processor::flush_all(Installed& installed) {
   installed.pipeline->flush(SteadyTime::max(), *run);
   if (run->out.empty()) return nullptr;
   if (live_.is_watched()) show("OUT", run->out);
-  const LogBatch out{.entries = run->out, .delivery = joined(nullptr, std::move(run->released))};
+  const LogBatch out{.entries = run->out,
+                     .delivery = with_released(nullptr, std::move(run->released))};
   return pass_on(out) ? nullptr : keep(out, nullptr);
 }
 
@@ -254,12 +274,14 @@ uint64_t Processor::close() {
   uint64_t lost = 0;
   {
     const MutexLock lock(refused_mutex_);
-    for (const auto& [delivery, refused] : refused_) refused->delivery->fail();
+    for (const auto& [key, refused] : refused_)
+      if (const auto delivery = refused->joined ? refused->joined : refused->of_batch.lock())
+        delivery->fail();
     refused_.clear();
     for (const auto& refused : refused_flushes_) {
-      if (refused->delivery != nullptr) {
-        refused->delivery->fail();
-      } else if (!send_again(*refused)) {
+      if (refused->joined != nullptr) {
+        refused->joined->fail();
+      } else if (!send_again(*refused, nullptr)) {
         lost += refused->lines.entries().size();
       }
     }
@@ -269,8 +291,8 @@ uint64_t Processor::close() {
   const auto refused = installed_ == nullptr ? nullptr : flush_all(*installed_);
   lock.unlock();
   // Sources that wait for the delivery read refused lines again.
-  if (refused != nullptr && refused->delivery != nullptr) {
-    refused->delivery->fail();
+  if (refused != nullptr && refused->joined != nullptr) {
+    refused->joined->fail();
   } else if (refused != nullptr) {
     lost += refused->lines.entries().size();
   }

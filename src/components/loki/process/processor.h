@@ -51,8 +51,11 @@ class Processor final : public LinesRelay {
   // Lines that were refused, until they are asked for again.
   struct Refused {
     LogBatchBuilder lines;
-    DeliveryPointer of_batch;
-    DeliveryPointer delivery;
+    // It isn't kept alive, because a source may give the batch up, or send it elsewhere.
+    std::weak_ptr<Delivery> of_batch;
+    DeliveryPointer joined;  // It is set if the lines include some that stages had held back.
+    Refusal refusal;
+    SteadyTime kept_until;
     int64_t read_at_ns = 0;
     std::string owner;  // The key of the route on which they were refused.
   };
@@ -66,11 +69,12 @@ class Processor final : public LinesRelay {
   bool send_held() override;
   Result<> process(const LogBatch& batch, const Suspects& suspects);
   Result<> release_due();
-  Result<> send_refused_flushes();
+  Result<> send_refused_flushes(const DeliveryPointer& waiting);
   std::unique_ptr<Run> take_run(Installed& installed) REQUIRES(mutex_);
   Result<> send(Run& run, const LogBatch& batch);
-  Result<> send_again(Refused& refused);
-  std::unique_ptr<Refused> keep(const LogBatch& batch, DeliveryPointer of_batch);
+  Result<> send_again(Refused& refused, const DeliveryPointer& waiting);
+  Result<> pass_before(const DeliveryPointer& waiting, const LogBatch& out);
+  std::unique_ptr<Refused> keep(const LogBatch& batch, const DeliveryPointer& of_batch);
   void remember(std::unique_ptr<Refused> refused);
   void forget_abandoned() REQUIRES(refused_mutex_);
   // Passes on everything that is held back. Returns it if the receivers refuse it.
@@ -88,8 +92,9 @@ class Processor final : public LinesRelay {
   std::optional<SteadyTime> announced_flush_ GUARDED_BY(mutex_);
 
   Mutex refused_mutex_;
-  // The key is the incoming delivery.
-  std::map<const Delivery*, std::unique_ptr<Refused>> refused_ GUARDED_BY(refused_mutex_);
+  // The key is the origin of the incoming delivery, and its way.
+  std::map<std::pair<const Delivery*, uint64_t>, std::unique_ptr<Refused>> refused_
+      GUARDED_BY(refused_mutex_);
   size_t refused_many_ GUARDED_BY(refused_mutex_) = 0;  // When to look for abandoned ones.
   std::vector<std::unique_ptr<Refused>> refused_flushes_ GUARDED_BY(refused_mutex_);
   SteadyTime flushes_from_ GUARDED_BY(refused_mutex_);

@@ -33,9 +33,11 @@ class BranchConsumer final : public Consumer {
 
   Result<> receive(const otlp::Batch& batch) override {
     if (!batch.delivery || !batch.delivery->follows_branches()) return offer_to(next(), batch);
-    if (batch.delivery->skips(branch_)) return {};
+    Delivery::Branch branch = branch_;
+    branch.way = batch.delivery->way_before_fork();
+    if (batch.delivery->skips(branch)) return {};
     otlp::Batch own = batch;
-    own.delivery = Delivery::for_branch(batch.delivery, branch_);
+    own.delivery = Delivery::for_branch(batch.delivery, branch);
     return offer_to(next(), own);
   }
   uint64_t fanout() const { return branch_.fanout; }
@@ -158,6 +160,12 @@ void Outputs::set(const OutputArguments& arguments) {
   const MutexLock lock(mutex_);
   for (size_t i = 0; i < consumers.size(); ++i) {
     former[i] = std::exchange(consumers_[i], as_branches(consumers[i], consumers_[i]));
+    // A single consumer that becomes a branch must keep its way, which a fan-out knows by pointer.
+    for (const ConsumerPointer& each : consumers_[i]) {
+      const auto* const branch = dynamic_cast<const BranchConsumer*>(each.get());
+      if (branch != nullptr && former[i].size() == 1 && branch->next() == former[i].front())
+        fanouts_[i].set_receivers({each});
+    }
     fanouts_[i].set_receivers(consumers_[i]);
   }
   if (stored_ != nullptr && arguments != OutputArguments()) stored_->note_new_destinations();
@@ -172,16 +180,7 @@ Result<> Outputs::receive(const otlp::Batch& batch) {
     const std::vector<ConsumerPointer> next = next_of(batch.signal);
     if (next.size() == 1) return halve_if_too_large(std::move(taken), *next.front(), batch);
   }
-  if (taken || taken.error().kind() != ErrorKind::full || !batch.delivery ||
-      batch.delivery->admit() != Admit::within_size)
-    return taken;
-  // A client that is refused would hold back its later data, and repeat this to the other outputs.
-  const auto has_it = [&](const ConsumerPointer& consumer) {
-    return batch.delivery->is_taken_by(&fanouts_[signal], consumer.get());
-  };
-  if (const MutexLock lock(mutex_); std::ranges::none_of(consumers_[signal], has_it)) return taken;
-  batch.delivery->set_admit(Admit::beyond_size);
-  return fanouts_[signal].receive(batch);
+  return taken;
 }
 
 void Outputs::show(const otlp::Batch& batch) const {

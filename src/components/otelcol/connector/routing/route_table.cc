@@ -24,23 +24,30 @@ struct RouteTable::Route {
   Outputs outputs;
   std::optional<RouteCondition> condition;  // The last route has none.
   Action action = Action::move;
+  uint64_t selection = 0;  // Routes of two tables that agree in this get the same part of a batch.
 };
 
 RouteTable::RouteTable(const Options& options, ItemCounts& counts, ottl::ErrorMode error_mode)
     : options_(options), counts_(counts), error_mode_(error_mode), fanout_(new_branch_number()) {}
 
-Result<> RouteTable::add(RouteCondition condition, Action action, const OutputArguments& output) {
+Result<> RouteTable::add(RouteCondition condition, std::string_view text, Action action,
+                         const OutputArguments& output) {
   auto route = std::make_shared<Route>(options_, output);
   for (const Signal signal : otlp::all_signals)
-    if (route->outputs.has(signal)) TRY(condition.check_signal(signal));
+    if (route->outputs.has(signal)) {
+      TRY(condition.check_signal(signal));
+      conditions_.add(otlp::name_of(signal));
+    }
   route->condition = std::move(condition);
   route->action = action;
+  route->selection = conditions_.add(text).add(static_cast<uint64_t>(action)).hash();
   routes_.push_back(std::move(route));
   return {};
 }
 
 void RouteTable::add_rest(const OutputArguments& output) {
   routes_.push_back(std::make_shared<Route>(options_, output));
+  routes_.back()->selection = conditions_.add("").hash();
 }
 
 size_t RouteTable::count_routes(Signal signal) const {
@@ -67,7 +74,9 @@ outgoing::OutputIdentity RouteTable::destinations(Signal signal) const {
 Result<> RouteTable::receive(const otlp::Batch& batch) {
   // If a condition fails, no route gets anything.
   TRY(const std::vector<Part> parts, divide(batch));
-  if (batch.delivery && batch.delivery->follows_branches()) return hand_out(parts, batch.delivery);
+  // These sources come again with the same delivery, though perhaps with other observed times.
+  if (batch.delivery && (batch.delivery->follows_branches() || batch.delivery->is_stored()))
+    return hand_out(parts, batch.delivery);
   const bool has_headers = batch.client && !batch.client->metadata.empty();
   const std::string sender =
       has_headers ? otlp::encode_client(batch.client.get(), client_keys()) : "";
@@ -101,10 +110,13 @@ Result<> RouteTable::hand_out(const std::vector<Part>& parts, const DeliveryPoin
   std::vector<std::shared_ptr<Route>> takers;
   for (const Part& part : parts) {
     const std::shared_ptr<Route>& route = routes_[part.route];
-    const Delivery::Branch branch{.fanout = fanout_, .receiver = part.route};
+    const Delivery::Branch branch{
+        .fanout = fanout_, .receiver = part.route, .way = delivery->way()};
     if (delivery->skips(branch) || delivery->is_taken_by(this, route.get())) continue;
     otlp::Batch own = part.batch;
     own.delivery = Delivery::for_branch(delivery, branch);
+    // The counts stand for the connector, because a reload replaces the table.
+    const Delivery::Fork fork(delivery.get(), &counts_, route->selection);
     auto taken = offer(*route, own);
     if (taken) {
       takers.push_back(route);
@@ -112,6 +124,7 @@ Result<> RouteTable::hand_out(const std::vector<Part>& parts, const DeliveryPoin
       result = std::move(taken);  // An error that may pass counts more than a final one.
     }
   }
+  if (result) delivery->forget_takers(this);
   if (result) return result;
   for (std::shared_ptr<Route>& taker : takers) delivery->mark_taken_by(this, std::move(taker));
   return result;

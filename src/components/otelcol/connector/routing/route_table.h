@@ -10,6 +10,7 @@
 #include "components/otelcol/connector/routing/route_condition.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/processing/item_counts.h"
+#include "signals/otlp/digest.h"
 
 namespace alloy::otelcol::connector_routing {
 
@@ -19,8 +20,9 @@ class RouteTable {
   // Both references belong to the connector, which is the only one to call this.
   RouteTable(const Options& options, ItemCounts& counts, ottl::ErrorMode error_mode);
 
-  // Fails if the condition doesn't suit a signal that has an output.
-  Result<> add(RouteCondition condition, Action action, const OutputArguments& output);
+  // Fails if the condition doesn't suit a signal that has an output. `text` is how it was written.
+  Result<> add(RouteCondition condition, std::string_view text, Action action,
+               const OutputArguments& output);
   // Adds the last route, which takes what no other has moved.
   void add_rest(const OutputArguments& output);
 
@@ -47,6 +49,7 @@ class RouteTable {
   // Another table divides in another way, so what was taken from this one doesn't count for it.
   const uint64_t fanout_;
   std::vector<std::shared_ptr<Route>> routes_;
+  otlp::Digest conditions_;  // It covers all routes that have been added.
   const std::shared_ptr<RefusedRequests> refused_ = std::make_shared<RefusedRequests>();
 };
 

@@ -63,7 +63,8 @@ class Router final : public Processor<Arguments> {
     auto table = std::make_shared<RouteTable>(options(), counts(), arguments.error_mode);
     for (const RouteArguments& route : arguments.routes) {
       TRY(RouteCondition condition, route.compile());
-      TRY(table->add(std::move(condition), route.action, route.output));
+      const std::string text = route.context + "\n" + route.condition + "\n" + route.statement;
+      TRY(table->add(std::move(condition), text, route.action, route.output));
     }
     table->add_rest(arguments.output);
     const MutexLock lock(mutex_);

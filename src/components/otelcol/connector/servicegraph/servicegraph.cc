@@ -148,7 +148,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     const MutexLock lock(mutex_);
     share_ = share;
     if (given_ && !differ_besides_output(*given_, arguments)) return {};
-    // The series begin anew, after what they have counted has gone to the new outputs.
+    // The series begin anew, after what they have counted has gone on.
     retired_ = encode_all();
     arguments_ = arguments;
     arguments_.output = {};
@@ -369,6 +369,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
 
   // It sends with the lock, so that totals leave in the order in which they were read.
   void flush(Flush kind) override {
+    send_all(std::exchange(retired_, {}));  // Their update may also bring another tenant.
     const MutexLock lock(mutex_);
     const SteadyTime now = options().clock.steady();
     expire();

@@ -67,6 +67,11 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   // Series begin anew with other arguments, after what they have counted has gone on.
   void on_configured() override {
     FlushingProcessor::on_configured();
+    send_retired();
+  }
+
+ private:
+  void send_retired() {
     Retired retired = std::exchange(retired_, {});
     for (auto& [sender, resources] : retired.resources) {
       Report report = begin_report(retired.arguments, resources, Flush::last);
@@ -75,7 +80,6 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     }
   }
 
- private:
   // The limit for all resources together. Names of spans may contain numbers, so that each name is
   // another series.
   static constexpr size_t series_max = 500'000;
@@ -370,6 +374,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   }
 
   void flush(Flush kind) override {
+    send_retired();  // The update that has retired them may also bring another tenant.
     MutexLock lock(mutex_);
     forget_old();
     const bool ends_series = arguments_.is_delta() || kind == Flush::last;

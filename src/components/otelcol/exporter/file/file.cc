@@ -45,7 +45,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
     constexpr size_t halved_parts_max = 256;
     if (batch.encoded.size() <= record_bytes_max || batch.items < 2 || number >= halved_parts_max)
       return pass_part(number > 1 ? batch.delivery : nullptr, {&files_, number},
-                       [&](const DeliveryPointer&) { return write_record(batch); });
+                       [&] { return write_record(batch); });
     number *= 2;
     for (const otlp::Part& half : otlp::split(batch.signal, batch.encoded, (batch.items + 1) / 2)) {
       Result<> written = write({batch.signal, half.encoded, half.items, batch.delivery}, number++);

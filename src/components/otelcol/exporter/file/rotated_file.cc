@@ -100,7 +100,9 @@ Result<> RotatedFile::write(std::string_view record) {
     }
     const auto failure = system_failure("write", path_);
     // Half a record would make the rest of the file unreadable. A device has no end to cut.
-    if (done > 0 && ::ftruncate(file_, static_cast<off_t>(size_)) != 0 && errno != EINVAL) {
+    // Others may have appended to the file or truncated it, so only its offset says where to cut.
+    const off_t begin = ::lseek(file_, 0, SEEK_CUR) - static_cast<off_t>(done);
+    if (done > 0 && ::ftruncate(file_, begin) != 0 && errno != EINVAL) {
       return system_failure("truncate", path_);
     }
     return failure;

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/protobuf.h"
+#include "components/otelcol/shared/processing/batch_parts.h"
 #include "net/http/body_codec.h"
 #include "signals/otlp/messages.h"
 #include "text/patterns/path_part.h"
@@ -189,11 +190,14 @@ Result<TelemetryFiles::Outcome> TelemetryFiles::write(const otlp::Batch& batch) 
   const Sorted sorted = sort_by(arguments_.group_by->resource_attribute, batch);
   outcome.dropped = otlp::count_items(batch.signal, sorted.others);
   std::optional<Error> problem;
+  size_t number = 0;
   for (const auto& [name, encoded] : sorted.groups) {
     const size_t items = otlp::count_items(batch.signal, encoded);
     const Result<std::string> path = path_of(name);
-    const Result<> result =
-        path ? write_to(*path, batch.signal, encoded) : std::unexpected(path.error());
+    const Result<> result = pass_part(batch.delivery, {&arguments_, number++}, [&] {
+      mutex_.assume_held();
+      return path ? write_to(*path, batch.signal, encoded) : std::unexpected(path.error());
+    });
     if (result) {
       outcome.written += items;
     } else {
@@ -202,8 +206,9 @@ Result<TelemetryFiles::Outcome> TelemetryFiles::write(const otlp::Batch& batch) 
       if (!problem || problem->kind() == ErrorKind::invalid) problem = result.error();
     }
   }
-  // Handed on again, what was written would be there twice.
-  if (problem && outcome.written == 0) return std::unexpected(*std::move(problem));
+  // A source with a delivery comes again for the groups that may still be written.
+  const bool comes_again = problem && batch.delivery && problem->kind() != ErrorKind::invalid;
+  if (comes_again || (problem && outcome.written == 0)) return std::unexpected(*std::move(problem));
   if (problem) outcome.problem = problem->message();
   return outcome;
 }

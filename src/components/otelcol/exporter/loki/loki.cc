@@ -92,9 +92,7 @@ class Input final : public ExportedReceiver<otlp::Batch>, public LeadsToDestinat
     LogBatchBuilder builder;
     size_t bytes = 0;  // The size of the lines in the builder.
     const int64_t now = clock_.wall().time_since_epoch().count();
-    const auto send = [&](DeliveryPointer delivery) {
-      return fanout_.receive(builder.batch(std::move(delivery), now));
-    };
+    const auto send = [&] { return fanout_.receive(builder.batch(batch.delivery, now)); };
     received_.add(static_cast<double>(batch.items));
     OutputBudget for_keys(limits_.bytes_for_whole(batch.encoded.size()));
     const otlp::Lazy<otlp::Telemetry<otlp::LogRecord>> logs(batch.encoded, scratch);
@@ -112,7 +110,7 @@ class Input final : public ExportedReceiver<otlp::Batch>, public LeadsToDestinat
         }
       }
     }
-    return send(batch.delivery);
+    return send();
   }
 
   // The attributes of a resource stand in the line of each of its records, so that a small request

@@ -105,7 +105,8 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
       if (!fault.empty() || co_await options().clock.sleep(tick, stop) == Wake::stopped) break;
       const SteadyTime start = options().clock.steady();
       // While the outputs take nothing, traces wait where they are packed and can go to disk.
-      while (!held().is_blocked() && decide_batch(start)) {
+      const Admit admit = held().begin_round();
+      while (!held().is_blocked(admit) && decide_batch(start)) {
       }
       metrics_.decision_time.observe(
           std::chrono::duration<double, std::milli>(options().clock.steady() - start).count());
@@ -360,7 +361,7 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     show_sizes();
   }
   Result<> take_in(const otlp::Batch& spans, uint8_t hops) override {
-    TRY(held().check_room());
+    TRY(held().check_room(nullptr));
     return hold(spans, hops);
   }
   void take_in(const Decisions& decisions) override {

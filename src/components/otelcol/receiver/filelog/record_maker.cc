@@ -373,11 +373,8 @@ Result<> RecordMaker::pass_on(Batch& batch, bool has_memory) {
   if (batch.dropped > 0) forwarder_->count_dropped_records("unreadable", batch.dropped);
   if (batch.too_large > 0) forwarder_->count_dropped_records("too_large", batch.too_large);
   if (batch.entries.empty()) return {};
-  Refused made{.part = operators::encode(batch), .delivery = batch.delivery};
-  if (!batch.released.empty()) {
-    if (batch.delivery) batch.released.push_back(batch.delivery);
-    made.delivery = Delivery::join(std::move(batch.released));
-  }
+  Refused made{.part = operators::encode(batch),
+               .delivery = with_released(batch.delivery, std::exchange(batch.released, {}))};
   const auto taken = offer(made);
   if (taken || !has_memory) return taken;
   const MutexLock lock(sources_mutex_);

@@ -58,7 +58,7 @@ class Converter final : public ExportedReceiver<LogBatch>,
     otlp::RequestBudget budget(batch_bytes);
     for (const LogEntry& entry : batch.entries) {
       records.push_back(scratch, otlp::Lazy<otlp::LogRecord>::create(scratch));
-      fill(records.back().edit(), entry, scratch, budget);
+      fill(records.back().edit(), entry, batch.read_at_ns, scratch, budget);
       if (budget.is_exceeded()) return budget.check();
     }
     std::string encoded;
@@ -74,11 +74,12 @@ class Converter final : public ExportedReceiver<LogBatch>,
 
   // Labels are attributes with a hint that lists them, so that otelcol.exporter.loki makes them
   // labels again.
-  void fill(otlp::LogRecord& record, const LogEntry& entry, Scratch& scratch,
+  void fill(otlp::LogRecord& record, const LogEntry& entry, int64_t read_at_ns, Scratch& scratch,
             otlp::RequestBudget& budget) const {
     record.time_unix_nano = static_cast<uint64_t>(entry.timestamp_ns);
-    record.observed_time_unix_nano =
-        static_cast<uint64_t>(clock_.wall().time_since_epoch().count());
+    // Lines that a source keeps in memory then come again as the same bytes, which routing needs.
+    record.observed_time_unix_nano = static_cast<uint64_t>(
+        read_at_ns != 0 ? read_at_ns : clock_.wall().time_since_epoch().count());
     record.body = otlp::AnyValue::text(entry.line);
     std::string hint;
     for (const Label& label : store_.labels_of(*entry.labels)) {

@@ -198,7 +198,7 @@ Point& Families::point_of(Family& family, const Place& place, int64_t time_ms) {
   otlp::Digest key;
   for (const Label& label : place.labels)
     if (label.name != bound) key.add(label.name).add(label.value);
-  if (is_aggregated_) key.add(static_cast<uint64_t>(time_ms));
+  if (has_several_times_) key.add(static_cast<uint64_t>(time_ms));
   Point*& known = family.points_by_labels[key];
   if (known == nullptr) {
     known = family.points.emplace_back(std::make_unique<Point>()).get();
@@ -210,6 +210,9 @@ Point& Families::point_of(Family& family, const Place& place, int64_t time_ms) {
 
 void Families::note_point(const Series& series, Point& point) {
   if (needs_points_) points_[&series] = &point;
+  if (const auto created = created_.find({&series, has_several_times_ ? point.time_ms : 0});
+      created != created_.end())
+    point.created_ms = created->second;
   if (starts_.empty()) return;
   const auto start = starts_.find({&sent_series(series), point.time_ms});
   if (start != starts_.end()) point.created_ms = start->second;
@@ -268,7 +271,10 @@ Result<> Families::add(const MetricBatch& batch) {
   constexpr size_t usual_sample_bytes = 256;
   budget_ =
       otlp::RequestBudget((batch.samples.size() + batch.histograms.size()) * usual_sample_bytes);
-  needs_points_ = !batch.created.empty() || !batch.exemplars.empty();
+  needs_points_ = !batch.exemplars.empty();
+  for (const CreatedTimestamp& created : batch.created)
+    created_[{created.series, has_several_times_ ? created.sample_timestamp_ms : 0}] =
+        created.created_ms;
   if (is_aggregated_) {
     for (const CreatedTimestamp& start : current_batch_facts().starts)
       starts_[{start.series, start.sample_timestamp_ms}] = start.created_ms;
@@ -302,10 +308,6 @@ Result<> Families::add(const MetricBatch& batch) {
     }
     point.native = sample.histogram;
     note_point(*sample.series, point);
-  }
-  for (const CreatedTimestamp& created : batch.created) {
-    const auto point = points_.find(created.series);
-    if (point != points_.end()) point->second->created_ms = created.created_ms;
   }
   for (const Exemplar& exemplar : batch.exemplars) {
     const auto point = points_.find(exemplar.series);

@@ -130,6 +130,10 @@ class Families {
   const BatchTarget* const scraped_;
   const CollectorRules* const rules_;
   const bool is_aggregated_ = current_batch_facts().is_aggregated;
+  // A sender that catches up brings several samples of a series. In a scrape, that is a mistake.
+  const bool has_several_times_ =
+      is_aggregated_ || current_batch_facts().previous_push_ms != nullptr;
+  std::map<std::pair<const Series*, int64_t>, int64_t> created_;  // The key has the time then.
   // The start times of aggregated samples, by their series and time.
   std::map<std::pair<const Series*, int64_t>, int64_t> starts_;
   std::map<TargetKey, Target> targets_;

@@ -1,6 +1,4 @@
 // otelcol.receiver.prometheus turns samples of prometheus components into metrics of OpenTelemetry.
-#include <bit>
-
 #include "base/memory/memory_budget.h"
 #include "base/mutex.h"
 #include "components/otelcol/receiver/prometheus/batch_pieces.h"
@@ -12,7 +10,6 @@
 #include "components/shared/outgoing/storage/served_by.h"
 #include "services/identity.h"
 #include "signals/metrics_receiver.h"
-#include "signals/otlp/digest.h"
 
 namespace alloy::otelcol::receiver_prometheus {
 namespace {
@@ -50,17 +47,6 @@ DeliveryPointer storing_at_once(const DeliveryPointer& whole) {
   });
 }
 
-uint64_t digest_of(const BatchPiece& piece) {
-  otlp::Digest digest;
-  const auto add = [&](const auto& sample) {
-    digest.add(std::bit_cast<uint64_t>(sample.series));
-    digest.add(static_cast<uint64_t>(sample.timestamp_ms));
-  };
-  std::ranges::for_each(piece.samples, add);
-  std::ranges::for_each(piece.histograms, add);
-  return digest.hash();
-}
-
 class Converter final : public ExportedReceiver<MetricBatch>,
                         public CountTolerance,
                         public outgoing::LeadsSamplesToDestinations {
@@ -73,6 +59,7 @@ class Converter final : public ExportedReceiver<MetricBatch>,
         dropped_(counter_of_dropped(options, "second_time_or_no_bound")),
         too_wide_(counter_of_dropped(options, "too_wide")),
         without_count_(counter_of_dropped(options, "no_count")),
+        unsent_(counter_of_dropped(options, "refused")),
         accepted_(options.metrics.counter("otelcol_receiver_prometheus_accepted_points_total",
                                           "Data points that were passed on.")),
         refused_(options.metrics.counter("otelcol_receiver_prometheus_unaccepted_points_total",
@@ -91,9 +78,10 @@ class Converter final : public ExportedReceiver<MetricBatch>,
 
  private:
   static Counter& counter_of_dropped(const Options& options, std::string_view reason) {
-    return options.metrics.counter("otelcol_receiver_prometheus_dropped_samples_total",
-                                   "Samples that OpenTelemetry has no place for.",
-                                   flow::lost(flow::metrics), {{"reason", std::string(reason)}});
+    return options.metrics.counter(
+        "otelcol_receiver_prometheus_dropped_samples_total",
+        "Samples that OpenTelemetry has no place for, or that were refused.",
+        flow::lost(flow::metrics), {{"reason", std::string(reason)}});
   }
 
   // A piece takes about an eighth of the memory limit while it is converted.
@@ -116,12 +104,10 @@ class Converter final : public ExportedReceiver<MetricBatch>,
     Result<> first_error;
     size_t number = 0;
     for (const BatchPiece& piece : divide(batch, store_, piece_samples_)) {
-      const PartName name{this, number++, batch.delivery ? digest_of(piece) : 0};
-      Result<> taken = pass_part(batch.delivery, name, [&](DeliveryPointer own) {
+      Result<> taken = pass_part(batch.delivery, {this, number++}, [&] {
         MetricBatch part = batch;
         part.samples = piece.samples;
         part.histograms = piece.histograms;
-        part.delivery = std::move(own);
         return convert(part);
       });
       // A client sends the rest again, but a scrape doesn't.
@@ -132,11 +118,17 @@ class Converter final : public ExportedReceiver<MetricBatch>,
   }
 
   Result<> convert(const MetricBatch& batch) {
+    // A scrape doesn't come again. An aggregation counts its own refused results.
+    const bool is_last_chance = !batch.delivery && !current_batch_facts().is_aggregated;
     Written written;
     {
       const MutexLock lock(mutex_);
       Families families(store_, known_, current_batch_target(), rules_ ? &*rules_ : nullptr);
-      TRY(families.add(batch));
+      if (auto added = families.add(batch); !added) {
+        if (is_last_chance)
+          unsent_.add(static_cast<double>(batch.samples.size() + batch.histograms.size()));
+        return added;
+      }
       dropped_.add(static_cast<double>(families.dropped()));
       too_wide_.add(static_cast<double>(families.too_wide()));
       written = write_telemetry(families, version_);
@@ -146,13 +138,17 @@ class Converter final : public ExportedReceiver<MetricBatch>,
       }
     }
     if (written.points == 0) return {};
-    DeliveryPointer delivery = batch.delivery;
-    if (delivery && delivery->is_stored()) delivery = storing_at_once(batch.delivery);
+    const bool is_stored = batch.delivery && batch.delivery->is_stored();
+    const DeliveryPointer delivery = is_stored ? storing_at_once(batch.delivery) : batch.delivery;
+    if (is_stored) delivery->learn_admission(*batch.delivery);
     auto taken = outputs_.receive({.signal = otlp::Signal::metrics,
                                    .encoded = written.encoded,
                                    .items = written.points,
-                                   .delivery = std::move(delivery),
+                                   .delivery = delivery,
                                    .client = nullptr});
+    if (is_stored) batch.delivery->learn_admission(*delivery);
+    if (!taken && is_last_chance)
+      unsent_.add(static_cast<double>(taken.error().refused_items().value_or(written.points)));
     (taken ? accepted_ : refused_).add(static_cast<double>(written.points));
     return taken;
   }
@@ -163,6 +159,7 @@ class Converter final : public ExportedReceiver<MetricBatch>,
   Counter& dropped_;
   Counter& too_wide_;
   Counter& without_count_;
+  Counter& unsent_;
   Counter& accepted_;
   Counter& refused_;
   Mutex mutex_;

@@ -1,4 +1,5 @@
 #include <doctest/doctest.h>
+#include <fmt/format.h>
 
 #include "base/memory/memory_budget.h"
 #include "base/memory/memory_ceiling.h"
@@ -100,12 +101,33 @@ TEST_CASE("the pieces of a large scrape keep points and small metrics whole") {
   CHECK(samples == 300);
 }
 
+TEST_CASE("all samples of a pushed series become points") {
+  Fixture f;
+  f.add("temperature", 20);
+  f.samples.push_back({f.samples.front().series, 2000, 21});
+  const BatchFacts::PreviousTime previous = [](const Series&) { return INT64_MIN; };
+  const BatchFacts facts{.previous_push_ms = &previous};
+  const BatchTargetScope pushed(nullptr, nullptr, facts);
+  REQUIRE(f.send());
+  CHECK(f.consumer->items() == 2);
+}
+
+TEST_CASE("a scrape that the next component refuses is counted as lost") {
+  Fixture f;
+  f.consumer->set_full(true);
+  f.add("temperature", 20);
+  CHECK_FALSE(f.send());
+  CHECK(f.receiver.metric("otelcol_receiver_prometheus_dropped_samples_total") == 1);
+}
+
 TEST_CASE("the pieces of two large batches with one delivery all pass, and each only once") {
   MemoryBudget memory(32 << 20, real_clock(), [] { return uint64_t{0}; });
   Fixture f(&memory);
   const auto delivery = Delivery::create([](const Delivery::Settlement&) {});
-  for (const std::string_view name : {"one_path", "other_path", "one_path"}) {
-    for (int i = 0; i < 21'000; ++i) f.add(name, 1, {{"pod", std::to_string(i)}});
+  for (const size_t way : {0, 1, 0}) {
+    for (int i = 0; i < 21'000; ++i)
+      f.add(fmt::format("way_{}", way), 1, {{"pod", std::to_string(i)}});
+    const Delivery::Fork fork(delivery.get(), &f, way);
     REQUIRE(f.send(delivery));
   }
   CHECK(f.consumer->items() == 42'000);

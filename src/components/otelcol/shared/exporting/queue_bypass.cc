@@ -47,7 +47,7 @@ std::vector<BypassingPart> cut_for_bypass(const otlp::Batch& batch,
   const uint64_t fanout = std::hash<std::string>()(layout);
   std::vector<BypassingPart> due;
   for (size_t i = 0; i < settings.outputs.size() * parts.size(); ++i) {
-    const Delivery::Branch branch{.fanout = fanout, .receiver = i};
+    const Delivery::Branch branch{.fanout = fanout, .receiver = i, .way = batch.delivery->way()};
     if (batch.delivery->skips(branch)) continue;
     due.push_back({i / parts.size(), parts[i % parts.size()]});
     due.back().batch.delivery = Delivery::for_branch(batch.delivery, branch);

@@ -82,7 +82,9 @@ class SignalQueue final : private RecordResults {
   // say. `client` is from otlp::encode_client().
   Result<> hold(std::shared_ptr<std::string> encoded, size_t items, std::string_view client);
   // Tells whether a processor should stop making more, because no output takes it.
-  bool is_backed_up();
+  bool is_backed_up(Admit admit);
+  // Fails if the queue has its share of the disk, and the input's source can wait.
+  Result<> check_disk(Delivery& input);
   // Sends until asked to stop, and then what can be sent soon.
   Task<> run(StopToken stop);
   // Tells whether everything has been sent.

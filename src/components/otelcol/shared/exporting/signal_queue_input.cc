@@ -155,15 +155,21 @@ Result<> SignalQueue::hold(std::shared_ptr<std::string> encoded, size_t items,
   return {};
 }
 
-bool SignalQueue::is_backed_up() {
+bool SignalQueue::is_backed_up(Admit admit) {
   follow_destinations();
   const MutexLock lock(mutex_);
   if (replacement_ != Replacement::none) return true;
   if (!log_) return false;
-  return !check_memory(*log_, 0) || std::ranges::all_of(outlets_, [](const auto& outlet) {
-    return outlet.sender->is_failing() ||
-           outlet.sender->queued().pending[record_bytes_count] > held_bytes_max;
-  });
+  if (!check_memory(*log_, 0)) return true;
+  return admit != Admit::beyond_size && std::ranges::all_of(outlets_, [](const auto& outlet) {
+           return outlet.sender->is_failing() ||
+                  outlet.sender->queued().pending[record_bytes_count] > held_bytes_max;
+         });
+}
+
+Result<> SignalQueue::check_disk(Delivery& input) {
+  const MutexLock lock(mutex_);
+  return log_ ? queue_.admit(&input, Source::can_wait) : Result<>();
 }
 
 std::string SignalQueue::client_of(const otlp::Batch& batch) const {
@@ -276,9 +282,11 @@ bool SignalQueue::refused(const queue::Record& record, const Refusal& refusal) {
   const auto found = awaited_.find({record.log, record.header.sequence});
   if (found == awaited_.end()) return false;
   Awaited& awaited = found->second;
-  awaited.delivery->fail(refusal);
   const bool is_given_back = awaited.waiter == Waiter::failover ||
                              (awaited.waiter == Waiter::queue && !refusal.is_permanent);
+  Refusal told = refusal;
+  told.is_counted = !is_given_back;
+  awaited.delivery->fail(std::move(told));
   if (is_given_back) awaited.uncounted_items = 0;
   return is_given_back;
 }

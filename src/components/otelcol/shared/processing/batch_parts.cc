@@ -1,7 +1,6 @@
 #include "components/otelcol/shared/processing/batch_parts.h"
 
 #include <array>
-#include <bit>
 
 #include <fmt/format.h>
 
@@ -25,26 +24,24 @@ struct Halving {
   size_t refused_items = 0;
 };
 
-// The halves of the part n have the numbers 2n and 2n + 1. The batch has the delivery of the whole.
+// The halves of the part n have the numbers 2n and 2n + 1.
 Result<> receive_halves(Receiver<otlp::Batch>& next, const otlp::Batch& batch, size_t number,
                         Halving& halving) {
   Result<> both;
   number *= 2;
   for (const otlp::Part& half : otlp::split(batch.signal, batch.encoded, (batch.items + 1) / 2)) {
-    const auto with = [&](DeliveryPointer delivery) {
-      return otlp::Batch{batch.signal,        half.encoded, half.items,
-                         std::move(delivery), batch.client, batch.is_stored};
-    };
+    const otlp::Batch part{batch.signal,   half.encoded, half.items,
+                           batch.delivery, batch.client, batch.is_stored};
     const bool may_halve = half.items > 1 && 2 * number < part_numbers_max &&
                            (number < halved_parts_max || halving.further_left > 0);
-    Result<> taken = pass_part(batch.delivery, {&next, number}, [&](DeliveryPointer own) {
+    Result<> taken = pass_part(batch.delivery, {&next, number}, [&] {
       const Offer offer(
           {.batch_bytes = half.encoded.size(), .is_half = true, .may_be_halved = may_halve});
-      return next.receive(with(std::move(own)));
+      return next.receive(part);
     });
     if (may_halve && is_too_large(taken)) {
       if (number >= halved_parts_max) --halving.further_left;
-      taken = receive_halves(next, with(batch.delivery), number, halving);
+      taken = receive_halves(next, part, number, halving);
     } else if (!taken) {
       halving.refused_items += taken.error().refused_items().value_or(half.items);
     }
@@ -58,23 +55,18 @@ Result<> receive_halves(Receiver<otlp::Batch>& next, const otlp::Batch& batch, s
 }  // namespace
 
 Result<> pass_part(const DeliveryPointer& whole, PartName name,
-                   const std::function<Result<>(DeliveryPointer)>& send) {
-  if (whole == nullptr) return send(nullptr);
+                   const std::function<Result<>()>& send) {
+  if (whole == nullptr) return send();
   // Their addresses stand for the numbers.
   static constexpr std::array<char, part_numbers_max> marks = {};
   const void* const mark = name.number < marks.size() ? &marks[name.number] : nullptr;
-  // The delivery only compares this address.
-  const auto* const taker =
-      std::bit_cast<const void*>(std::bit_cast<uint64_t>(name.receiver) ^ name.digest);
-  if (mark != nullptr && whole->is_taken_by(taker, mark)) return {};
-  auto part = Delivery::create([whole](const Delivery::Settlement& settlement) {
-    if (settlement.outcome == Delivery::Outcome::failed) whole->fail(settlement.refusal);
-  });
-  if (whole->is_stored()) part->mark_stored();
-  if (whole->is_shared()) part->mark_shared();
-  part->set_admit(whole->admit());
-  TRY(send(std::move(part)));
-  if (mark != nullptr) whole->mark_taken_by(taker, {std::shared_ptr<void>(), mark});
+  if (mark != nullptr && whole->is_taken_by(name.receiver, mark)) return {};
+  {
+    // The receiver may be a fan-out, which numbers its outputs from the other end.
+    const Delivery::Fork fork(whole.get(), name.receiver, SIZE_MAX - name.number);
+    TRY(send());
+  }
+  if (mark != nullptr) whole->mark_taken_by(name.receiver, {std::shared_ptr<void>(), mark});
   return {};
 }
 

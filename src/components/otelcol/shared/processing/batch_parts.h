@@ -1,4 +1,4 @@
-// Passes a batch on in several parts. Each part has a delivery of its own, and the whole remembers
+// Passes a batch on in several parts. Each part has a way of its own, and the delivery remembers
 // which parts were taken. So a batch that comes again because a later part was refused doesn't
 // repeat the earlier ones.
 #pragma once
@@ -14,13 +14,11 @@ namespace alloy::otelcol {
 struct PartName {
   const void* receiver = nullptr;
   size_t number = 0;
-  // Different batches may come with one delivery, along two paths. Their digests tell them apart.
-  uint64_t digest = 0;
 };
 
-// Calls `send` with the delivery of the part, unless that has been taken.
+// Calls `send`, unless the part has been taken.
 Result<> pass_part(const DeliveryPointer& whole, PartName name,
-                   const std::function<Result<>(DeliveryPointer)>& send);
+                   const std::function<Result<>()>& send);
 
 // Returns the terms for the first offer of a batch, whose result goes to halve_if_too_large().
 Offer::Terms terms_of_whole(const otlp::Batch& batch);

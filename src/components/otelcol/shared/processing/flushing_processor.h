@@ -43,7 +43,7 @@ class FlushingProcessor : public HoldingProcessor<Arguments> {
       const Duration left = interval() - (clock.steady() - flushed);
       if (co_await clock.sleep(left, pause.token()) != Wake::elapsed) continue;
       // What isn't flushed stays in its series, where it takes no more room.
-      if (!this->held().is_blocked()) flush(Flush::regular);
+      if (!this->held().is_blocked(this->held().begin_round())) flush(Flush::regular);
       flushed = clock.steady();
     }
     co_return Result<>();

@@ -18,7 +18,9 @@ class HeldBatches {
   bool hold(const otlp::Batch& batch) {
     if (bytes_ + batch.encoded.size() > bytes_max) return false;
     bytes_ += batch.encoded.size();
-    held_.push_back({.encoded = std::string(batch.encoded), .batch = batch});
+    held_.push_back({.encoded = std::string(batch.encoded),
+                     .batch = batch,
+                     .way = batch.delivery ? batch.delivery->way() : 0});
     return true;
   }
   // All of them, to be passed on without a lock.
@@ -27,6 +29,7 @@ class HeldBatches {
   void pass_on(const auto& pass, const Logger& logger) {
     for (Held& each : held_) {
       each.batch.encoded = each.encoded;
+      const Delivery::Fork resumed(each.batch.delivery.get(), each.way);
       const auto passed = pass(each.batch);
       if (passed) continue;
       if (!each.batch.delivery) {
@@ -44,6 +47,7 @@ class HeldBatches {
   struct Held {
     std::string encoded;
     otlp::Batch batch;
+    uint64_t way = 0;
   };
   std::vector<Held> held_;
   size_t bytes_ = 0;

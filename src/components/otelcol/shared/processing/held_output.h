@@ -1,8 +1,9 @@
 // The output of a processor whose clients have their answer long before their data goes on, so that
 // nobody else would send it again. What it makes goes through a queue, like the batches of the
-// batch processor. While no output takes anything, the processor refuses new input.
+// batch processor. While no output takes anything, the processor refuses new input that can wait.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <vector>
@@ -22,10 +23,13 @@ class HeldOutput final : private SendingObserver {
   void set_consumers(const std::vector<ConsumerPointer>& consumers);
   // `sender` is from otlp::encode_client().
   void send(std::shared_ptr<std::string> encoded, size_t items, const std::string& sender);
-  // While this is true, the processor should neither take nor make more.
-  bool is_blocked() const { return queue_.is_backed_up(); }
-  // Fails with the kind `full` while it is blocked.
-  Result<> check_room() const;
+  // Fails with the kind `full` while the outputs take nothing, unless that would hold up other
+  // outputs of the input's source.
+  Result<> check_room(Delivery* input) const;
+  // Returns `beyond_size` if such input has come since the last call, and so has to be passed on.
+  Admit begin_round() const { return admitted_.exchange(Admit::within_size); }
+  // While this is true, the processor should make no more.
+  bool is_blocked(Admit admit) const { return queue_.is_backed_up(admit); }
   // Sends until it is asked to stop, and leaves the rest on disk for the next start.
   Task<> run(StopToken stop) { return queue_.run(std::move(stop)); }
   Task<> follow_replacements(StopToken stop);
@@ -40,6 +44,7 @@ class HeldOutput final : private SendingObserver {
   const std::function<void()> send_held_;
   Event replaced_;
   mutable SignalQueue queue_;
+  mutable std::atomic<Admit> admitted_ = Admit::within_size;
 };
 
 }  // namespace alloy::otelcol

@@ -66,7 +66,7 @@ class HoldingProcessor : public Processor<Arguments> {
 
  private:
   Result<> take(const otlp::Batch& batch) final {
-    TRY(held_.check_room());
+    TRY(held_.check_room(batch.delivery.get()));
     return hold(batch);
   }
 
