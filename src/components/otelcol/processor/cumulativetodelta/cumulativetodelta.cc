@@ -165,10 +165,18 @@ class CumulativeToDelta final : public Processor<Arguments> {
  private:
   static constexpr size_t series_max = 1'000'000;
 
+  // The lock lasts until the batch is passed on, so that no other builds on points that are then
+  // refused.
   Result<> take(const otlp::Batch& batch) override {
-    EditedBatch edited(batch, options().clock);
-    SeriesSteps steps;
     const MutexLock lock(mutex_);
+    const SteadyTime now = options().clock.steady();
+    otlp::Batch watched = batch;
+    const auto attempt = steps_.begin(watched, table_, now);
+    return steps_.end(attempt, pass_differences(watched), table_, now);
+  }
+
+  Result<> pass_differences(const otlp::Batch& batch) REQUIRES(mutex_) {
+    EditedBatch edited(batch, options().clock);
     const Duration staleness = settings_->arguments.max_staleness;
     keys_ = SeriesKeys(sender_of(batch));
     table_.forget(options().clock.steady() - (staleness > 0s ? staleness : Duration(1h)));
@@ -189,7 +197,7 @@ class CumulativeToDelta final : public Processor<Arguments> {
               if (metric.sum.exists() ? !data.read().is_monotonic : data.read().points.empty()) {
                 return;
               }
-              convert(context, metric, data, steps);
+              convert(context, metric, data);
               if (data.read().points.empty()) verdict = ottl::Verdict::remove;
             }
           });
@@ -197,14 +205,11 @@ class CumulativeToDelta final : public Processor<Arguments> {
         },
         ottl::Hollow::remove));
     tracked_.set(static_cast<double>(table_.size()));
-    // With the lock, so that no other batch builds on points that are then refused.
-    auto passed = pass(edited.result());
-    if (!passed && batch.delivery) steps.take_back(table_, options().clock.steady());
-    return passed;
+    return pass(edited.result());
   }
 
-  void convert(const ottl::Context& context, const Metric& metric, const auto& data,
-               SeriesSteps& steps) REQUIRES(mutex_) {
+  void convert(const ottl::Context& context, const Metric& metric, const auto& data)
+      REQUIRES(mutex_) {
     auto& changed = data.edit();
     changed.temporality = otlp::Temporality::delta;
     uint32_t without_value = 0;
@@ -214,7 +219,7 @@ class CumulativeToDelta final : public Processor<Arguments> {
       if constexpr (requires { point.read().value; }) {
         if (std::isnan(point.read().value.as_real())) return false;
       }
-      return !becomes_difference(context, metric, point, steps);
+      return !becomes_difference(context, metric, point);
     });
     dropped_.add(erased - without_value);
     count_converted(otlp::type_of(metric), changed.points.size());
@@ -246,7 +251,7 @@ class CumulativeToDelta final : public Processor<Arguments> {
   // False: the point gives no difference, and goes.
   template <class Point>
   bool becomes_difference(const ottl::Context& context, const Metric& metric,
-                          const Lazy<Point>& point, SeriesSteps& steps) REQUIRES(mutex_) {
+                          const Lazy<Point>& point) REQUIRES(mutex_) {
     const otlp::Digest key = key_of(context, metric, point.read());
     LastPoint* const known =
         table_.find_or_replace(key, options().clock.steady(), series_max, forgotten_);
@@ -256,7 +261,7 @@ class CumulativeToDelta final : public Processor<Arguments> {
     if (!last.encoded.empty() && time < last.time) return false;
     std::string now;
     point.append_to(now);
-    const LastPoint& before = steps.step(key, last, {.encoded = std::move(now), .time = time});
+    const LastPoint& before = steps_.step(key, last, {.encoded = std::move(now), .time = time});
     if (before.encoded.empty()) {
       const std::string& initial = settings_->arguments.initial_value;
       if constexpr (requires { point.read().min; }) {
@@ -284,6 +289,7 @@ class CumulativeToDelta final : public Processor<Arguments> {
   Counter& forgotten_;
   Mutex mutex_;
   std::shared_ptr<const Settings> settings_ GUARDED_BY(mutex_);
+  SeriesSteps<> steps_ GUARDED_BY(mutex_);
   SeriesKeys keys_ GUARDED_BY(mutex_);  // For the current batch.
   SeriesTable<LastPoint> table_ GUARDED_BY(mutex_){options().services.find<MemoryBudget>()};
   std::map<MetricType, Counter*> converted_ GUARDED_BY(mutex_);

@@ -40,6 +40,17 @@ TEST_CASE("otelcol.processor.cumulativetodelta gives the same difference when po
   CHECK(deltas.passed().contains(R"("asInt":"7")"));
 }
 
+TEST_CASE("otelcol.processor.cumulativetodelta steps back over batches that fail after a while") {
+  TestProcessor deltas(otelcol_processor_cumulativetodelta, "");
+  CHECK(deltas.passed(otlp::Signal::metrics, sum_at(10, 100)).empty());
+  deltas.consumer().refuse(Refusal());
+  CHECK(deltas.send(otlp::Signal::metrics, sum_at(20, 107), Delivery::create({})));
+  deltas.consumer().refuse(std::nullopt);
+  CHECK(deltas.send(otlp::Signal::metrics, sum_at(20, 107), Delivery::create({})));
+  CHECK(deltas.passed().contains(R"("asInt":"7")"));
+  CHECK(deltas.passed(otlp::Signal::metrics, sum_at(30, 110)).contains(R"("asInt":"3")"));
+}
+
 TEST_CASE("a table of series stops growing while memory is tight, if it takes much of it") {
   ManualClock clock;
   uint64_t used = 0;

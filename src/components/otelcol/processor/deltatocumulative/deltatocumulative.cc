@@ -70,10 +70,17 @@ class DeltaToCumulative final : public Processor<Arguments> {
   static constexpr auto* points_help =
       "total number of datapoints processed. may have 'error' attribute, if processing failed";
 
+  // The lock lasts until the batch is passed on, so that totals go on in the order of their making.
   Result<> take(const otlp::Batch& batch) override {
-    EditedBatch edited(batch, options().clock);
-    SeriesSteps steps;
     const MutexLock lock(mutex_);
+    const SteadyTime now = options().clock.steady();
+    otlp::Batch watched = batch;
+    const auto attempt = steps_.begin(watched, table_, now);
+    return steps_.end(attempt, pass_totals(watched), table_, now);
+  }
+
+  Result<> pass_totals(const otlp::Batch& batch) REQUIRES(mutex_) {
+    EditedBatch edited(batch, options().clock);
     keys_ = SeriesKeys(sender_of(batch));
     table_.forget(options().clock.steady() - arguments_.max_stale);
     TRY(edited.visit(
@@ -89,7 +96,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
               changed.temporality = otlp::Temporality::cumulative;
               changed.points.erase_if([&](const auto& point) {
                 mutex_.assume_held();
-                return !becomes_total(context, metric, point, steps);
+                return !becomes_total(context, metric, point);
               });
               if (changed.points.empty()) verdict = ottl::Verdict::remove;
             }
@@ -98,10 +105,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
         },
         ottl::Hollow::remove));
     tracked_.set(static_cast<double>(table_.size()));
-    // With the lock, so that totals go on in the order in which they were made.
-    auto passed = pass(edited.result());
-    if (!passed && batch.delivery) steps.take_back(table_, options().clock.steady());
-    return passed;
+    return pass(edited.result());
   }
 
   void count_error(std::string_view error) {
@@ -133,8 +137,8 @@ class DeltaToCumulative final : public Processor<Arguments> {
 
   // False: the point can't be added, and goes.
   template <class Point>
-  bool becomes_total(const ottl::Context& context, const Metric& metric, const Lazy<Point>& point,
-                     SeriesSteps& steps) REQUIRES(mutex_) {
+  bool becomes_total(const ottl::Context& context, const Metric& metric, const Lazy<Point>& point)
+      REQUIRES(mutex_) {
     const otlp::Digest key = keys_.of(context, metric, point.read().attributes);
     LastPoint* total = table_.find_or_add(key, options().clock.steady(),
                                           static_cast<size_t>(arguments_.max_streams));
@@ -161,7 +165,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
     }
     LastPoint next{.encoded = {}, .time = point.read().time_unix_nano};
     point.append_to(next.encoded);
-    steps.step(key, *total, std::move(next));
+    steps_.step(key, *total, std::move(next));
     points_.add();
     return true;
   }
@@ -172,6 +176,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
   Counter& points_;
   Mutex mutex_;
   Arguments arguments_ GUARDED_BY(mutex_);
+  SeriesSteps<> steps_ GUARDED_BY(mutex_);
   SeriesKeys keys_ GUARDED_BY(mutex_);  // For the current batch.
   // These last points were passed on.
   SeriesTable<LastPoint> table_ GUARDED_BY(mutex_){options().services.find<MemoryBudget>()};

@@ -6,7 +6,7 @@
 #include "base/mutex.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/processor.h"
-#include "components/otelcol/shared/processing/series_table.h"
+#include "components/otelcol/shared/processing/series_steps.h"
 #include "signals/otlp/merge_points.h"
 #include "text/patterns/search_expression.h"
 
@@ -91,11 +91,22 @@ class MetricStartTime final : public Processor<Arguments> {
     uint64_t start = 0;
     std::string first;  // Encoded: what is taken off; empty after a reset.
     std::string last;   // Encoded, as it came; empty: there was none.
+    uint64_t time = 0;  // The time of the last point.
   };
 
   Result<> take(const otlp::Batch& batch) override {
-    EditedBatch edited(batch, options().clock);
+    otlp::Batch watched = batch;
     MutexLock lock(mutex_);
+    const auto attempt = steps_.begin(watched, table_, options().clock.steady());
+    EditedBatch edited(watched, options().clock);
+    Result<> result = add_starts(batch, edited);
+    lock.unlock();
+    if (result) result = pass(edited.result());
+    lock.lock();
+    return steps_.end(attempt, std::move(result), table_, options().clock.steady());
+  }
+
+  Result<> add_starts(const otlp::Batch& batch, EditedBatch& edited) REQUIRES(mutex_) {
     keys_ = SeriesKeys(sender_of(batch));
     table_.forget(options().clock.steady() - arguments_.gc_interval);
     std::optional<uint64_t> process_start;
@@ -124,8 +135,7 @@ class MetricStartTime final : public Processor<Arguments> {
       });
       return ottl::Verdict::keep;
     }));
-    lock.unlock();
-    return pass(edited.result());
+    return {};
   }
 
   static std::optional<uint64_t> start_told_by(const Metric& metric) {
@@ -159,10 +169,12 @@ class MetricStartTime final : public Processor<Arguments> {
     const uint64_t time = point.read().time_unix_nano;
     const uint64_t start = point.read().start_time_unix_nano;
     if (start != 0 && start != time) return true;
-    Series* const known = table_.find_or_replace(keys_.of(context, metric, point.read().attributes),
-                                                 options().clock.steady(), series_max, forgotten_);
+    const otlp::Digest key = keys_.of(context, metric, point.read().attributes);
+    Series* const known =
+        table_.find_or_replace(key, options().clock.steady(), series_max, forgotten_);
     // A total among values that are counted from their first point would look like a leap.
     if (known == nullptr) return arguments_.strategy != "subtract_initial_point";
+    steps_.step(key, *known, {known->start, known->first, known->last, time});
     Series& series = *known;
     std::string now;
     point.append_to(now);
@@ -202,6 +214,7 @@ class MetricStartTime final : public Processor<Arguments> {
   Mutex mutex_;
   Arguments arguments_ GUARDED_BY(mutex_);
   std::optional<SearchExpression> start_metric_ GUARDED_BY(mutex_);
+  SeriesSteps<Series> steps_ GUARDED_BY(mutex_);
   SeriesKeys keys_ GUARDED_BY(mutex_);  // For the current batch.
   SeriesTable<Series> table_ GUARDED_BY(mutex_){options().services.find<MemoryBudget>()};
 };

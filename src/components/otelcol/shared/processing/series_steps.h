@@ -1,14 +1,18 @@
-// Processors that compare a point with the one before it remember the last one of each series. If
-// the next component has no room for a batch, the same points come again and are to give the same
-// results: the series step back.
+// Processors that compare a point with the one before it remember the last one of each series. If a
+// batch is refused, or fails after it was taken, the same points come again and are to give the
+// same results: the series step back.
 #pragma once
 
+#include <algorithm>
+#include <memory>
 #include <ranges>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/mutex.h"
 #include "components/otelcol/shared/processing/series_table.h"
+#include "signals/otlp/batch.h"
 
 namespace alloy::otelcol {
 
@@ -17,33 +21,99 @@ struct LastPoint {
   uint64_t time = 0;    // In Unix nanoseconds.
 };
 
-// The changes that one batch made to the series of a table.
+// Tracks the changes that batches make to a table. `State` has the `time` of its last point. The
+// lock of the table guards this object too.
+template <class State = LastPoint>
 class SeriesSteps {
  public:
-  // Puts `next` in the place of `last`, which is returned, until the next step.
-  const LastPoint& step(const otlp::Digest& key, LastPoint& last, LastPoint next) {
-    const uint64_t time = next.time;
-    return steps_
-        .emplace_back(
-            Step{.key = key, .time = time, .before = std::exchange(last, std::move(next))})
-        .before;
-  }
-  // Series that other batches have stepped on since then stay as they are.
-  void take_back(SeriesTable<LastPoint>& table, SteadyTime now) {
-    for (Step& step : std::views::reverse(steps_)) {
-      LastPoint* const last = table.find(step.key, now);
-      if (last != nullptr && last->time == step.time) *last = std::move(step.before);
-    }
-    steps_.clear();
-  }
-
- private:
   struct Step {
     otlp::Digest key;
     uint64_t time = 0;
-    LastPoint before;
+    State before;
   };
-  std::vector<Step> steps_;
+  using Steps = std::vector<Step>;
+  struct Attempt {
+    uint64_t number = 0;
+    size_t content = 0;  // This hash is 0 for a batch without a delivery, which is never repeated.
+    size_t points = 0;
+    std::shared_ptr<Steps> steps;
+
+    // Each attempt counts as some points, so that the list stays short.
+    size_t weight() const { return points + 100; }
+  };
+
+  // Gives the batch another delivery. The next steps belong to it.
+  Attempt begin(otlp::Batch& batch, SeriesTable<State>& table, SteadyTime now) {
+    Attempt attempt{++attempts_, 0, batch.items, steps_ = std::make_shared<Steps>()};
+    if (!batch.delivery) return attempt;
+    attempt.content = std::hash<std::string_view>()(batch.encoded) | 1U;
+    const std::vector<Attempt> failed = failures_->take_from(attempt.content);
+    for (const Attempt& each : std::views::reverse(failed)) take_back(*each.steps, table, now);
+    batch.delivery = Delivery::watch(std::move(batch.delivery),
+                                     [failures = failures_, attempt] { failures->add(attempt); });
+    return attempt;
+  }
+  // Takes the result of passing the batch on, and returns it.
+  Result<> end(const Attempt& attempt, Result<> result, SeriesTable<State>& table, SteadyTime now) {
+    steps_.reset();
+    if (result) return result;
+    const bool comes_in_halves = result.error().is_too_large() && !result.error().refused_items();
+    if (attempt.content != 0 || comes_in_halves) take_back(*attempt.steps, table, now);
+    return result;
+  }
+
+  // Puts `next` in the place of `last`, which is returned, until the next step.
+  const State& step(const otlp::Digest& key, State& last, State next) {
+    const uint64_t time = next.time;
+    return steps_->emplace_back(key, time, std::exchange(last, std::move(next))).before;
+  }
+
+ private:
+  // Keeps the last attempts that have failed after they were taken. Other outputs may have their
+  // points, so their steps stand unless they come again. A delivery may end in any thread, also
+  // while the processor passes a batch on, or after its end.
+  class Failures {
+   public:
+    void add(const Attempt& attempt) {
+      constexpr size_t points_max = 100'000;
+      const MutexLock lock(mutex_);
+      attempts_.insert(std::ranges::upper_bound(attempts_, attempt.number, {}, &Attempt::number),
+                       attempt);
+      // Senders that never come again leave their attempts behind.
+      for (weight_ += attempt.weight(); weight_ > points_max && attempts_.size() > 1;) {
+        weight_ -= attempts_.front().weight();
+        attempts_.erase(attempts_.begin());
+      }
+    }
+    // Returns the attempt with this content, and the later ones, which may have built on it.
+    std::vector<Attempt> take_from(size_t content) {
+      const MutexLock lock(mutex_);
+      const auto first = std::ranges::find(attempts_, content, &Attempt::content);
+      std::vector<Attempt> found(first, attempts_.end());
+      if (first == attempts_.end()) return found;
+      weight_ -= first->weight();
+      attempts_.erase(first);
+      return found;
+    }
+
+   private:
+    Mutex mutex_;
+    std::vector<Attempt> attempts_ GUARDED_BY(mutex_);
+    size_t weight_ GUARDED_BY(mutex_) = 0;
+  };
+
+  // Series that other batches have stepped on since then stay as they are.
+  static void take_back(Steps& steps, SeriesTable<State>& table, SteadyTime now) {
+    for (Step& step : std::views::reverse(steps)) {
+      State* const last = table.find(step.key, now);
+      if (last != nullptr && last->time == step.time) *last = std::move(step.before);
+    }
+    steps.clear();
+  }
+
+  const std::shared_ptr<Failures> failures_ = std::make_shared<Failures>();
+  std::shared_ptr<Steps> steps_;
+  uint64_t attempts_ = 0;
 };
 
 }  // namespace alloy::otelcol
