@@ -146,20 +146,28 @@ Task<> Session::deliver(StopToken stop) {
       co_await ready_.wait(stop);
       continue;
     }
-    const auto reached = std::exchange(reached_, {});
+    delivering_ = std::exchange(reached_, {});
     bytes_ = 0;
     is_delivering_ = true;
     room_.notify();
     const auto gone = co_await gatherer_->deliver(stop);
     is_delivering_ = false;
     delivered_.notify();
+    note_progress(gone.has_value());
     if (!gone) break;
-    for (const Reached& each : reached) {
-      const auto owned = owned_.find(each.partition);
-      if (owned != owned_.end() && owned->second == each.assignment)
-        committable_[each.partition] = each.next_offset;
-    }
     if (settings_->commit_interval == Duration::zero()) commit();
+  }
+}
+
+// The finished part of a batch is committed too, or whoever reads next would repeat it.
+void Session::note_progress(bool is_complete) {
+  for (const Reached& each : delivering_) {
+    const auto owned = owned_.find(each.partition);
+    if (owned == owned_.end() || owned->second != each.assignment) continue;
+    const std::optional<int64_t> offset =
+        is_complete ? each.next_offset
+                    : gatherer_->finished_until(each.partition, each.next_offset);
+    if (offset) committable_[each.partition] = *offset;
   }
 }
 

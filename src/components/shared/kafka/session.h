@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 
 #include "components/shared/kafka/group.h"
 #include "components/shared/kafka/topic_filter.h"
@@ -41,6 +42,7 @@ class Session {
   void take(const Failure& failure);
   void take(const Committed& committed);
   void note_success();
+  void note_progress(bool is_complete);
   void commit();
   bool is_full() const;
   void set_paused(bool is_paused);
@@ -56,12 +58,14 @@ class Session {
   // Maps each owned partition to the number of the assignment that added it.
   std::map<Partition, uint64_t> owned_;
   uint64_t assignments_ = 0;
+  std::set<Partition> unread_;  // These begin at their end, and have had no message yet.
   // Describes the current batch.
   std::vector<Reached> reached_;
   size_t bytes_ = 0;
-  Event ready_;      // It is notified when a batch is ready for delivery.
-  Event room_;       // It is notified when a new, empty batch begins.
-  Event delivered_;  // It is notified when the delivery of a batch ends.
+  std::vector<Reached> delivering_;  // Describes the batch before it.
+  Event ready_;                      // It is notified when a batch is ready for delivery.
+  Event room_;                       // It is notified when a new, empty batch begins.
+  Event delivered_;                  // It is notified when the delivery of a batch ends.
   bool is_delivering_ = false;
   bool is_paused_ = false;
   bool has_failed_ = false;    // True if a failure was reported as the component's health.

@@ -51,6 +51,7 @@ Task<> Session::take_over(Partitions partitions, StopToken stop) {
   if (settings_->skips_history && !partitions.empty())
     from_end = co_await find_unread(partitions, std::move(stop));
   ++assignments_;
+  unread_.insert(from_end.begin(), from_end.end());
   for (const Partition& partition : partitions) {
     gatherer_->begin(partition, consumer_->member_id());
     owned_[partition] = assignments_;
@@ -62,8 +63,8 @@ Task<> Session::take_over(Partitions partitions, StopToken stop) {
   report_(HealthState::healthy, "consumer is running");
 }
 
-// Gives up revoked partitions. The batch being delivered is committed if it completes in time. The
-// next owner rereads messages that are still waiting here.
+// Gives up revoked partitions. The batch being delivered is committed as far as it gets in time.
+// The next owner rereads messages that are still waiting here.
 Task<> Session::take_back(Partitions partitions) {
   for (const Partition& partition : partitions) {
     gatherer_->forget(partition);
@@ -73,10 +74,12 @@ Task<> Session::take_back(Partitions partitions) {
   const SteadyTime deadline = real_clock().steady() + handover_timeout;
   while (is_delivering_ && real_clock().steady() < deadline)
     co_await delivered_.wait({}, deadline - real_clock().steady());
+  if (is_delivering_) note_progress(false);
   for (const auto& [partition, offset] : committing_) committable_.try_emplace(partition, offset);
   if (!committable_.empty()) consumer_->commit(committable_);
   for (const Partition& partition : partitions) {
     if (owned_.erase(partition) > 0) gatherer_->end(partition);
+    unread_.erase(partition);
     committable_.erase(partition);
     committing_.erase(partition);
   }
@@ -147,6 +150,11 @@ void Session::take(const Message& message) {
     const auto owned =
         owned_.find(Partition{.topic = std::string(message.topic), .number = message.partition});
     if (owned == owned_.end() || !gatherer_->add(message)) return;
+    // Without an offset, the next reader would begin at the end again, behind this message.
+    if (unread_.erase(owned->first) > 0) {
+      committable_.try_emplace(owned->first, message.offset);
+      commit();
+    }
     reached = &reached_.emplace_back(
         Reached{.partition = owned->first, .assignment = owned->second, .next_offset = 0});
   } else if (!gatherer_->add(message)) {

@@ -89,12 +89,18 @@ class ScriptedConsumer final : public Consumer {
   void resume(const Partitions& partitions) override {
     if (!partitions.empty()) set_paused(false);
   }
-  void commit(const Offsets&) override { put(Committed{}); }
+  void commit(const Offsets& offsets) override {
+    for (const auto& [partition, offset] : offsets)
+      commits.note(std::to_string(partition.number) + " at " + std::to_string(offset));
+    put(Committed{});
+  }
   std::string member_id() const override { return "member"; }
   Result<> set_token(const std::string&, int64_t) override { return {}; }
   void refuse_token(const std::string&) override {}
   void close() override {}
   bool is_closed() const override { return true; }
+
+  Deeds commits;
 
  private:
   void set_paused(bool is_paused) {
@@ -229,6 +235,9 @@ TEST_CASE("only partitions without a committed offset begin at their end") {
   const RunningGroup group;
   group.consumer->put(Assigned{{{.topic = "t", .number = 0}, {.topic = "t", .number = 1}}});
   CHECK(group.deeds->next() == "1 from its end");
+  // Its delivery doesn't end, and the next reader must not begin at the end again.
+  group.consumer->put(Message{.topic = "t", .partition = 1, .offset = 40, .key = "", .value = "x"});
+  CHECK(group.consumer->commits.next() == "1 at 40");
 }
 
 }  // namespace alloy::kafka

@@ -56,15 +56,11 @@ class EcsReceiver final : public FetchingReceiver<Arguments> {
     } while (co_await clock().sleep(arguments->collection_interval, stop) != Wake::stopped);
   }
 
-  // Metrics that are refused aren't kept, because newer ones follow soon.
   Task<Result<>> collect(net::HttpClient* client, std::string address, StopToken stop) {
     CO_TRY(const std::string stats, co_await get(client, address + "/task/stats", stop));
     CO_TRY(const std::string task, co_await get(client, address + "/task", stop));
     CO_TRY(const otlp::Part part, task_metrics(task, stats, clock().wall()));
-    const auto refusal = co_await forwarder().take(otlp::Signal::metrics, part.encoded, part.items,
-                                                   nullptr, "http", std::move(stop));
-    if (refusal) co_return fail(refusal->message);
-    co_return Result<>();
+    co_return co_await forwarder().take_collected(&part, "http", std::move(stop));
   }
 
   static Task<Result<std::string>> get(net::HttpClient* client, std::string url, StopToken stop) {

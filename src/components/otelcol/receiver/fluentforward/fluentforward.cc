@@ -80,7 +80,8 @@ class EventSink final : public incoming::LineSink {
     if (!ending) drop({}, ending.error());
   }
 
-  // If an event can't be passed on, the connection ends, and the client sends it again.
+  // If an event with an acknowledgement can't be passed on, the connection ends, and the client
+  // sends it again.
   Task<Result<>> pass_on(Duration, StopToken stop) override {
     std::string_view rest = buffer_;
     MessagePackScanner::State state = scanner_.scan(rest);
@@ -119,6 +120,10 @@ class EventSink final : public incoming::LineSink {
     }
     shared_->meters.events.add(1);
     shared_->meters.records.add(static_cast<double>(event->logs.items));
+    if (event->chunk.empty()) {
+      co_await take_unanswered(&event->logs, std::move(stop));
+      co_return Result<>();
+    }
     const auto refusal =
         co_await shared_->forwarder->take(otlp::Signal::logs, event->logs.encoded,
                                           event->logs.items, nullptr, "http", std::move(stop));
@@ -128,12 +133,23 @@ class EventSink final : public incoming::LineSink {
                             {{"records", event->logs.items}, {"err", refusal->message}});
       shared_->forwarder->count_dropped_records("refused", event->logs.items);
     }
-    if (event->chunk.empty()) co_return Result<>();
     // A map of one pair: {"ack": chunk}.
     answer_ += '\x81';
     append_packed_text(answer_, "ack");
     append_packed_text(answer_, event->chunk);
     co_return Result<>();
+  }
+
+  // Any other client would not repeat what it has written, so its connection waits.
+  Task<> take_unanswered(const otlp::Part* logs, StopToken stop) {
+    const auto taken = co_await shared_->forwarder->take_unanswered(
+        logs->encoded, logs->items, "http", Backoff(100ms, 1s), Duration::max(), std::move(stop));
+    if (taken) co_return;
+    const bool is_final = taken.error().kind() == ErrorKind::invalid;
+    shared_->logger.error(is_final ? "the next component refuses records for good"
+                                   : "the next component does not take records",
+                          {{"records", logs->items}, {"err", taken.error()}});
+    shared_->forwarder->count_dropped_records(is_final ? "refused" : "stopped", logs->items);
   }
 
   const std::shared_ptr<Shared> shared_;

@@ -108,6 +108,23 @@ TEST_CASE("otelcol.receiver.fluentforward takes events one behind the other") {
       [&] { return receiver.harness.metric("otelcol_fluent_parse_failures") == 1; }));
 }
 
+TEST_CASE("events that want no acknowledgement wait for room") {
+  TestReceiver receiver(otelcol_receiver_fluentforward, R"(
+    endpoint = "ADDRESS"
+    output {
+      logs = [test]
+    }
+  )");
+  receiver.consumer->set_full(true);
+  receiver.send(SOCK_STREAM, "\x93\xa1t\x01\x81\xa3log\xa1x\x93\xa1t\x01\x81\xa3log\xa1y");
+  REQUIRE(receiver.harness.wait_until([&] { return receiver.consumer->has_refused(); }));
+  receiver.consumer->set_full(false);
+  CHECK(receiver.harness.wait_until([&] {
+    receiver.harness.clock().advance(1s);
+    return receiver.consumer->items() == 2;
+  }));
+}
+
 TEST_CASE("records that are refused for good are acknowledged, so that they don't come again") {
   TestReceiver receiver(otelcol_receiver_fluentforward, R"(
     endpoint = "ADDRESS"

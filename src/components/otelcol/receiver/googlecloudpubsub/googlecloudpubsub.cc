@@ -295,6 +295,7 @@ class PubSubReceiver final : public FetchingReceiver<Arguments, ConsumerExports>
     }
     const auto refusal =
         co_await forwarder().take(*signal, message.data, *items, nullptr, transport, stop);
+    if (refusal && refusal->is_permanent) forwarder().count_dropped(*signal, *refusal, *items);
     if (!refusal || refusal->is_permanent) done->push_back(message.ack_id);
   }
 

@@ -129,6 +129,36 @@ class LineGatherer {
     return is_done && full->items() == consumer_->items();
   }
 
+  // The consumer refuses the message "second" until the clock has reached `until`. Tells whether
+  // the delivery has ended by then, or soon after if `makes_room`.
+  bool is_delivered_after(Duration until, bool makes_room) {
+    struct Narrow final : Consumer {
+      Result<> receive(const otlp::Batch& batch) override {
+        if (is_full && batch.encoded.contains("second")) return fail("full", ErrorKind::full);
+        return next->receive(batch);
+      }
+      std::shared_ptr<TestConsumer> next;
+      std::atomic<bool> is_full = true;
+    };
+    const auto narrow = std::make_shared<Narrow>();
+    narrow->next = consumer_;
+    forwarder_.set_output({.logs = {narrow}});
+    return is_delivered_while([&](StopSource&, const std::atomic<bool>& is_done) {
+      for (Duration time{}; time <= until; time += 1min) {
+        wait_until([&] { return is_done || clock_.sleepers() > 0; });
+        if (time == until) narrow->is_full = !makes_room;
+        clock_.advance(1min);
+      }
+      wait_until([&] {
+        clock_.advance(1min);
+        return is_done || !makes_room;
+      });
+    });
+  }
+  std::optional<int64_t> finished_until(int64_t end) const {
+    return gatherer_->finished_until({.topic = "t", .number = 0}, end);
+  }
+
   TestConsumer& consumer() { return *consumer_; }
   double lag() {
     return metrics_
@@ -140,6 +170,10 @@ class LineGatherer {
     return metrics_
         .counter(fmt::format("otelcol_receiver_{}_log_records_total", outcome), "",
                  {{"receiver", "kafka/x"}, {"transport", "kafka"}})
+        .value();
+  }
+  double given_up() {
+    return metrics_.counter("otelcol_receiver_dropped_log_records_total", "", {{"reason", "full"}})
         .value();
   }
   double unreadable() {
@@ -264,6 +298,31 @@ TEST_CASE("an output gets each message once while another one is full") {
   gatherer.add("line");
   CHECK(gatherer.is_delivered_to_both());
   CHECK(gatherer.consumer().items() == 1);
+}
+
+TEST_CASE("by default a refused message waits for hours, and the later ones wait behind it") {
+  for (const bool makes_room : {true, false}) {
+    CAPTURE(makes_room);
+    const receiver_kafka::Arguments defaults{.protocol_version = "2.0.0"};
+    LineGatherer gatherer(receiver_kafka::receiver_settings_of(defaults, Signal::logs)->gatherer,
+                          "text");
+    int64_t offset = 10;
+    for (const std::string_view line : {"first", "second", "third"})
+      gatherer.add(kafka::Message{.topic = "t", .offset = offset++, .key = "", .value = line});
+    CHECK(gatherer.is_delivered_after(2h, makes_room) == makes_room);
+    const auto taken = gatherer.consumer().take();
+    REQUIRE(taken.size() == (makes_room ? 3 : 1));
+    CHECK(taken.back().contains(makes_room ? "third" : "first"));
+    // After a stop, the next reader goes on with the refused message.
+    if (!makes_room) CHECK(gatherer.finished_until(offset) == 11);
+  }
+}
+
+TEST_CASE("a message whose retries end is counted as lost") {
+  LineGatherer gatherer({.retries = {.trial_max = 1min}}, "text");
+  gatherer.add("second");
+  CHECK(gatherer.is_delivered_after(5min, false));
+  CHECK(gatherer.given_up() == 1);
 }
 
 TEST_CASE("the lag of a partition follows its end, and headers become attributes") {

@@ -71,7 +71,8 @@ void add_fetch_size(int32_t bytes, kafka::ConsumerSettings& library) {
 bool is_pattern(const std::string& topic) { return topic.starts_with('^'); }
 
 outgoing::RetryPolicy retries_of(const BackoffArguments& backoff) {
-  if (!backoff.enabled) return {.backoff_min = 1s, .backoff_max = 30s, .backoff_growth = 2};
+  if (!backoff.enabled)
+    return {.backoff_min = 1s, .backoff_max = 30s, .backoff_growth = 2, .trial_max = 0s};
   return {.backoff_min = backoff.initial_interval,
           .backoff_max = std::max(backoff.initial_interval, backoff.max_interval),
           .backoff_growth = backoff.multiplier,

@@ -76,7 +76,11 @@ void TelemetryGatherer::end(const kafka::Partition& partition) {
   options_.metrics
       .counter("otelcol_kafka_receiver_partition_close_total", "Number of finished partitions")
       .add(1);
-  // The new owner of the partition reports these metrics.
+  // The new owner of the partition reads its unfinished messages again, and reports these metrics.
+  for (Item& item : delivering_)
+    if (*item.partition == partition) item.state = Item::State::finished;
+  has_news_ = true;
+  answered_.notify();
   for (Source& source : sources_) {
     if (source.partition == partition) source.offset = source.lag = nullptr;
   }
@@ -241,28 +245,56 @@ void TelemetryGatherer::forget(const kafka::Partition& partition) {
   });
 }
 
-// All begin in their order. If the next components answer soon, only a few are under way at a time.
-// Processors may take a while to gather what they pass on, and then get everything at once.
 Task<Result<>> TelemetryGatherer::deliver(StopToken stop) {
-  std::vector<Item> items = std::exchange(growing_, {});
+  delivering_ = std::exchange(growing_, {});
   messages_ = 0;
-  unsettled_ = items.size();
+  const auto is_finished = [](const Item& item) { return item.state == Item::State::finished; };
   StopSource abandon;
   TaskGroup passing(options_.strand, TaskGroup::Strands::shared);
-  bool is_answer_soon = true;
-  const SteadyTime room_until = options_.clock.steady() + batch_room_timeout;
-  for (const Item& item : items) {
-    if (is_answer_soon && under_way_ >= under_way_max)
-      is_answer_soon = options_.clock.steady() < room_until && co_await wait_for_room(stop);
-    ++under_way_;
-    passing.spawn(pass_on(&item, stop, abandon.get_token()));
+  has_news_ = true;
+  while (!std::ranges::all_of(delivering_, is_finished)) {
+    if (std::exchange(has_news_, false))
+      co_await offer_due(&passing, stop, abandon.get_token());
+    else
+      co_await answered_.wait(stop);
+    if (stop.stop_requested()) break;
   }
-  co_await wait_for_answers(stop);
+  if (stop.stop_requested()) co_await wait_for_last_answers();
   abandon.request_stop();
   co_await passing.join();
-  reuse_memory(std::move(items));
-  if (unsettled_ > 0) co_return fail("asked to stop", ErrorKind::stopped);
+  if (!std::ranges::all_of(delivering_, is_finished))
+    co_return fail("asked to stop", ErrorKind::stopped);
+  reuse_memory(std::exchange(delivering_, {}));
   co_return Result<>();
+}
+
+std::optional<int64_t> TelemetryGatherer::finished_until(const kafka::Partition& partition,
+                                                         int64_t end) const {
+  const auto first = std::ranges::find_if(delivering_, [&](const Item& item) {
+    return item.state != Item::State::finished && *item.partition == partition;
+  });
+  return first != delivering_.end() ? first->offset : end;
+}
+
+// The items are offered in their order. If the next components answer soon, only a few are under
+// way at a time. Processors may take a while to gather what they pass on, and then get everything
+// at once.
+Task<> TelemetryGatherer::offer_due(TaskGroup* passing, StopToken stop, StopToken abandon) {
+  paused_.clear();
+  for (const Item& item : delivering_)
+    if (item.state == Item::State::pausing) note_pause(item);
+  bool is_answer_soon = true;
+  const SteadyTime room_until = options_.clock.steady() + batch_room_timeout;
+  for (Item& item : delivering_) {
+    const auto is_due = [&] { return item.state == Item::State::due && !is_behind_pause(item); };
+    if (!is_due()) continue;
+    if (is_answer_soon && under_way_ >= under_way_max)
+      is_answer_soon = options_.clock.steady() < room_until && co_await wait_for_room(stop);
+    if (!is_due()) continue;
+    item.state = Item::State::under_way;
+    ++under_way_;
+    passing->spawn(pass_on(&item, abandon));
+  }
 }
 
 // False if the next component takes long, or if there is no time to wait for it.
@@ -274,8 +306,7 @@ Task<bool> TelemetryGatherer::wait_for_room(StopToken stop) {
 }
 
 // What the next component takes although the receiver stops needn't be read again after that.
-Task<> TelemetryGatherer::wait_for_answers(StopToken stop) {
-  while (unsettled_ > 0 && !stop.stop_requested()) co_await answered_.wait(stop);
+Task<> TelemetryGatherer::wait_for_last_answers() {
   const SteadyTime deadline = options_.clock.steady() + answer_timeout;
   while (under_way_ > 0 && options_.clock.steady() < deadline) {
     co_await answered_.wait({}, room_timeout);
@@ -283,8 +314,7 @@ Task<> TelemetryGatherer::wait_for_answers(StopToken stop) {
 }
 
 // Hands the item on and waits for the answer. Nothing: it is durable or sent.
-Task<std::optional<Refusal>> TelemetryGatherer::offer(const Item* item, std::shared_ptr<void>* kept,
-                                                      StopToken abandon) {
+Task<std::optional<Refusal>> TelemetryGatherer::offer(Item* item, StopToken abandon) {
   if (item->items == 0) co_return std::nullopt;
   auto refusal = co_await forwarder_.hand_on(
       otlp::Batch{.signal = settings_.signal,
@@ -294,7 +324,7 @@ Task<std::optional<Refusal>> TelemetryGatherer::offer(const Item* item, std::sha
                   .client = item->client,
                   .is_stored = true,  // Kafka has it until the offset is committed.
                   .memory = item->encoded},
-      std::move(abandon), kept);
+      std::move(abandon), &item->kept);
   if (refusal) {
     forwarder_.count_refused(settings_.signal, item->items, transport);
   } else {
@@ -305,57 +335,68 @@ Task<std::optional<Refusal>> TelemetryGatherer::offer(const Item* item, std::sha
 
 void TelemetryGatherer::note_answer() {
   --under_way_;
-  if (under_way_ == under_way_few || under_way_ == 0) answered_.notify();
+  if (under_way_ <= under_way_few) answered_.notify();
 }
 
-// Asks the next component again until asked to stop, and waits for its answer until `abandon`.
-Task<> TelemetryGatherer::pass_on(const Item* item, StopToken stop, StopToken abandon) {
+void TelemetryGatherer::note_pause(const Item& item) {
+  int64_t& first = paused_.try_emplace(*item.partition, item.offset).first->second;
+  first = std::min(first, item.offset);
+}
+
+bool TelemetryGatherer::is_behind_pause(const Item& item) const {
+  const auto paused = paused_.find(*item.partition);
+  return paused != paused_.end() && paused->second <= item.offset;
+}
+
+// Makes one attempt, and waits for its answer and the pause after it until `abandon`. No item is
+// offered while an earlier one of its partition pauses. The end of a partition finishes its items.
+Task<> TelemetryGatherer::pass_on(Item* item, StopToken abandon) {
+  using enum Item::State;
+  if (item->state == under_way && is_behind_pause(*item)) item->state = due;
+  if (item->state != under_way) co_return note_answer();
+  std::optional<Duration> pause;
   if (item->is_unreadable) {
-    note_answer();
-    if (settings_.holds_invalid) co_return co_await hold(item, "it can't be read", stop);
-    --unsettled_;
-    co_return;
+    if (settings_.holds_invalid) pause = hold(*item, "it can't be read");
+  } else if (const auto refusal = co_await offer(item, abandon)) {
+    if (abandon.stop_requested() || item->state == finished) co_return note_answer();
+    pause = pause_after(*item, *refusal);
   }
-  outgoing::Retries retries;
+  item->state = pause ? pausing : finished;
+  note_answer();
+  if (!pause) co_return;
+  note_pause(*item);
+  co_await options_.clock.sleep(*pause, abandon);
+  if (item->state == pausing) item->state = due;
+  has_news_ = true;
+  answered_.notify();
+}
+
+// Returns nothing if the item is dropped.
+std::optional<Duration> TelemetryGatherer::pause_after(Item& item, const Refusal& refusal) {
   outgoing::RetryPolicy policy = settings_.retries;
-  policy.has_waiting_client = true;  // All of the time counts, since no other message is tried.
-  std::shared_ptr<void> kept;
-  for (;;) {
-    const auto refusal = co_await offer(item, &kept, abandon);
-    note_answer();
-    if (!refusal) {
-      --unsettled_;
-      co_return;
-    }
-    if (stop.stop_requested()) co_return;
-    std::optional<Duration> pause;
-    if (!refusal->is_permanent) {
-      pause = retries.next({.wait = refusal->retry_after.value_or(0s)}, policy,
-                           options_.clock.steady(), {});
-    }
-    const bool holds = refusal->is_permanent ? settings_.holds_invalid : settings_.holds_failed;
-    options_.logger.warn("the next component refuses telemetry",
-                         {{"err", refusal->message},
-                          {"topic", item->partition->topic},
-                          {"is_dropped", !pause && !holds}});
-    if (!pause && holds) co_return co_await hold(item, refusal->message, stop);
-    if (!pause) {
-      --unsettled_;
-      co_return;
-    }
-    if (co_await options_.clock.sleep(*pause, stop) == Wake::stopped) co_return;
-    ++under_way_;
+  policy.has_waiting_client = true;  // All of the time counts, since its partition waits.
+  std::optional<Duration> pause;
+  if (!refusal.is_permanent) {
+    pause = item.retries.next({.wait = refusal.retry_after.value_or(0s)}, policy,
+                              options_.clock.steady(), {});
   }
+  const bool holds = refusal.is_permanent ? settings_.holds_invalid : settings_.holds_failed;
+  options_.logger.warn("the next component refuses telemetry", {{"err", refusal.message},
+                                                                {"topic", item.partition->topic},
+                                                                {"is_dropped", !pause && !holds}});
+  if (!pause && holds) return hold(item, refusal.message);
+  if (!pause) forwarder_.count_dropped(settings_.signal, refusal, item.items);
+  return pause;
 }
 
 // The offset stays where it is: after a restart, or with other settings, the message comes again.
-Task<> TelemetryGatherer::hold(const Item* item, std::string why, StopToken stop) {
+Duration TelemetryGatherer::hold(const Item& item, std::string_view why) const {
   options_.logger.error("a message holds up its topics, as message_marking wants it",
                         {{"err", why},
-                         {"topic", item->partition->topic},
-                         {"partition", item->partition->number},
-                         {"offset", item->offset}});
-  while (!stop.stop_requested()) co_await options_.clock.sleep(Duration::max() / 2, stop);
+                         {"topic", item.partition->topic},
+                         {"partition", item.partition->number},
+                         {"offset", item.offset}});
+  return Duration::max() / 2;
 }
 
 }  // namespace alloy::otelcol::receiver_kafka

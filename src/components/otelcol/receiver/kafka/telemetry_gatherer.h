@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "components/otelcol/receiver/kafka/messages.h"
 #include "components/otelcol/shared/receiving/forwarder.h"
 #include "components/shared/kafka/group.h"
+#include "components/shared/outgoing/retries.h"
 #include "components/shared/outgoing/transport.h"
 
 namespace alloy::otelcol::receiver_kafka {
@@ -38,6 +40,8 @@ class TelemetryGatherer final : public kafka::Gatherer {
   void forget(const kafka::Partition& partition) override;
   size_t items() const override { return messages_; }
   Task<Result<>> deliver(StopToken stop) override;
+  std::optional<int64_t> finished_until(const kafka::Partition& partition,
+                                        int64_t end) const override;
   void rest() override;
 
  private:
@@ -63,6 +67,9 @@ class TelemetryGatherer final : public kafka::Gatherer {
     size_t items = 0;
     std::shared_ptr<const otlp::ClientContext> client;
     bool is_unreadable = false;
+    enum class State : uint8_t { due, under_way, pausing, finished } state = State::due;
+    outgoing::Retries retries = {};
+    std::shared_ptr<void> kept = nullptr;  // See Forwarder::take().
   };
 
   Source& source_of(const kafka::Message& message);
@@ -73,15 +80,18 @@ class TelemetryGatherer final : public kafka::Gatherer {
   Result<MessageContent> read(const kafka::Message& message, uint64_t now_ns,
                               std::string& encoded) const;
   void show_offsets(const kafka::Message& message, uint64_t now_ns, Source& source);
-  Task<> pass_on(const Item* item, StopToken stop, StopToken abandon);
+  Task<> offer_due(TaskGroup* passing, StopToken stop, StopToken abandon);
+  Task<> pass_on(Item* item, StopToken abandon);
+  std::optional<Duration> pause_after(Item& item, const Refusal& refusal);
   Task<bool> wait_for_room(StopToken stop);
-  Task<> wait_for_answers(StopToken stop);
-  Task<std::optional<Refusal>> offer(const Item* item, std::shared_ptr<void>* kept,
-                                     StopToken abandon);
+  Task<> wait_for_last_answers();
+  Task<std::optional<Refusal>> offer(Item* item, StopToken abandon);
   void note_answer();
+  void note_pause(const Item& item);
+  bool is_behind_pause(const Item& item) const;
   std::shared_ptr<std::string> take_memory();
   void reuse_memory(std::vector<Item> items);
-  Task<> hold(const Item* item, std::string why, StopToken stop);
+  Duration hold(const Item& item, std::string_view why) const;
 
   const Options& options_;
   Forwarder& forwarder_;
@@ -89,10 +99,11 @@ class TelemetryGatherer final : public kafka::Gatherer {
   std::vector<Item> growing_;
   size_t messages_ = 0;      // In the growing batch.
   bool are_joined_ = false;  // Whether the growing batch joins messages.
-  // Of the batch that is being delivered: the items that are not settled, and those that the next
-  // component has and hasn't answered yet.
-  size_t unsettled_ = 0;
-  size_t under_way_ = 0;
+  std::vector<Item> delivering_;
+  size_t under_way_ = 0;  // This many items wait for the next component's answer.
+  // The value is the first offset of an item that waits for another attempt.
+  std::map<kafka::Partition, int64_t> paused_;
+  bool has_news_ = false;  // A pause or a partition has ended.
   alloy::Event answered_;  // Fewer are under way. Other receivers have their own Event.
   // Memory of earlier batches: for large messages, new memory would cost more than what is done
   // with it.

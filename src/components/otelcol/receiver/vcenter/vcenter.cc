@@ -98,10 +98,7 @@ class VcenterReceiver final : public FetchingReceiver<Arguments> {
     record(inventory, measured, recorder);
     const otlp::Part part = recorder.build();
     if (part.items == 0) co_return problem;
-    // Metrics that are refused aren't kept, because newer ones follow soon.
-    const auto refusal = co_await forwarder().take(otlp::Signal::metrics, part.encoded, part.items,
-                                                   nullptr, "", std::move(stop));
-    if (refusal) co_return fail(refusal->message);
+    CO_TRY(co_await forwarder().take_collected(&part, "", std::move(stop)));
     co_return problem;
   }
 

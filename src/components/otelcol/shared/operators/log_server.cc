@@ -64,24 +64,9 @@ class RecordSink final : public incoming::LineSink {
     const RetryArguments& retry = options_.retry;
     if (retry.enabled)
       timeout = retry.max_elapsed_time > 0s ? retry.max_elapsed_time : Duration::max();
-    const SteadyTime begun = shared_->clock.steady();
-    std::shared_ptr<void> kept;
-    for (Backoff backoff(retry.initial_interval, retry.max_interval);;) {
-      if (stop.stop_requested()) {
-        CO_TRY(leave_to_queue(part));
-        break;
-      }
-      const auto refusal = co_await shared_->forwarder->take(otlp::Signal::logs, part.encoded,
-                                                             part.items, nullptr, "", stop, &kept);
-      if (!refusal) break;
-      if (refusal->is_permanent) co_return fail(refusal->message, ErrorKind::invalid);
-      const Duration pause = backoff.next();
-      // A next component that still has the records must not get them again.
-      const bool is_taken = stop.stop_requested() && refusal->code == StatusCode::cancelled;
-      if (is_taken || shared_->clock.steady() - begun + pause > timeout)
-        co_return fail(refusal->message);
-      co_await shared_->clock.sleep(pause, stop);
-    }
+    CO_TRY(co_await shared_->forwarder->take_unanswered(
+        part.encoded, part.items, "", Backoff(retry.initial_interval, retry.max_interval), timeout,
+        std::move(stop)));
     refused_records_ = 0;
     co_return Result<>();
   }
@@ -119,19 +104,6 @@ class RecordSink final : public incoming::LineSink {
       add_end(ends.local, {"net.host.ip", "net.host.port", "net.host.name"}, entry.attributes,
               scratch);
     }
-  }
-
-  // No sender repeats the records after a stop, so a full queue takes them too.
-  Result<> leave_to_queue(const otlp::Part& part) const {
-    const auto repaired = otlp::repair_texts(otlp::Signal::logs, part.encoded);
-    const DeliveryPointer delivery = Delivery::create(
-        [logger = shared_->logger, records = part.items](Delivery::Outcome outcome) {
-          if (outcome == Delivery::Outcome::failed)
-            logger.error("records are lost at the stop", {{"records", records}});
-        });
-    delivery->set_admit(Admit::beyond_size);
-    return shared_->forwarder->pass(
-        {otlp::Signal::logs, repaired ? *repaired : part.encoded, part.items, delivery}, "");
   }
 
   otlp::Part process() {

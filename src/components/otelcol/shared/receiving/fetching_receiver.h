@@ -74,6 +74,7 @@ class FetchingReceiver : public ComponentWith<Arguments, Exports> {
       if (!refusal) co_return true;
       this->logger().warn("the next component refuses telemetry",
                           {{"err", refusal->message}, {"is_permanent", refusal->is_permanent}});
+      if (refusal->is_permanent) forwarder_.count_dropped(signal, *refusal, items);
       if (refusal->is_permanent) co_return true;
       co_await this->clock().sleep(refusal->retry_after.value_or(backoff.next()), stop);
     }

@@ -2,10 +2,14 @@
 
 #include <fmt/format.h>
 
+#include "components/otelcol/shared/processing/flow_signal.h"
+
 namespace alloy::otelcol {
 
 Forwarder::Forwarder(const Options& options, std::string_view type)
-    : metrics_(options.metrics),
+    : clock_(options.clock),
+      logger_(options.logger),
+      metrics_(options.metrics),
       receiver_(fmt::format("{}/{}", type, options.id)),
       outputs_(options) {}
 
@@ -70,6 +74,41 @@ Task<std::optional<Refusal>> Forwarder::take_batch(otlp::Batch batch, std::strin
   co_return refusal;
 }
 
+Task<Result<>> Forwarder::take_collected(const otlp::Part* metrics, std::string_view transport,
+                                         StopToken stop) {
+  const auto refusal = co_await take(otlp::Signal::metrics, metrics->encoded, metrics->items,
+                                     nullptr, transport, stop);
+  if (!refusal) co_return Result<>();
+  // A stop only ends the wait for the answer.
+  if (!stop.stop_requested()) count_dropped(otlp::Signal::metrics, *refusal, metrics->items);
+  co_return fail(refusal->message);
+}
+
+Task<Result<>> Forwarder::take_unanswered(std::string_view encoded, size_t items,
+                                          std::string_view transport, Backoff backoff,
+                                          Duration timeout, StopToken stop) {
+  const SteadyTime begun = clock_.steady();
+  for (std::shared_ptr<void> kept; !stop.stop_requested();) {
+    const auto refusal =
+        co_await take(otlp::Signal::logs, encoded, items, nullptr, transport, stop, &kept);
+    if (!refusal) co_return Result<>();
+    if (refusal->is_permanent) co_return fail(refusal->message, ErrorKind::invalid);
+    const Duration pause = backoff.next();
+    // A next component that still has the records must not get them again.
+    const bool is_taken = stop.stop_requested() && refusal->code == StatusCode::cancelled;
+    if (is_taken || clock_.steady() - begun + pause > timeout) co_return fail(refusal->message);
+    co_await clock_.sleep(pause, stop);
+  }
+  const auto repaired = otlp::repair_texts(otlp::Signal::logs, encoded);
+  const DeliveryPointer delivery =
+      Delivery::create([logger = logger_, items](Delivery::Outcome outcome) {
+        if (outcome == Delivery::Outcome::failed)
+          logger.error("records are lost at the stop", {{"records", items}});
+      });
+  delivery->set_admit(Admit::beyond_size);
+  co_return pass({otlp::Signal::logs, repaired ? *repaired : encoded, items, delivery}, transport);
+}
+
 Result<> Forwarder::pass(const otlp::Batch& batch, std::string_view transport) {
   auto taken = outputs_.receive(batch);
   const Counters& counted = counters(batch.signal, transport);
@@ -77,12 +116,12 @@ Result<> Forwarder::pass(const otlp::Batch& batch, std::string_view transport) {
   return taken;
 }
 
-void Forwarder::count_dropped_records(std::string_view reason, size_t records) {
+void Forwarder::count_dropped(otlp::Signal signal, std::string_view reason, size_t items) {
   metrics_
-      .counter("otelcol_receiver_dropped_log_records_total",
-               "Records that were not passed on, by reason.", flow::lost(flow::logs),
+      .counter(fmt::format("otelcol_receiver_dropped_{}_total", otlp::items_name_of(signal)),
+               "Records that were not passed on, by reason.", flow::lost(flow_signal_of(signal)),
                {{"reason", std::string(reason)}})
-      .add(static_cast<double>(records));
+      .add(static_cast<double>(items));
 }
 
 }  // namespace alloy::otelcol

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/backoff.h"
 #include "base/mutex.h"
 #include "components/otelcol/shared/consumer.h"
 
@@ -32,7 +33,15 @@ class Forwarder {
   Task<std::optional<Refusal>> take_whole(otlp::Signal signal, std::string encoded, size_t items,
                                           std::shared_ptr<const otlp::ClientContext> client,
                                           std::string_view transport, StopToken stop);
-  // The same for callers that have their own delivery and send refused telemetry again.
+  // Passes on collected metrics. Refused ones are counted and not kept, because newer ones follow.
+  Task<Result<>> take_collected(const otlp::Part* metrics, std::string_view transport,
+                                StopToken stop);
+  // Passes on log records whose sender gets no answer, and so never repeats them. It tries again
+  // for `timeout`, and at a stop a full queue takes them too. The kind `invalid` means a final
+  // refusal.
+  Task<Result<>> take_unanswered(std::string_view encoded, size_t items, std::string_view transport,
+                                 Backoff backoff, Duration timeout, StopToken stop);
+  // Like take(), for callers that have their own delivery and send refused telemetry again.
   Result<> pass(const otlp::Batch& batch, std::string_view transport);
   // The same for callers that count when they know the answer.
   Task<std::optional<Refusal>> hand_on(otlp::Batch batch, StopToken stop,
@@ -45,8 +54,17 @@ class Forwarder {
   void count_refused(otlp::Signal signal, size_t items, std::string_view transport) {
     counters(signal, transport).refused->add(static_cast<double>(items));
   }
-  // For log records that are lost because their sender can't be told to send them again, or not to.
-  void count_dropped_records(std::string_view reason, size_t records);
+  // For items that are lost because their sender can't be told to send them again, or not to.
+  void count_dropped(otlp::Signal signal, std::string_view reason, size_t items);
+  // Counts refused telemetry that won't be offered again, unless an exporter has done so.
+  void count_dropped(otlp::Signal signal, const Refusal& refusal, size_t items) {
+    if (refusal.is_counted) return;
+    count_dropped(signal, refusal.is_permanent ? "refused" : "full",
+                  refusal.refused_items != 0 ? refusal.refused_items : items);
+  }
+  void count_dropped_records(std::string_view reason, size_t records) {
+    count_dropped(otlp::Signal::logs, reason, records);
+  }
 
  private:
   struct Counters {
@@ -58,6 +76,8 @@ class Forwarder {
                                           StopToken stop, std::shared_ptr<void>* kept);
   Counters& counters(otlp::Signal signal, std::string_view transport);
 
+  Clock& clock_;
+  const Logger logger_;
   MetricRegistry& metrics_;
   const std::string receiver_;  // "otlp/otelcol.receiver.otlp.default"
   Outputs outputs_;

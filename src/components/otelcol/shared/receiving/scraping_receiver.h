@@ -115,12 +115,8 @@ class ScrapingReceiver final : public FetchingReceiver<typename Scraper::Argumen
                              {{"scraper", Scraper::type}, {"error", scraped.problem}});
       }
       scraped_.add(static_cast<double>(scraped.metrics.items));
-      // Metrics that are refused aren't kept, because newer ones follow soon.
-      const auto refusal = co_await this->forwarder().take(
-          otlp::Signal::metrics, scraped.metrics.encoded, scraped.metrics.items, nullptr, "", stop);
-      if (refusal) {
-        this->logger().warn("nobody took the scraped metrics", {{"err", refusal->message}});
-      }
+      const auto taken = co_await this->forwarder().take_collected(&scraped.metrics, "", stop);
+      if (!taken) this->logger().warn("nobody took the scraped metrics", {{"err", taken.error()}});
     }
   }
 
