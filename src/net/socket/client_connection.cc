@@ -71,6 +71,11 @@ class Connection final : public ClientConnection {
     co_return Result<>();
   }
 
+  void end_sending() override { line_->stream->end_sending(); }
+  Result<> check_alert() const override {
+    if (line_->stream->alert().empty()) return {};
+    return fail(line_->stream->alert());
+  }
   std::optional<TlsState> tls_state() const override { return line_->stream->tls_state(); }
 
  private:

@@ -38,6 +38,10 @@ class ClientConnection {
   // At least one byte; 0 when the peer has finished sending.
   virtual Task<Result<size_t>> read(char* data, size_t size) = 0;
   virtual Task<Result<>> write(std::string_view data) = 0;
+  // Tells the peer that no more is coming.
+  virtual void end_sending() = 0;
+  // Fails if a transfer has met an alert with which the peer has ended TLS.
+  virtual Result<> check_alert() const = 0;
   // None without TLS.
   virtual std::optional<TlsState> tls_state() const = 0;
 };

@@ -214,10 +214,9 @@ Transferred SocketStream::tls_outcome(int result) {
   if (why == SSL_ERROR_SSL) {
     const bool is_verdict =
         ERR_GET_REASON(ERR_peek_last_error()) == SSL_R_CERTIFICATE_VERIFY_FAILED;
-    const std::string detail = last_openssl_error();
-    return broken(is_verdict
-                      ? verdict_text(SSL_get_verify_result(tls_->ssl.get()), tls_->server_name)
-                      : tls_error_text(detail));
+    const Transferred failed = tls_broken();
+    if (!is_verdict) return failed;
+    return broken(verdict_text(SSL_get_verify_result(tls_->ssl.get()), tls_->server_name));
   }
   if (tls_->bytes.read_errno != 0) return broken("read: " + errno_text(tls_->bytes.read_errno));
   // Many peers close without a word. The protocols on top notice if something is missing.
@@ -252,6 +251,15 @@ Transferred SocketStream::read(char* data, size_t size) {
   return got;
 }
 
+Transferred SocketStream::tls_broken() {
+  const unsigned long error = ERR_peek_last_error();
+  const Transferred failed = broken(tls_error_text(last_openssl_error()));
+  if (ERR_GET_LIB(error) == ERR_LIB_SSL && ERR_GET_REASON(error) >= SSL_AD_REASON_OFFSET &&
+      ERR_GET_REASON(error) < SSL_AD_REASON_OFFSET + 256)
+    alert_ = problem_;
+  return failed;
+}
+
 bool SocketStream::has_unsent() const { return tls_ && !tls_->bytes.out.empty(); }
 
 Transferred SocketStream::send_unsent() {
@@ -268,8 +276,7 @@ Transferred SocketStream::send_unsent() {
   // than the write that has failed.
   char byte = 0;
   ERR_clear_error();
-  if (SSL_peek(tls_->ssl.get(), &byte, 1) <= 0 && ERR_peek_last_error() != 0)
-    return broken(tls_error_text(last_openssl_error()));
+  if (SSL_peek(tls_->ssl.get(), &byte, 1) <= 0 && ERR_peek_last_error() != 0) return tls_broken();
   return sent;
 }
 
@@ -283,7 +290,7 @@ Transferred SocketStream::write(std::span<const iovec> pieces) {
   if (plain.empty()) return {};
   ERR_clear_error();
   const int taken = SSL_write(tls_->ssl.get(), plain.data(), static_cast<int>(plain.size()));
-  if (taken <= 0) return broken(tls_error_text(last_openssl_error()));
+  if (taken <= 0) return tls_broken();
   if (send_unsent().state == Transfer::failed) return {Transfer::failed, 0};
   return {Transfer::done, static_cast<size_t>(taken)};
 }

@@ -87,6 +87,8 @@ class SocketStream {
   std::string local_address() const;
   // The reason why the last transfer failed.
   const std::string& problem() const { return problem_; }
+  // Returns the text of the alert with which the peer has ended TLS, or "" if none has been read.
+  const std::string& alert() const { return alert_; }
   // The protocol that ALPN has chosen; empty if there is none.
   std::string_view protocol() const;
   // The name in the peer's certificate, if it could be verified.
@@ -104,12 +106,14 @@ class SocketStream {
   Transferred send(std::span<const iovec> pieces);
   Transferred send_unsent();
   Transferred tls_outcome(int result);
+  Transferred tls_broken();
   Transferred broken(std::string why);
 
   const AnyExecutor strand_;
   Socket socket_;
   std::string remote_address_;
   std::string problem_;
+  std::string alert_;
   unsigned cancellations_ = 0;
   std::unique_ptr<Tls> tls_;
 };

@@ -94,7 +94,8 @@ class WriterInput final : public outgoing::WriterInput<ProfileBatch, Outbox>,
       const bool is_full =
           std::ranges::any_of(outboxes, [](const auto& o) { return o->is_full(); });
       if (is_full) return fail("the queue of " + name() + " is full", ErrorKind::full);
-      TRY(admit(batch, outgoing::DurableQueue::Source::can_wait));
+      using enum outgoing::DurableQueue::Source;
+      TRY(admit(batch, batch.delivery ? can_wait : cannot_wait));
       for (const auto& outbox : outboxes) TRY(outbox->receive(batch));
       received_.add(static_cast<double>(batch.profiles.size()));
       return {};

@@ -274,7 +274,7 @@ Task<Answer> Sender::attempt(Request* request, const Transport* transport, StopT
   const uint64_t pending = records_pending();
   const MutexLock lock(mutex_);
   const size_t limit = concurrency_.limit();
-  if (answer.verdict == Answer::Verdict::delivered) {
+  if (answer.verdict == Answer::Verdict::delivered && !answer.was_not_sent) {
     concurrency_.delivered(begun, options_.clock.steady(),
                            pending - std::min<uint64_t>(pending, under_way_));
   } else if (answer.verdict == Answer::Verdict::try_again && !answer.is_limited) {
@@ -336,9 +336,10 @@ bool Sender::retry(const RequestPointer& request, const Answer& answer,
 void Sender::conclude_part(Request& request, Answer answer, const Transport& transport) {
   const bool is_delivered = answer.verdict == Answer::Verdict::delivered;
   if (!is_delivered) answer.verdict = Answer::Verdict::refused;
-  health_.note(answer, transport);
+  if (!answer.was_not_sent) health_.note(answer, transport);
   MutexLock lock(mutex_);
-  if (is_delivered) schedule_.note_delivery(request, options_.clock.steady());
+  if (is_delivered && !answer.was_not_sent)
+    schedule_.note_delivery(request, options_.clock.steady());
   // A delivery with an error says that the endpoint has refused one of several pieces.
   const bool is_kept = !is_delivered || !answer.error.empty();
   const std::string key = is_kept ? key_ : std::string();

@@ -41,6 +41,8 @@ struct Answer {
   bool may_be_about_request = false;  // Later records of the same tenant may be taken, too.
   // The record is refused because processing it harms this program, so it must not be decoded.
   bool is_harmful = false;
+  // The record is finished without a request, which says nothing about the endpoint.
+  bool was_not_sent = false;
 };
 
 // Judges an HTTP status that is no success. Statuses that are about the endpoint, its credentials

@@ -26,9 +26,8 @@ namespace {
 // Sending the same request again would get the same answer, so these aren't retried.
 constexpr std::array permanent_answers = {400, 405, 413};
 constexpr Duration metadata_interval = 30min;
-// The maximum number of requests that are retried at once, which is usually more than the number of
-// consumers.
-constexpr size_t remembered_max = 100;
+// This is more than the 256 failed requests that a sender retries at once in an outage.
+constexpr size_t remembered_max = 400;
 
 std::string url_of(const std::string& endpoint, std::string_view prefix, const std::string& site) {
   std::string url = endpoint.empty() ? fmt::format("https://{}.{}", prefix, site) : endpoint;
@@ -106,7 +105,7 @@ class DatadogSender final : public PieceWriter {
       }
       if (!request.is_done_with_part(payload.items, refusal)) co_return refusal;
     }
-    request.left_out->add(made->refused, "Datadog has no form for them");
+    request.left_out->add_rest(made->refused, "Datadog has no form for them");
     forget(request);
     co_return std::nullopt;
   }
@@ -302,7 +301,8 @@ class DatadogExporter final : public ExporterComponent<Arguments> {
     }
   }
 
-  const std::shared_ptr<Deltas> deltas_ = std::make_shared<Deltas>(options());
+  const std::shared_ptr<Deltas> deltas_ = std::make_shared<Deltas>(
+      options().clock, options().metrics, options().services.find<MemoryBudget>());
   const std::shared_ptr<OpenConversions> open_ = std::make_shared<OpenConversions>();
   uint64_t running_since_ = 0;
   std::shared_ptr<DatadogSender> sender_;

@@ -4,6 +4,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "components/otelcol/exporter/datadog/deltas.h"
 #include "components/otelcol/exporter/datadog/span_names.h"
 #include "components/otelcol/exporter/datadog/statistics.h"
 #include "components/otelcol/exporter/datadog/trace_payloads.h"
@@ -75,6 +76,22 @@ TEST_CASE("Datadog gets how much a counter rose, once, also after a failure") {
   const auto series = taken_at(datadog, "/api/v2/series");
   CHECK(series[0].body == series[1].body);
   CHECK(series[0].body.contains(R"("metric":"c","type":1,"points":[{"timestamp":2,"value":3}])"));
+}
+
+TEST_CASE("a counter for Datadog goes on after an outage, and is forgotten after a silence") {
+  ManualClock clock;
+  MetricRegistry metrics;
+  exporter_datadog::Deltas deltas(clock, metrics, nullptr);
+  exporter_datadog::Deltas::Changes changes;
+  using enum exporter_datadog::Deltas::Answer::Kind;
+  const auto begin = clock.wall().time_since_epoch();
+  const auto kind_at = [&](Duration time) {
+    return deltas.take("a", 0, static_cast<uint64_t>((begin + time).count()), 1, changes).kind;
+  };
+  CHECK(kind_at(0s) == first);
+  clock.advance(3h);
+  CHECK(kind_at(1min) == rise);
+  CHECK(kind_at(2h) == first);
 }
 
 TEST_CASE("requests are small enough for Datadog, also after their compression") {

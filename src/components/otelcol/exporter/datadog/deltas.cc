@@ -1,15 +1,16 @@
 #include "components/otelcol/exporter/datadog/deltas.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace alloy::otelcol::exporter_datadog {
 
-Deltas::Deltas(const Options& component)
-    : clock_(component.clock),
-      forgotten_(component.metrics.counter(
+Deltas::Deltas(Clock& clock, MetricRegistry& metrics, MemoryBudget* memory)
+    : clock_(clock),
+      forgotten_(metrics.counter(
           "otelcol_exporter_datadog_streams_forgotten_total",
           "Counters that were forgotten before their time because there are too many.")),
-      series_(component.services.find<MemoryBudget>()) {}
+      series_(memory) {}
 
 void Deltas::set_lifetime(Duration lifetime) {
   const MutexLock lock(mutex_);
@@ -19,7 +20,9 @@ void Deltas::set_lifetime(Duration lifetime) {
 Deltas::Answer Deltas::take(std::string_view series, uint64_t start, uint64_t time, double value,
                             Changes& changes) {
   const MutexLock lock(mutex_);
-  const SteadyTime now = clock_.steady();
+  // The series age by the times of the points, so they aren't forgotten while a backlog waits.
+  const auto present = static_cast<uint64_t>(clock_.wall().time_since_epoch().count());
+  const SteadyTime now = newest_ = std::max(newest_, SteadyTime(Duration(std::min(time, present))));
   series_.forget(now - lifetime_);
   const otlp::Digest key = otlp::Digest().add(series);
   Last* const known = series_.find_or_replace(key, now, series_max, forgotten_);
@@ -36,9 +39,8 @@ Deltas::Answer Deltas::take(std::string_view series, uint64_t start, uint64_t ti
 
 void Deltas::undo(const Changes& changes) {
   const MutexLock lock(mutex_);
-  const SteadyTime now = clock_.steady();
   for (auto change = changes.rbegin(); change != changes.rend(); ++change)
-    if (Last* last = series_.find(change->first, now)) *last = change->second;
+    if (Last* last = series_.find(change->first, newest_)) *last = change->second;
 }
 
 }  // namespace alloy::otelcol::exporter_datadog

@@ -15,7 +15,7 @@ namespace alloy::otelcol::exporter_datadog {
 // From any thread.
 class Deltas {
  public:
-  explicit Deltas(const Options& component);
+  Deltas(Clock& clock, MetricRegistry& metrics, MemoryBudget* memory);
 
   struct Answer {
     enum class Kind : unsigned char {
@@ -48,6 +48,7 @@ class Deltas {
   Counter& forgotten_;
   Mutex mutex_;
   SeriesTable<Last> series_ GUARDED_BY(mutex_);
+  SteadyTime newest_ GUARDED_BY(mutex_);  // The latest point has this time.
   Duration lifetime_ GUARDED_BY(mutex_) = 1h;
 };
 

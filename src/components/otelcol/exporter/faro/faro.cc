@@ -56,7 +56,7 @@ class FaroSender final : public PieceWriter {
         co_return refusal;
       if (!request.is_done_with_part(next.items, refusal)) co_return refusal;
     }
-    request.left_out->add(made.refused, "the items are no telemetry of Faro: " + made.problem);
+    request.left_out->add_rest(made.refused, "the items are no telemetry of Faro: " + made.problem);
     co_return std::nullopt;
   }
 

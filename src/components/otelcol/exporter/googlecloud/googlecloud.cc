@@ -83,7 +83,7 @@ class GoogleSender final : public PieceWriter {
         request.left_out->has_taken_parts = true;
       }
     }
-    request.left_out->add(made.refused, made.problem);
+    request.left_out->add_rest(made.refused, made.problem);
     co_return std::nullopt;
   }
 

@@ -82,7 +82,8 @@ class HecSender final : public PieceWriter {
     if (events.disabled > 0) {
       logger_.debug("records of a kind that is switched off", {{"dropped", events.disabled}});
     }
-    request.left_out->add(events.refused, "Splunk takes no events that are empty or too large");
+    request.left_out->add_rest(events.refused,
+                               "Splunk takes no events that are empty or too large");
     co_return std::nullopt;
   }
 

@@ -146,13 +146,31 @@ class SyslogSender final : public PieceWriter {
            co_await net::dial({.address = server_.address, .port_usual = 0, .tls = server_.tls},
                               blocking_, deadline, std::move(stop)));
     std::string bytes;
-    for (size_t next = *sent; next < messages->size();) {
+    Result<> written;
+    size_t taken = *sent;
+    for (size_t next = *sent; written && next < messages->size();) {
       bytes.clear();
       while (next < messages->size() && bytes.size() < write_bytes) bytes += (*messages)[next++];
-      CO_TRY(co_await connection->write(bytes));
-      *sent = next;
+      written = co_await connection->write(bytes);
+      if (written) taken = next;
     }
-    co_return Result<>();
+    CO_TRY(co_await finish(connection.get(), deadline));
+    *sent = taken;
+    co_return written;
+  }
+
+  // Waits for the server to close. With TLS 1.3, it only refuses our certificate after we have
+  // begun to write. Its session tickets must be read too, or closing would discard unsent messages.
+  static Task<Result<>> finish(net::ClientConnection* connection, SteadyTime deadline) {
+    if (!connection->tls_state()) co_return Result<>();
+    connection->end_sending();
+    connection->set_deadline(std::min(deadline, real_clock().steady() + 3s));
+    std::array<char, 256> ignored;
+    Result<size_t> got;
+    do {
+      got = co_await connection->read(ignored.data(), ignored.size());
+    } while (got && *got > 0);
+    co_return connection->check_alert();
   }
 
   const Server server_;

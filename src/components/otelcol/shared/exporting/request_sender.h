@@ -26,6 +26,7 @@ struct LeftOut {
   size_t taken_items = 0;  // Items that the backend has, even if it never gets the rest.
   bool has_refused_parts = false;
   bool has_taken_parts = false;
+  bool was_not_sent = false;  // Nothing was left for the backend.
   // For backends that answer for all parts at once: the parts that they are done with. Others count
   // them by `parts_sent`.
   std::vector<bool> done_parts;
@@ -37,6 +38,11 @@ struct LeftOut {
     items += count;
     why = {
         .code = StatusCode::invalid_argument, .message = std::move(problem), .is_permanent = true};
+  }
+  // A sender that reports each part to is_done_with_part() calls this at the end instead of add().
+  void add_rest(size_t count, std::string problem) {
+    add(count, std::move(problem));
+    was_not_sent = !has_taken_parts && !has_refused_parts;
   }
   // Tells whether the backend refuses the whole request.
   bool is_all() const { return has_refused_parts && !has_taken_parts; }
