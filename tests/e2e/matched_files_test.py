@@ -123,6 +123,19 @@ class MatchedFiles(Story):
         self.assertEqual(alloy.stop(), 0)
         self.expect("one", "other")
 
+    def test_a_target_that_ends_during_a_stop_is_not_finished_for_another_tenant(self):
+        self.append("one")
+        config = CONFIG.format(folder=self.log.parent, pattern="*.log", url=self.sink.url)
+        alloy = self.enter(Alloy(self.folder, config.replace("endpoint {", 'endpoint {\ntenant_id = "a"')))
+        self.expect("one")
+        self.assertEqual(alloy.stop(), 0)
+        self.append("for a only")
+        alloy.config_path.write_text(config.replace("*.log", "nothing").replace("endpoint {", 'endpoint {\ntenant_id = "b"'))
+        alloy.start()
+        eventually(lambda: alloy.metric_sum("loki_source_file_vanished_files_total") == 1, 60, "the rest to be counted")
+        self.assertEqual(alloy.stop(), 0)
+        self.expect("one")
+
     def test_a_target_that_ends_during_a_stop_is_finished_but_not_one_that_ended_before(self):
         earlier = self.log.with_name("earlier.log")
         earlier.write_text("earlier\n")

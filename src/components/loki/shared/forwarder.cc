@@ -284,6 +284,7 @@ Task<> Forwarder::deliver_held(std::shared_ptr<Forwarder> self, uint64_t number,
   LogBatch batch =
       lines.batch(make_delivery(self, attempt), self->clock_.wall().time_since_epoch().count());
   batch.is_stored = true;
+  batch.delivery->mark_stored();
   Backoff backoff(offer_pause_min, offer_pause_max);
   while (!outgoing::has_replacement({attempt->owner}, {self->route_.key()})) {
     if (attempt->watch([&] { return self->fanout_.receive(batch); })) co_return;

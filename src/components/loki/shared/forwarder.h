@@ -26,6 +26,7 @@ class Forwarder final {
             outgoing::StoredData* stored);
 
   void set_receivers(std::vector<LogsReceiverPointer> receivers);
+  const outgoing::LineRoute& route() const { return route_; }
 
   // Hands on what an earlier process left, and what receivers lose after they have taken it. Runs
   // as long as the component, which delivers nothing before.

@@ -438,6 +438,7 @@ void TailedTargets::save_positions() {
     mounts_.touch_files([positions = options_.positions] { positions->forget_missing_files(); });
   for (const auto& tail : tails) tail->publish_begin();
   forget_departed();
+  save_route();
   marks.note_running();
   if (const auto kept = marks.keep_file(); !kept)
     options_.logger.error("error keeping the read marks", {{"error", kept.error()}});

@@ -14,6 +14,7 @@
 #include "components/shared/file_tail/rotation/stored_positions.h"
 #include "components/shared/file_tail/searched_folders.h"
 #include "components/shared/file_tail/tail_queue.h"
+#include "components/shared/outgoing/storage/line_route.h"
 #include "signals/targets.h"
 
 namespace alloy::file_tail {
@@ -80,6 +81,8 @@ struct TargetsOptions {
   MountWatch::System mounts = MountWatch::real_system();
   FileTable* table = nullptr;  // It is null where the component runs without a program.
   CrashWatch crashes = {};
+  // With this, a target that was removed during a stop isn't finished for another tenant.
+  const outgoing::LineRoute* route = nullptr;
 };
 
 class TailedTargets {
@@ -141,6 +144,7 @@ class TailedTargets {
   void relabel_unmatched(std::vector<PositionKey>& inherited);
   bool awaits_targets() const;
   void note_followed(std::span<const PositionKey> former, const HangingMounts& hanging);
+  void save_route();
   void finish_removed(const HangingMounts& hanging);
   void begin_removed(const PositionKey& key, const FileInfo& file);
   void relabel(const Labels& wanted);
@@ -222,6 +226,9 @@ class TailedTargets {
   // The problems that the last search has found.
   std::set<std::string> search_problems_ GUARDED_BY(mutex_);
   mutable Losses losses_ GUARDED_BY(mutex_);  // The losses of removed targets.
+  // The key of the route in the data folder. It stays the last run's until removed_ is settled.
+  std::string saved_route_ GUARDED_BY(mutex_);
+  bool keeps_route_ GUARDED_BY(mutex_) = true;
 };
 
 }  // namespace alloy::file_tail

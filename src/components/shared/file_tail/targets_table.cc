@@ -1,6 +1,8 @@
 // This part of TailedTargets deals with the program's table of files.
 #include <algorithm>
 
+#include "base/file.h"
+#include "base/system/private_storage.h"
 #include "components/shared/cursors/position_labels.h"
 #include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/targets.h"
@@ -108,16 +110,29 @@ void TailedTargets::finish_removed(const HangingMounts& hanging) {
     return true;
   });
   if (!removed_.empty()) is_complete_ = false;
+  const MutexLock lock(mutex_);
+  keeps_route_ = !removed_.empty();
+}
+
+void TailedTargets::save_route() {
+  if (options_.route == nullptr) return;
+  const std::string route = options_.route->key();
+  const MutexLock lock(mutex_);
+  if (keeps_route_ || route == saved_route_) return;
+  if (replace_private_file(options_.data_folder + "/route", route)) saved_route_ = route;
 }
 
 void TailedTargets::begin_removed(const PositionKey& key, const FileInfo& file) {
   const std::optional<LabelSet> labels = labels_of_position(key);
   const bool is_there = inspect(key.path).has_value();
+  const bool has_other_tenant =
+      options_.route != nullptr &&
+      options_.route->replaces(read_file(options_.data_folder + "/route").value_or(""));
   MutexLock lock(mutex_);
   const auto& settings = settings_of(key.path);
   const auto excludes = [&](const Glob& pattern) { return pattern.matches(key.path); };
   if (std::ranges::any_of(settings->excluded, excludes)) return;
-  if (!labels || !is_there) {
+  if (!labels || !is_there || has_other_tenant) {
     ++losses_.vanished;
     options_.logger.warn("a removed target was not read to its end", {{"path", key.path}});
     return;

@@ -19,7 +19,8 @@ constexpr Duration gone_interval = 10min;
 // Discovery usually names the containers of the last run within this time.
 constexpr Duration discovery_wait = 3s;
 constexpr Duration look_timeout = 30s;
-// An entry with this in front of a position's path says that the log is being read.
+// An entry with this in front of a position's path says that the log is being read, and for
+// which destinations.
 constexpr std::string_view open_prefix = "cursor-open:";
 
 PositionKey open_key(const PositionKey& key) {
@@ -120,6 +121,7 @@ Task<> PodTailers::run(StopToken stop) {
   if (auto former = find_open(*environment_.positions); !former.empty())
     saving.spawn(finish_ended(std::move(former), stop));
   while (co_await changed_.wait(stop) == Wake::notified) co_await reconcile(stop);
+  note_route();
   for (const auto& [key, running] : all_running()) running->stop.request_stop();
   asking_.request_stop();
   co_await saving.join();
@@ -146,6 +148,15 @@ Task<> PodTailers::reconcile(StopToken stop) {
   for (const auto& [key, target] : by_key)
     if (!kept.contains(key)) start(*target, stop);
   forget_gone(by_key, wanted.elsewhere);
+  note_route();
+}
+
+// A writer may get another tenant without an update of this component.
+void PodTailers::note_route() {
+  const std::string route = environment_.forwarder->route().key();
+  for (const auto& [key, running] : all_running())
+    if (environment_.positions->get(open_key(key)))
+      environment_.positions->put(open_key(key), route);
 }
 
 // Forgets positions that nobody has wanted for long, or that others have continued from.
@@ -187,7 +198,7 @@ Task<> PodTailers::end_unwanted(std::map<Key, const PodTarget*> wanted, std::set
   const auto all = all_running();
   for (const auto& [key, running] : all) {
     if (!restarts_all && wanted.contains(key) && !running->is_leaving) continue;
-    if (!restarts_all && !paths.contains(key.path) && !running->has_ended) {
+    if (!paths.contains(key.path) && !running->has_ended) {
       if (!running->is_leaving.exchange(true)) running->tailer->leave();
       continue;
     }
@@ -205,7 +216,8 @@ void PodTailers::start(const PodTarget& target, StopToken stop) {
   auto running = std::make_unique<Running>();
   running->tailer = std::make_unique<PodTailer>(environment_, settings_, target);
   if (stop.stop_requested()) return;
-  environment_.positions->put(open_key(target.position_key()), "1");
+  environment_.positions->put(open_key(target.position_key()),
+                              environment_.forwarder->route().key());
   const MutexLock lock(mutex_);
   auto& place = running_[target.position_key()];
   place = std::move(running);
@@ -247,13 +259,21 @@ Task<bool> PodTailers::try_to_finish(PodTarget target, StopToken stop) {
   if (stop.stop_requested()) co_return false;
   if (is_running(key) || !environment_.positions->get(open_key(key))) co_return true;
   if (!pod && pod.error().kind() != ErrorKind::not_found) co_return false;
+  const std::string route = environment_.positions->get(open_key(key)).value_or("");
   environment_.positions->remove(open_key(key));
   if (is_read(key.path)) co_return true;
   if (!pod || is_another_pod(*pod, target.uid)) {
     environment_.gaps("removed").add();
     environment_.logger.warn("a pod was removed during a stop, and its log may have had a rest",
                              {{"target", target.id()}});
-  } else if (read_container_runs(*pod, target.container).value_or(ContainerRuns{}).has_stopped) {
+  } else if (!read_container_runs(*pod, target.container).value_or(ContainerRuns{}).has_stopped) {
+    co_return true;
+  } else if (environment_.forwarder->route().replaces(route)) {
+    environment_.gaps("other_tenant").add();
+    environment_.logger.warn(
+        "the rest of an ended container's log is left, since its destination is gone",
+        {{"target", target.id()}});
+  } else {
     start(target, stop);
     changed_.notify();  // It isn't wanted, so it is asked to finish.
   }

@@ -77,6 +77,7 @@ class PodTailers {
   void start(const PodTarget& target, StopToken stop);
   void forget_gone(const std::map<Key, const PodTarget*>& wanted,
                    const std::set<std::string>& elsewhere);
+  void note_route();
   void forget(const Key& key);
   // Only the strand removes any, so it may use them without the lock.
   std::map<Key, Running*> all_running() const;

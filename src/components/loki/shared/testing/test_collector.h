@@ -7,11 +7,12 @@
 #include <fmt/format.h>
 
 #include "base/mutex.h"
+#include "components/shared/outgoing/storage/line_route.h"
 #include "signals/logs_receiver.h"
 
 namespace alloy::loki {
 
-class TestCollector final : public LogsReceiver {
+class TestCollector final : public LogsReceiver, public outgoing::LeadsLinesToDestinations {
  public:
   explicit TestCollector(const SeriesStore& store) : store_(store) {}
 
@@ -24,6 +25,16 @@ class TestCollector final : public LogsReceiver {
     for (const LogEntry& entry : batch.entries)
       lines_.push_back(fmt::format("{} {}", store_.describe(*entry.labels), entry.line));
     return {};
+  }
+
+  outgoing::OutputIdentity line_destinations() const override {
+    const MutexLock lock(mutex_);
+    return destinations_;
+  }
+  // Without a tenant, the collector leads to no destination.
+  void set_tenant(std::string tenant) {
+    const MutexLock lock(mutex_);
+    destinations_ = {{.address = "http://loki", .tenant = std::move(tenant)}};
   }
 
   // "{job="x"} text", in the order of arrival.
@@ -41,6 +52,7 @@ class TestCollector final : public LogsReceiver {
   const SeriesStore& store_;
   mutable Mutex mutex_;
   std::vector<std::string> lines_ GUARDED_BY(mutex_);
+  outgoing::OutputIdentity destinations_ GUARDED_BY(mutex_);
   int refusals_left_ GUARDED_BY(mutex_) = 0;
 };
 

@@ -55,6 +55,8 @@ struct Arguments {
   }
 };
 
+// Among the stored labels of a target, this entry says where its lines went.
+constexpr const char* route_entry = " route";
 constexpr Duration save_interval = 1s;
 constexpr Duration forget_interval = 10min;
 constexpr std::string_view id_label = "__meta_docker_container_id";
@@ -143,6 +145,7 @@ class Docker final : public AwaitingComponentWith<Arguments> {
   Task<> save_places(StopToken stop);
   Task<> forget_removed(StopToken stop);
   Task<> finish_ended(std::set<std::string> ids, StopToken stop);
+  void note_route();
   void forget_target(const std::string& id);
   Result<> save();
   // Only the strand removes any, so it may use them without the lock.
@@ -258,6 +261,7 @@ void Docker::begin(const std::string& id, const LabelSet& labels) {
   forget_target(id);
   for (const Label& label : labels.labels())
     targets_->put({id, std::string(label.name)}, std::string(label.value));
+  targets_->put({id, route_entry}, forwarder_->route().key());
   auto followed = std::make_unique<Followed>(options().strand);
   followed->arguments = arguments_;
   followed->tail = std::make_shared<ContainerTail>(
@@ -304,6 +308,7 @@ Task<> Docker::run(StopToken stop) {
     co_await reconcile();
     co_await changed_.wait(stop);
   }
+  note_route();
   for (const auto& [id, followed] : all_followed()) followed->stop.request_stop();
   for (auto left = all_followed(); !left.empty(); left = all_followed())
     for (const auto& [id, followed] : left) co_await end(id);
@@ -311,6 +316,13 @@ Task<> Docker::run(StopToken stop) {
   (void)co_await run_blocking(options().executor.blocking(), [this] { return save(); });
   owner_.leave();
   if (readers != nullptr) --readers->count;
+}
+
+// A writer may get another tenant without an update of this component.
+void Docker::note_route() {
+  const std::string route = forwarder_->route().key();
+  for (const auto& [id, followed] : all_followed())
+    if (!followed->is_over) targets_->put({id, route_entry}, route);
 }
 
 void Docker::forget_target(const std::string& id) {
@@ -338,7 +350,15 @@ Task<> Docker::finish_ended(std::set<std::string> ids, StopToken stop) {
     forget_target(id);
     if (stored.empty() || !about || about->root()["State"]["Running"].boolean()) continue;
     LabelBuilder labels;
-    for (const auto& [key, value] : stored) labels.put(key.labels, value);
+    for (const auto& [key, value] : stored)
+      if (key.labels != route_entry) labels.put(key.labels, value);
+    const auto route = stored.find({id, route_entry});
+    if (route != stored.end() && forwarder_->route().replaces(route->second)) {
+      count_gap(options().metrics, "other_tenant");
+      logger().warn("the rest of an ended container's log is left, since its destination is gone",
+                    {{"container", "docker/" + id}});
+      continue;
+    }
     begin(id, labels.build());
     changed_.notify();
   }
@@ -364,6 +384,7 @@ Result<> Docker::save() {
 
 Task<> Docker::save_places(StopToken stop) {
   while (co_await clock().sleep(save_interval, stop) == Wake::elapsed) {
+    note_route();
     const auto saved =
         co_await run_blocking(options().executor.blocking(), [this] { return save(); });
     if (!saved) logger().error("error writing positions file", {{"error", saved.error()}});

@@ -301,6 +301,7 @@ TEST_CASE("positions of earlier releases and of Grafana Alloy count for both out
 }
 
 TEST_CASE_FIXTURE(Fixture, "a container that has ended during a stop is read to its end") {
+  collector->set_tenant("a");
   engine.set_logs("a", "1970-01-01T00:00:01Z one\n");
   REQUIRE(update(target_a));
   docker.start();
@@ -313,10 +314,20 @@ TEST_CASE_FIXTURE(Fixture, "a container that has ended during a stop is read to 
   std::filesystem::copy(docker.make_options().data_path, next.docker.make_options().data_path);
   REQUIRE(next.docker.update(
       fmt::format("host = \"{}\"\nforward_to = [next]\ntargets = []", engine.url())));
-  next.docker.start();
-  REQUIRE(next.wait_for(1));
-  CHECK(next.collector->lines() == Lines{R"({job="j"} last words)"});
-  CHECK(next.docker.metric("loki_source_docker_log_gaps_total") != 1);
+  const auto gaps = [&] { return next.docker.metric("loki_source_docker_log_gaps_total"); };
+  SUBCASE("for its tenant") {
+    next.collector->set_tenant("a");
+    next.docker.start();
+    REQUIRE(next.wait_for(1));
+    CHECK(next.collector->lines() == Lines{R"({job="j"} last words)"});
+    CHECK(gaps() != 1);
+  }
+  SUBCASE("but not for another one") {
+    next.collector->set_tenant("b");
+    next.docker.start();
+    CHECK(next.docker.wait_until([&] { return gaps() == 1; }));
+    CHECK(next.collector->lines().empty());
+  }
 }
 
 TEST_CASE_FIXTURE(Fixture,

@@ -77,6 +77,7 @@ class SourceFile final : public AwaitingComponentWith<Arguments> {
   StopSource pause_;  // Ends the pause between two searches for files.
   file_tail::FileHealth health_;
   LogsFanout fanout_;
+  outgoing::LineRoute route_{nullptr};
   std::unique_ptr<FileEvents> events_;
   std::unique_ptr<TailedTargets> targets_;
 };
@@ -88,6 +89,7 @@ Task<Result<>> SourceFile::update(Arguments arguments) {
   if (targets_ == nullptr) CO_TRY(co_await start(arguments.legacy_positions_file));
   if (given_ == nullptr) report_healthy("");
   fanout_.set_receivers(arguments.forward_to);
+  route_.set({arguments.forward_to});
   targets_->announce([search](const std::string& path) { return search.asks_for(path); });
   given_ = std::make_shared<const Given>(std::move(arguments), std::move(search));
   report_health();
@@ -124,7 +126,8 @@ Task<Result<>> SourceFile::start(std::string legacy_positions) {
                                 .marks = std::move(kept.marks),
                                 .positions = std::move(kept.positions),
                                 .table = options().services.find<file_tail::FileTable>(),
-                                .crashes = file_tail::CrashWatch::of(options())});
+                                .crashes = file_tail::CrashWatch::of(options()),
+                                .route = &route_});
   options().metrics.collector(
       [targets = targets_.get()](MetricFamilies& families) { collect(*targets, families); });
   co_return Result<>();

@@ -324,6 +324,7 @@ TEST_CASE("loki.source.kubernetes reads the log of an ended container on without
 
 TEST_CASE("loki.source.kubernetes finishes a container that has ended during a stop") {
   Fixture first;
+  first.collector->set_tenant("a");
   first.server.add_log_line(log_path, "2024-01-01T00:00:01Z one");
   first.start();
   REQUIRE(first.has_lines(1));
@@ -331,7 +332,19 @@ TEST_CASE("loki.source.kubernetes finishes a container that has ended during a s
   Fixture f;
   std::filesystem::create_directories(f.source.make_options().data_path);
   std::filesystem::copy(first.source.make_options().data_path, f.source.make_options().data_path);
+  f.collector->set_tenant("a");
   f.configure("");
+  SUBCASE("but not for another tenant") {
+    f.collector->set_tenant("b");
+    f.server.answer_with(pod_path, terminated);
+    f.server.answer_with(log_path, "2024-01-01T00:00:01Z one\n2024-01-01T00:00:02Z two\n");
+    f.source.start();
+    CHECK(f.source.wait_until([&] {
+      f.source.clock().advance(1s);
+      return f.source.metric("loki_source_kubernetes_log_gaps_total") == 1;
+    }));
+    CHECK(f.collector->lines().empty());
+  }
   SUBCASE("from its position, under its former labels") {
     f.server.answer_with(pod_path, terminated);
     f.server.answer_with(log_path, "2024-01-01T00:00:01Z one\n2024-01-01T00:00:02Z two\n");

@@ -55,4 +55,8 @@ OutputIdentity LineRoute::destinations() const {
 
 std::string LineRoute::key() const { return route_key_of(destinations()); }
 
+bool LineRoute::replaces(const std::string& former_key) const {
+  return !former_key.empty() && has_replacement({former_key}, {key()});
+}
+
 }  // namespace alloy::outgoing

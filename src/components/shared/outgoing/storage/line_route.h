@@ -40,6 +40,9 @@ class LineRoute {
   OutputIdentity destinations() const;
   // Returns the destinations in the form in which they are stored; see has_replacement().
   std::string key() const;
+  // Tells whether another destination has taken the place of one in a stored key. An empty one is
+  // unknown.
+  bool replaces(const std::string& former_key) const;
 
  private:
   StoredData* const stored_;
