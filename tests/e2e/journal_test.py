@@ -77,6 +77,21 @@ class Journal(Story):
         self.assertEqual(alloy.stop(), 0)
 
     @unittest.skipUnless(REMOTE.exists(), "needs systemd-journal-remote")
+    def test_entries_that_the_journal_has_removed_during_a_stop_are_a_gap(self):
+        sink = self.enter(LogSink())
+        self.write("one")
+        alloy = self.enter(Alloy(self.folder, CONFIG.format(folder=self.folder, url=sink.url)))
+        for line, gaps in (("two", 0), ("three", 1)):
+            eventually(lambda: alloy.metric_sum("loki_source_journal_target_lines_total") == 1, what="an entry")
+            self.assertEqual(alloy.stop(), 0)
+            for file in (self.folder / "journal").iterdir() if gaps else ():
+                file.unlink()
+            self.write(line)
+            alloy.start()
+            eventually(lambda line=line: line in sink.lines, what="the next entry")
+            self.assertEqual(alloy.metric_sum("loki_source_journal_log_gaps_total"), gaps)
+
+    @unittest.skipUnless(REMOTE.exists(), "needs systemd-journal-remote")
     def test_a_renamed_source_goes_on_and_one_with_other_matches_begins_anew(self):
         sink = self.enter(LogSink())
         config = CONFIG.format(folder=self.folder, url=sink.url)

@@ -127,7 +127,7 @@ Result<> Reader::add(const Record& record, const Common& common, const HttpSourc
   const size_t lines = is_direct ? 1 : logs->events.size();
   budget.add_items(lines);
   TRY(charge_labels(budget, labels.labels(), lines));
-  if (settings.relabel_rules && !settings.relabel_rules->apply(labels)) labels.reset();
+  if (settings.relabel_rules && !settings.relabel_rules->apply(labels)) return {};
   labels.erase_if([](const Label& label) {
     const bool is_internal = label.name.starts_with("__") && label.name != tenant_label;
     return is_internal || !is_legacy_label_name(label.name) || !is_utf8(label.value);

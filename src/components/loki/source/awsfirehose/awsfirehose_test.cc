@@ -1,5 +1,6 @@
 // loki.source.awsfirehose as its users see it.
 #include "components/loki/shared/testing/http_source_fixture.h"
+#include "signals/relabel.h"
 
 namespace alloy {
 
@@ -28,6 +29,15 @@ TEST_CASE_FIXTURE(Fixture, "records become entries, the broken ones are left out
   CHECK(answer.status == 200);
   CHECK(answer.body.starts_with(R"({"requestId":"r-1","timestamp":)"));
   CHECK(collector->lines() == Lines{R"({env="prod"} hi)", R"({env="prod"} yo)"});
+}
+
+TEST_CASE_FIXTURE(Fixture, "a record that a rule drops doesn't go on without its tenant") {
+  const RelabelRule rule{.regex = *RegularExpression::create(".*"), .action = RelabelAction::drop};
+  source.variables().set("rules", encapsulate<const RelabelRules>(
+                                      std::make_shared<const RelabelRules>(std::vector{rule})));
+  start("relabel_rules = rules");
+  CHECK(push(R"({"records": [{"data": "aGk="}]})", {{"X-Scope-OrgID", "a"}}).status == 200);
+  CHECK(collector->lines().empty());
 }
 
 TEST_CASE_FIXTURE(Fixture, "without the key a request is refused") {

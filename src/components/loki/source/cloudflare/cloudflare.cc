@@ -1,6 +1,7 @@
 // loki.source.cloudflare pulls the logs of a zone from Cloudflare, window by window.
 #include <charconv>
 #include <map>
+#include <sstream>
 
 #include <fmt/format.h>
 
@@ -204,11 +205,23 @@ Task<> Cloudflare::run(StopToken stop) {
   owner_.leave();
 }
 
+PositionKey key_of_pulled(const Arguments& arguments) {
+  return {"cursor-" + arguments.zone_id, "pulled"};
+}
+
 // The end of the next window; nothing if none was ever pulled.
 std::optional<WallTime> Cloudflare::position_of(const Target& target) const {
   const auto text = positions_->get(target.key);
   int64_t ns = 0;
   if (text) std::from_chars(text->data(), text->data() + text->size(), ns);
+  // The position depends on `pull_range` and `labels`, and this entry doesn't. It counts unless
+  // another program has gone on since.
+  int64_t pulled_ns = 0;
+  int64_t next_ns = 0;
+  std::istringstream(positions_->get(key_of_pulled(target.arguments)).value_or("")) >> pulled_ns >>
+      next_ns;
+  if (pulled_ns != 0 && ns <= next_ns)
+    return WallTime(std::chrono::nanoseconds(pulled_ns)) + target.arguments.pull_range;
   if (ns == 0) return std::nullopt;
   return WallTime(std::chrono::nanoseconds(ns));
 }
@@ -253,7 +266,10 @@ Task<> Cloudflare::pull_windows(TargetPointer target, StopToken stop) {
     backoff.reset();
     last_end_.set(static_cast<double>(end.time_since_epoch().count()) / 1e9);
     next = end + length;
-    positions_->put(target->key, std::to_string(next->time_since_epoch().count()));
+    const int64_t next_ns = next->time_since_epoch().count();
+    positions_->put(target->key, std::to_string(next_ns));
+    positions_->put(key_of_pulled(target->arguments),
+                    fmt::format("{} {}", end.time_since_epoch().count(), next_ns));
   }
 }
 

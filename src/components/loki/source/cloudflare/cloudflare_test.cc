@@ -139,7 +139,7 @@ TEST_CASE("windows are pulled in parts, and what fails is pulled again") {
   CHECK(source.metric("loki_source_cloudflare_target_entries_total") >= 4);
 }
 
-TEST_CASE("after a restart no window is pulled twice") {
+TEST_CASE("after a restart no time is pulled twice or skipped") {
   FakeApi api;
   SeriesStore store;
   const auto collector = std::make_shared<TestCollector>(store);
@@ -159,6 +159,12 @@ TEST_CASE("after a restart no window is pulled twice") {
   source.start();
   REQUIRE(wait_for_window());
   source.stop();
+  SUBCASE("with the same arguments") {}
+  SUBCASE("with other labels and shorter windows") {
+    REQUIRE(
+        source.update("api_token = \"t\"\nzone_id = \"z\"\nworkers = 1\nforward_to = [next]\n"
+                      "labels = {job = \"c\"}\npull_range = \"30s\""));
+  }
   source.start();
   REQUIRE(wait_for_window());
   source.stop();

@@ -168,7 +168,10 @@ Task<Result<>> SourceJournal::update(Arguments arguments) {
 
 Task<std::shared_ptr<JournalReader>> SourceJournal::open(
     std::shared_ptr<const Arguments> arguments) {
-  if (const auto own = positions_->get(key_)) positions_->put(selection_key(*arguments), *own);
+  const auto own = positions_->get(key_);
+  // Other matches needn't include the entry of the cursor.
+  const bool is_same_selection = !own || own == positions_->get(selection_key(*arguments));
+  if (own) positions_->put(selection_key(*arguments), *own);
   JournalOptions wanted{.path = arguments->path,
                         .cursor = positions_->get(selection_key(*arguments)).value_or(""),
                         .max_age = arguments->max_age};
@@ -180,6 +183,14 @@ Task<std::shared_ptr<JournalReader>> SourceJournal::open(
     logger().error("error creating journal tailer", {{"err", reader.error()}});
     report_unhealthy("error creating journal tailer: " + reader.error().message());
     co_return nullptr;
+  }
+  if (is_same_selection && (*reader)->lacks_cursor()) {
+    logger().warn("the journal has removed the last entry that was read, and maybe unread ones");
+    options()
+        .metrics
+        .counter("loki_source_journal_log_gaps_total",
+                 "Number of places where a log may lack lines.", {{"reason", "removed"}})
+        .add();
   }
   report_healthy("journal tailer is running");
   co_return std::shared_ptr<JournalReader>(*std::move(reader));
@@ -242,7 +253,9 @@ void SourceJournal::count_errors(std::string_view why, uint64_t count) {
       .metrics
       .counter("loki_source_journal_target_parsing_errors_total",
                "Total number of parsing errors while reading journal messages",
-               flow::lost(flow::logs, "malformed"), {{"error", std::string(why)}})
+               why == "empty_labels" ? flow::left_out(flow::logs, "relabel")
+                                     : flow::lost(flow::logs, "malformed"),
+               {{"error", std::string(why)}})
       .add(static_cast<double>(count));
 }
 

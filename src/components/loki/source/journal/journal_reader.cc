@@ -56,6 +56,7 @@ class SystemdReader final : public JournalReader {
 
   Result<> seek(const JournalOptions& options);
   Result<std::vector<JournalEntry>> read(size_t count) override;
+  bool lacks_cursor() const override { return is_at_entry_; }
 
  private:
   Result<JournalEntry> current();

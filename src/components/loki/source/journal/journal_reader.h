@@ -33,6 +33,9 @@ class JournalReader {
 
   // The next entries, at most `count`; none when there are none yet.
   virtual Result<std::vector<JournalEntry>> read(size_t count) = 0;
+  // Before the first read(), tells whether the journal lacks the entry of the cursor, but has later
+  // ones.
+  virtual bool lacks_cursor() const = 0;
 };
 
 }  // namespace alloy::loki::source_journal

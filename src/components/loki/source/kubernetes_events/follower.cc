@@ -5,6 +5,7 @@
 #include <set>
 
 #include "signals/log_batch_builder.h"
+#include "signals/metrics/series_grouping.h"
 
 namespace alloy::loki::source_kubernetes_events {
 namespace {
@@ -26,12 +27,28 @@ int64_t not_after_now(int64_t time_us, const Clock& clock) {
   return std::min(time_us, now_ns / nanoseconds_a_microsecond);
 }
 
+// Many events have times in whole seconds, so the position doesn't say which of its own time are
+// delivered. A second entry has the position again, followed by the marks of these.
+PositionKey key_of_marks(const PositionKey& position) { return {position.path, "delivered"}; }
+
+std::string mark_of(const ClusterEvent& event) {
+  const Label identity{event.version, event.object_name};
+  return fmt::format(" {:016x}", stable_hash({&identity, 1}));
+}
+
+// Returns nothing if another program has written the position.
+std::optional<std::string> marks_at(int64_t time_us, const std::optional<std::string>& text) {
+  if (!text || !text->contains(' ') || number_of(text) != time_us) return std::nullopt;
+  return text->substr(text->find(' '));
+}
+
 }  // namespace
 
 // Entries and the memory that they lie in.
 struct Follower::Batch {
   LogBatchBuilder builder;
   int64_t last_us = 0;
+  std::string last_events;  // The marks of the events with that time.
 };
 
 PositionKey Follower::position_key(std::string_view name_space) {
@@ -46,7 +63,9 @@ Follower::Follower(FollowerEnvironment environment, std::shared_ptr<kubernetes::
       spelling_(std::move(spelling)),
       key_(position_key(name_space_)),
       begin_us_(not_after_now(number_of(environment_.positions->get(key_)), environment_.clock)),
+      begin_events_(marks_at(begin_us_, environment_.positions->get(key_of_marks(key_)))),
       last_us_(begin_us_),
+      last_events_(begin_events_.value_or("")),
       newest_us_(begin_us_) {}
 
 Task<> Follower::run(StopToken stop) {
@@ -100,8 +119,10 @@ Task<> Follower::hand_on(StopToken stop) {
       if (!delivered) co_return;
       newest_us_ = std::max<int64_t>(newest_us_, batch->last_us);
       const int64_t last_us = not_after_now(batch->last_us, environment_.clock);
-      if (last_us <= last_us_) continue;
-      last_us_ = last_us;
+      if (last_us < last_us_ || batch->last_events.empty()) continue;
+      if (std::exchange(last_us_, last_us) < last_us) last_events_.clear();
+      last_events_ += batch->last_events;
+      environment_.positions->put(key_of_marks(key_), std::to_string(last_us_) + last_events_);
       environment_.positions->put(key_, std::to_string(last_us_));
     }
     throttle_->open();
@@ -136,7 +157,11 @@ std::shared_ptr<Follower::Batch> Follower::make_batch(kubernetes::ObjectChanges 
   for (const auto& event : unseen(std::move(changes))) {
     // The server keeps events for an hour. After a restart, most of its list has therefore been
     // sent before.
-    if (event->timestamp_ns <= begin_us_ * nanoseconds_a_microsecond) continue;
+    const int64_t begin_ns = begin_us_ * nanoseconds_a_microsecond;
+    if (event->timestamp_ns < begin_ns ||
+        (event->timestamp_ns == begin_ns &&
+         (!begin_events_ || begin_events_->contains(mark_of(*event)))))
+      continue;
     add(*event, *batch);
   }
   return batch;
@@ -160,7 +185,10 @@ void Follower::add(const ClusterEvent& event, Batch& batch) {
       {.labels = batch.builder.hold(environment_.store.intern(labels)),
        .timestamp_ns = event.timestamp_ns,
        .line = batch.builder.keep(format_event(event, spelling_.format))});
-  batch.last_us = std::max(batch.last_us, event.timestamp_ns / nanoseconds_a_microsecond);
+  const int64_t time_us = event.timestamp_ns / nanoseconds_a_microsecond;
+  if (time_us < batch.last_us) return;
+  if (std::exchange(batch.last_us, time_us) < time_us) batch.last_events.clear();
+  batch.last_events += mark_of(event);
 }
 
 }  // namespace alloy::loki::source_kubernetes_events

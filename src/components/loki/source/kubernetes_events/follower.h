@@ -65,7 +65,10 @@ class Follower {
   const PositionKey key_;
   const std::shared_ptr<net::Throttle> throttle_ = std::make_shared<net::Throttle>();
   int64_t begin_us_ = 0;  // Events up to this time were passed on by the previous run.
-  int64_t last_us_ = 0;   // The latest that is durable.
+  // These are its marks for the events with exactly that time. Without any, all of those count.
+  const std::optional<std::string> begin_events_;
+  int64_t last_us_ = 0;  // The latest that is durable.
+  std::string last_events_;
   std::atomic<int64_t> newest_us_ = 0;
   std::map<std::string, std::string> known_;  // The version of each event that there is.
 

@@ -90,6 +90,21 @@ TEST_CASE("loki.source.kubernetes_events goes on after the last event that it ha
       R"("name":"b","type":"Normal"})"));
 }
 
+TEST_CASE("loki.source.kubernetes_events passes on the rest of the second in which it stopped") {
+  Fixture f;
+  f.server.put(path, "e1", event("a", "2029-01-01T00:00:00Z"));
+  REQUIRE(f.update());
+  f.source.start();
+  REQUIRE(f.has_lines(1));
+  f.source.stop();
+  f.server.put(path, "e2", event("b", "2029-01-01T00:00:00Z"));
+  f.source.start();
+  REQUIRE(f.has_lines(2));
+  f.source.stop();
+  REQUIRE(f.collector->lines().size() == 2);
+  CHECK(f.collector->lines()[1].contains("name=b"));
+}
+
 TEST_CASE("loki.source.kubernetes_events loses nothing to a node whose clock is ahead") {
   Fixture f;
   f.server.put(path, "e1", event("a", "2039-01-01T00:00:00Z"));
