@@ -360,7 +360,7 @@ class Watch(Story):
     def test_an_import_waits_for_the_generator_of_its_module_and_then_warns(self):
         module = self.folder / "module.alloy"
         with open(module, "w", buffering=1) as file:
-            file.write('declare "first" { }\n')
+            file.write('declare "first" {\n' + note("first") + "}\n")
             self.alloy = self.enter(Alloy(self.folder, f'import.file "m" {{ filename = "{module}" }}\nm.first "x" {{ }}\n'))
             self.assertIn("module.alloy is still open for writing", self.alloy.log())
 
