@@ -284,9 +284,8 @@ runtime::ControllerOptions Program::controller_options() {
           .lock_file = options_.lock_file,
           .read = [this](const std::string& path) -> Result<runtime::ConfigSource> {
             if (one_shot_run_ != nullptr) return one_shot_run_->source;
-            return read_any_config(options_.source, path, [this](const std::string& warning) {
-              const bool is_converted = options_.source.read || options_.source.format != "alloy";
-              logger_.warn(is_converted ? "converting the configuration: " + warning : warning);
+            return read_any_config(options_.source, path, [this](const std::string& text) {
+              logger_.warn(options_.source.warning_prefix() + text);
             });
           },
           .stop = stop_.get_token()};

@@ -38,6 +38,10 @@ struct SourceOptions {
   std::function<void(runtime::LoadFailure& failure)> restate = {};
   // Hides the values that `read` has put into its text. It is null if there are none.
   const ReferenceMask* references = nullptr;
+
+  std::string warning_prefix() const {
+    return read || format != "alloy" ? "converting the configuration: " : "";
+  }
 };
 
 struct ClusterOptions {

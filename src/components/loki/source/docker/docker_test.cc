@@ -315,19 +315,14 @@ TEST_CASE_FIXTURE(Fixture, "a container that has ended during a stop is read to 
   REQUIRE(next.docker.update(
       fmt::format("host = \"{}\"\nforward_to = [next]\ntargets = []", engine.url())));
   const auto gaps = [&] { return next.docker.metric("loki_source_docker_log_gaps_total"); };
-  SUBCASE("for its tenant") {
-    next.collector->set_tenant("a");
-    next.docker.start();
-    REQUIRE(next.wait_for(1));
-    CHECK(next.collector->lines() == Lines{R"({job="j"} last words)"});
-    CHECK(gaps() != 1);
-  }
-  SUBCASE("but not for another one") {
-    next.collector->set_tenant("b");
-    next.docker.start();
-    CHECK(next.docker.wait_until([&] { return gaps() == 1; }));
-    CHECK(next.collector->lines().empty());
-  }
+  bool is_other = false;
+  SUBCASE("for its tenant") {}
+  SUBCASE("but not for another one") { is_other = true; }
+  next.collector->set_tenant(is_other ? "b" : "a");
+  next.docker.start();
+  REQUIRE((is_other ? next.docker.wait_until([&] { return gaps() == 1; }) : next.wait_for(1)));
+  CHECK(next.collector->lines() == (is_other ? Lines{} : Lines{R"({job="j"} last words)"}));
+  CHECK(gaps() == (is_other ? 1 : 0));
 }
 
 TEST_CASE_FIXTURE(Fixture,

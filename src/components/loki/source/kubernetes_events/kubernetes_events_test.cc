@@ -1,3 +1,5 @@
+#include <filesystem>
+
 #include <doctest/doctest.h>
 
 #include "component/testing/component_harness.h"
@@ -91,18 +93,23 @@ TEST_CASE("loki.source.kubernetes_events goes on after the last event that it ha
 }
 
 TEST_CASE("loki.source.kubernetes_events passes on the rest of the second in which it stopped") {
+  Fixture first;
+  first.server.put(path, "e1", event("a", "2029-01-01T00:00:00Z"));
+  REQUIRE(first.update());
+  first.source.start();
+  REQUIRE(first.has_lines(1));
+  first.source.stop();
   Fixture f;
+  std::filesystem::create_directories(f.source.make_options().data_path);
+  std::filesystem::copy(first.source.make_options().data_path, f.source.make_options().data_path);
   f.server.put(path, "e1", event("a", "2029-01-01T00:00:00Z"));
+  f.server.put(path, "e2", event("b", "2029-01-01T00:00:00Z"));
   REQUIRE(f.update());
   f.source.start();
   REQUIRE(f.has_lines(1));
   f.source.stop();
-  f.server.put(path, "e2", event("b", "2029-01-01T00:00:00Z"));
-  f.source.start();
-  REQUIRE(f.has_lines(2));
-  f.source.stop();
-  REQUIRE(f.collector->lines().size() == 2);
-  CHECK(f.collector->lines()[1].contains("name=b"));
+  REQUIRE(f.collector->lines().size() == 1);
+  CHECK(f.collector->lines()[0].contains("name=b"));
 }
 
 TEST_CASE("loki.source.kubernetes_events loses nothing to a node whose clock is ahead") {

@@ -117,7 +117,10 @@ TEST_CASE("a scrape that the next component refuses is counted as lost") {
   f.consumer->set_full(true);
   f.add("temperature", 20);
   CHECK_FALSE(f.send());
-  CHECK(f.receiver.metric("otelcol_receiver_prometheus_dropped_samples_total") == 1);
+  MetricRegistry& metrics = f.receiver.make_options().metrics;
+  const MetricLabels reason = {{"reason", "refused"}};
+  CHECK(metrics.counter("otelcol_receiver_prometheus_dropped_samples_total", "", reason).value() ==
+        1);
 }
 
 TEST_CASE("the pieces of two large batches with one delivery all pass, and each only once") {
