@@ -198,7 +198,7 @@ Task<> PodTailers::end_unwanted(std::map<Key, const PodTarget*> wanted, std::set
   const auto all = all_running();
   for (const auto& [key, running] : all) {
     if (!restarts_all && wanted.contains(key) && !running->is_leaving) continue;
-    if (!paths.contains(key.path) && !running->has_ended) {
+    if (!restarts_all && !paths.contains(key.path) && !running->has_ended) {
       if (!running->is_leaving.exchange(true)) running->tailer->leave();
       continue;
     }

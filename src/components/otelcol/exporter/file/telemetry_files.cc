@@ -206,8 +206,8 @@ Result<TelemetryFiles::Outcome> TelemetryFiles::write(const otlp::Batch& batch) 
       if (!problem || problem->kind() == ErrorKind::invalid) problem = result.error();
     }
   }
-  // A source with a delivery comes again for the groups that may still be written.
-  const bool comes_again = problem && batch.delivery && problem->kind() != ErrorKind::invalid;
+  // A source with a delivery comes again for the groups that a full disk has refused.
+  const bool comes_again = problem && batch.delivery && problem->kind() == ErrorKind::full;
   if (comes_again || (problem && outcome.written == 0)) return std::unexpected(*std::move(problem));
   if (problem) outcome.problem = problem->message();
   return outcome;

@@ -140,11 +140,13 @@ class SyslogSender final : public PieceWriter {
 
   Task<Result<>> send_stream(const std::vector<std::string>* messages, size_t* sent,
                              StopToken stop) {
-    const SteadyTime deadline =
-        server_.timeout > 0s ? real_clock().steady() + server_.timeout : SteadyTime::max();
+    const SteadyTime begun = real_clock().steady();
+    const SteadyTime deadline = server_.timeout > 0s ? begun + server_.timeout : SteadyTime::max();
     CO_TRY(const auto connection,
            co_await net::dial({.address = server_.address, .port_usual = 0, .tls = server_.tls},
                               blocking_, deadline, std::move(stop)));
+    // A server that never closes only gets the time of a handshake to object.
+    const Duration patience = stays_open_ ? real_clock().steady() - begun : Duration(3s);
     std::string bytes;
     Result<> written;
     size_t taken = *sent;
@@ -154,27 +156,29 @@ class SyslogSender final : public PieceWriter {
       written = co_await connection->write(bytes);
       if (written) taken = next;
     }
-    CO_TRY(co_await finish(connection.get(), deadline));
+    CO_TRY(co_await finish(connection.get(), std::min(deadline, real_clock().steady() + patience)));
     *sent = taken;
     co_return written;
   }
 
   // Waits for the server to close. With TLS 1.3, it only refuses our certificate after we have
   // begun to write. Its session tickets must be read too, or closing would discard unsent messages.
-  static Task<Result<>> finish(net::ClientConnection* connection, SteadyTime deadline) {
+  Task<Result<>> finish(net::ClientConnection* connection, SteadyTime deadline) {
     if (!connection->tls_state()) co_return Result<>();
     connection->end_sending();
-    connection->set_deadline(std::min(deadline, real_clock().steady() + 3s));
+    connection->set_deadline(deadline);
     std::array<char, 256> ignored;
     Result<size_t> got;
     do {
       got = co_await connection->read(ignored.data(), ignored.size());
     } while (got && *got > 0);
+    stays_open_ = !got && got.error().kind() == ErrorKind::timeout;
     co_return connection->check_alert();
   }
 
   const Server server_;
   const AnyExecutor blocking_;
+  std::atomic<bool> stays_open_ = false;
 };
 
 class SyslogExporter final : public ExporterComponent<Arguments> {

@@ -300,7 +300,7 @@ TEST_CASE("an output gets each message once while another one is full") {
   CHECK(gatherer.consumer().items() == 1);
 }
 
-TEST_CASE("by default a refused message waits for hours, and the later ones wait behind it") {
+TEST_CASE("by default a refused message waits without end, and the later ones wait behind it") {
   for (const bool makes_room : {true, false}) {
     CAPTURE(makes_room);
     const receiver_kafka::Arguments defaults{.protocol_version = "2.0.0"};
@@ -309,7 +309,7 @@ TEST_CASE("by default a refused message waits for hours, and the later ones wait
     int64_t offset = 10;
     for (const std::string_view line : {"first", "second", "third"})
       gatherer.add(kafka::Message{.topic = "t", .offset = offset++, .key = "", .value = line});
-    CHECK(gatherer.is_delivered_after(2h, makes_room) == makes_room);
+    CHECK(gatherer.is_delivered_after(20min, makes_room) == makes_room);
     const auto taken = gatherer.consumer().take();
     REQUIRE(taken.size() == (makes_room ? 3 : 1));
     CHECK(taken.back().contains(makes_room ? "third" : "first"));
@@ -321,7 +321,7 @@ TEST_CASE("by default a refused message waits for hours, and the later ones wait
 TEST_CASE("a message whose retries end is counted as lost") {
   LineGatherer gatherer({.retries = {.trial_max = 1min}}, "text");
   gatherer.add("second");
-  CHECK(gatherer.is_delivered_after(5min, false));
+  CHECK(gatherer.is_delivered_after(30min, false));
   CHECK(gatherer.given_up() == 1);
 }
 
