@@ -146,7 +146,7 @@ class SyslogSender final : public PieceWriter {
            co_await net::dial({.address = server_.address, .port_usual = 0, .tls = server_.tls},
                               blocking_, deadline, std::move(stop)));
     // A server that never closes only gets the time of a handshake to object.
-    const Duration patience = stays_open_ ? real_clock().steady() - begun : Duration(3s);
+    const Duration closing_timeout = stays_open_ ? real_clock().steady() - begun : Duration(3s);
     std::string bytes;
     Result<> written;
     size_t taken = *sent;
@@ -156,7 +156,8 @@ class SyslogSender final : public PieceWriter {
       written = co_await connection->write(bytes);
       if (written) taken = next;
     }
-    CO_TRY(co_await finish(connection.get(), std::min(deadline, real_clock().steady() + patience)));
+    CO_TRY(co_await finish(connection.get(),
+                           std::min(deadline, real_clock().steady() + closing_timeout)));
     *sent = taken;
     co_return written;
   }
