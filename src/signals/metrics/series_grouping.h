@@ -47,6 +47,10 @@ std::vector<std::string> beginnings_of(const LogSelector::Matcher& matcher);
 // Tells whether a series of unknown type is taken for a counter.
 bool has_counter_name(std::span<const Label> labels);
 
+// These tell the senders of a pair apart: the default of Mimir and Cortex, and that of the
+// Prometheus Operator.
+inline constexpr std::string_view usual_replica_labels[] = {"__replica__", "prometheus_replica"};
+
 // Returns the value of a label, or an empty text.
 std::string_view value_of(std::span<const Label> labels, std::string_view name);
 

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/contains.h"
 #include "component/component.h"
 #include "component/load_stop.h"
 #include "component/singleton_host.h"
@@ -285,7 +286,7 @@ void Aggregate::check_removed_labels() {
   needed.keep_those_behind(options().global_id());
   for (const auto& [label, match] : checked_labels_) {
     if (label_doubts_.size() == doubts_max) break;
-    if (replica_label_.empty() && (label == "__replica__" || label == "prometheus_replica")) {
+    if (replica_label_.empty() && contains(usual_replica_labels, label)) {
       label_doubts_.push_back(fmt::format(
           "a rule adds up over {0}, so replicas count twice: set replica_label = \"{0}\"", label));
     } else if (const std::string_view reader = needed.by_whom(label); !reader.empty()) {

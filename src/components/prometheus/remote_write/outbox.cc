@@ -4,6 +4,8 @@
 #include <set>
 
 #include "components/prometheus/remote_write/encoding/snappy_writer.h"
+#include "signals/batch_target.h"
+#include "signals/metrics/series_grouping.h"
 
 namespace alloy::prometheus::remote_write {
 namespace {
@@ -30,6 +32,25 @@ std::string_view family_of(std::string_view name, FamilyType type, bool has_suff
   const bool has_parts = type == FamilyType::histogram || type == FamilyType::gauge_histogram ||
                          type == FamilyType::summary;
   return has_parts && has_suffix ? name.substr(0, name.rfind('_')) : name;
+}
+
+// Backends judge a request as a whole. Mimir and Cortex take its first series for the replica that
+// all are from, and Prometheus refuses all for one sample that is out of order. So only batches
+// with the same origin share a request, and totals don't depend on the series of other senders.
+uint64_t origin_of(const MetricBatch& batch, const SeriesStore& store) {
+  if (current_batch_facts().is_aggregated) return 1;
+  const Series* first = !batch.samples.empty()      ? batch.samples.front().series
+                        : !batch.histograms.empty() ? batch.histograms.front().series
+                        : !batch.exemplars.empty()  ? batch.exemplars.front().series
+                                                    : nullptr;
+  if (first == nullptr) return 0;
+  for (const std::string_view name : usual_replica_labels) {
+    const Label replica{name, store.label(*first, name)};
+    if (replica.value.empty()) continue;
+    const Label sender[] = {{"cluster", store.label(*first, "cluster")}, replica};
+    return stable_hash(sender);
+  }
+  return 0;
 }
 
 }  // namespace
@@ -64,6 +85,7 @@ class Outbox::Lane final : public outgoing::OpenRequest {
   }
 
   const std::unique_ptr<RequestWriter> writer;
+  uint64_t origin = 0;
 
  private:
   void start() override {
@@ -146,7 +168,9 @@ const Series* Outbox::transform(const Series& series, size_t kind,
 
 // One lane is enough, because the sender finds out which requests have a common series.
 Outbox::Lane& Outbox::lane_of(const outgoing::TenantPointer& tenant) {
-  return static_cast<Lane&>(find(tenant, 0));
+  auto& lane = static_cast<Lane&>(find(tenant, 0));
+  if (std::exchange(lane.origin, origin_) != origin_ && lane.items() > 0) seal(lane);
+  return lane;
 }
 
 // Adds one item; a request that is full (or can't take it any more) is finished first.
@@ -242,6 +266,7 @@ void Outbox::receive(const MetricBatch& batch) {
 void Outbox::write_batch(const MetricBatch& batch, Encoded* encoded) {
   take(batch.delivery, [&] {
     mutex_.assume_held();
+    origin_ = origin_of(batch, store_);
     if (const bool is_v2 = settings_.protocol == Protocol::v2; is_v2 || settings_.send_metadata) {
       metadata_.learn(batch.metadata);
       extras_.begin(batch, metadata_,

@@ -84,6 +84,7 @@ class Outbox final : public outgoing::Outbox {
   // For each sample of a run, or empty.
   std::vector<const FamilyMetadata*> run_metadata_ GUARDED_BY(mutex_);
   std::optional<TenantTable> tenants_ GUARDED_BY(mutex_);
+  uint64_t origin_ GUARDED_BY(mutex_) = 0;  // That of the current batch.
   Dropped dropped_ GUARDED_BY(mutex_);
   int64_t newest_timestamp_ms_ GUARDED_BY(mutex_) = 0;
 };

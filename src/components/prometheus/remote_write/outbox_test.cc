@@ -12,6 +12,7 @@
 #include "components/shared/outgoing/sender.h"
 #include "components/shared/testing/test_endpoint.h"
 #include "queue/memory_file_system.h"
+#include "signals/batch_target.h"
 
 namespace alloy::prometheus::remote_write {
 namespace {
@@ -115,6 +116,30 @@ TEST_CASE("samples are sent when a batch is full or due") {
   CHECK(f.drained());
   CHECK(f.metric("prometheus_remote_storage_samples_total") == 4);
   CHECK(f.metric("prometheus_remote_storage_bytes_total") > 0);
+}
+
+TEST_CASE("the replicas of a pair and the results of an aggregation never share a request") {
+  Fixture f;
+  const auto push = [&](const char* name, const char* cluster, const char* replica) {
+    const std::vector<Label> labels = {
+        {"__name__", name}, {"__replica__", replica}, {"cluster", cluster}};
+    const SeriesRef series = f.store.intern(labels);
+    const Sample sample{series.get(), 1'700'000'000'000, 1};
+    f.outbox->receive({.samples = {&sample, 1}});
+  };
+  push("m_1", "east", "a");
+  push("m_2", "east", "a");
+  push("m_3", "east", "b");
+  push("m_4", "west", "b");
+  f.receive("m_5");
+  {
+    const BatchTargetScope scope(nullptr, nullptr, {.is_aggregated = true});
+    f.receive("m_6");
+  }
+  f.receive("m_7");
+  f.start();
+  REQUIRE(f.endpoint.wait_until([&] { return f.endpoint.count("m_") == 7; }));
+  CHECK(f.endpoint.bodies().size() == 6);
 }
 
 TEST_CASE("a failure that may pass is tried again until it has passed, in order") {
