@@ -211,6 +211,24 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.budget keeps a place for as long as its s
   CHECK(passing("b a") == "b");
 }
 
+TEST_CASE_FIXTURE(Fixture, "a full budget takes the results that replace its series") {
+  const auto results = [&](const std::string& names, double value = 1) {
+    const BatchTargetScope scope(nullptr, nullptr, {.is_aggregated = true});
+    return passing(names, value);
+  };
+  REQUIRE(update("max_series = 3").has_value());
+  REQUIRE(passing("a,pod=1 a,pod=2 b") == "a,pod=1 a,pod=2 b");
+  CHECK(results("a,zone=1") == "");
+  passing("a,pod=1 a,pod=2 b", stale_marker());
+  CHECK(results("c") == "");
+  CHECK(passing("a,pod=3") == "");
+  CHECK(results("a,zone=1 a,zone=2 a,zone=3") == "a,zone=1 a,zone=2");
+  // Results that come and go get no further places.
+  results("a,zone=1 a,zone=2", stale_marker());
+  CHECK(results("a,zone=4") == "");
+  CHECK(passing("a,pod=1 b") == "a,pod=1 b");
+}
+
 TEST_CASE_FIXTURE(Fixture, "prometheus.budget names the metric and the label that overflow") {
   REQUIRE(update("max_series = 0").has_value());
   passing("quiet flood,a=1,id=1 flood,a=1,id=2 flood,a=2,id=3 other");

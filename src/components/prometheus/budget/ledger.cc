@@ -1,6 +1,7 @@
 #include "components/prometheus/budget/ledger.h"
 
 #include <algorithm>
+#include <unordered_set>
 
 #include "base/protobuf.h"
 #include "signals/metrics/series_grouping.h"
@@ -86,6 +87,7 @@ bool Ledger::note_sample(const Series& series, int64_t time_ms, SteadyTime now) 
   const bool is_new = entry.standing == Standing::unknown || entry.standing == Standing::ended;
   if (is_new && !claim_reserved(entry, series, now)) enter(entry, series);
   entry.seen = now;
+  entry.has_ended = false;
   if (entry.standing != Standing::over) {
     if (entry.histogram != 0 && !entry.account->admissions.follow(entry.histogram, time_ms, now))
       entry.histogram = 0;
@@ -94,7 +96,7 @@ bool Ledger::note_sample(const Series& series, int64_t time_ms, SteadyTime now) 
   Account& account = *entry.account;
   const bool may_fit = arrives_apart(entry) ? account.admissions.apply(part_of(series), time_ms,
                                                                        places_in(account), now)
-                                            : room_in(account) > 0;
+                                            : samples_ == Samples::results || room_in(account) > 0;
   if (is_new && !may_fit) account.offender.note(series, store_);
   if (may_fit && !std::exchange(entry.is_candidate, true))
     candidates_.push_back({&series, time_ms, is_new});
@@ -106,7 +108,28 @@ bool Ledger::note_marker(const Series& series, int64_t time_ms, SteadyTime now) 
   if (entry.standing == Standing::unknown && !claim_reserved(entry, series, now))
     entry.standing = Standing::ended;
   entry.seen = now;
+  entry.has_ended = samples_ == Samples::raw;
   return !is_refused(series, time_ms);
+}
+
+// A series that a new rule adds up ends, but keeps its place for as long as it is billed. Its
+// result can't wait for that, since alerts read it from now on. So results may exceed a budget by
+// the ended series of their names, and by those that haven't come since a restart, whose names
+// aren't stored.
+std::unordered_map<const Account*, int64_t> Ledger::count_replaced() const {
+  std::unordered_map<const Account*, int64_t> replaced;
+  std::unordered_set<std::string_view> names;
+  for (const Candidate& candidate : candidates_)
+    if (samples_ == Samples::results)
+      names.insert(store_.label(*candidate.series, metric_name_label));
+  if (names.empty()) return replaced;
+  for (const Entry& entry : entries_) {
+    if (entry.standing == Standing::admitted && entry.has_ended &&
+        names.contains(store_.label(store_.at(entry.series), metric_name_label)))
+      ++replaced[entry.account];
+  }
+  for (const auto& [hash, reserved] : reserved_) ++replaced[reserved.account];
+  return replaced;
 }
 
 // A histogram with missing buckets gives wrong quantiles, so its parts are decided together.
@@ -119,18 +142,20 @@ std::vector<Sample> Ledger::admit_noted(SteadyTime now) {
   std::unordered_map<uint64_t, Whole> wholes;
   for (const Candidate& candidate : candidates_)
     if (const uint64_t hash = entries_[candidate.series->slot()].histogram) ++wholes[hash].parts;
+  auto replaced = count_replaced();
   for (const auto& [series, time_ms, is_new] : std::exchange(candidates_, {})) {
     Entry& entry = entries_[series->slot()];
     Account& account = *entry.account;
     entry.is_candidate = false;
-    bool fits = room_in(account) > 0;
+    const int64_t room = room_in(account) + (replaced.empty() ? 0 : replaced[&account]);
+    bool fits = room > 0;
     if (arrives_apart(entry)) {
       const auto refused_ms = account.admissions.decide(part_of(*series), places_in(account), now);
       fits = refused_ms.has_value();
       entry.refused_ms = refused_ms.value_or(never_refused);
     } else if (entry.histogram != 0) {
       Whole& whole = wholes[entry.histogram];
-      if (!whole.fits) whole.fits = whole.parts <= room_in(account);
+      if (!whole.fits) whole.fits = whole.parts <= room;
       fits = *whole.fits && fits;
     }
     if (fits) {

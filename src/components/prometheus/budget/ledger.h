@@ -54,8 +54,10 @@ class Ledger {
   // The calls for one batch are begin_batch(), exempt() and note_...() for its samples, and then
   // admit_noted().
   enum class Histograms : uint8_t { arrive_whole, may_arrive_apart };
-  void begin_batch(Histograms histograms) {
+  enum class Samples : uint8_t { raw, results };
+  void begin_batch(Histograms histograms, Samples samples = Samples::raw) {
     histograms_ = histograms;
+    samples_ = samples;
     new_places_.clear();
   }
   void exempt(const Series& series, SteadyTime now);
@@ -105,6 +107,7 @@ class Ledger {
     SeriesNumber series = no_series;
     Standing standing = Standing::unknown;
     bool is_candidate = false;
+    bool has_ended = false;  // Its last sample was a staleness marker, and it is no result.
     Way way = Way::none;
   };
   // The place of a series that hasn't come since it was restored.
@@ -124,6 +127,7 @@ class Ledger {
   int64_t room_in(const Account& account) const {
     return places_in(account).unused - account.admissions.kept();
   }
+  std::unordered_map<const Account*, int64_t> count_replaced() const;
   Entry& entry_of(const Series& series);
   void enter(Entry& entry, const Series& series);
   bool claim_reserved(Entry& entry, const Series& series, SteadyTime now);
@@ -141,6 +145,7 @@ class Ledger {
   Account unassigned_{.value = "\xff"};  // No label has this value, since it isn't UTF-8.
   std::unordered_map<uint64_t, Reserved> reserved_;  // The key is the series' hash.
   Histograms histograms_ = Histograms::arrive_whole;
+  Samples samples_ = Samples::raw;
   std::vector<Candidate> candidates_;  // The series belong to the current batch.
   PlaceLists new_places_;
   std::vector<Label> labels_;

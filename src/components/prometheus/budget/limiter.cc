@@ -109,7 +109,9 @@ Result<> Limiter::take(const MetricBatch& batch) {
   join_copies();
   taken_ = clock_.steady();
   using enum Ledger::Histograms;
-  ledger_.begin_batch(current_batch_facts().may_be_partial ? may_arrive_apart : arrive_whole);
+  const BatchFacts& facts = current_batch_facts();
+  ledger_.begin_batch(facts.may_be_partial ? may_arrive_apart : arrive_whole,
+                      facts.is_aggregated ? Ledger::Samples::results : Ledger::Samples::raw);
   const bool all_fit = note_all(batch);
   // A series that gets a place ends in the overflow, or it would count twice.
   std::vector<Sample> markers = ledger_.admit_noted(clock_.steady());
