@@ -23,16 +23,6 @@ Counter& dropped_counter(MetricRegistry& metrics, std::string reason) {
                          flow::lost(flow::metrics), {{"reason", std::move(reason)}});
 }
 
-// The part of a batch that goes on.
-struct Aggregator::Passed {
-  std::vector<Sample> samples;
-  std::vector<HistogramSample> histograms;
-  std::vector<Exemplar> exemplars;
-  std::vector<CreatedTimestamp> created;
-  std::vector<SeriesMetadata> metadata;
-  std::vector<SeriesRef> described;  // Keeps the results in `metadata` alive.
-};
-
 // Describes the scrape that the current batch is from, if there is one.
 struct Aggregator::Scrape {
   const BatchFacts& facts = current_batch_facts();
@@ -82,10 +72,7 @@ void Aggregator::configure(std::vector<RulePointer> rules, const Arguments& argu
       !std::ranges::equal(rules, table_.rules().rules(), [](const auto& one, const auto& other) {
         return one->key == other->key && one->keeps_input == other->keeps_input;
       })) {
-    former_places_.resize(std::max(former_places_.size(), places_.size()));
-    for (size_t slot = 0; slot < places_.size(); ++slot)
-      if (places_[slot].generation != 0) former_places_[slot] = places_[slot];
-    places_.clear();
+    retire_places();
     matched_rules_.clear();
     viewed_ms_ = 0;
     rules_problem_.clear();
@@ -253,9 +240,16 @@ void Aggregator::sort_out_samples(const MetricBatch& batch, const Scrape& scrape
   bool has_matched = false;
   for (const Sample& sample : batch.samples) {
     prefetch_after(batch.samples, sample);
-    const int64_t begins_ms = end_former_place(*sample.series, sample.timestamp_ms, passed);
+    const int64_t switch_ms = former_places_.empty() ? never : time_of_switch(sample);
+    const int64_t begins_ms = switch_ms != never
+                                  ? std::max(switch_ms, sample.timestamp_ms)
+                                  : end_former_place(*sample.series, sample.timestamp_ms, passed);
     const Place place = find(*sample.series);
-    place.is_passed ? passed.samples.push_back(sample) : static_cast<void>(++absorbed);
+    if (switch_ms != never) {
+      absorbed += pass_at_switch(sample, switch_ms, passed) ? 0U : 1U;
+    } else {
+      place.is_passed ? passed.samples.push_back(sample) : static_cast<void>(++absorbed);
+    }
     has_matched = has_matched || place.is_matched;
     if (place.is_matched)
       count_sample(*sample.series, place, {sample.timestamp_ms, sample.value}, nullptr, scrape,

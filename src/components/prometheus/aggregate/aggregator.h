@@ -1,5 +1,6 @@
 // The receiver of prometheus.aggregate. It counts the samples that a rule matches and passes on the
-// others. Closing intervals and sending their results is in aggregator_output.cc.
+// others. Closing intervals and sending their results is in aggregator_output.cc, and what follows
+// a change of the rules in former_places.cc.
 #pragma once
 
 #include <string>
@@ -91,7 +92,15 @@ class Aggregator final : public outgoing::SamplesRelay {
     uint64_t input_id = 0;
     Replica replica = 0;
   };
-  struct Passed;
+  // The part of a batch that goes on.
+  struct Passed {
+    std::vector<Sample> samples;
+    std::vector<HistogramSample> histograms;
+    std::vector<Exemplar> exemplars;
+    std::vector<CreatedTimestamp> created;
+    std::vector<SeriesMetadata> metadata;
+    std::vector<SeriesRef> described;  // Keeps the results in `metadata` alive.
+  };
   struct Scrape;
   enum class StartSource : uint8_t { batch, facts };
 
@@ -103,6 +112,9 @@ class Aggregator final : public outgoing::SamplesRelay {
   void count_start(const CreatedTimestamp& start, StartSource source) REQUIRES(mutex_);
   void count_known_starts(const MetricBatch& batch) REQUIRES(mutex_);
   void count_new_counters(const MetricBatch& batch, const Scrape& scrape) REQUIRES(mutex_);
+  void retire_places() REQUIRES(mutex_);
+  int64_t time_of_switch(const Sample& sample) REQUIRES(mutex_);
+  bool pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed) REQUIRES(mutex_);
   void find_stored_place(const Series& series) REQUIRES(mutex_);
   int64_t end_former_place(const Series& series, int64_t time_ms, Passed& passed) REQUIRES(mutex_);
   void begin_batch() REQUIRES(mutex_);
@@ -168,7 +180,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   RemovedLabels removed_labels_ GUARDED_BY(mutex_);
   std::string rules_problem_ GUARDED_BY(mutex_);
   std::unordered_set<uint64_t> matched_rules_ GUARDED_BY(mutex_);  // It contains their keys.
-  // The places by the former rules. Each is ended by the next sample of its series.
+  // The places by the former rules. Each is ended by a later sample of its series.
   std::vector<Place> former_places_ GUARDED_BY(mutex_);
   // For each metric, these are the names of the labels that its stored results had at the start.
   std::map<std::string, std::set<std::vector<std::string>>, std::less<>> stored_shapes_

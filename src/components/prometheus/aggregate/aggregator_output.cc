@@ -1,10 +1,8 @@
 // Decides when the aggregator closes intervals, sends their results, and stores the totals.
-// It also ends the places that series had by the rules before a reload or a restart.
 #include <algorithm>
 
 #include <fmt/format.h>
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "components/prometheus/aggregate/aggregator.h"
 #include "signals/batch_target.h"
@@ -206,68 +204,6 @@ void Aggregator::restore(std::string_view records, Duration overlap) {
 void Aggregator::doubt_pushed_gauges() {
   const MutexLock lock(mutex_);
   table_.doubt_pushed_gauges(now_ms_);
-}
-
-// The disk doesn't have the former rules, but a result's labels say which ones its rule kept. A
-// result with a prefix isn't found, and no query adds it to the series either.
-void Aggregator::find_stored_place(const Series& series) {
-  const auto shapes = stored_shapes_.find(value_of(labels_, metric_name_label));
-  if (shapes == stored_shapes_.end()) return;
-  former_places_.resize(std::max<size_t>(former_places_.size(), store_.slots()));
-  if (former_places_[series.slot()].generation == series.generation()) return;
-  std::vector<Label> own = labels_;
-  std::erase_if(own, [name = std::string_view(replica_label_)](const Label& label) {
-    return label.name == name;
-  });
-  InputNumber newest = 0;
-  for (const std::vector<std::string>& names : shapes->second) {
-    result_.reset(own);
-    result_.erase_if([&](const Label& label) { return !contains(names, label.name); });
-    const InputNumber input = table_.find_input(stable_hash(own, stable_hash(result_.labels())));
-    if (table_.input(input).reading.time_ms > table_.input(newest).reading.time_ms) newest = input;
-  }
-  if (newest == 0 || table_.input(newest).slot != Input::no_slot) return;
-  table_.input(newest).slot = series.slot();
-  former_places_[series.slot()] = {
-      .generation = series.generation(), .input = newest & ((1U << 30) - 1), .is_matched = 1};
-}
-
-// The former place ends at the time at which the new one begins, so no sum has the series twice.
-// Returns that time.
-int64_t Aggregator::end_former_place(const Series& series, int64_t time_ms, Passed& passed) {
-  if (former_places_.empty()) return time_ms;
-  const Place place = find(series);
-  if (series.slot() >= former_places_.size()) return time_ms;
-  const Place former = std::exchange(former_places_[series.slot()], {});
-  if (former.generation != series.generation()) return time_ms;
-  const auto is_own_result = [&](Place one) {
-    mutex_.assume_held();
-    return one.input != 0 && table_.group_of(one.input).result.get() == &series;
-  };
-  // The result's first sample may have the same time.
-  if (former.is_passed && !place.is_passed)
-    passed.samples.push_back({&series, time_ms - (is_own_result(place) ? 1 : 0), stale_marker()});
-  // Right after its own total, the value of a counter would be a spike.
-  if (!place.is_matched &&
-      (former.is_muted() || (is_own_result(former) && table_.group_of(former.input).is_total()))) {
-    places_[series.slot()].is_passed = 0;
-    muted_.push_back(store_.share(series));
-  }
-  if (former.input == 0 || former.input == place.input) return time_ms;
-  // All gauges move at one time, when each has had its turn, so that no point has only some.
-  const Timing& timing = table_.timing();
-  const int64_t own_ms = std::max<int64_t>(current_batch_facts().scrape_interval / 1ms,
-                                           table_.input(former.input).reading.step_ms);
-  // Its last value mustn't expire while it waits for a much slower series.
-  const int64_t step_ms =
-      std::max(own_ms, std::min<int64_t>(table_.group_of(former.input).step_ms,
-                                         timing.stale_after_ms - timing.interval_ms - own_ms));
-  const int64_t move_ms = timing.end_from(rules_changed_ms_ + step_ms + 1);
-  if (place.input != 0 && step_ms != 0 && move_ms < now_ms_ + future_max_ms &&
-      !table_.group_of(former.input).is_total() && !table_.group_of(place.input).is_total())
-    time_ms = std::max(time_ms, move_ms);
-  if (table_.input(former.input).slot == series.slot()) end_input(former.input, time_ms);
-  return time_ms;
 }
 
 std::string Aggregator::place_groups(Table::OwnerTest is_here, const Table::OwnerTest& is_leaving) {

@@ -24,6 +24,16 @@ struct Targets {
       kept[name] = sample_text::series_named(bench.store, name);
     bench.push({{"g" + own, 5}, {"c_total" + own, seconds}});
   }
+  // Adds up the series `g` as a query at that time does.
+  double gauges_at(int64_t time_ms) const {
+    double sum = 0;
+    for (const auto& [name, history] : bench.backend->histories) {
+      const auto next = std::ranges::upper_bound(history, time_ms, {}, &TimedValue::time_ms);
+      if (name.starts_with('g') && next != history.begin() && !is_stale_marker(next[-1].value))
+        sum += next[-1].value;
+    }
+    return sum;
+  }
   void check_results() const {
     const History& gauge = bench.backend->histories.at("g");
     CHECK(gauge.back().time_ms > bench.now_ms() - 240'000);
@@ -157,6 +167,41 @@ TEST_CASE("each gauge counts in one result while an edit rolls through its sende
       CHECK(std::ssize(sums) == (sums.rbegin()->first - sums.begin()->first) / 60'000 + 1);
       for (const auto& [time_ms, sum] : sums)
         CHECK_MESSAGE(sum == 100, (time_ms - targets.begin_ms));
+    }
+  }
+}
+
+TEST_CASE("a sum over raw gauges and their result holds while a rule comes and goes") {
+  for (const int64_t interval_s : {15, 60}) {
+    for (int phase = 0; phase < 60; phase += 7) {
+      Targets targets{.interval_s = interval_s};
+      for (const std::string_view matched : {"none", "1.", ".+", "1.", "none", ".+", "none"}) {
+        targets.bench.selector = fmt::format(R"({{pod=~"{}"}})", matched);
+        targets.bench.configure();
+        targets.scrape_for(240 + phase);
+      }
+      for (int64_t time_ms = targets.begin_ms + 60'000; time_ms < targets.bench.now_ms();
+           time_ms += 1000)
+        REQUIRE_MESSAGE(targets.gauges_at(time_ms) == 100, (time_ms - targets.begin_ms));
+    }
+  }
+}
+
+TEST_CASE("raw gauges stay in order and end, if the rules change again before their switch") {
+  for (const std::string_view second_rule : {"none", "1.", ".+|other"}) {
+    for (int seconds = 5; seconds < 130; seconds += 9) {
+      Targets targets;
+      for (const auto& [matched, duration] :
+           std::vector<std::pair<std::string_view, int>>{{"none", 200},
+                                                         {".+", seconds},
+                                                         {second_rule, 400},
+                                                         {"none", seconds},
+                                                         {".+", 400}}) {
+        targets.bench.selector = fmt::format(R"({{pod=~"{}"}})", matched);
+        targets.bench.configure();
+        targets.scrape_for(duration);
+        if (duration == 400) CHECK(targets.gauges_at(targets.bench.now_ms() - 90'000) == 100);
+      }
     }
   }
 }
