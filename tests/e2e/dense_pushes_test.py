@@ -56,14 +56,14 @@ NOT_DENSE = {("loki.source.gcplog", "http"), ("otelcol.extension.jaeger_remote_s
 
 class DensePushes(Story):
 
-    def start(self, entrance):
+    def start(self, entrance, limit=LIMIT):
         """Returns a function that pushes a body into the entrance."""
         (name, kind), (path, arguments), port = entrance, ARGUMENTS[entrance], free_port()
         signals = SIGNALS.get(name, "")
         arguments = arguments.replace(TO, NOP + "".join(f"\n{signal} = {NOP}" for signal in signals.split()))
         config = PIPELINES + f'{name} "a" {{\n{arguments.replace("PORT", str(port))}\n}}\n'
         self.alloy = self.enter(Alloy(tempfile.mkdtemp(dir=self.folder), config, ["--stability.level=experimental"],
-                                      wrap=["env", f"GOMEMLIMIT={LIMIT}"]))
+                                      wrap=["env", f"GOMEMLIMIT={limit}"]))
         self.port = port
         eventually(lambda: is_listening(kind, port))
 
@@ -103,6 +103,14 @@ class DensePushes(Story):
         self.assertEqual(self.start(HEC)(events(150_000), JSON), 413)
         self.assertEqual(self.alloy.metric_sum("otelcol_receiver_accepted_log_records_total"), 0)
         self.assertRegex(http(self.alloy.url("/metrics"))[1], r'alloy_requests_shed_total\{.*reason="too_large".*\} 1')
+
+    def test_no_size_is_told_to_retry_for_ever_by_an_idle_program(self):
+        limit = 64 * MIB
+        send = self.start(HEC, limit)
+        # The first two reserve less than the whole limit, but more than the program leaves of it.
+        large = [b'{"event":"%s"}' % (b"x" * int(limit * share / 4)) for share in (0.95, 0.99)]
+        for body in large + [events(100_000)] * 4:
+            eventually(lambda body=body: send(body, JSON) in (200, 413), what="a final answer")
 
     def test_summaries_of_statsd_stay_near_the_limit(self):
         self.start(("prometheus.exporter.statsd", "tcp"))

@@ -15,6 +15,8 @@ namespace {
 // Usual requests take less than this, so they are neither measured nor refused.
 constexpr int64_t unasked_bytes = 4 << 20;
 constexpr int64_t step_bytes = 1 << 20;
+// A program without work takes less than this, also after it has been busy.
+constexpr int64_t idle_bytes_max = 32 << 20;
 // The work that leaves may need a lock that a waiting one holds.
 constexpr std::chrono::milliseconds leaving_timeout{250};
 
@@ -22,8 +24,6 @@ struct Claims {
   std::atomic<uint64_t> promised_bytes = 0;
   std::atomic<int64_t> held_bytes = 0;
   std::atomic<uint64_t> reusable_bytes = 0;
-  // No claim has begun with less resident memory, so the program takes about this much at rest.
-  std::atomic<int64_t> rested_bytes = INT64_MAX;
   Mutex mutex;
   ConditionVariable left;
   size_t leaving GUARDED_BY(mutex) = 0;
@@ -102,12 +102,7 @@ bool MemoryClaim::ask_for(size_t bytes) {
   const Scope unclaimed(nullptr);  // Measuring allocates.
   granted_ = held_ + static_cast<int64_t>(bytes) + step_bytes;
   publish(held_);
-  if (!resident_before_) {
-    resident_before_ =
-        std::max<int64_t>(static_cast<int64_t>(process_.resident_bytes()) - held_, 0);
-    std::atomic<int64_t>& rested = all_claims().rested_bytes;
-    rested = std::min<int64_t>(rested, *resident_before_);
-  }
+  if (!resident_before_) resident_before_ = resident_without_work();
   // A list that doubles fills half of its new memory at once, and perhaps never the rest.
   bytes /= 2;
   if (fits(bytes)) return true;
@@ -126,16 +121,29 @@ bool MemoryClaim::ask_for(size_t bytes) {
   return false;
 }
 
-// Senders drop what is refused for good. So that needs proof: the work has had the memory of a
-// rested program to itself, and that was most of the limit.
+// Senders drop what is refused for good. So that needs proof: the work has had the memory of an
+// idle program to itself.
 bool MemoryClaim::can_never_fit(size_t bytes) {
   const auto limit = static_cast<int64_t>(process_.limit_bytes);
   const int64_t before = resident_before_.value_or(limit);
-  const bool was_rested = before <= all_claims().rested_bytes + limit / 16 && before < limit / 2;
-  const bool is_alone = all_claims().held_bytes - published_ < limit / 64;
-  const bool has_grown_alone =
-      static_cast<int64_t>(process_.resident_bytes()) - before <= held_ + limit / 8;
-  return bytes > process_.limit_bytes || (was_rested && is_alone && has_grown_alone);
+  const bool has_grown_alone = resident_without_work() - before <= limit / 8;
+  return bytes > process_.limit_bytes || (has_grown_alone && is_alone_beside(before));
+}
+
+bool MemoryClaim::has_idle_program_to_itself() {
+  MemoryClaim* const claim = current_;
+  const Scope unclaimed(nullptr);  // Measuring allocates.
+  return claim != nullptr && claim->is_alone_beside(claim->resident_without_work());
+}
+
+bool MemoryClaim::is_alone_beside(int64_t other_bytes) const {
+  const auto limit = static_cast<int64_t>(process_.limit_bytes);
+  return other_bytes < std::min(std::max(idle_bytes_max, limit / 8), limit / 2) &&
+         all_claims().held_bytes - published_ < limit / 64;
+}
+
+int64_t MemoryClaim::resident_without_work() const {
+  return std::max<int64_t>(static_cast<int64_t>(process_.resident_bytes()) - held_, 0);
 }
 
 void MemoryClaim::publish(int64_t bytes) {

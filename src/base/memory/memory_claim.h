@@ -84,6 +84,8 @@ class MemoryClaim {
   static bool must_give_up() { return current_ != nullptr && current_->is_refused(); }
   // Fails with the kind `full` if the work must give up.
   static Result<> check();
+  // If this is true, the work would get no more memory at another time.
+  static bool has_idle_program_to_itself();
 
   // The allocator calls the next three functions, and the last two only if is_set().
   static bool is_set() { return current_ != nullptr; }
@@ -102,6 +104,8 @@ class MemoryClaim {
   bool fits(size_t bytes);
   void interrupt(size_t bytes) const;
   bool can_never_fit(size_t bytes);
+  bool is_alone_beside(int64_t other_bytes) const;
+  int64_t resident_without_work() const;
   void publish(int64_t bytes);
   void pause();
 

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "base/memory/memory_claim.h"
+
 namespace alloy::incoming {
 namespace {
 
@@ -30,6 +32,11 @@ std::string_view Admission::Ticket::try_to_reserve(uint64_t request_bytes, uint6
     // A request that has begun may continue at any memory level, because finishing it frees memory.
     if (memory_bytes_ == 0 && memory->is_at_least(MemoryLevel::high)) return "memory";
     if (memory_bytes > memory->limit()) return "too_large";
+    // No retry would find more room than this, so the request gets all of it. Its claim then tells
+    // whether it really needs more.
+    if (const uint64_t room = memory->room();
+        memory_bytes > room && MemoryClaim::has_idle_program_to_itself())
+      memory_bytes = std::max(room, memory_bytes_);
     if (memory_bytes > memory_bytes_ && !memory->reserve(memory_bytes - memory_bytes_))
       return "memory";
     if (memory_bytes < memory_bytes_) memory->release(memory_bytes_ - memory_bytes);
