@@ -21,7 +21,7 @@ void ConfigMetrics::tried(const std::string& sha256, bool is_success, WallTime n
   if (!hash_labels_.empty()) registry_.remove(hash_name, hash_labels_);
   hash_labels_ = {{"cluster_name", cluster_name_}, {"sha256", sha256}};
   registry_.gauge(hash_name, "Hash of the currently active config file.", hash_labels_).set(1);
-  registry_.remove(refused_name, {});
+  forget_refusal();
   successful_.set(is_success ? 1 : 0);
   if (is_success)
     success_time_.set(std::chrono::duration<double>(now.time_since_epoch()).count());
@@ -32,5 +32,7 @@ void ConfigMetrics::tried(const std::string& sha256, bool is_success, WallTime n
 void ConfigMetrics::note_refusal() {
   registry_.gauge(refused_name, "The last text was parsed, but its load failed.").set(1);
 }
+
+void ConfigMetrics::forget_refusal() { registry_.remove(refused_name, {}); }
 
 }  // namespace alloy::runtime

@@ -18,8 +18,9 @@ class ConfigMetrics {
   void tried(const std::string& sha256, bool is_success, WallTime now);
   void set_successful(bool is_successful) { successful_.set(is_successful ? 1 : 0); }
   // Records that a load failed after parsing. The gauge for this only exists until the next
-  // attempt.
+  // attempt, or forget_refusal().
   void note_refusal();
+  void forget_refusal();
   void collect(MetricSink& out) const { registry_.collect(out); }
 
  private:

@@ -1,5 +1,7 @@
 #include "runtime/controller.h"
 
+#include <algorithm>
+
 #include "base/backoff.h"
 #include "base/mutex.h"
 #include "runtime/config_metrics.h"
@@ -75,6 +77,8 @@ struct Controller::State {
   bool is_root() const { return environment.options.id.empty(); }
   bool keeps_former() const;
   void note_attempt(const std::string& tried_hash, bool is_success);
+  void note_refusal(LoadFailure::Stage stage);
+  void forget_mended_refusal();
   Task<Result<ModuleLock::Entries>> read_lock();
   void enforce_lock(const ModuleLock::Entries& entries);
   Task<LoadResult> apply(ModuleContent content, ModuleLock::Entries locked);
@@ -103,6 +107,7 @@ struct Controller::State {
   std::string hash GUARDED_BY(mutex);  // The SHA-256 of `sources`.
   bool is_started GUARDED_BY(mutex) = false;
   bool is_shut_down GUARDED_BY(mutex) = false;
+  bool is_applied_in_part GUARDED_BY(mutex) = false;  // Only some nodes failed in the last load.
 };
 
 // Tells whether a failed load keeps the running configuration. That needs one successful load.
@@ -118,8 +123,28 @@ void Controller::State::note_attempt(const std::string& tried_hash, bool is_succ
   MutexLock lock(mutex);
   // If the text in force is refused, a module is to blame, which can be mended without a reload.
   is_last_text_accepted = is_success || tried_hash == hash;
+  is_applied_in_part = false;
   metrics.tried(shows_running ? hash : tried_hash, is_success && !has_refused_modules,
                 environment.options.clock.wall());
+}
+
+void Controller::State::note_refusal(LoadFailure::Stage stage) {
+  MutexLock lock(mutex);
+  is_applied_in_part = stage == LoadFailure::Stage::evaluation;
+  metrics.note_refusal();
+}
+
+// Failed nodes are tried again, such as a renamed listener whose port has since become free. Once
+// all have succeeded, the whole text is in force.
+void Controller::State::forget_mended_refusal() {
+  const auto structure = root->structure();
+  const auto has_failed = [](const Member& member) {
+    return member.node->failure.get() != nullptr;
+  };
+  MutexLock lock(mutex);
+  if (is_applied_in_part && structure != nullptr &&
+      std::ranges::none_of(structure->members, has_failed))
+    metrics.forget_refusal();
 }
 
 Task<Result<ModuleLock::Entries>> Controller::State::read_lock() {
@@ -266,7 +291,7 @@ Task<LoadResult> Controller::load(ConfigSource source) {
     // Grafana Alloy counts a load as successful once its text is parsed.
     state_->note_attempt(*hash, true);
     loaded = co_await state_->apply(*std::move(content), *std::move(locked));
-    if (!loaded) state_->metrics.note_refusal();
+    if (!loaded) state_->note_refusal(loaded.error().stage);
   }
   bool is_first = false;
   if (loaded || loaded.error().stage == Stage::evaluation) {
@@ -363,6 +388,7 @@ bool Controller::has_component(std::string_view global_id) const {
 }
 
 void Controller::collect_metrics(MetricSink& out) const {
+  state_->forget_mended_refusal();
   if (state_->is_root()) state_->metrics.collect(out);
   state_->root->collect_metrics(out);
 }

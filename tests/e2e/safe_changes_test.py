@@ -63,6 +63,19 @@ class WithWaitingLines(Story):
         self.assertEqual((self.first.repeated(), self.second.repeated()), ({}, {}))
 
 
+class Apply(WithWaitingLines):
+
+    def test_a_failed_reload_raises_its_alert_until_all_blocks_run(self):
+        port = free_port()
+        self.start(api(port))
+        missing = f'local.file "f" {{\nfilename = "{self.folder}/late"\n}}\n'
+        self.assertEqual(self.alloy.reload(self.source + self.both + api(port, "renamed") + missing)[0], 400)
+        eventually(lambda: self.alloy.component("loki.source.api.renamed")["health"]["state"] == "healthy")
+        self.assertEqual(self.alloy.metrics()["alloy_config_last_load_refused"], 1)
+        (self.folder / "late").write_text("")
+        eventually(lambda: "alloy_config_last_load_refused" not in self.alloy.metrics())
+
+
 class Keep(WithWaitingLines):
 
     def test_a_refused_reload_drops_no_queue_and_stops_nothing(self):
