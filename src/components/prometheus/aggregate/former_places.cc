@@ -7,7 +7,8 @@
 
 namespace alloy::prometheus::aggregate {
 
-// A series that hasn't left its place of an earlier change is still there.
+// A series that hasn't left its place of an earlier change is still there. If it passes, it may be
+// in its next result too.
 void Aggregator::retire_places() {
   former_places_.resize(std::max(former_places_.size(), places_.size()));
   for (size_t slot = 0; slot < places_.size(); ++slot) {
@@ -15,7 +16,9 @@ void Aggregator::retire_places() {
     const bool is_unended = former.generation == places_[slot].generation;
     if (places_[slot].generation == 0 || (is_unended && !former.is_passed)) continue;
     former = places_[slot];
-    if (is_unended) former.is_passed = 1;
+    if (!is_unended) continue;
+    former.is_passed = 1;
+    former.is_matched = 0;  // This tells it from a series whose rule has kept its input.
   }
   places_.clear();
 }
@@ -94,9 +97,9 @@ int64_t Aggregator::time_of_switch(const Sample& sample) {
     return never;
   const Place former = former_places_[series.slot()];
   if (former.generation != series.generation() || former.is_passed == place.is_passed ||
-      former.is_matched == former.is_passed || place.is_matched == place.is_passed)
+      former.input == place.input || (former.input != 0 && !former.is_matched))
     return never;
-  const InputNumber input = former.is_matched ? former.input : place.input;
+  const InputNumber input = former.is_passed ? place.input : former.input;
   if (input == 0 || table_.input(input).slot != series.slot()) return never;
   const Group& group = table_.group_of(input);
   const int64_t step_ms = facts.scrape_interval / 1ms;
@@ -117,10 +120,10 @@ bool Aggregator::pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed
   const bool is_marker = is_stale_marker(sample.value);
   const bool passes = former.is_passed ? !is_last || (is_marker && sample.timestamp_ms < switch_ms)
                                        : is_last && !is_marker;
-  if (!former.is_passed) {
+  if (former.input != 0 && table_.input(former.input).slot == sample.series->slot())
     end_input(former.input, switch_ms);
-    if (sample.timestamp_ms < switch_ms + step_ms) sample.timestamp_ms = switch_ms;
-  }
+  if (!former.is_passed && sample.timestamp_ms < switch_ms + step_ms)
+    sample.timestamp_ms = switch_ms;
   if (passes) passed.samples.push_back(sample);
   if (!passes && former.is_passed)
     passed.samples.push_back({sample.series, switch_ms, stale_marker()});

@@ -187,6 +187,24 @@ TEST_CASE("a sum over raw gauges and their result holds while a rule comes and g
   }
 }
 
+TEST_CASE("a sum over gauges holds when the trial of their rule ends and begins again") {
+  for (int phase = 0; phase < 60; phase += 7) {
+    Targets targets;
+    const RuleArguments trial{.match = targets.bench.selector,
+                              .without = targets.bench.without,
+                              .prefix = "trial:",
+                              .keep_input = true};
+    for (const bool is_trial : {true, false, true}) {
+      targets.bench.rules_before = is_trial ? std::vector{trial} : std::vector<RuleArguments>();
+      targets.bench.configure();
+      targets.scrape_for(240 + phase);
+    }
+    for (int64_t time_ms = targets.begin_ms + 60'000; time_ms < targets.bench.now_ms();
+         time_ms += 1000)
+      REQUIRE_MESSAGE(targets.gauges_at(time_ms) == 100, (time_ms - targets.begin_ms));
+  }
+}
+
 TEST_CASE("raw gauges stay in order and end, if the rules change again before their switch") {
   for (const std::string_view second_rule : {"none", "1.", ".+|other"}) {
     for (int seconds = 5; seconds < 130; seconds += 9) {
