@@ -1,7 +1,6 @@
 #include "app/seed.h"
 
 #include <filesystem>
-#include <sys/random.h>
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -9,25 +8,12 @@
 
 #include "base/file.h"
 #include "base/system/private_storage.h"
+#include "text/uuid.h"
 
 namespace alloy::app {
 namespace {
 
 constexpr size_t seed_bytes_max = 64 << 10;
-
-// A random UUID (RFC 9562, version 4).
-std::string new_uuid() {
-  unsigned char b[16];
-  ASSERT(::getrandom(b, sizeof b, 0) == sizeof b);
-  b[6] = static_cast<unsigned char>((b[6] & 0x0f) | 0x40);
-  b[8] = static_cast<unsigned char>((b[8] & 0x3f) | 0x80);
-  std::string text;
-  for (size_t i = 0; i < sizeof b; ++i) {
-    if (i == 4 || i == 6 || i == 8 || i == 10) text += '-';
-    text += fmt::format("{:02x}", b[i]);
-  }
-  return text;
-}
 
 std::string path_of(const std::string& storage_path) {
   return std::filesystem::path(storage_path) / "alloy_seed.json";
@@ -57,7 +43,7 @@ Seed load_seed(const std::string& storage_path, std::string_view version, Clock&
   if (const auto text = read_file(path_of(storage_path), seed_bytes_max)) {
     if (auto uid = uid_of(*text); !uid.empty()) return {std::move(uid), {}};
   }
-  Seed seed{new_uuid(), {}};
+  Seed seed{random_uuid(), {}};
   seed.is_written = keep_seed(storage_path, seed.uid, version, clock);
   return seed;
 }

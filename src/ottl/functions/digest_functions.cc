@@ -7,11 +7,11 @@
 #include <xxhash.h>
 
 #include "ottl/function.h"
-#include "ottl/functions/uuid.h"
 #include "ottl/text/character_set.h"
 #include "ottl/text/murmur.h"
 #include "text/base64.h"
 #include "text/digest.h"
+#include "text/uuid.h"
 
 namespace alloy::ottl {
 namespace {

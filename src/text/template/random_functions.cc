@@ -1,12 +1,12 @@
 // Functions with random results.
 #include <algorithm>
 
-#include <fmt/format.h>
 #include <openssl/rand.h>
 
 #include "base/text.h"
 #include "text/base64.h"
 #include "text/template/functions.h"
+#include "text/uuid.h"
 
 namespace alloy::go_template {
 namespace {
@@ -79,15 +79,7 @@ bool shuffle(Arguments in, Value& out, Failure&) {
   return true;
 }
 
-// RFC 9562, version 4.
-bool uuid(Arguments, Value& out, Failure&) {
-  const uint64_t high = (random_bits() & ~uint64_t{0xf000}) | 0x4000;
-  const uint64_t low = (random_bits() & ~(uint64_t{3} << 62)) | uint64_t{2} << 62;
-  out = Value::text(fmt::format("{:08x}-{:04x}-{:04x}-{:04x}-{:012x}", high >> 32,
-                                high >> 16 & 0xffff, high & 0xffff, low >> 48,
-                                low & 0xffff'ffff'ffff));
-  return true;
-}
+bool uuid(Arguments, Value& out, Failure&) { return give(random_uuid(), out); }
 
 }  // namespace
 

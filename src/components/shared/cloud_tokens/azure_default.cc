@@ -1,7 +1,6 @@
 #include "components/shared/cloud_tokens/azure_default.h"
 
 #include <algorithm>
-#include <random>
 
 #include <fmt/format.h>
 
@@ -13,6 +12,7 @@
 #include "text/base64.h"
 #include "text/json/json_builder.h"
 #include "text/json_document.h"
+#include "text/uuid.h"
 
 namespace alloy::cloud_tokens {
 namespace {
@@ -22,12 +22,6 @@ constexpr int64_t assertion_seconds = 600;
 
 std::unexpected<Error> not_here(std::string why) {
   return fail(std::move(why), ErrorKind::not_found);
-}
-
-std::string random_id() {
-  std::random_device random;
-  return fmt::format("{:08x}-{:04x}-4{:03x}-8{:03x}-{:08x}{:04x}", random(), random() & 0xffff,
-                     random() & 0xfff, random() & 0xfff, random(), random() & 0xffff);
 }
 
 // Creates a JWT that identifies the client, signed with the key of its certificate
@@ -45,7 +39,7 @@ Result<std::string> make_assertion(const net::KeyPair& pair, const std::string& 
   }
   const int64_t seconds = to_unix_milliseconds(now) / 1000;
   JsonObject claims;
-  claims.text("aud", audience).text("iss", client).text("sub", client).text("jti", random_id());
+  claims.text("aud", audience).text("iss", client).text("sub", client).text("jti", random_uuid());
   claims.number("nbf", seconds).number("exp", seconds + assertion_seconds);
   return sign_jwt(header.json(), claims.json(), pair.key_pem, JwtAlgorithm::ps256);
 }

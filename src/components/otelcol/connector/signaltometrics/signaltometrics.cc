@@ -11,8 +11,8 @@
 #include "components/otelcol/shared/processing/processor.h"
 #include "components/otelcol/shared/processing/recorded_histogram.h"
 #include "components/otelcol/shared/processing/regroup.h"
-#include "ottl/functions/uuid.h"
 #include "ottl/program.h"
+#include "text/uuid.h"
 
 namespace alloy::otelcol::signaltometrics {
 namespace {
@@ -228,7 +228,7 @@ struct Series {
 class SignalToMetrics final : public Processor<Arguments> {
  public:
   explicit SignalToMetrics(const Options& options)
-      : Processor(options), random_instance_(ottl::random_uuid()) {}
+      : Processor(options), random_instance_(random_uuid()) {}
 
   bool accepts(otlp::Signal) const override { return true; }
   Result<> configure(const Arguments& arguments) override {

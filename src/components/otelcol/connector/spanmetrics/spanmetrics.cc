@@ -10,8 +10,8 @@
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/flushing_processor.h"
 #include "components/otelcol/shared/processing/series_share.h"
-#include "ottl/functions/uuid.h"
 #include "signals/otlp/span_enums.h"
+#include "text/uuid.h"
 
 namespace alloy::otelcol::spanmetrics {
 namespace {
@@ -43,7 +43,7 @@ struct Place {
 class SpanMetrics final : public FlushingProcessor<Arguments> {
  public:
   explicit SpanMetrics(const Options& options)
-      : FlushingProcessor(options), instance_(ottl::random_uuid()) {}
+      : FlushingProcessor(options), instance_(random_uuid()) {}
 
   bool accepts(otlp::Signal signal) const override { return signal == otlp::Signal::traces; }
   Result<> configure(const Arguments& arguments) override {

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/shared/exporting/partition_name.h"
-#include "components/otelcol/shared/uuid.h"
+#include "text/uuid.h"
 
 namespace alloy::otelcol::exporter_awss3 {
 namespace {
@@ -27,7 +27,7 @@ std::string make_object_name(const ObjectNames& names, std::string_view prefix,
     if (!part.empty()) folder += fmt::format("{}/", part);
   }
   const std::string unique =
-      names.unique_name == UniqueName::uuid_v7 ? make_uuid_v7(now) : make_number();
+      names.unique_name == UniqueName::uuid_v7 ? timed_uuid(now) : make_number();
   folder += format_partition(names.partition_format, *names.zone, now);
   const std::string file = fmt::format("{}{}_{}{}", names.file_prefix, kind, unique, names.suffix);
   // Folders have no empty names, and "." and ".." mean the same as in a file system.

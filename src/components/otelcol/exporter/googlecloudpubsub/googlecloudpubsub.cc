@@ -12,10 +12,10 @@
 #include "components/otelcol/shared/exporting/exporter.h"
 #include "components/otelcol/shared/exporting/google_client.h"
 #include "components/otelcol/shared/exporting/otlp_answer.h"
-#include "components/otelcol/shared/uuid.h"
 #include "net/http/body_codec.h"
 #include "services/identity.h"
 #include "signals/otlp/messages.h"
+#include "text/uuid.h"
 
 namespace alloy::otelcol::exporter_googlecloudpubsub {
 namespace {
@@ -180,7 +180,7 @@ class PubSubSender final : public RequestSender {
     ProtobufWriter message;
     std::map<std::string, std::string> attributes = {
         {"ce-specversion", "1.0"},
-        {"ce-id", make_uuid_v4()},
+        {"ce-id", random_uuid()},
         {"ce-source", source_},
         {"ce-time", format_rfc3339(time_of(signal, encoded))},
         {"ce-type", fmt::format("org.opentelemetry.otlp.{}.v1", otlp::name_of(signal))},

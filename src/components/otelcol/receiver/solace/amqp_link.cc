@@ -6,9 +6,9 @@
 
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/uuid.h"
 #include "net/socket/dial.h"
 #include "text/big_endian.h"
+#include "text/uuid.h"
 
 namespace alloy::otelcol::receiver_solace {
 namespace {
@@ -75,7 +75,7 @@ Task<Result<>> AmqpLink::shake_hands() {
   outgoing_ += amqp_header;
   const std::string host = options_.address.substr(0, options_.address.rfind(':'));
   AmqpWriter open(open_code);
-  open.text("alloy-" + make_uuid_v4()).text(host).number(frame_bytes_max).null();
+  open.text("alloy-" + random_uuid()).text(host).number(frame_bytes_max).null();
   open.number(static_cast<uint32_t>(idle_max / 1ms));
   put(amqp_frame, open);
   CO_TRY(co_await send_now());

@@ -1,7 +1,6 @@
 #include "components/prometheus/exporter/snowflake/session.h"
 
 #include <algorithm>
-#include <random>
 
 #include <fmt/format.h>
 
@@ -12,6 +11,7 @@
 #include "net/url.h"
 #include "text/go_strings.h"
 #include "text/json/json_builder.h"
+#include "text/uuid.h"
 
 namespace alloy::prometheus::exporter_snowflake {
 namespace {
@@ -23,13 +23,6 @@ constexpr std::string_view still_running_long = "333334";
 // "XY12345" of "xy12345.eu-west-1.aws": the rest says where it is.
 std::string short_account(std::string_view account) {
   return to_upper(account.substr(0, account.find('.')));
-}
-
-// Creates a UUID of version 4 (RFC 9562).
-std::string random_uuid() {
-  std::random_device random;
-  return fmt::format("{:08x}-{:04x}-4{:03x}-a{:03x}-{:04x}{:08x}", random(), random() & 0xffff,
-                     random() & 0xfff, random() & 0xfff, random() & 0xffff, random());
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "components/prometheus/exporter/unix/collectors/all.h"
+#include "text/uuid.h"
 
 namespace alloy::prometheus::exporter_unix {
 namespace {
@@ -24,15 +25,6 @@ struct Device {
 // In the order of the kernel.
 constexpr std::array<std::string_view, BTRFS_DEV_STAT_VALUES_MAX> error_types = {
     "write", "read", "flush", "corruption", "generation"};
-
-std::string format_uuid(const unsigned char* bytes) {
-  std::string text;
-  for (size_t i = 0; i < 16; ++i) {
-    if (i == 4 || i == 6 || i == 8 || i == 10) text += '-';
-    text += fmt::format("{:02x}", bytes[i]);
-  }
-  return text;
-}
 
 // Reads information that only the mounted file system provides, and only with sufficient
 // permissions.
