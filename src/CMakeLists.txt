@@ -1,7 +1,7 @@
 # The layers, lowest first. A layer links only what stands above it here; tests/tidy/tidy_test.cc holds
 # the same rule for includes.
 alloy_layer(base JOINED FOLDERS base DEPS ${XXHASH_LIBRARY} ${CMAKE_DL_LIBS})
-alloy_layer(text JOINED FOLDERS text DEPS alloy_base PkgConfig::yaml-0.1 PkgConfig::re2 simdjson::simdjson OpenSSL::Crypto)
+alloy_layer(text JOINED FOLDERS text DEPS alloy_base PkgConfig::yaml-0.1 PkgConfig::re2 simdjson::simdjson OpenSSL::Crypto ZLIB::ZLIB)
 alloy_layer(syntax JOINED FOLDERS syntax DEPS alloy_text)
 alloy_layer(values JOINED FOLDERS values DEPS alloy_syntax alloy_text PkgConfig::re2 simdjson::simdjson)
 alloy_layer(schema JOINED FOLDERS schema DEPS alloy_values)

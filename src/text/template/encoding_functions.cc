@@ -1,6 +1,9 @@
 // Digests and encodings: Alloy's Hash and Sha2Hash, and sprig's.
 #include <algorithm>
 
+#include <zlib.h>
+
+#include "text/base64.h"
 #include "text/digest.h"
 #include "text/template/convert.h"
 #include "text/template/functions.h"
@@ -8,9 +11,9 @@
 namespace alloy::go_template {
 namespace {
 
-constexpr std::string_view base64_alphabet =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 constexpr std::string_view base32_alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
+constexpr unsigned base32_bits = 5;
+constexpr size_t base32_group = 8;  // Padding fills the last group of letters.
 
 bool sha1(Arguments in, Value& out, Failure&) { return give(sha1_hex(in[0].as_text()), out); }
 bool sha256(Arguments in, Value& out, Failure&) { return give(sha256_hex(in[0].as_text()), out); }
@@ -22,51 +25,45 @@ bool salted_sha2(Arguments in, Value& out, Failure&) {
   return give(sha256_hex(in[0].as_text() + in[1].as_text()), out);
 }
 
-bool adler32(Arguments in, Value& out, Failure&) {
-  uint32_t low = 1;
-  uint32_t high = 0;
-  for (const char c : in[0].as_text()) {
-    low = (low + static_cast<unsigned char>(c)) % 65521;
-    high = (high + low) % 65521;
-  }
-  return give(std::to_string(high << 16 | low), out);
+bool adler32_sum(Arguments in, Value& out, Failure&) {
+  const std::string& text = in[0].as_text();
+  const auto* bytes = reinterpret_cast<const Bytef*>(text.data());
+  return give(std::to_string(::adler32_z(1, bytes, text.size())), out);
 }
 
-// Groups of `bits` bits as letters, filled up to whole groups of `group` letters.
-std::string encode(std::string_view bytes, std::string_view alphabet, unsigned bits, size_t group) {
+std::string encode_base32(std::string_view bytes) {
   std::string text;
   uint32_t open = 0;
   unsigned count = 0;
   for (const char byte : bytes) {
     open = open << 8 | static_cast<unsigned char>(byte);
     count += 8;
-    while (count >= bits) {
-      count -= bits;
-      text += alphabet[open >> count & ((1U << bits) - 1)];
+    while (count >= base32_bits) {
+      count -= base32_bits;
+      text += base32_alphabet[open >> count & ((1U << base32_bits) - 1)];
     }
   }
-  if (count > 0) text += alphabet[open << (bits - count) & ((1U << bits) - 1)];
-  while (text.size() % group != 0) text += '=';
+  if (count > 0) text += base32_alphabet[open << (base32_bits - count) & ((1U << base32_bits) - 1)];
+  while (text.size() % base32_group != 0) text += '=';
   return text;
 }
 
 // The bytes, or what is wrong, which the real functions return instead.
-std::string decode(std::string_view text, std::string_view alphabet, unsigned bits, size_t group,
-                   std::string_view name) {
+std::string decode_base32(std::string_view text) {
   std::string bytes;
   uint32_t open = 0;
   unsigned count = 0;
   size_t letters = 0;
-  const auto wrong = [&](size_t place) {
-    return "illegal " + std::string(name) + " data at input byte " + std::to_string(place);
+  const auto wrong = [](size_t place) {
+    return "illegal base32 data at input byte " + std::to_string(place);
   };
   size_t i = 0;
   for (; i < text.size() && text[i] != '='; ++i) {
     if (text[i] == '\n' || text[i] == '\r') continue;
-    const size_t value = alphabet.find(text[i]);
+    const size_t value = base32_alphabet.find(text[i]);
     if (value == std::string_view::npos) return wrong(i);
-    open = open << bits | static_cast<uint32_t>(value);
-    count += bits;
+    open = open << base32_bits | static_cast<uint32_t>(value);
+    count += base32_bits;
     ++letters;
     if (count >= 8) {
       count -= 8;
@@ -80,23 +77,24 @@ std::string decode(std::string_view text, std::string_view alphabet, unsigned bi
     ++padding;
   }
   // Leftover bits mean that a letter is missing; the padding fills the group.
-  if ((letters + padding) % group != 0 || padding >= group || count >= bits) {
-    return wrong(i - std::min(i, letters % group));
+  if ((letters + padding) % base32_group != 0 || padding >= base32_group || count >= base32_bits) {
+    return wrong(i - std::min(i, letters % base32_group));
   }
   return bytes;
 }
 
 bool base64_encode(Arguments in, Value& out, Failure&) {
-  return give(encode(in[0].as_text(), base64_alphabet, 6, 4), out);
+  return give(encode_base64(in[0].as_text(), Base64Alphabet::standard), out);
 }
 bool base64_decode(Arguments in, Value& out, Failure&) {
-  return give(decode(in[0].as_text(), base64_alphabet, 6, 4, "base64"), out);
+  auto bytes = decode_base64(in[0].as_text(), Base64Alphabet::standard);
+  return give(bytes ? *std::move(bytes) : bytes.error().message(), out);
 }
 bool base32_encode(Arguments in, Value& out, Failure&) {
-  return give(encode(in[0].as_text(), base32_alphabet, 5, 8), out);
+  return give(encode_base32(in[0].as_text()), out);
 }
 bool base32_decode(Arguments in, Value& out, Failure&) {
-  return give(decode(in[0].as_text(), base32_alphabet, 5, 8, "base32"), out);
+  return give(decode_base32(in[0].as_text()), out);
 }
 
 }  // namespace
@@ -104,7 +102,7 @@ bool base32_decode(Arguments in, Value& out, Failure&) {
 const Function encoding_functions[] = {
     {"Hash", "ss", salted_sha3},
     {"Sha2Hash", "ss", salted_sha2},
-    {"adler32sum", "s", adler32},
+    {"adler32sum", "s", adler32_sum},
     {"b32dec", "s", base32_decode},
     {"b32enc", "s", base32_encode},
     {"b64dec", "s", base64_decode},
