@@ -12,25 +12,12 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/this_coro.hpp>
 
+#include "base/system/file_handle.h"
+
 namespace alloy {
 namespace asio = boost::asio;
 
 namespace {
-
-class Descriptor {
- public:
-  explicit Descriptor(int descriptor) : descriptor_(descriptor) {}
-  ~Descriptor() {
-    if (descriptor_ >= 0) ::close(descriptor_);
-  }
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  int get() const { return descriptor_; }
-  int release() { return std::exchange(descriptor_, -1); }
-
- private:
-  int descriptor_;
-};
 
 // Passes the file names of pending events to `on_change`. Returns false if the watch has ended.
 bool read_events(int descriptor, const std::function<void(std::string_view)>& on_change) {
@@ -51,7 +38,7 @@ bool read_events(int descriptor, const std::function<void(std::string_view)>& on
 
 Result<std::string> read_file(const std::string& path, size_t bytes_max) {
   // Without O_NONBLOCK a named pipe without a writer would hold the thread for ever.
-  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  const FileHandle file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
   if (file.get() < 0) return std::unexpected(Error::from_errno(fmt::format("open {}", path)));
   const auto too_large = [&] {
     return fail(fmt::format("read {}: larger than {} bytes", path, bytes_max), ErrorKind::full);
@@ -83,7 +70,7 @@ Result<std::string> read_file(const std::string& path, size_t bytes_max) {
 Task<Result<>> watch_directory(std::string directory,
                                std::function<void(std::string_view name)> on_change,
                                StopToken stop) {
-  Descriptor descriptor(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC));
+  FileHandle descriptor(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC));
   if (descriptor.get() < 0) co_return std::unexpected(Error::from_errno("inotify_init"));
   constexpr uint32_t events = IN_CREATE | IN_DELETE | IN_MODIFY | IN_CLOSE_WRITE | IN_ATTRIB |
                               IN_MOVED_FROM | IN_MOVED_TO | IN_DELETE_SELF | IN_MOVE_SELF |

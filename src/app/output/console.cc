@@ -4,17 +4,10 @@
 #include <cstdlib>
 #include <unistd.h>
 
+#include "base/system/file_handle.h"
+
 namespace alloy::app {
 namespace {
-
-void write_all(int descriptor, std::string_view text) {
-  while (!text.empty()) {
-    const ssize_t written = ::write(descriptor, text.data(), text.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written <= 0) return;  // Nothing reads the output any more, so this can't be reported.
-    text.remove_prefix(static_cast<size_t>(written));
-  }
-}
 
 std::string read_to_end(int descriptor) {
   std::string content;
@@ -39,6 +32,7 @@ bool wants_colour() {
 }  // namespace
 
 Console process_console() {
+  // A write fails if nothing reads the output any more, so that can't be reported.
   return {.out = [](std::string_view text) { write_all(STDOUT_FILENO, text); },
           .err = [](std::string_view text) { write_all(STDERR_FILENO, text); },
           .read_in = [] { return read_to_end(STDIN_FILENO); },

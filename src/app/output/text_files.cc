@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/file.h"
+#include "base/system/file_handle.h"
 
 namespace alloy::app {
 
@@ -25,14 +26,7 @@ Result<> write_output(const std::string& path, std::string_view text) {
   const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, permissions);
   if (file < 0) return std::unexpected(Error::from_errno("open " + path));
   Result<> result;
-  while (result && !text.empty()) {
-    const ssize_t written = ::write(file, text.data(), text.size());
-    if (written >= 0) {
-      text.remove_prefix(static_cast<size_t>(written));
-    } else if (errno != EINTR) {
-      result = std::unexpected(Error::from_errno("write " + path));
-    }
-  }
+  if (!write_all(file, text)) result = std::unexpected(Error::from_errno("write " + path));
   if (::close(file) != 0 && result) result = std::unexpected(Error::from_errno("close " + path));
   return result;
 }

@@ -5,6 +5,8 @@
 #include <system_error>
 #include <unistd.h>
 
+#include "base/system/file_handle.h"
+
 namespace alloy {
 
 Result<std::unique_ptr<FileInMemory>> FileInMemory::create(std::string_view text) {
@@ -14,11 +16,7 @@ Result<std::unique_ptr<FileInMemory>> FileInMemory::create(std::string_view text
   const int descriptor = ::memfd_create("alloy", MFD_CLOEXEC);
   if (descriptor < 0) return failure();
   std::unique_ptr<FileInMemory> file(new FileInMemory(descriptor));
-  while (!text.empty()) {
-    const ssize_t written = ::write(descriptor, text.data(), text.size());
-    if (written < 0) return failure();
-    text.remove_prefix(static_cast<size_t>(written));
-  }
+  if (!write_all(descriptor, text)) return failure();
   return file;
 }
 

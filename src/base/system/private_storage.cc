@@ -6,6 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/system/file_handle.h"
+
 namespace alloy {
 namespace {
 
@@ -23,19 +25,11 @@ Result<> make_folders(const std::filesystem::path& path) {
 }
 
 Result<> write_file(const std::string& path, std::string_view content) {
-  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, file_permissions);
-  if (file < 0) return std::unexpected(Error::from_errno("open " + path));
-  bool is_written = true;
-  while (is_written && !content.empty()) {
-    const ssize_t size = ::write(file, content.data(), content.size());
-    if (size < 0 && errno == EINTR) continue;
-    is_written = size > 0;
-    if (is_written) content.remove_prefix(static_cast<size_t>(size));
-  }
-  is_written = is_written && ::fdatasync(file) == 0;
-  const auto error = Error::from_errno("write " + path);
-  ::close(file);
-  if (!is_written) return std::unexpected(error);
+  const FileHandle file(
+      ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, file_permissions));
+  if (!file) return std::unexpected(Error::from_errno("open " + path));
+  if (!write_all(file.get(), content) || ::fdatasync(file.get()) != 0)
+    return std::unexpected(Error::from_errno("write " + path));
   return {};
 }
 

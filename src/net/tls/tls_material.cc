@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "base/system/file_handle.h"
 #include "base/text.h"
 #include "net/socket/system_error.h"
 
@@ -23,21 +24,10 @@ std::unexpected<Error> path_error(std::string_view what, const std::string& path
               code == ENOENT ? ErrorKind::not_found : ErrorKind::failed);
 }
 
-class Descriptor {
- public:
-  // A named pipe without a writer would hold open() for ever.
-  explicit Descriptor(const std::string& path)
-      : fd_(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)) {}
-  ~Descriptor() {
-    if (fd_ >= 0) close(fd_);
-  }
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  int get() const { return fd_; }
-
- private:
-  int fd_;
-};
+// A named pipe without a writer would hold open() for ever.
+FileHandle open_to_read(const std::string& path) {
+  return FileHandle(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+}
 
 Result<std::string> read_all(int fd, const std::string& path) {
   std::string content;
@@ -71,7 +61,7 @@ Result<std::string> text_or_file(const std::string& text, const std::string& fil
 }  // namespace
 
 Result<std::string> read_file(const std::string& path) {
-  const Descriptor file(path);
+  const FileHandle file = open_to_read(path);
   if (file.get() < 0) return path_error("open", path);
   return read_all(file.get(), path);
 }
@@ -85,7 +75,7 @@ Result<std::string> read_secret_file(const std::string& path) {
 }
 
 Result<std::string> FileCache::read(const std::string& path) {
-  const Descriptor file(path);
+  const FileHandle file = open_to_read(path);
   struct stat info{};
   if (file.get() < 0 || fstat(file.get(), &info) != 0) return path_error("open", path);
   Entry& entry = entries_[path];

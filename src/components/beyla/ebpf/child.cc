@@ -17,6 +17,7 @@
 #include <fmt/format.h>
 
 #include "base/clock.h"
+#include "base/system/file_handle.h"
 #include "base/text.h"
 
 namespace alloy::beyla::ebpf {
@@ -25,23 +26,6 @@ namespace {
 constexpr int poll_milliseconds = 200;
 constexpr Duration exit_timeout = 5s;  // With a child that is asked to end.
 constexpr size_t line_bytes_max = 64 << 10;
-
-class Descriptor {
- public:
-  explicit Descriptor(int descriptor = -1) : descriptor_(descriptor) {}
-  ~Descriptor() { close(); }
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  int get() const { return descriptor_; }
-  void set(int descriptor) { descriptor_ = descriptor; }
-  void close() {
-    if (descriptor_ >= 0) ::close(descriptor_);
-    descriptor_ = -1;
-  }
-
- private:
-  int descriptor_;
-};
 
 // The capabilities for instrumenting other programs. Beyla reports missing ones itself.
 constexpr int capabilities[] = {CAP_BPF,       CAP_NET_ADMIN,       CAP_NET_RAW,
@@ -78,16 +62,6 @@ void keep_capabilities() {
   keep_capabilities();
   ::execv(program, arguments);
   ::_exit(127);
-}
-
-Result<> write_all(int descriptor, std::string_view text) {
-  while (!text.empty()) {
-    const ssize_t size = ::write(descriptor, text.data(), text.size());
-    if (size < 0 && errno == EINTR) continue;
-    if (size <= 0) return std::unexpected(Error::from_errno("write"));
-    text.remove_prefix(static_cast<size_t>(size));
-  }
-  return {};
 }
 
 // Cuts what comes through the pipe into lines.
@@ -168,17 +142,17 @@ int follow(pid_t pid, int output, const Child& child, const StopToken& stop) {
 }  // namespace
 
 Result<> run_child(const Child& child, const StopToken& stop) {
-  Descriptor configuration(static_cast<int>(::memfd_create("config", MFD_CLOEXEC)));
+  FileHandle configuration(static_cast<int>(::memfd_create("config", MFD_CLOEXEC)));
   if (configuration.get() < 0) return std::unexpected(Error::from_errno("memfd_create"));
-  TRY(write_all(configuration.get(), child.configuration));
+  if (!write_all(configuration.get(), child.configuration))
+    return std::unexpected(Error::from_errno("write"));
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return std::unexpected(Error::from_errno("pipe"));
-  const Descriptor output(ends[0]);
-  Descriptor input(ends[1]);
+  const FileHandle output(ends[0]);
+  FileHandle input(ends[1]);
   std::vector<std::string> texts = {child.program};
   for (const std::string& argument : child.arguments) {
-    texts.push_back(argument == "{config}" ? fmt::format("/proc/self/fd/{}", configuration.get())
-                                           : argument);
+    texts.push_back(argument == "{config}" ? configuration.path() : argument);
   }
   std::vector<char*> arguments;
   for (std::string& text : texts) arguments.push_back(text.data());

@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "base/system/file_handle.h"
+
 namespace alloy::pyroscope::ebpf {
 namespace {
 
@@ -17,22 +19,17 @@ constexpr size_t remembered_pages = 32;
 class MemoryFile {
  public:
   explicit MemoryFile(int pid)
-      : descriptor_(::open(fmt::format("/proc/{}/mem", pid).c_str(), O_RDONLY | O_CLOEXEC)) {}
-  ~MemoryFile() {
-    if (descriptor_ >= 0) ::close(descriptor_);
-  }
-  MemoryFile(const MemoryFile&) = delete;
-  MemoryFile& operator=(const MemoryFile&) = delete;
+      : file_(::open(fmt::format("/proc/{}/mem", pid).c_str(), O_RDONLY | O_CLOEXEC)) {}
 
   size_t read(uint64_t address, std::span<char> bytes) const {
     if (address > INT64_MAX) return 0;
     const ssize_t size =
-        ::pread(descriptor_, bytes.data(), bytes.size(), static_cast<off_t>(address));
+        ::pread(file_.get(), bytes.data(), bytes.size(), static_cast<off_t>(address));
     return static_cast<size_t>(std::max<ssize_t>(size, 0));
   }
 
  private:
-  int descriptor_;
+  FileHandle file_;
 };
 
 }  // namespace

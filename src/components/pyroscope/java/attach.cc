@@ -13,6 +13,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/system/file_handle.h"
 #include "base/text.h"
 #include "components/pyroscope/java/process_files.h"
 #include "components/pyroscope/shared/own_process_id.h"
@@ -28,13 +29,6 @@ constexpr size_t answer_bytes_max = 64 << 10;
 
 class Socket {
  public:
-  Socket() : descriptor_(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)) {}
-  ~Socket() {
-    if (descriptor_ >= 0) ::close(descriptor_);
-  }
-  Socket(const Socket&) = delete;
-  Socket& operator=(const Socket&) = delete;
-
   // Only the process itself may be at the other end.
   Result<> connect(int pid, const std::string& path) const {
     TRY(const FileHandle file, find_file_of(pid, path, S_IFSOCK));
@@ -45,9 +39,10 @@ class Socket {
     const timeval timeout = {.tv_sec = answer_time_max.count(), .tv_usec = 0};
     ucred peer = {};
     socklen_t size = sizeof peer;
-    if (::setsockopt(descriptor_, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout) != 0 ||
-        ::connect(descriptor_, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
-        ::getsockopt(descriptor_, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0)
+    if (::setsockopt(socket_.get(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout) != 0 ||
+        ::connect(socket_.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) !=
+            0 ||
+        ::getsockopt(socket_.get(), SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0)
       return std::unexpected(Error::from_errno("connect " + root_of(pid) + path));
     if (peer.pid != pid)
       return fail(fmt::format("{}{} belongs to another process", root_of(pid), path));
@@ -55,7 +50,7 @@ class Socket {
   }
   Result<> write(std::string_view text) const {
     while (!text.empty()) {
-      const ssize_t size = ::send(descriptor_, text.data(), text.size(), MSG_NOSIGNAL);
+      const ssize_t size = ::send(socket_.get(), text.data(), text.size(), MSG_NOSIGNAL);
       if (size < 0 && errno != EINTR) return std::unexpected(Error::from_errno("write"));
       if (size > 0) text.remove_prefix(static_cast<size_t>(size));
     }
@@ -67,12 +62,12 @@ class Socket {
     char buffer[1024];
     const SteadyTime deadline = real_clock().steady() + answer_time_max;
     while (text.size() <= answer_bytes_max) {
-      pollfd end = {descriptor_, POLLIN, 0};
+      pollfd end = {socket_.get(), POLLIN, 0};
       const auto left =
           std::chrono::ceil<std::chrono::milliseconds>(deadline - real_clock().steady());
       if (left <= 0ms || ::poll(&end, 1, static_cast<int>(left.count())) <= 0)
         return fail("it doesn't answer");
-      const ssize_t size = ::read(descriptor_, buffer, sizeof buffer);
+      const ssize_t size = ::read(socket_.get(), buffer, sizeof buffer);
       if (size <= 0) return text;
       text.append(buffer, static_cast<size_t>(size));
     }
@@ -80,7 +75,7 @@ class Socket {
   }
 
  private:
-  const int descriptor_;
+  const FileHandle socket_{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)};
 };
 
 // Asks the machine to open its socket.
@@ -111,7 +106,7 @@ Result<> invite(int pid, const std::string& socket) {
 Result<> load_agent(int pid, const std::string& library, const std::string& options) {
   const std::string path = fmt::format("/tmp/.java_pid{}", own_process_id(pid));
   if (!has_file_of(pid, path)) TRY(invite(pid, path));
-  const Socket socket;
+  const Socket socket{};
   TRY(socket.connect(pid, path));
   // The version, the command and its three arguments; the path is absolute.
   std::string request;

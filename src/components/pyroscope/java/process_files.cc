@@ -20,15 +20,6 @@ std::unexpected<Error> failed(std::string_view what, int pid, std::string_view p
 
 std::string name_of(std::string_view path) { return std::string(path.substr(path.rfind('/') + 1)); }
 
-Result<> write_all(const FileHandle& file, std::string_view content) {
-  while (!content.empty()) {
-    const ssize_t size = ::write(file.get(), content.data(), content.size());
-    if (size < 0 && errno != EINTR) return std::unexpected(Error::from_errno("write"));
-    if (size > 0) content.remove_prefix(static_cast<size_t>(size));
-  }
-  return {};
-}
-
 }  // namespace
 
 uint64_t start_time_of(int pid) {
@@ -64,7 +55,7 @@ Result<> write_program_of(int pid, const std::string& path, std::string_view con
   const FileHandle file(::openat(folder.get(), temporary.c_str(),
                                  O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0755));
   if (!file) return failed("write", pid, path);
-  TRY(write_all(file, content));
+  if (!write_all(file.get(), content)) return std::unexpected(Error::from_errno("write"));
   ::fchmod(file.get(), 0755);  // Whatever the mask says.
   if (::renameat(folder.get(), temporary.c_str(), folder.get(), name.c_str()) != 0)
     return failed("write", pid, path);

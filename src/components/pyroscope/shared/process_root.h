@@ -5,32 +5,11 @@
 #include <string>
 #include <string_view>
 #include <sys/stat.h>
-#include <unistd.h>
-#include <utility>
 
 #include "base/error.h"
+#include "base/system/file_handle.h"
 
 namespace alloy::pyroscope {
-
-class FileHandle {
- public:
-  explicit FileHandle(int descriptor) : descriptor_(descriptor) {}
-  ~FileHandle() {
-    if (descriptor_ >= 0) ::close(descriptor_);
-  }
-  FileHandle(FileHandle&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
-  FileHandle& operator=(FileHandle&& other) noexcept {
-    std::swap(descriptor_, other.descriptor_);
-    return *this;
-  }
-  // This path leads to the open file itself, whatever has become of its name.
-  std::string path() const { return "/proc/self/fd/" + std::to_string(descriptor_); }
-  int get() const { return descriptor_; }
-  explicit operator bool() const { return descriptor_ >= 0; }
-
- private:
-  int descriptor_;
-};
 
 std::string root_of(int pid);
 

@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "base/system/file_handle.h"
 #include "components/prometheus/exporter/unix/collectors/all.h"
 #include "text/uuid.h"
 
@@ -32,29 +33,24 @@ class MountedBtrfs {
  public:
   explicit MountedBtrfs(const std::string& mount_point)
       : file_(::open(mount_point.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)) {}
-  ~MountedBtrfs() {
-    if (file_ >= 0) ::close(file_);
-  }
-  MountedBtrfs(const MountedBtrfs&) = delete;
-  MountedBtrfs& operator=(const MountedBtrfs&) = delete;
 
   // The file system's UUID and its devices; nothing if that is not for us to know.
   std::optional<std::pair<std::string, std::vector<Device>>> read() const {
     btrfs_ioctl_fs_info_args info{};
-    if (file_ < 0 || ::ioctl(file_, BTRFS_IOC_FS_INFO, &info) != 0) return std::nullopt;
+    if (!file_ || ::ioctl(file_.get(), BTRFS_IOC_FS_INFO, &info) != 0) return std::nullopt;
     std::vector<Device> devices;
     // Their numbers need not start at 0, nor be without gaps.
     for (uint64_t id = 0; id <= info.max_id && devices.size() < info.num_devices; ++id) {
       btrfs_ioctl_dev_info_args device{};
       device.devid = id;
-      if (::ioctl(file_, BTRFS_IOC_DEV_INFO, &device) != 0) {
+      if (::ioctl(file_.get(), BTRFS_IOC_DEV_INFO, &device) != 0) {
         if (errno == ENODEV) continue;
         return std::nullopt;
       }
       btrfs_ioctl_get_dev_stats stats{};
       stats.devid = id;
       stats.nr_items = BTRFS_DEV_STAT_VALUES_MAX;
-      if (::ioctl(file_, BTRFS_IOC_GET_DEV_STATS, &stats) != 0) return std::nullopt;
+      if (::ioctl(file_.get(), BTRFS_IOC_GET_DEV_STATS, &stats) != 0) return std::nullopt;
       const std::string path = reinterpret_cast<const char*>(device.path);
       Device found{.name = path.substr(path.rfind('/') + 1),
                    .uuid = format_uuid(device.uuid),
@@ -69,7 +65,7 @@ class MountedBtrfs {
   }
 
  private:
-  int file_;
+  FileHandle file_;
 };
 
 using DevicesByUuid = std::map<std::string, std::vector<Device>, std::less<>>;

@@ -11,6 +11,7 @@
 
 #include <fmt/format.h>
 
+#include "base/system/file_handle.h"
 #include "base/text.h"
 #include "components/prometheus/exporter/unix/collectors/all.h"
 #include "components/prometheus/exporter/unix/collectors/names.h"
@@ -84,19 +85,12 @@ std::string statistic_name(std::string_view key) {
 // Asks the kernel about devices.
 class EthtoolSocket {
  public:
-  EthtoolSocket() : socket_(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)) {}
-  ~EthtoolSocket() {
-    if (socket_ >= 0) ::close(socket_);
-  }
-  EthtoolSocket(const EthtoolSocket&) = delete;
-  EthtoolSocket& operator=(const EthtoolSocket&) = delete;
-
   // `request` starts with its command, and is filled in.
   bool ask(const std::string& device, void* request) const {
     ifreq message{};
     std::strncpy(message.ifr_name, device.c_str(), IFNAMSIZ - 1);
     message.ifr_data = static_cast<char*>(request);
-    return ::ioctl(socket_, SIOCETHTOOL, &message) == 0;
+    return ::ioctl(socket_.get(), SIOCETHTOOL, &message) == 0;
   }
 
   std::map<std::string, uint64_t> statistics(const std::string& device) const {
@@ -121,7 +115,7 @@ class EthtoolSocket {
   }
 
  private:
-  int socket_;
+  FileHandle socket_{::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
 };
 
 class Ethtool final : public Collector {

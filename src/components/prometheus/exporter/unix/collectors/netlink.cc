@@ -14,29 +14,12 @@
 
 #include <fmt/format.h>
 
+#include "base/system/file_handle.h"
+
 namespace alloy::prometheus::exporter_unix {
 namespace {
 
 constexpr size_t buffer_size = 64 * 1024;
-
-// A socket with a timeout of one second.
-class NetlinkSocket {
- public:
-  explicit NetlinkSocket(int protocol)
-      : socket_(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, protocol)) {
-    timeval timeout{.tv_sec = 1, .tv_usec = 0};
-    ::setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
-  }
-  ~NetlinkSocket() {
-    if (socket_ >= 0) ::close(socket_);
-  }
-  NetlinkSocket(const NetlinkSocket&) = delete;
-  NetlinkSocket& operator=(const NetlinkSocket&) = delete;
-  int get() const { return socket_; }
-
- private:
-  int socket_;
-};
 
 int prefix_length(const sockaddr* mask) {
   const unsigned char* bytes = nullptr;
@@ -75,8 +58,10 @@ std::string_view scope_of(const sockaddr* address) {
 
 Result<> netlink_dump(int protocol, uint16_t type, std::span<const char> request,
                       const std::function<void(const nlmsghdr&)>& each) {
-  const NetlinkSocket socket(protocol);
-  if (socket.get() < 0) return std::unexpected(Error::from_errno("netlink socket"));
+  const FileHandle socket(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, protocol));
+  if (!socket) return std::unexpected(Error::from_errno("netlink socket"));
+  const timeval timeout{.tv_sec = 1, .tv_usec = 0};
+  ::setsockopt(socket.get(), SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
   std::vector<char> buffer(std::max(buffer_size, NLMSG_SPACE(request.size())));
   auto* header = reinterpret_cast<nlmsghdr*>(buffer.data());
   header->nlmsg_len = static_cast<uint32_t>(NLMSG_LENGTH(request.size()));

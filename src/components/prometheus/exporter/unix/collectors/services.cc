@@ -12,6 +12,7 @@
 
 #include "base/error_context.h"
 #include "base/file.h"
+#include "base/system/file_handle.h"
 #include "base/text.h"
 #include "components/prometheus/exporter/unix/collectors/all.h"
 #include "net/address.h"
@@ -132,27 +133,24 @@ Result<NtpAnswer> Ntp::ask() const {
     return fail(fmt::format("{}: {}", arguments_.server, ::gai_strerror(code)));
   }
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> addresses(found, &::freeaddrinfo);
-  struct Socket {
-    int number;
-    ~Socket() { ::close(number); }
-  } const socket{::socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+  const FileHandle socket{::socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
   const timeval timeout{.tv_sec = 1, .tv_usec = 0};
-  ::setsockopt(socket.number, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+  ::setsockopt(socket.get(), SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
   const int ttl = static_cast<int>(arguments_.ip_ttl);
   if (found->ai_family == AF_INET) {
-    ::setsockopt(socket.number, IPPROTO_IP, IP_TTL, &ttl, sizeof ttl);
+    ::setsockopt(socket.get(), IPPROTO_IP, IP_TTL, &ttl, sizeof ttl);
   } else {
-    ::setsockopt(socket.number, IPPROTO_IPV6, IPV6_UNICAST_HOPS, &ttl, sizeof ttl);
+    ::setsockopt(socket.get(), IPPROTO_IPV6, IPV6_UNICAST_HOPS, &ttl, sizeof ttl);
   }
   unsigned char message[48] = {};
   constexpr unsigned client = 3;
   message[0] = static_cast<unsigned char>(arguments_.protocol_version << 3 | client);
   NtpAnswer answer{.asked_at = now()};
-  if (::connect(socket.number, found->ai_addr, found->ai_addrlen) != 0 ||
-      ::send(socket.number, message, sizeof message, 0) < 0) {
+  if (::connect(socket.get(), found->ai_addr, found->ai_addrlen) != 0 ||
+      ::send(socket.get(), message, sizeof message, 0) < 0) {
     return std::unexpected(Error::from_errno("send"));
   }
-  const ssize_t size = ::recv(socket.number, message, sizeof message, 0);
+  const ssize_t size = ::recv(socket.get(), message, sizeof message, 0);
   if (size < 0) return std::unexpected(Error::from_errno("receive"));
   if (static_cast<size_t>(size) < sizeof message) return fail("the answer is too short");
   answer.answered_at = now();
