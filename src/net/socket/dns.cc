@@ -13,10 +13,12 @@
 
 #include <climits>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/executor.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "net/socket/dns_wire.h"
 
 namespace alloy::net {
 namespace {
@@ -91,82 +93,28 @@ Result<DnsAnswer> query(const std::string& name, int type,
   return answer;
 }
 
-// Reads big-endian numbers and names from a message, never past its end.
-class MessageReader {
- public:
-  explicit MessageReader(std::string_view message) : message_(message) {}
-
-  Result<uint16_t> number16() {
-    TRY(const std::string_view bytes, take(2));
-    return static_cast<uint16_t>(static_cast<unsigned char>(bytes[0]) << 8 |
-                                 static_cast<unsigned char>(bytes[1]));
-  }
-  Result<std::string_view> take(size_t size) {
-    if (size > message_.size() - at_) return fail("cannot unmarshal DNS message");
-    at_ += size;
-    return message_.substr(at_ - size, size);
-  }
-  size_t position() const { return at_; }
-  void move_to(size_t position) { at_ = position; }
-  // A name, following compression pointers (RFC 1035, section 4.1.4).
-  Result<std::string> name();
-
- private:
-  std::string_view message_;
-  size_t at_ = 0;
-};
-
-Result<std::string> MessageReader::name() {
-  std::string name;
-  size_t end = 0;  // The position after the first pointer, where reading continues.
-  // Each pointer must lead backwards, so that no message can make this go in circles.
-  size_t pointer_limit = at_;
-  while (true) {
-    TRY(const std::string_view length_byte, take(1));
-    const auto length = static_cast<unsigned char>(length_byte[0]);
-    if (length == 0) break;
-    if (length >= 0xc0) {
-      TRY(const std::string_view low, take(1));
-      const size_t target = (length & 0x3fu) << 8 | static_cast<unsigned char>(low[0]);
-      if (target >= pointer_limit) return fail("cannot unmarshal DNS message");
-      if (end == 0) end = at_;
-      pointer_limit = target;
-      at_ = target;
-      continue;
-    }
-    if (length > 63) return fail("cannot unmarshal DNS message");
-    TRY(const std::string_view label, take(length));
-    if (!name.empty()) name += '.';
-    name += label;
-    if (name.size() > NS_MAXDNAME) return fail("cannot unmarshal DNS message");
-  }
-  if (end != 0) at_ = end;
-  return name;
+std::string read_name(DnsReader& reader) {
+  return fmt::format("{}", fmt::join(reader.labels(), "."));
 }
 
-Result<> add_record(MessageReader& reader, uint16_t type, size_t size, DnsAnswer& answer) {
+void add_record(DnsReader& reader, uint16_t type, size_t size, DnsAnswer& answer) {
   if ((type == ns_t_a && size == 4) || (type == ns_t_aaaa && size == 16)) {
-    TRY(const std::string_view bytes, reader.take(size));
     char text[INET6_ADDRSTRLEN] = "";
-    inet_ntop(type == ns_t_a ? AF_INET : AF_INET6, bytes.data(), text, sizeof text);
+    inet_ntop(type == ns_t_a ? AF_INET : AF_INET6, reader.bytes(size).data(), text, sizeof text);
     answer.addresses.emplace_back(text);
   } else if (type == ns_t_srv) {
-    SrvRecord record;
-    TRY(record.priority, reader.number16());
-    TRY(record.weight, reader.number16());
-    TRY(record.port, reader.number16());
-    TRY(record.target, reader.name());
-    answer.srv.push_back(std::move(record));
+    SrvRecord& record = answer.srv.emplace_back();
+    record.priority = reader.u16();
+    record.weight = reader.u16();
+    record.port = reader.u16();
+    record.target = read_name(reader);
   } else if (type == ns_t_mx) {
-    MxRecord record;
-    TRY(record.preference, reader.number16());
-    TRY(record.host, reader.name());
-    answer.mx.push_back(std::move(record));
+    MxRecord& record = answer.mx.emplace_back();
+    record.preference = reader.u16();
+    record.host = read_name(reader);
   } else if (type == ns_t_ns || type == ns_t_ptr) {
-    TRY(std::string host, reader.name());
-    (type == ns_t_ns ? answer.ns : answer.names).push_back(std::move(host));
+    (type == ns_t_ns ? answer.ns : answer.names).push_back(read_name(reader));
   }
-  return {};
 }
 
 // Returns an address in its binary form, however it is written, or an empty text if it is invalid.
@@ -219,28 +167,28 @@ std::vector<std::string> names_in_hosts(std::string_view hosts, std::string_view
 }
 
 Result<DnsAnswer> parse_dns_reply(std::string_view reply) {
-  MessageReader reader(reply);
-  TRY(reader.take(4));  // Id and flags: the resolver has looked at them.
-  TRY(const uint16_t questions, reader.number16());
-  TRY(const uint16_t answers, reader.number16());
-  TRY(reader.take(4));
-  for (unsigned i = 0; i < questions; ++i) {
-    TRY(reader.name());
-    TRY(reader.take(4));
+  DnsReader reader(reply);
+  reader.bytes(4);  // Id and flags: the resolver has looked at them.
+  const uint16_t questions = reader.u16();
+  const uint16_t answers = reader.u16();
+  reader.bytes(4);
+  for (unsigned i = 0; i < questions && !reader.is_broken(); ++i) {
+    reader.labels();
+    reader.bytes(4);
   }
   DnsAnswer answer;
-  for (unsigned i = 0; i < answers; ++i) {
-    TRY(reader.name());
-    TRY(const uint16_t type, reader.number16());
-    TRY(reader.take(6));  // Class and time to live.
-    TRY(const uint16_t size, reader.number16());
-    const size_t begin = reader.position();
-    TRY(reader.take(size));
-    const size_t end = reader.position();
-    reader.move_to(begin);
-    TRY(add_record(reader, type, size, answer));
-    reader.move_to(end);
+  for (unsigned i = 0; i < answers && !reader.is_broken(); ++i) {
+    reader.labels();
+    const uint16_t type = reader.u16();
+    reader.bytes(6);  // Class and time to live.
+    const uint16_t size = reader.u16();
+    const size_t begin = reader.at();
+    if (reader.bytes(size).size() != size) break;
+    reader.jump(begin);
+    add_record(reader, type, size, answer);
+    reader.jump(begin + size);
   }
+  if (reader.is_broken()) return fail("cannot unmarshal DNS message");
   std::ranges::sort(answer.srv, [](const SrvRecord& a, const SrvRecord& b) {
     return std::pair(a.priority, b.weight) < std::pair(b.priority, a.weight);
   });

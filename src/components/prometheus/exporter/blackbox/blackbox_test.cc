@@ -6,6 +6,7 @@
 #include "components/prometheus/exporter/blackbox/dns_names.h"
 #include "components/prometheus/exporter/blackbox/handler.h"
 #include "net/http/server/http_server.h"
+#include "net/socket/dns_wire.h"
 #include "net/url.h"
 
 namespace alloy::prometheus::exporter_blackbox {
@@ -88,7 +89,7 @@ TEST_CASE("prometheus.exporter.blackbox gives up before the scrape does") {
 }
 
 TEST_CASE("prometheus.exporter.blackbox spells DNS records as zone files do") {
-  const auto question = write_dns_question({.id = 7, .name = "example.org", .type = 1});
+  const auto question = net::write_dns_question({.id = 7, .name = "example.org", .type = 1});
   REQUIRE(question);
   std::string reply = *question;
   reply[2] = static_cast<char>(0x81);
@@ -112,7 +113,7 @@ TEST_CASE("prometheus.exporter.blackbox spells DNS records as zone files do") {
   CHECK(read->answer[1].text == "example.org.\t300\tIN\tMX\t10 mail.example.org.");
   CHECK(read->answer[2].text == "example.org.\t300\tIN\tSPF\t\"hi\"");
   CHECK_FALSE(read_dns_reply(reply.substr(0, reply.size() - 1)));
-  CHECK_FALSE(write_dns_question({.name = "a..b"}));
+  CHECK_FALSE(net::write_dns_question({.name = "a..b"}));
 }
 
 TEST_CASE("prometheus.exporter.blackbox knows both names of an answer's code") {

@@ -5,19 +5,13 @@
 #include <fmt/format.h>
 
 #include "base/ascii.h"
-#include "base/text.h"
 #include "components/prometheus/exporter/blackbox/dns_names.h"
+#include "net/socket/dns_wire.h"
 #include "text/base64.h"
-#include "text/big_endian.h"
 #include "text/hex.h"
 
 namespace alloy::prometheus::exporter_blackbox {
 namespace {
-
-constexpr size_t head_size = 12;
-constexpr size_t name_size_max = 255;
-constexpr size_t label_size_max = 63;
-constexpr int jumps_max = 126;
 
 std::unexpected<Error> broken() { return fail("dns: bad message", ErrorKind::invalid); }
 
@@ -46,68 +40,26 @@ std::string time_text(uint32_t unix_seconds) {
                      parts.tm_mday, parts.tm_hour, parts.tm_min, parts.tm_sec);
 }
 
-// Reads a message front to back. After a failure everything it gives is empty.
-class Reader {
+class Reader : public net::DnsReader {
  public:
-  explicit Reader(std::string_view message) : message_(message) {}
+  using DnsReader::DnsReader;
 
-  bool is_broken() const { return is_broken_; }
-  size_t at() const { return at_; }
-  void jump(size_t at) { at_ = at; }
-
-  std::string_view bytes(size_t size) {
-    if (is_broken_ || size > message_.size() - at_) {
-      is_broken_ = true;
-      return {};
-    }
-    at_ += size;
-    return message_.substr(at_ - size, size);
-  }
-  uint32_t number(size_t size) { return static_cast<uint32_t>(from_big_endian(bytes(size))); }
-  uint16_t u16() { return static_cast<uint16_t>(number(2)); }
-  std::string_view until(size_t end) {
-    if (end < at_) is_broken_ = true;
-    return bytes(is_broken_ ? 0 : end - at_);
-  }
   // With the final dot.
-  std::string name();
+  std::string name() {
+    std::string out;
+    for (const std::string& label : labels()) {
+      for (const unsigned char byte : label) append_byte(out, byte, "\\.();@\"'$ ");
+      out += '.';
+    }
+    return out.empty() ? "." : out;
+  }
   // A character-string in quotes.
   std::string quoted() {
     std::string out = "\"";
     for (const unsigned char byte : bytes(number(1))) append_byte(out, byte, "\"\\");
     return out + '"';
   }
-
- private:
-  std::string_view message_;
-  size_t at_ = 0;
-  bool is_broken_ = false;
 };
-
-std::string Reader::name() {
-  std::string out;
-  std::optional<size_t> back_to;
-  size_t total = 0;
-  for (int jumps = 0; !is_broken_;) {
-    const uint32_t size = number(1);
-    if (is_broken_ || size == 0) break;
-    if (size >= 0xc0) {  // The rest stands elsewhere.
-      const size_t where = (size & 0x3f) << 8 | number(1);
-      if (!back_to) back_to = at_;
-      is_broken_ = is_broken_ || ++jumps > jumps_max || where >= message_.size();
-      if (!is_broken_) at_ = where;
-      continue;
-    }
-    total += size + 1;
-    is_broken_ = is_broken_ || size > label_size_max || total > name_size_max;
-    for (const unsigned char byte : bytes(is_broken_ ? 0 : size))
-      append_byte(out, byte, "\\.();@\"'$ ");
-    out += '.';
-  }
-  if (back_to) at_ = *back_to;
-  if (is_broken_) return {};
-  return out.empty() ? "." : out;
-}
 
 std::string address_text(int family, std::string_view bytes) {
   char text[INET6_ADDRSTRLEN] = "";
@@ -251,30 +203,6 @@ Result<DnsRecord> read_record(Reader& reader) {
 }
 
 }  // namespace
-
-Result<std::string> write_dns_question(const DnsQuestion& question) {
-  std::string out;
-  out += to_big_endian(question.id, 2);
-  out += to_big_endian(question.asks_recursion ? 0x0100 : 0, 2);
-  out += to_big_endian(1, 2);
-  out.append(6, '\0');
-  std::string_view name = question.name;
-  if (name.ends_with('.')) name.remove_suffix(1);
-  if (!name.empty()) {
-    for (const std::string_view label : split(name, '.')) {
-      if (label.empty() || label.size() > label_size_max)
-        return fail("dns: bad rdata: not a domain name: " + question.name, ErrorKind::invalid);
-      out += static_cast<char>(label.size());
-      out += label;
-    }
-  }
-  if (out.size() - head_size >= name_size_max)
-    return fail("dns: domain name is too long: " + question.name, ErrorKind::invalid);
-  out += '\0';
-  out += to_big_endian(question.type, 2);
-  out += to_big_endian(question.number, 2);
-  return out;
-}
 
 Result<DnsReply> read_dns_reply(std::string_view bytes) {
   Reader reader(bytes);

@@ -1,5 +1,5 @@
-// Messages of the DNS (RFC 1035): a question as bytes, and an answer with its records spelled as
-// zone files do, which is what users match expressions against.
+// Reads a reply of the DNS (RFC 1035), and spells its records as zone files do. That is what users
+// match expressions against.
 #pragma once
 
 #include <cstdint>
@@ -11,16 +11,6 @@
 #include "base/error.h"
 
 namespace alloy::prometheus::exporter_blackbox {
-
-struct DnsQuestion {
-  uint16_t id = 0;
-  std::string name;  // With or without the final dot.
-  uint16_t type = 0;
-  uint16_t number = 1;  // The class.
-  bool asks_recursion = true;
-};
-
-Result<std::string> write_dns_question(const DnsQuestion& question);
 
 struct DnsRecord {
   std::string text;                // "example.com.\t300\tIN\tA\t192.0.2.1"

@@ -11,6 +11,7 @@
 #include "components/prometheus/exporter/blackbox/dns_names.h"
 #include "components/prometheus/exporter/blackbox/probe.h"
 #include "net/socket/client_connection.h"
+#include "net/socket/dns_wire.h"
 #include "net/socket/system_error.h"
 
 namespace alloy::prometheus::exporter_blackbox {
@@ -265,11 +266,11 @@ Task<bool> probe_dns(Probe* probe) {
   server->address = *address;
   probe->add_phase("probe_dns_duration_seconds", "resolve", lookup_time);
   const auto id = static_cast<uint16_t>(std::random_device{}());
-  auto question = write_dns_question({.id = id,
-                                      .name = dns.query_name,
-                                      .type = type,
-                                      .number = dns_class_number(dns.query_class).value_or(1),
-                                      .asks_recursion = dns.recursion_desired});
+  auto question = net::write_dns_question({.id = id,
+                                           .name = dns.query_name,
+                                           .type = type,
+                                           .number = dns_class_number(dns.query_class).value_or(1),
+                                           .asks_recursion = dns.recursion_desired});
   if (!question) {
     probe->error("Error while sending a DNS query", {{"err", question.error()}});
     co_return false;

@@ -4,33 +4,14 @@
 
 #include <fmt/format.h>
 
-#include "base/text.h"
+#include "net/socket/dns_wire.h"
 #include "text/big_endian.h"
 
 namespace alloy::prometheus::exporter_dnsmasq {
-namespace {
-
-constexpr size_t label_size_max = 63;
-constexpr uint16_t flags_recursion_desired = 0x0100;
-
-}  // namespace
 
 Result<std::string> write_query(std::string_view name, uint16_t id) {
-  // RFC 1035, section 4.1: the header and one question.
-  std::string message;
-  for (const uint16_t number :
-       {id, flags_recursion_desired, uint16_t{1}, uint16_t{0}, uint16_t{0}, uint16_t{0}})
-    message += to_big_endian(number, 2);
-  for (const std::string_view label : split(name, '.')) {
-    if (label.empty() || label.size() > label_size_max)
-      return fail(fmt::format("no DNS name: {}", name), ErrorKind::invalid);
-    message += static_cast<char>(label.size());
-    message += label;
-  }
-  message += '\0';
-  message += to_big_endian(ns_t_txt, 2);
-  message += to_big_endian(ns_c_chaos, 2);
-  return message;
+  return net::write_dns_question(
+      {.id = id, .name = std::string(name), .type = ns_t_txt, .number = ns_c_chaos});
 }
 
 uint16_t answered_id(std::string_view message) {
