@@ -79,6 +79,7 @@ TomlTable* Parser::inner(TomlTable& table, const std::string& key) {
 Result<std::vector<std::string>> Parser::keys() {
   std::vector<std::string> names;
   do {
+    if (std::ssize(names) == depth_max) return error("tables are nested too deeply");
     skip_blanks();
     if (rest_.starts_with('"') || rest_.starts_with('\'')) {
       TRY(auto name, quoted());

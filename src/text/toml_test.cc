@@ -34,5 +34,12 @@ y = { a = "1", b.c = [2] }
   }
 }
 
+TEST_CASE("TOML refuses a key of so many parts that its tables would overflow the stack") {
+  std::string key = "a";
+  for (int i = 0; i < 200'000; ++i) key += ".b";
+  CHECK_FALSE(parse_toml(key + " = 1"));
+  CHECK_FALSE(parse_toml("[" + key + "]"));
+}
+
 }  // namespace
 }  // namespace alloy
