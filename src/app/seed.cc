@@ -7,8 +7,8 @@
 #include <simdjson.h>
 
 #include "base/file.h"
+#include "base/formats/uuid.h"
 #include "base/system/private_storage.h"
-#include "text/uuid.h"
 
 namespace alloy::app {
 namespace {

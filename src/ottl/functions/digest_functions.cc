@@ -6,12 +6,12 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "base/formats/uuid.h"
 #include "ottl/function.h"
 #include "ottl/text/character_set.h"
 #include "ottl/text/murmur.h"
 #include "text/base64.h"
 #include "text/digest.h"
-#include "text/uuid.h"
 
 namespace alloy::ottl {
 namespace {

@@ -3,10 +3,10 @@
 
 #include <openssl/rand.h>
 
+#include "base/formats/uuid.h"
 #include "base/text.h"
 #include "text/base64.h"
 #include "text/template/functions.h"
-#include "text/uuid.h"
 
 namespace alloy::go_template {
 namespace {

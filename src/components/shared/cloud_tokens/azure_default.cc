@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/uuid.h"
 #include "base/time/time_text.h"
 #include "components/shared/cloud_tokens/json_web_token.h"
 #include "net/signing.h"
@@ -12,7 +13,6 @@
 #include "text/base64.h"
 #include "text/json/json_builder.h"
 #include "text/json_document.h"
-#include "text/uuid.h"
 
 namespace alloy::cloud_tokens {
 namespace {

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/uuid.h"
 #include "base/mutex.h"
 #include "components/otelcol/connector/signaltometrics/attribute_choice.h"
 #include "components/otelcol/connector/signaltometrics/number_arguments.h"
@@ -12,7 +13,6 @@
 #include "components/otelcol/shared/processing/recorded_histogram.h"
 #include "components/otelcol/shared/processing/regroup.h"
 #include "ottl/program.h"
-#include "text/uuid.h"
 
 namespace alloy::otelcol::signaltometrics {
 namespace {

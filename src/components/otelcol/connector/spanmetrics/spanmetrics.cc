@@ -1,6 +1,7 @@
 // otelcol.connector.spanmetrics counts spans and measures how long they take.
 #include <array>
 
+#include "base/formats/uuid.h"
 #include "base/mutex.h"
 #include "components/otelcol/connector/spanmetrics/arguments.h"
 #include "components/otelcol/connector/spanmetrics/report.h"
@@ -11,7 +12,6 @@
 #include "components/otelcol/shared/processing/flushing_processor.h"
 #include "components/otelcol/shared/processing/series_share.h"
 #include "signals/otlp/span_enums.h"
-#include "text/uuid.h"
 
 namespace alloy::otelcol::spanmetrics {
 namespace {

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/uuid.h"
 #include "components/otelcol/shared/exporting/partition_name.h"
-#include "text/uuid.h"
 
 namespace alloy::otelcol::exporter_awss3 {
 namespace {

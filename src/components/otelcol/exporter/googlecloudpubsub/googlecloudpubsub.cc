@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/uuid.h"
 #include "base/protobuf.h"
 #include "base/text.h"
 #include "base/time/time_text.h"
@@ -15,7 +16,6 @@
 #include "net/http/body_codec.h"
 #include "services/identity.h"
 #include "signals/otlp/messages.h"
-#include "text/uuid.h"
 
 namespace alloy::otelcol::exporter_googlecloudpubsub {
 namespace {

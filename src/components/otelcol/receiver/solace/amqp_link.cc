@@ -6,9 +6,9 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/uuid.h"
 #include "net/socket/dial.h"
 #include "text/big_endian.h"
-#include "text/uuid.h"
 
 namespace alloy::otelcol::receiver_solace {
 namespace {

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/uuid.h"
 #include "components/shared/cloud_tokens/json_web_token.h"
 #include "components/shared/sql/json_rows.h"
 #include "net/http/client/authorization.h"
@@ -11,7 +12,6 @@
 #include "net/url.h"
 #include "text/go_strings.h"
 #include "text/json/json_builder.h"
-#include "text/uuid.h"
 
 namespace alloy::prometheus::exporter_snowflake {
 namespace {

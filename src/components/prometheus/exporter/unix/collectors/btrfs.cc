@@ -8,9 +8,9 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/uuid.h"
 #include "base/system/file_handle.h"
 #include "components/prometheus/exporter/unix/collectors/all.h"
-#include "text/uuid.h"
 
 namespace alloy::prometheus::exporter_unix {
 namespace {

@@ -1,4 +1,4 @@
-#include "text/uuid.h"
+#include "base/formats/uuid.h"
 
 #include <doctest/doctest.h>
 
