@@ -6,8 +6,8 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "base/formats/uuid.h"
 #include "ottl/function.h"
-#include "ottl/functions/uuid.h"
 #include "ottl/text/character_set.h"
 #include "ottl/text/murmur.h"
 #include "text/base64.h"

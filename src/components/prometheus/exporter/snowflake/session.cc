@@ -1,10 +1,10 @@
 #include "components/prometheus/exporter/snowflake/session.h"
 
 #include <algorithm>
-#include <random>
 
 #include <fmt/format.h>
 
+#include "base/formats/uuid.h"
 #include "components/shared/cloud_tokens/json_web_token.h"
 #include "components/shared/sql/json_rows.h"
 #include "net/http/client/authorization.h"
@@ -23,13 +23,6 @@ constexpr std::string_view still_running_long = "333334";
 // "XY12345" of "xy12345.eu-west-1.aws": the rest says where it is.
 std::string short_account(std::string_view account) {
   return to_upper(account.substr(0, account.find('.')));
-}
-
-// Creates a UUID of version 4 (RFC 9562).
-std::string random_uuid() {
-  std::random_device random;
-  return fmt::format("{:08x}-{:04x}-4{:03x}-a{:03x}-{:04x}{:08x}", random(), random() & 0xffff,
-                     random() & 0xfff, random() & 0xfff, random() & 0xffff, random());
 }
 
 }  // namespace
