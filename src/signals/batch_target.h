@@ -36,6 +36,7 @@ struct BatchFacts {
   // The samples are results of prometheus.aggregate. They needn't have a job or an instance, and a
   // series may have several of them.
   bool is_aggregated = false;
+  bool has_new_rules = false;  // A reload has just changed the rules of that aggregation.
   // Other parts of its classic histograms may be in other batches, as from a sender with shards.
   bool may_be_partial = false;
   // Returns the time of a pushed series' last sample in an earlier batch, or else INT64_MIN.

@@ -183,10 +183,12 @@ Task<> Aggregate::run(StopToken stop) {
     if (is_away && !was_away && sharing_->is_last_writer())
       co_await send(aggregator_->close_at_stop(), stop);
     if (is_away) sharing_->forget_totals();
+    aggregator_->end_missed_switches(Closings::Occasion::usual);
     if (auto closed = aggregator_->close_intervals()) co_await send(*std::move(closed), stop);
   }
   moment_ = Moment::stop;
   aggregator_->stop_taking();
+  aggregator_->end_missed_switches(Closings::Occasion::stop);
   co_await tasks.join();
   if (sharing_) co_await sharing_->leave();
   if (is_away) sharing_->forget_totals();

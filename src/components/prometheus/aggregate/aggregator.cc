@@ -79,9 +79,10 @@ void Aggregator::configure(std::vector<RulePointer> rules, const Arguments& argu
     removed_labels_.clear();
     rules_changed_ms_ = now_ms_;
     added_rules_.clear();
-    const bool is_reload = inputs_max_ != 0;
+    has_reloaded_rules_ = inputs_max_ != 0;
     for (const RulePointer& rule : rules)
-      if (is_reload && !table_.rules().with_key(rule->key)) added_rules_.insert(rule->key);
+      if (has_reloaded_rules_ && !table_.rules().with_key(rule->key))
+        added_rules_.insert(rule->key);
     table_.set_rules(std::move(rules));
   }
   table_.set_timing({.interval_ms = arguments.interval / 1ms,
@@ -485,6 +486,7 @@ void Aggregator::shut_down() {
   table_.clear();
   places_.clear();
   muted_.clear();
+  switches_.clear();
 }
 
 }  // namespace alloy::prometheus::aggregate

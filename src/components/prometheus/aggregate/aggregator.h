@@ -40,6 +40,9 @@ class Aggregator final : public outgoing::SamplesRelay {
   // By default, it doesn't wait for any input.
   Closed close_at_stop(Closings::Occasion occasion = Closings::Occasion::stop);
   Result<> send(Results& results);
+  // Ends the gauges that still pass for a new rule, but get no further scrape here: the component
+  // stops, or their target has moved. It is called each second, and at a stop.
+  void end_missed_switches(Closings::Occasion occasion);
   std::string state();
   std::vector<GuessedType> guessed_types();
   // Tells whether a rule has matched a series that may go to another node next: a pushed one, or
@@ -100,6 +103,12 @@ class Aggregator final : public outgoing::SamplesRelay {
     std::vector<CreatedTimestamp> created;
     std::vector<SeriesMetadata> metadata;
     std::vector<SeriesRef> described;  // Keeps the results in `metadata` alive.
+  };
+  // A gauge that passes until `time_ms`. Its last scrape before that is overdue at `due_ms`.
+  struct Switch {
+    SeriesRef series;
+    int64_t time_ms = 0;
+    int64_t due_ms = 0;
   };
   struct Scrape;
   enum class StartSource : uint8_t { batch, facts };
@@ -182,12 +191,14 @@ class Aggregator final : public outgoing::SamplesRelay {
   std::unordered_set<uint64_t> matched_rules_ GUARDED_BY(mutex_);  // It contains their keys.
   // The places by the former rules. Each is ended by a later sample of its series.
   std::vector<Place> former_places_ GUARDED_BY(mutex_);
+  std::unordered_map<uint32_t, Switch> switches_ GUARDED_BY(mutex_);  // The key is the slot.
   // For each metric, these are the names of the labels that its stored results had at the start.
   std::map<std::string, std::set<std::vector<std::string>>, std::less<>> stored_shapes_
       GUARDED_BY(mutex_);
   std::unordered_set<uint64_t> added_rules_ GUARDED_BY(mutex_);  // The keys of the last change.
   std::vector<SeriesRef> muted_ GUARDED_BY(mutex_);  // Nothing else may keep their slots.
   int64_t rules_changed_ms_ GUARDED_BY(mutex_) = 0;
+  bool has_reloaded_rules_ GUARDED_BY(mutex_) = false;  // That time wasn't the start.
   // Says when a series with the labels of a result has last passed. The key is its uid.
   std::unordered_map<uint64_t, int64_t> contested_ GUARDED_BY(mutex_);
   std::string contested_problem_ GUARDED_BY(mutex_);

@@ -295,12 +295,18 @@ std::vector<RuleView> Aggregator::rule_views() {
 }
 
 Result<> Aggregator::send(Results& results) {
+  MutexLock lock(mutex_);
+  const bool follows_reload =
+      has_reloaded_rules_ &&
+      now_ms_ - rules_changed_ms_ <= table_.timing().lifetime_ms(table_.timing().interval_ms);
+  lock.unlock();
   Result<> outcome;
   for (Results::Batch& part : results.batches()) {
     const MetricBatch batch{.samples = part.samples, .histograms = part.histograms};
     if (batch.empty()) continue;
-    const BatchTargetScope scope(nullptr, &part.types,
-                                 {.starts = part.starts, .is_aggregated = true});
+    const BatchTargetScope scope(
+        nullptr, &part.types,
+        {.starts = part.starts, .is_aggregated = true, .has_new_rules = follows_reload});
     live_.show(batch);
     if (auto sent = pass_on(batch); !sent) {
       unsent_.add(static_cast<double>(batch.samples.size() + batch.histograms.size()));

@@ -107,7 +107,11 @@ int64_t Aggregator::time_of_switch(const Sample& sample) {
   const bool is_soon = switch_ms + step_ms < rules_changed_ms_ + table_.timing().stale_after_ms &&
                        switch_ms < now_ms_ + future_max_ms;
   if (step_ms == 0 || !is_soon || group.is_total() || group.result.get() == &series) return never;
-  return std::max(switch_ms, facts.previous_scrape_ms + 1);
+  // It may have left its result before a restart or a further reload.
+  const Reading& last = table_.input(input).reading;
+  const bool has_left = !former.is_passed && last.has_ended;
+  return std::max(has_left ? std::min(switch_ms, last.time_ms + 1) : switch_ms,
+                  facts.previous_scrape_ms + 1);
 }
 
 // Only the last scrape before the switch dates something ahead. So the next one is in order,
@@ -127,8 +131,34 @@ bool Aggregator::pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed
   if (passes) passed.samples.push_back(sample);
   if (!passes && former.is_passed)
     passed.samples.push_back({sample.series, switch_ms, stale_marker()});
+  if (!is_last && former.is_passed)
+    switches_[sample.series->slot()] = {store_.share(*sample.series), switch_ms,
+                                        switch_ms + step_ms};
   if (is_last) former = {};
   return passes;
+}
+
+void Aggregator::end_missed_switches(Closings::Occasion occasion) {
+  const bool is_stop = occasion == Closings::Occasion::stop;
+  std::vector<SeriesRef> ended;
+  std::vector<Sample> markers;
+  MutexLock lock(mutex_);
+  begin_batch();
+  std::erase_if(switches_, [&](auto& entry) {
+    mutex_.assume_held();
+    auto& [series, switch_ms, due_ms] = entry.second;
+    if (entry.first >= former_places_.size() || !former_places_[entry.first].is_passed) return true;
+    if (!is_stop && now_ms_ < due_ms) return false;
+    // A member with other rules may go on with the series.
+    if (find(*series).is_passed || (!is_stop && table_.may_lose_targets())) return true;
+    former_places_[entry.first] = {};
+    markers.push_back({ended.emplace_back(std::move(series)).get(),
+                       std::min(switch_ms, now_ms_ + 1), stale_marker()});
+    return true;
+  });
+  lock.unlock();
+  if (!markers.empty() && !pass_on({.samples = markers}))
+    unsent_.add(static_cast<double>(markers.size()));
 }
 
 }  // namespace alloy::prometheus::aggregate

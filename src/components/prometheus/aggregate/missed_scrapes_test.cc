@@ -205,6 +205,23 @@ TEST_CASE("a sum over gauges holds when the trial of their rule ends and begins 
   }
 }
 
+TEST_CASE("raw gauges end if their target leaves or the program stops before their switch") {
+  for (const bool stops : {false, true}) {
+    Targets targets{.interval_s = 15};
+    const std::string selector = std::exchange(targets.bench.selector, "none");
+    targets.bench.configure();
+    targets.scrape_for(180 - static_cast<int>(targets.begin_ms / 1000 % 60));
+    targets.bench.selector = selector;
+    targets.bench.configure();
+    targets.scrape_for(20);
+    targets.count = 10;
+    stops ? targets.bench.aggregator->end_missed_switches(Closings::Occasion::stop)
+          : targets.scrape_for(120);
+    for (const auto& [name, history] : targets.bench.backend->histories)
+      if (name.starts_with("g,")) CHECK_MESSAGE(is_stale_marker(history.back().value), name);
+  }
+}
+
 TEST_CASE("raw gauges stay in order and end, if the rules change again before their switch") {
   for (const std::string_view second_rule : {"none", "1.", ".+|other"}) {
     for (int seconds = 5; seconds < 130; seconds += 9) {

@@ -389,6 +389,9 @@ void Table::forget_idle(uint32_t now_s, Room room) {
     const bool has_unsent = group.is_total() && !progress.windows.empty() &&
                             progress.windows.back().end_ms >= progress.next_ms();
     if (!group.result || group.inputs > 0 || progress.is_open || has_unsent) continue;
+    // A slow scrape could otherwise begin it again before its marker, which backends refuse.
+    if (room == Room::enough && progress.sent_ms > int64_t{now_s} * 1000 - timing_.delay_max_ms)
+      continue;
     note_delivered(group, progress.sent_ms, now_s);
     group_ids_.erase(group.hash, number);
     group = {};

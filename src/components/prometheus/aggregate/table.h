@@ -240,6 +240,7 @@ class Table {
   void set_may_lose_targets(bool may_lose, int64_t now_ms) {
     if (std::exchange(may_lose_targets_, may_lose) || may_lose) mixed_ms_ = now_ms;
   }
+  bool may_lose_targets() const { return may_lose_targets_; }
   // Other nodes that count by themselves may get shared targets until this time.
   void set_shared_until(int64_t time_ms) { mixed_ms_ = time_ms; }
 

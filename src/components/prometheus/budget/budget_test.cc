@@ -212,21 +212,26 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.budget keeps a place for as long as its s
 }
 
 TEST_CASE_FIXTURE(Fixture, "a full budget takes the results that replace its series") {
+  bool has_new_rules = true;
   const auto results = [&](const std::string& names, double value = 1) {
-    const BatchTargetScope scope(nullptr, nullptr, {.is_aggregated = true});
+    const BatchTargetScope scope(nullptr, nullptr,
+                                 {.is_aggregated = true, .has_new_rules = has_new_rules});
     return passing(names, value);
   };
-  REQUIRE(update("max_series = 3").has_value());
-  REQUIRE(passing("a,pod=1 a,pod=2 b") == "a,pod=1 a,pod=2 b");
-  CHECK(results("a,zone=1") == "");
-  passing("a,pod=1 a,pod=2 b", stale_marker());
-  CHECK(results("c") == "");
+  REQUIRE(update("max_series = 4").has_value());
+  REQUIRE(passing("a,pod=1 a,pod=2 b,pod=1 c") == "a,pod=1 a,pod=2 b,pod=1 c");
+  CHECK(results("a") == "");
+  passing("a,pod=1 a,pod=2 b,pod=1", stale_marker());
   CHECK(passing("a,pod=3") == "");
-  CHECK(results("a,zone=1 a,zone=2 a,zone=3") == "a,zone=1 a,zone=2");
-  // Results that come and go get no further places.
-  results("a,zone=1 a,zone=2", stale_marker());
-  CHECK(results("a,zone=4") == "");
-  CHECK(passing("a,pod=1 b") == "a,pod=1 b");
+  has_new_rules = false;
+  CHECK(results("a") == "");
+  has_new_rules = true;
+  CHECK(results("a,zone=1 a,zone=2") == "a,zone=1 a,zone=2");
+  CHECK(results("b,zone=1 b,zone=2") == "b,zone=1");
+  // Results are replaced too, but those that come and go can only double a budget.
+  results("a,zone=1 a,zone=2 b,zone=1", stale_marker());
+  CHECK(results("a b") == "a");
+  CHECK(passing("a,pod=1 c") == "a,pod=1 c");
 }
 
 TEST_CASE_FIXTURE(Fixture, "prometheus.budget names the metric and the label that overflow") {

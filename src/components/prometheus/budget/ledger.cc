@@ -1,7 +1,6 @@
 #include "components/prometheus/budget/ledger.h"
 
 #include <algorithm>
-#include <unordered_set>
 
 #include "base/protobuf.h"
 #include "signals/metrics/series_grouping.h"
@@ -96,7 +95,7 @@ bool Ledger::note_sample(const Series& series, int64_t time_ms, SteadyTime now) 
   Account& account = *entry.account;
   const bool may_fit = arrives_apart(entry) ? account.admissions.apply(part_of(series), time_ms,
                                                                        places_in(account), now)
-                                            : samples_ == Samples::results || room_in(account) > 0;
+                                            : samples_ != Samples::raw || room_in(account) > 0;
   if (is_new && !may_fit) account.offender.note(series, store_);
   if (may_fit && !std::exchange(entry.is_candidate, true))
     candidates_.push_back({&series, time_ms, is_new});
@@ -108,27 +107,20 @@ bool Ledger::note_marker(const Series& series, int64_t time_ms, SteadyTime now) 
   if (entry.standing == Standing::unknown && !claim_reserved(entry, series, now))
     entry.standing = Standing::ended;
   entry.seen = now;
-  entry.has_ended = samples_ == Samples::raw;
+  entry.has_ended = true;
   return !is_refused(series, time_ms);
 }
 
-// A series that a new rule adds up ends, but keeps its place for as long as it is billed. Its
-// result can't wait for that, since alerts read it from now on. So results may exceed a budget by
-// the ended series of their names, and by those that haven't come since a restart, whose names
-// aren't stored.
+// The series that a new rule replaces keep their places for as long as they are billed. Its results
+// can't wait for that, since alerts read them from now on. So they may exceed a budget by the
+// series that have ended, or that haven't come since a restart, which may have brought the rule.
 std::unordered_map<const Account*, int64_t> Ledger::count_replaced() const {
   std::unordered_map<const Account*, int64_t> replaced;
-  std::unordered_set<std::string_view> names;
-  for (const Candidate& candidate : candidates_)
-    if (samples_ == Samples::results)
-      names.insert(store_.label(*candidate.series, metric_name_label));
-  if (names.empty()) return replaced;
-  for (const Entry& entry : entries_) {
-    if (entry.standing == Standing::admitted && entry.has_ended &&
-        names.contains(store_.label(store_.at(entry.series), metric_name_label)))
-      ++replaced[entry.account];
-  }
+  if (samples_ == Samples::raw || candidates_.empty()) return replaced;
   for (const auto& [hash, reserved] : reserved_) ++replaced[reserved.account];
+  if (samples_ == Samples::results) return replaced;
+  for (const Entry& entry : entries_)
+    if (entry.standing == Standing::admitted && entry.has_ended) ++replaced[entry.account];
   return replaced;
 }
 
@@ -147,7 +139,8 @@ std::vector<Sample> Ledger::admit_noted(SteadyTime now) {
     Entry& entry = entries_[series->slot()];
     Account& account = *entry.account;
     entry.is_candidate = false;
-    const int64_t room = room_in(account) + (replaced.empty() ? 0 : replaced[&account]);
+    const int64_t room = room_in(account) +
+                         (replaced.empty() ? 0 : std::min(replaced[&account], account.series_max));
     bool fits = room > 0;
     if (arrives_apart(entry)) {
       const auto refused_ms = account.admissions.decide(part_of(*series), places_in(account), now);

@@ -54,7 +54,7 @@ class Ledger {
   // The calls for one batch are begin_batch(), exempt() and note_...() for its samples, and then
   // admit_noted().
   enum class Histograms : uint8_t { arrive_whole, may_arrive_apart };
-  enum class Samples : uint8_t { raw, results };
+  enum class Samples : uint8_t { raw, results, results_of_new_rules };
   void begin_batch(Histograms histograms, Samples samples = Samples::raw) {
     histograms_ = histograms;
     samples_ = samples;
@@ -107,7 +107,7 @@ class Ledger {
     SeriesNumber series = no_series;
     Standing standing = Standing::unknown;
     bool is_candidate = false;
-    bool has_ended = false;  // Its last sample was a staleness marker, and it is no result.
+    bool has_ended = false;  // Its last sample was a staleness marker.
     Way way = Way::none;
   };
   // The place of a series that hasn't come since it was restored.

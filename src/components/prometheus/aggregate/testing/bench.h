@@ -80,6 +80,7 @@ class Bench : private ComponentHost {
     REQUIRE(aggregator->send(closed.results).has_value());
   }
   void close() {
+    aggregator->end_missed_switches(Closings::Occasion::usual);
     if (auto closed = aggregator->close_intervals()) send(*std::move(closed));
   }
   // Calls `each` with the number of the second.
