@@ -1,6 +1,7 @@
 """Tests otelcol.receiver.kafka with a mock broker: which messages it reads, where it starts, and
 that it reads what otelcol.exporter.kafka writes."""
 import json
+import time
 import unittest
 import urllib.request
 
@@ -116,6 +117,17 @@ class KafkaReceiver(Story):
         alloy.start()
         self.arrived(lines + more)
         self.assertEqual(self.sink.repeated(), {})
+
+    def test_a_cooperative_consumer_can_be_replaced_while_it_joins_its_group(self):
+        lines = self.cluster.produce("logs", "first", 10)
+        config = self.config("text").replace('group_id ', 'group_rebalance_strategies = ["cooperative-sticky"]\nclient_id = "ID"\ngroup_id ')
+        alloy = self.enter(Alloy(self.folder, config.replace("ID", "first")))
+        # The mock lets a new group wait for three seconds, and the members of a changed one longer.
+        for turn, pause in enumerate([1.5, 5]):
+            time.sleep(pause)
+            self.assertEqual(alloy.reload(config.replace("ID", f"next{turn}"))[0], 200)
+        self.arrived(lines)
+        self.assertEqual(alloy.stop(), 0)
 
     def test_each_message_arrives_once_when_messages_are_joined(self):
         lines = [line for p in range(2) for line in self.cluster.produce("logs", f"first {p}", 5000, p)]

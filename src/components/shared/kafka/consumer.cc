@@ -58,7 +58,8 @@ bool is_lasting(rd_kafka_resp_err_t code) {
 
 class LibraryConsumer final : public Consumer, private MessageDetails {
  public:
-  explicit LibraryConsumer(ConsumerOptions options) : options_(std::move(options)) {}
+  explicit LibraryConsumer(ConsumerOptions options)
+      : options_(std::make_unique<ConsumerOptions>(std::move(options))) {}
   ~LibraryConsumer() override;
 
   Result<> start();
@@ -87,7 +88,10 @@ class LibraryConsumer final : public Consumer, private MessageDetails {
   bool is_cooperative() const;
 
   const Library& library_ = library();
-  const ConsumerOptions options_;
+  // The library's threads use the options, also those of a client that is never destroyed.
+  std::unique_ptr<ConsumerOptions> options_;
+  bool has_been_assigned_ = false;
+  bool can_be_destroyed_ = true;
   rd_kafka_t* client_ = nullptr;
   rd_kafka_queue_t* queue_ = nullptr;
   rd_kafka_event_t* event_ = nullptr;  // Contains the data of the last event that poll() returned.
@@ -95,11 +99,12 @@ class LibraryConsumer final : public Consumer, private MessageDetails {
 };
 
 Result<> LibraryConsumer::start() {
-  TRY(auto configuration, Configuration::create(options_.settings));
+  TRY(auto configuration, Configuration::create(options_->settings));
   rd_kafka_conf_t* conf = configuration.get();
   library_.conf_set_events(
-      conf, wanted_events | (options_.wants_tokens ? RD_KAFKA_EVENT_OAUTHBEARER_TOKEN_REFRESH : 0));
-  library_.conf_set_opaque(conf, this);
+      conf,
+      wanted_events | (options_->wants_tokens ? RD_KAFKA_EVENT_OAUTHBEARER_TOKEN_REFRESH : 0));
+  library_.conf_set_opaque(conf, options_.get());
   library_.conf_set_log_cb(conf, &on_log);
   TRY(client_, configuration.make_client(RD_KAFKA_CONSUMER));
   library_.poll_set_consumer(client_);
@@ -114,15 +119,19 @@ LibraryConsumer::~LibraryConsumer() {
     library_.queue_cb_event_enable(queue_, nullptr, nullptr);
     library_.queue_destroy(queue_);
   }
-  if (client_ != nullptr) library_.destroy_flags(client_, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
+  if (!can_be_destroyed_) {
+    static_cast<void>(options_.release());
+  } else if (client_ != nullptr) {
+    library_.destroy_flags(client_, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
+  }
 }
 
 void LibraryConsumer::on_log(const rd_kafka_t* client, int level, const char*, const char* text) {
-  static_cast<LibraryConsumer*>(library().opaque(client))->options_.log(level, explained(text));
+  static_cast<ConsumerOptions*>(library().opaque(client))->log(level, explained(text));
 }
 
 void LibraryConsumer::on_wake(rd_kafka_t*, void* self) {
-  static_cast<LibraryConsumer*>(self)->options_.wake();
+  static_cast<LibraryConsumer*>(self)->options_->wake();
 }
 
 std::optional<ConsumerEvent> LibraryConsumer::poll() {
@@ -248,6 +257,7 @@ Result<Partitions> LibraryConsumer::find_unread(const Partitions& partitions) {
 }
 
 Result<> LibraryConsumer::accept(const Partitions& partitions, const Partitions& from_end) {
+  has_been_assigned_ = true;
   const List list = make_list(partitions);
   const std::set<Partition> skipping(from_end.begin(), from_end.end());
   for (size_t i = 0; i < partitions.size(); ++i)
@@ -299,7 +309,14 @@ void LibraryConsumer::refuse_token(const std::string& why) {
   library_.oauthbearer_set_token_failure(client_, why.c_str());
 }
 
-void LibraryConsumer::close() { (void)check(library_.consumer_close_queue(client_, queue_)); }
+// Before 2.3, librdkafka aborts when it destroys a cooperative consumer that has joined its group
+// but had no assignment yet (its issue 4312). Such a client is only closed.
+void LibraryConsumer::close() {
+  constexpr int mended_version = 0x02030000;
+  can_be_destroyed_ =
+      has_been_assigned_ || library_.version() >= mended_version || !is_cooperative();
+  (void)check(library_.consumer_close_queue(client_, queue_));
+}
 
 }  // namespace
 
