@@ -44,7 +44,7 @@ HttpSource::HttpSource(const Options& options, Counter& entries_written,
       store_(options.services.get<SeriesStore>()),
       entries_written_(entries_written),
       forwarder_(std::move(forwarder)),
-      sweeps_(sweep_when_tight(options, [this] { retried_.clear(); })),
+      sweeps_(sweep_when_tight(options, [this] { retried_.forget_abandoned(); })),
       settings_(std::make_shared<const HttpSourceSettings>()) {}
 
 std::vector<std::string> HttpSource::paths() const {

@@ -26,10 +26,11 @@ void RetriedRequests::keep(uint64_t key, std::shared_ptr<void> state, size_t byt
   forget_old(forgotten);
 }
 
-void RetriedRequests::clear() {
+void RetriedRequests::forget_abandoned() {
+  constexpr Duration retry_pause_max = 1min;
   Requests forgotten;
   const MutexLock lock(mutex_);
-  while (!requests_.empty()) forget(requests_.begin(), forgotten);
+  forget_old(forgotten, retry_pause_max);
 }
 
 void RetriedRequests::forget(Requests::iterator request, Requests& forgotten) {
@@ -39,9 +40,8 @@ void RetriedRequests::forget(Requests::iterator request, Requests& forgotten) {
   is_empty_ = requests_.empty();
 }
 
-void RetriedRequests::forget_old(Requests& forgotten) {
+void RetriedRequests::forget_old(Requests& forgotten, Duration age_max) {
   constexpr size_t bytes_max = 16 << 20;
-  constexpr Duration age_max = 10min;
   const SteadyTime now = real_clock().steady();
   while (!requests_.empty()) {
     const bool are_too_many =

@@ -24,7 +24,9 @@ class RetriedRequests {
   std::shared_ptr<void> take(uint64_t key);
   // `bytes` is the size of the copies that components may keep for as long as `state` lives.
   void keep(uint64_t key, std::shared_ptr<void> state, size_t bytes);
-  void clear();
+  // Is for short memory. That is also why requests are refused, so those stay whose clients may
+  // still come back.
+  void forget_abandoned();
 
  private:
   struct Request {
@@ -37,7 +39,8 @@ class RetriedRequests {
 
   // The caller destroys `forgotten` without the lock, because the end of a delivery calls back.
   void forget(Requests::iterator request, Requests& forgotten) REQUIRES(mutex_);
-  void forget_old(Requests& forgotten) REQUIRES(mutex_);
+  void forget_old(Requests& forgotten, Duration age_max = std::chrono::minutes(10))
+      REQUIRES(mutex_);
 
   Mutex mutex_;
   Requests requests_ GUARDED_BY(mutex_);

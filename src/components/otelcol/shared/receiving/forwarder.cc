@@ -17,7 +17,7 @@ Forwarder::Forwarder(const Options& options, std::string_view type)
       receiver_(fmt::format("{}/{}", type, options.id)),
       stored_(options.services.find<outgoing::StoredData>()),
       outputs_(options),
-      sweeps_(sweep_when_tight(options, [this] { retried_.clear(); })) {}
+      sweeps_(sweep_when_tight(options, [this] { retried_.forget_abandoned(); })) {}
 
 Forwarder::Counters& Forwarder::counters(otlp::Signal signal, std::string_view transport) {
   const MutexLock lock(mutex_);
