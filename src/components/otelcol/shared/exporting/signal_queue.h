@@ -81,8 +81,9 @@ class SignalQueue final : private RecordResults {
   // Takes what a processor has made of data that was acknowledged long ago, whatever the limits
   // say. `client` is from otlp::encode_client().
   Result<> hold(std::shared_ptr<std::string> encoded, size_t items, std::string_view client);
-  // Tells whether a processor should stop making more, because no output takes it.
-  bool is_backed_up(Admit admit);
+  // Tells whether a processor should stop making more, because no output takes it. With a client,
+  // it asks about that one's data. A tenant that is down holds up no other.
+  bool is_backed_up(Admit admit, std::optional<std::string_view> client);
   // Fails if the queue has its share of the disk, and the input's source can wait.
   Result<> check_disk(Delivery& input);
   // Sends until asked to stop, and then what can be sent soon.
@@ -168,7 +169,8 @@ class SignalQueue final : private RecordResults {
   std::optional<StopSource> running_ GUARDED_BY(mutex_);  // Stops the tasks after the drain.
   enum class Replacement : unsigned char { none, announced, allowed };
   Replacement replacement_ GUARDED_BY(mutex_) = Replacement::none;
-  bool has_backlog_ GUARDED_BY(mutex_) = false;  // It has not been empty since a failure.
+  bool has_backlog_ GUARDED_BY(mutex_) = false;    // It has not been empty since a failure.
+  bool holds_tenants_ GUARDED_BY(mutex_) = false;  // hold() has had a client.
   bool is_stopping_ GUARDED_BY(mutex_) = false;
   bool has_ended_ GUARDED_BY(mutex_) = false;  // The folder may have another owner by now.
   bool was_used_ GUARDED_BY(mutex_) = false;   // Since the last call of tidy().

@@ -147,6 +147,7 @@ Result<> SignalQueue::hold(std::shared_ptr<std::string> encoded, size_t items,
   const MutexLock lock(mutex_);
   if (outlets_.empty()) return {};
   if (!log_) open_log();
+  holds_tenants_ = holds_tenants_ || !client.empty();
   TRY(queue_.admit(nullptr, Source::cannot_wait));
   if (parts.empty())
     add({options_.signal, *encoded, items, nullptr, nullptr, true, encoded}, client);
@@ -155,15 +156,19 @@ Result<> SignalQueue::hold(std::shared_ptr<std::string> encoded, size_t items,
   return {};
 }
 
-bool SignalQueue::is_backed_up(Admit admit) {
+bool SignalQueue::is_backed_up(Admit admit, std::optional<std::string_view> client) {
   follow_destinations();
   const MutexLock lock(mutex_);
   if (replacement_ != Replacement::none) return true;
   if (!log_) return false;
   if (!check_memory(*log_, 0)) return true;
-  return admit != Admit::beyond_size && std::ranges::all_of(outlets_, [](const auto& outlet) {
-           return outlet.sender->is_failing() ||
-                  outlet.sender->queued().pending[record_bytes_count] > held_bytes_max;
+  // No tenant has the second name.
+  const std::string tenant = client || !holds_tenants_ ? tenant_of(client.value_or("")) : "all";
+  return admit != Admit::beyond_size && std::ranges::all_of(outlets_, [&](const auto& outlet) {
+           const outgoing::Sender& sender = *outlet.sender;
+           const queue::ReaderStats of_others = sender.held_up_beside(tenant);
+           return (sender.is_failing() && of_others.records_pending == 0) ||
+                  without(sender.queued(), of_others).pending[record_bytes_count] > held_bytes_max;
          });
 }
 

@@ -57,13 +57,13 @@ void HeldOutput::send(std::shared_ptr<std::string> encoded, size_t items,
   }
 }
 
-Result<> HeldOutput::check_room(Delivery* input) const {
+Result<> HeldOutput::check_room(Delivery* input, std::optional<std::string_view> sender) const {
   const Admit admit = input != nullptr ? input->admit() : Admit::within_size;
   if (admit == Admit::beyond_size) {
     TRY(queue_.check_disk(*input));
     admitted_ = admit;
   }
-  if (!is_blocked(admit)) return {};
+  if (!queue_.is_backed_up(admit, sender)) return {};
   return fail(component_.global_id() + " waits until the next component takes what it has made",
               ErrorKind::full);
 }

@@ -23,13 +23,13 @@ class HeldOutput final : private SendingObserver {
   void set_consumers(const std::vector<ConsumerPointer>& consumers);
   // `sender` is from otlp::encode_client().
   void send(std::shared_ptr<std::string> encoded, size_t items, const std::string& sender);
-  // Fails with the kind `full` while the outputs take nothing, unless that would hold up other
-  // outputs of the input's source.
-  Result<> check_room(Delivery* input) const;
+  // Fails with the kind `full` while the outputs take nothing of the sender, unless that would hold
+  // up other outputs of the input's source.
+  Result<> check_room(Delivery* input, std::optional<std::string_view> sender = {}) const;
   // Returns `beyond_size` if such input has come since the last call, and so has to be passed on.
   Admit begin_round() const { return admitted_.exchange(Admit::within_size); }
   // While this is true, the processor should make no more.
-  bool is_blocked(Admit admit) const { return queue_.is_backed_up(admit); }
+  bool is_blocked(Admit admit) const { return queue_.is_backed_up(admit, std::nullopt); }
   // Sends until it is asked to stop, and leaves the rest on disk for the next start.
   Task<> run(StopToken stop) { return queue_.run(std::move(stop)); }
   Task<> follow_replacements(StopToken stop);

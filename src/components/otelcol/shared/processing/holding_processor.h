@@ -66,7 +66,7 @@ class HoldingProcessor : public Processor<Arguments> {
 
  private:
   Result<> take(const otlp::Batch& batch) final {
-    TRY(held_.check_room(batch.delivery.get()));
+    TRY(held_.check_room(batch.delivery.get(), this->sender_of(batch)));
     return hold(batch);
   }
 
