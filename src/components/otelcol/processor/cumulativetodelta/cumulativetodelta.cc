@@ -8,6 +8,7 @@
 #include "base/mutex.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/processor.h"
+#include "components/otelcol/shared/processing/series_owners.h"
 #include "components/otelcol/shared/processing/series_steps.h"
 #include "signals/otlp/merge_points.h"
 #include "text/patterns/search_expression.h"
@@ -178,7 +179,7 @@ class CumulativeToDelta final : public Processor<Arguments> {
   Result<> pass_differences(const otlp::Batch& batch) REQUIRES(mutex_) {
     EditedBatch edited(batch, options().clock);
     const Duration staleness = settings_->arguments.max_staleness;
-    keys_ = SeriesKeys(sender_of(batch));
+    keys_ = SeriesKeys(sender_of(batch), owners_.follow(outputs()).number);
     table_.forget(options().clock.steady() - (staleness > 0s ? staleness : Duration(1h)));
     TRY(edited.visit(
         ottl::Level::metric,
@@ -262,6 +263,7 @@ class CumulativeToDelta final : public Processor<Arguments> {
     std::string now;
     point.append_to(now);
     const LastPoint& before = steps_.step(key, last, {.encoded = std::move(now), .time = time});
+    const SeriesOwners::Owner& owner = owners_.present();
     if (before.encoded.empty()) {
       const std::string& initial = settings_->arguments.initial_value;
       if constexpr (requires { point.read().min; }) {
@@ -269,10 +271,13 @@ class CumulativeToDelta final : public Processor<Arguments> {
         point.edit().min.reset();
         point.edit().max.reset();
       }
-      if (initial == "keep") point.edit().start_time_unix_nano = 0;
       const uint64_t start = point.read().start_time_unix_nano;
+      if (start != 0 && start < owner.came) return false;  // Another tenant has got its counts.
+      if (initial == "keep") point.edit().start_time_unix_nano = 0;
       return initial == "keep" || (initial == "auto" && start >= started_ && start != time);
     }
+    // Another tenant has got what was counted between these two points.
+    if (before.time < owner.left && time >= owner.left) return false;
     const Lazy<Point> earlier(context.scratch.keep(std::string_view(before.encoded)),
                               context.scratch);
     if constexpr (std::is_same_v<Point, otlp::ExponentialHistogramDataPoint>) {
@@ -290,6 +295,7 @@ class CumulativeToDelta final : public Processor<Arguments> {
   Mutex mutex_;
   std::shared_ptr<const Settings> settings_ GUARDED_BY(mutex_);
   SeriesSteps<> steps_ GUARDED_BY(mutex_);
+  SeriesOwners owners_ GUARDED_BY(mutex_){options()};
   SeriesKeys keys_ GUARDED_BY(mutex_);  // For the current batch.
   SeriesTable<LastPoint> table_ GUARDED_BY(mutex_){options().services.find<MemoryBudget>()};
   std::map<MetricType, Counter*> converted_ GUARDED_BY(mutex_);

@@ -7,6 +7,7 @@
 #include "base/mutex.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/processor.h"
+#include "components/otelcol/shared/processing/series_owners.h"
 #include "components/otelcol/shared/processing/series_steps.h"
 #include "signals/otlp/merge_points.h"
 
@@ -87,7 +88,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
 
   Result<> pass_totals(const otlp::Batch& batch) REQUIRES(mutex_) {
     EditedBatch edited(batch, options().clock);
-    keys_ = SeriesKeys(sender_of(batch));
+    keys_ = SeriesKeys(sender_of(batch), owners_.follow(outputs()).number);
     table_.forget(options().clock.steady() - arguments_.max_stale);
     TRY(edited.visit(
         ottl::Level::metric,
@@ -209,6 +210,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
   SeriesSteps<Total> steps_ GUARDED_BY(mutex_){[this](const auto& step) { note_refused(step); }};
   // No total has these points, since their batches were refused. Each is a time and a series.
   std::set<std::pair<uint64_t, otlp::Digest>> refused_ GUARDED_BY(mutex_);
+  SeriesOwners owners_ GUARDED_BY(mutex_){options()};
   SeriesKeys keys_ GUARDED_BY(mutex_);  // For the current batch.
   // These last points were passed on.
   SeriesTable<Total> table_ GUARDED_BY(mutex_){options().services.find<MemoryBudget>()};

@@ -17,8 +17,10 @@ namespace alloy::otelcol {
 // Makes keys of everything that tells a series from others, for the points of one batch.
 class SeriesKeys {
  public:
-  // `sender` is from Processor::sender_of().
-  explicit SeriesKeys(std::string_view sender = {}) { sender_.add(sender); }
+  // `sender` is from Processor::sender_of(), and `owner` from SeriesOwners.
+  explicit SeriesKeys(std::string_view sender = {}, uint64_t owner = 0) {
+    sender_.add(sender).add(owner);
+  }
 
   otlp::Digest of(const ottl::Context& context, const otlp::Metric& metric,
                   const otlp::Attributes& attributes);

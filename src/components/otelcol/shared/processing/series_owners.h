@@ -1,0 +1,64 @@
+// Tells a processor with state whose series it works on. A reload can put another tenant or account
+// behind it. That one must not get the former one's counts, and the former one's backlog needs its
+// own state if it returns.
+#pragma once
+
+#include <algorithm>
+#include <vector>
+
+#include "components/otelcol/shared/consumer.h"
+#include "components/shared/outgoing/storage/served_by.h"
+#include "components/shared/outgoing/storage/stored_data.h"
+
+namespace alloy::otelcol {
+
+// Not thread-safe.
+class SeriesOwners {
+ public:
+  struct Owner {
+    outgoing::OutputIdentity destinations = {};
+    uint64_t number = 0;
+    // These are Unix nanoseconds, or 0. They say when the owner first took another one's place,
+    // and when another one last took its own.
+    uint64_t came = 0;
+    uint64_t left = 0;
+  };
+
+  explicit SeriesOwners(const Options& options)
+      : stored_(options.services.find<outgoing::StoredData>()), clock_(options.clock) {}
+
+  // Is called before each batch.
+  const Owner& follow(const Outputs& outputs) {
+    constexpr size_t owners_max = 16;
+    if (stored_ == nullptr) return present();
+    const uint64_t version = stored_->destinations_version();
+    if (std::exchange(version_, version) == version) return present();
+    outgoing::OutputIdentity next = outputs.destinations(otlp::Signal::metrics);
+    if (next.empty()) return present();
+    const auto is_same = [&](const Owner& owner) {
+      return !outgoing::changes_owner(owner.destinations, next);
+    };
+    if (!is_same(present())) {
+      const auto now = static_cast<uint64_t>(clock_.wall().time_since_epoch().count());
+      owners_.back().left = now;
+      if (const auto known = std::ranges::find_if(owners_, is_same); known != owners_.end()) {
+        std::rotate(known, known + 1, owners_.end());
+      } else {
+        if (owners_.size() == owners_max) owners_.erase(owners_.begin());
+        owners_.push_back({.number = ++last_number_, .came = now});
+      }
+    }
+    owners_.back().destinations = std::move(next);
+    return present();
+  }
+  const Owner& present() const { return owners_.back(); }
+
+ private:
+  const outgoing::StoredData* const stored_;  // It may be null.
+  Clock& clock_;
+  uint64_t version_ = UINT64_MAX;
+  uint64_t last_number_ = 0;
+  std::vector<Owner> owners_ = std::vector<Owner>(1);  // The last one is the present one.
+};
+
+}  // namespace alloy::otelcol
