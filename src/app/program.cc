@@ -34,6 +34,7 @@
 #include "base/linux/signals.h"
 #include "base/memory/memory_limit.h"
 #include "component/load_stop.h"
+#include "component/log_readers.h"
 #include "component/registry.h"
 #include "components/prometheus/scrape/scrape_buffers.h"
 #include "components/pyroscope/shared/profiles_thread.h"
@@ -49,7 +50,6 @@
 #include "services/cluster/cluster_service.h"
 #include "services/cluster/state_copies.h"
 #include "services/cost/api.h"
-#include "services/docker_log_readers.h"
 #include "services/http/http_service.h"
 #include "services/identity.h"
 #include "services/memory_watch.h"
@@ -93,8 +93,8 @@ class Program {
     services_.add<outgoing::GracePeriod>(grace_period_);
     services_.add<outgoing::StoredData>(stored_data_);
     services_.add<file_tail::FileTable>(file_table_);
-    services_.add<DockerLogReaders>(docker_log_readers_);
     services_.add<LoadObserver>(stored_data_);
+    services_.add<LogReaders>(log_readers_);
     services_.add<LoadStop>(load_stop_);
     services_.add<ScrapeThread>(scrape_thread_);
     services_.add<pyroscope::ProfilesThread>(profiles_thread_);
@@ -163,6 +163,7 @@ class Program {
   std::shared_ptr<LogSink> log_sink_ = std::make_shared<LogSink>(options_.write_log);
   Logger logger_{log_sink_};
   StopWatchdog watchdog_;
+  LogReaders log_readers_;
   const std::unique_ptr<Executor> threads_;
   Executor& executor_ = *threads_;
   outgoing::SendingThreads sending_threads_{executor_};
@@ -172,7 +173,6 @@ class Program {
                                      .sends_by_command = one_shot_run_ != nullptr,
                                      .mask = masking_lines(references_)},
                                     real_clock()};
-  DockerLogReaders docker_log_readers_;
   file_tail::FileTable file_table_{options_.storage_path, &stored_data_};
   ScrapeThread scrape_thread_{executor_};
   pyroscope::ProfilesThread profiles_thread_{executor_};

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "component/load_observer.h"
+#include "component/log_readers.h"
 #include "runtime/lifecycle.h"
 #include "runtime/nodes/component_node.h"
 #include "runtime/nodes/node_failure.h"
@@ -23,6 +24,17 @@ std::string random_trace_id() {
   static std::atomic<uint64_t> counter = std::random_device{}();
   std::mt19937_64 random(counter.fetch_add(0x9e3779b97f4a7c15));
   return fmt::format("{:016x}{:016x}", random(), random());
+}
+
+ObservedLoad observe_load(const Services& services) {
+  if (auto* const readers = services.find<LogReaders>()) readers->announce_load();
+  return ObservedLoad(services);
+}
+
+// Tells whether a component that may be getting telemetry may lead it elsewhere from now on.
+bool may_reroute(const Node& node, const Structure& previous) {
+  return dynamic_cast<const ComponentNode*>(&node) != nullptr && may_take_telemetry(node) &&
+         previous.find(node) != nullptr;
 }
 
 std::string_view failure_prefix(Node::Kind kind) {
@@ -105,7 +117,7 @@ Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
   election_->find_groups(*next);
   forget_shut_nodes(*next);
 
-  const ObservedLoad observed(environment_.options.services);
+  const ObservedLoad observed = observe_load(environment_.options.services);
   bool may_pass = false;
   const bool is_outermost = options_.id == environment_.options.id;
   if (is_outermost) environment_.load_budget.begin_load();
@@ -162,13 +174,20 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Updat
   logger.info("starting complete graph evaluation");
   std::map<uint32_t, syntax::Diagnostics> failures;  // Errors are reported in graph order.
   users_of_swaps_.clear();
+  auto* const readers = environment_.options.services.find<LogReaders>();
+  const StructurePointer previous = this->structure();
+  std::shared_ptr<void> pause;
   for (size_t step = 0; step < order.places.size(); ++step) {
     if (step == order.stop_at) co_await stop_leaving_sources(&order);
-    if (const auto found = order.standstills.find(step); found != order.standstills.end())
-      co_await begin_standstill(&found->second, logger);
     const uint32_t place = order.places[step];
     const uint32_t index = structure->order[place];
     const Member& member = structure->members[index];
+    // A reader that waited at a door of a standstill would go on without another look at its route.
+    if (!pause && readers && previous && order.changes[index] &&
+        may_reroute(*member.node, *previous))
+      pause = readers->pause();
+    if (const auto found = order.standstills.find(step); found != order.standstills.end())
+      co_await begin_standstill(&found->second, logger);
     const SteadyTime node_began = environment_.options.clock.steady();
     Span span = start_span("EvaluateNode", &whole.context());
     const Outcome outcome = co_await evaluate(structure, index, occasion, Extent::all_nodes);
@@ -190,6 +209,7 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Updat
                 {{"node_id", member.node->id()},
                  {"duration", environment_.options.clock.steady() - node_began}});
     if (order.standstill_ends.contains(step)) co_await end_standstill();
+    if (!is_in_standstill()) pause.reset();
     // Only a trial or first load may stop early: a running graph needs all its nodes.
     if ((environment_.preparation != nullptr || environment_.is_first_load_of_program) &&
         environment_.options.stop.stop_requested()) {
@@ -336,7 +356,7 @@ Task<> Module::evaluate_all_again(std::shared_ptr<Module> self) {
     self->is_evaluation_of_all_due_ = false;
     if (self->is_stopping_) co_return;
   }
-  const ObservedLoad observed(self->environment_.options.services);
+  const ObservedLoad observed = observe_load(self->environment_.options.services);
   const LoadBudget::Change change = self->environment_.load_budget.join_change();
   const StructurePointer present = self->structure();
   bool may_pass = false;

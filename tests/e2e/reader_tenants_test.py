@@ -1,6 +1,7 @@
 """Tests who gets the log of a container or a file when a reload changes the writer's tenant."""
 import datetime
 import json
+import pathlib
 import re
 import threading
 import unittest
@@ -9,6 +10,11 @@ from http_targets import Quiet, Server
 from log_sink import LogSink
 from peers import Alloy, Story, eventually
 
+PAGES = pathlib.Path(__file__).parents[2] / "docs/components"  # They are generated from the registry.
+# These sources get their lines from senders, or read nothing more for arguments that they no longer have.
+WITHOUT_TARGETS = {f"loki.source.{name}" for name in """api awsfirehose azure_event_hubs cloudflare gcplog gelf heroku journal kafka
+    kubernetes_events syslog windowsevent""".split()}
+
 
 class Logs(Server):
     """Serves both APIs. The log of any container has numbered lines, which never end."""
@@ -16,6 +22,8 @@ class Logs(Server):
     def __init__(self):
         self.is_running = True
         self.closing = threading.Event()
+        self.speaking = threading.Event()  # Without it, logs are silent after 50 lines.
+        self.speaking.set()
         outer = self
 
         class Handler(Quiet):
@@ -26,16 +34,34 @@ class Logs(Server):
                 parts = self.path.split("?")[0].split("/")
                 if parts[-1] in ("log", "logs"):
                     return self.follow(parts[-2])
+                if parts[-1] in ("podlogs", "namespaces", "pods"):
+                    return self.list(parts[-1])
                 state = {"running": {}} if outer.is_running else {"terminated": {"exitCode": 0}}
                 self.answer(200, json.dumps({
                     "State": {"Running": outer.is_running}, "Config": {"Tty": True}, "gitVersion": "v1.34.0",
                     "metadata": {"uid": parts[-1]}, "status": {"containerStatuses": [{"name": "c", "state": state}]},
                 }).encode(), "application/json")
 
+            def list(self, kind):
+                if "sendInitialEvents" in self.path:
+                    return self.answer(422, b"{}", "application/json")
+                if "watch=true" in self.path:
+                    self.send_response(200)
+                    self.end_headers()
+                    return outer.closing.wait()
+                outer.closing.wait(0.3)  # The readers of the former pods outlast the reload.
+                pods = [{"metadata": {"name": name, "namespace": "n", "uid": name}, "status": {"phase": "Running"},
+                         "spec": {"nodeName": name, "containers": [{"name": "c"}]}} for name in ("first", "second")]
+                rule = {"metadata": {"name": "all", "namespace": "n"}, "spec": {"selector": {}, "namespaceSelector": {}}}
+                items = {"pods": pods, "podlogs": [rule], "namespaces": [{"metadata": {"name": "n"}}]}[kind]
+                self.answer(200, json.dumps({"metadata": {"resourceVersion": "1"}, "items": items}).encode(), "application/json")
+
             def follow(self, name):
                 self.send_response(200)
                 self.end_headers()
                 for number in range(200_000):
+                    if number == 50:
+                        outer.speaking.wait()
                     now = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%f000Z")
                     try:
                         self.wfile.write(f"{now} {name} {number}\n".encode())
@@ -63,6 +89,14 @@ def pods(address, name, team):
     }}\n'''
 
 
+def podlogs(address, name, _):
+    return f'''loki.source.podlogs "in" {{
+        client {{ api_server = "http://{address}" }}
+        node_filter {{\nenabled = true\nnode_name = "{name}"\n}}
+        forward_to = [loki.write.out.receiver]
+    }}\n'''
+
+
 def file(folder, name, team):
     return f'''loki.source.file "in" {{
         targets = [{{__path__ = "{folder}/{name}.log", team = "{team}"}}]
@@ -85,6 +119,29 @@ def filelog(folder, name, _):
         output {{ logs = [otelcol.exporter.loki.out.input] }}
     }}
     otelcol.exporter.loki "out" {{ forward_to = [loki.write.out.receiver] }}\n'''
+
+
+FILES = file, matched_file, filelog
+CONTAINERS = docker, pods, podlogs
+
+
+def for_each(sources):
+    """Makes a test of the method for each source."""
+    class Tests:
+        def __init__(self, check):
+            self.check = check
+
+        def __set_name__(self, story, name):
+            for source in sources:
+                setattr(story, f"test_{name}_{source.__name__}", lambda test, source=source: self.check(test, source))
+    return Tests
+
+
+class Registry(unittest.TestCase):
+    def test_every_source_that_reads_targets_is_tested(self):
+        sources = {page.stem for page in PAGES.glob("*.*.md") if page.stem.startswith("loki.source.") or "`start_at`" in page.read_text()}
+        tested = {name for source in FILES + CONTAINERS for name in re.findall(r'(\S+) "in"', source("", "", ""))}
+        self.assertEqual(sources, tested - {"local.file_match"} | WITHOUT_TARGETS)
 
 
 class Tenants(Story):
@@ -137,7 +194,8 @@ class Files(Tenants):
                 if closing.wait(0.001):
                     return
 
-    def check_other_files(self, source):
+    @for_each(FILES)
+    def a_removed_file_is_not_read_for_the_next_tenant(self, source):
         for name, tenant in ("first", "a"), ("second", "b"), ("first", "a"):
             self.load(source, name, tenant, tenant)
         self.assertEqual(self.lines_of("b", "first") + self.lines_of("a", "second"), [])
@@ -145,14 +203,42 @@ class Files(Tenants):
         numbers = sorted(int(re.search(r"first (\d+)", line)[1]) for line in self.lines_of("a", "first"))
         self.assertEqual(numbers, list(range(len(numbers))))
 
-    def test_a_removed_file_is_not_read_for_the_next_tenant(self):
-        self.check_other_files(file)
+    @for_each(FILES)
+    def the_rest_of_a_file_that_was_removed_earlier_is_not_read_for_it_either(self, source):
+        def config(name, tenant):
+            small_queue = 'batch_size = "1KiB"\nqueue_config { capacity = "2KiB" }\nbatch_wait'
+            return self.config(source, name, "a", tenant).replace("batch_wait", small_queue)
 
-    def test_nor_is_one_that_local_file_match_has_found(self):
-        self.check_other_files(matched_file)
+        (self.folder / "long.log").write_text("".join(f"long {number} {'x' * 100}\n" for number in range(30_000)))
+        self.sinks["a"].status = 503
+        self.alloy = self.enter(Alloy(self.folder, config("long", "a"), ["--stability.level=experimental"]))
+        eventually(lambda: self.alloy.metric_sum("alloy_writer_received_entries_total"), what="the first lines")
+        for tenant in "ab":
+            self.assertEqual(self.alloy.reload(config("second", tenant))[0], 200)
+        eventually(lambda: "the rest of a removed target is left" in self.alloy.log() or self.lines_of("b", "long"))
+        eventually(lambda: self.lines_of("b", "second"), what="the file that has stayed")
+        self.assertEqual(self.lines_of("b", "long")[:1], [])
 
-    def test_nor_is_one_of_filelog(self):
-        self.check_other_files(filelog)
+    @for_each(FILES)
+    def a_batch_that_is_under_way_does_not_cross(self, source):
+        statements = '`replace_pattern(body, "x", "x")`,' * 3
+        slow = f'''otelcol.receiver.loki "slow" {{\noutput {{ logs = [otelcol.processor.transform.slow.input] }}\n}}
+            otelcol.processor.transform "slow" {{
+                log_statements {{\ncontext = "log"\nstatements = [{statements}]\n}}
+                output {{ logs = [otelcol.exporter.loki.slow.input] }}
+            }}
+            otelcol.exporter.loki "slow" {{ forward_to = [loki.write.out.receiver] }}\n'''
+
+        def config(name, tenant):
+            return slow + self.config(source, name, "a", tenant).replace("loki.write.out.receiver", "otelcol.receiver.loki.slow.receiver")
+
+        (self.folder / "long.log").write_text("".join(f"long {number} {'x' * 100}\n" for number in range(200_000)))
+        self.alloy = self.enter(Alloy(self.folder, config("long", "a"), ["--stability.level=experimental"]))
+        eventually(lambda: self.alloy.metric_sum("alloy_writer_received_entries_total"), what="the first lines")
+        self.assertEqual(self.alloy.reload(config("second", "b"))[0], 200)
+        eventually(lambda: self.lines_of("b", "second"), what="the next file")
+        self.assertEqual(self.alloy.stop(), 0)
+        self.assertEqual(self.lines_of("b", "long")[:1], [])
 
     def test_a_reload_after_the_new_tenant_leaves_nothing_unread(self):
         late = self.folder / "late.log"
@@ -176,37 +262,39 @@ class Containers(Tenants):
         self.addCleanup(self.logs.closing.set)
         self.place = self.logs.address
 
-    def check_a_removed_target(self, source):
+    @for_each(CONTAINERS)
+    def the_rest_of_a_removed_target_is_kept_for_its_tenant(self, source):
         self.load(source, "first", "a", "a")
         self.logs.is_running = False  # The rest of an ended container's log is read although it is no target.
         self.load(source, "second", "b", "b")
         eventually(lambda: "a destination is gone" in self.alloy.log() or self.lines_of("b", "first"))
         self.assertEqual(self.lines_of("b", "first"), [])
 
-    def check_a_target_that_stays(self, source):
+    @for_each(CONTAINERS)
+    def a_silent_target_has_followed_the_tenant_before_its_removal(self, source):
+        self.logs.speaking.clear()
+        self.addCleanup(self.logs.speaking.set)
+        self.alloy = self.enter(Alloy(self.folder, self.config(source, "first", "a", "a")))
+        eventually(lambda: len(self.lines_of("a", "first")) == 50, what="the lines before the silence")
+        self.assertEqual(self.alloy.reload(self.config(source, "first", "a", "b"))[0], 200)
+        self.logs.is_running = False
+        self.load(source, "second", "b", "b")
+        self.logs.speaking.set()
+        eventually(lambda: self.lines_of("b", "first"), what="the rest of the removed target")
+
+    @for_each(CONTAINERS)
+    def a_target_that_stays_follows_the_tenant(self, source):
         self.load(source, "first", "a", "a")
         self.load(source, "first", "a", "b")
         numbers = sorted(int(line.split()[1]) for line in self.lines_of("b", "first"))
         self.assertGreater(numbers[0], 20)
         self.assertEqual(self.sinks["b"].repeated(), {})
 
-    def test_the_rest_of_a_removed_container_is_kept_for_its_tenant(self):
-        self.check_a_removed_target(docker)
-
-    def test_the_rest_of_a_removed_pod_is_kept_for_its_tenant(self):
-        self.check_a_removed_target(pods)
-
     def test_a_container_gets_its_labels_and_its_tenant_together(self):
         self.check_changed_labels(docker)
 
     def test_a_pod_gets_its_labels_and_its_tenant_together(self):
         self.check_changed_labels(pods)
-
-    def test_a_container_that_stays_follows_the_tenant(self):
-        self.check_a_target_that_stays(docker)
-
-    def test_a_pod_that_stays_follows_the_tenant(self):
-        self.check_a_target_that_stays(pods)
 
 
 if __name__ == "__main__":

@@ -246,6 +246,14 @@ TEST_CASE("a component that passes on log lines is a LinesRelay, which asks what
   }
 }
 
+TEST_CASE("a log source passes its lines on through a SourceRoute") {
+  for (const auto& file : project()) {
+    if (!file.path.starts_with("src/components/loki/source/") || is_test(file.path)) continue;
+    for (const auto& line : file.lines)
+      if (line.contains("LogsFanout") || line.contains("Fanout<LogBatch>")) FAIL_CHECK(file.path);
+  }
+}
+
 TEST_CASE("headers have #pragma once, and a .cc file includes its own header first") {
   std::set<std::string> headers;
   for (const auto& file : project()) {

@@ -3,11 +3,11 @@
 
 #include "base/backoff.h"
 #include "base/error_context.h"
+#include "component/log_readers.h"
 #include "components/discovery/shared/docker_client.h"
 #include "components/discovery/shared/refresh.h"
 #include "net/http/client/answer_stream.h"
 #include "net/url.h"
-#include "services/docker_log_readers.h"
 
 namespace alloy::discovery::docker {
 namespace {
@@ -63,8 +63,8 @@ class Docker final : public RefreshDiscoverer {
   };
 
   bool has_log_readers() const {
-    const auto* readers = context().services.find<DockerLogReaders>();
-    return readers != nullptr && readers->count > 0;
+    const auto* readers = context().services.find<LogReaders>();
+    return readers != nullptr && readers->docker_sources > 0;
   }
   Task<> follow_events(TargetSink* sink, StopToken stop);
   Task<Result<>> refresh_at_events(std::shared_ptr<net::AnswerStream> events, TargetSink* sink,

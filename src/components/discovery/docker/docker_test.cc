@@ -1,5 +1,5 @@
+#include "component/log_readers.h"
 #include "components/discovery/shared/testing/fake_server.h"
-#include "services/docker_log_readers.h"
 
 namespace alloy {
 
@@ -51,7 +51,8 @@ TEST_CASE("discovery.docker sees a job that only an event shows") {
   answer_ping(server);
   server.set("/v1.44/networks", "[]");
   server.set("/v1.44/containers/json", "[]");
-  DockerLogReaders readers{.count = 1};
+  LogReaders readers;
+  readers.docker_sources = 1;
   ComponentHarness harness(discovery_docker);
   harness.services().add(readers);
   REQUIRE(

@@ -62,7 +62,7 @@ std::shared_ptr<Forwarder> Forwarder::create(const Options& options) {
   auto forwarder =
       std::make_shared<Forwarder>(options.clock, options.executor, options.logger, options.metrics,
                                   options.services.get<SeriesStore>(), options.data_path + "/held",
-                                  disk_bytes_max, options.services.find<outgoing::StoredData>());
+                                  disk_bytes_max, options.services);
   forwarder->component_id_ = options.global_id();
   const auto* memory = options.services.find<MemoryBudget>();
   uint64_t& growth = forwarder->growth_bytes_max_;
@@ -72,14 +72,15 @@ std::shared_ptr<Forwarder> Forwarder::create(const Options& options) {
 
 Forwarder::Forwarder(Clock& clock, Executor& executor, Logger logger, MetricRegistry& metrics,
                      SeriesStore& store, std::string folder, uint64_t held_bytes_max,
-                     outgoing::StoredData* stored)
+                     const Services& services)
     : clock_(clock),
       executor_(executor),
       logger_(std::move(logger)),
       metrics_(metrics),
       store_(store),
-      stored_(stored),
-      held_(std::move(folder), held_bytes_max, stored) {
+      stored_(services.find<outgoing::StoredData>()),
+      route_(services),
+      held_(std::move(folder), held_bytes_max, stored_) {
   count_dropped("unreadable", 0);
 }
 
@@ -89,13 +90,6 @@ void Forwarder::count_dropped(std::string reason, double batches) {
                "Batches of lines that waited on disk for others and were lost.",
                flow::lost(flow::logs), {{"reason", std::move(reason)}})
       .add(batches);
-}
-
-void Forwarder::set_receivers(std::vector<LogsReceiverPointer> receivers) {
-  // The route comes first, since deliver() looks at it before it uses the receivers.
-  route_.set({receivers});
-  fanout_.set_receivers(std::move(receivers));
-  (void)reader_route_.update_owner();
 }
 
 DeliveryPointer Forwarder::make_delivery(const std::shared_ptr<Forwarder>& self,
@@ -140,6 +134,10 @@ Result<> Forwarder::refuse_for_good(Delivery& delivery, const Error& refusal) co
   return {};
 }
 
+Result<> Forwarder::offer(const outgoing::LineOwner& read_for, const LogBatch& batch) {
+  return read_for ? route_.pass(*read_for, batch) : route_.pass_pushed(batch);
+}
+
 void Forwarder::note_lost(uint64_t number) {
   const MutexLock lock(mutex_);
   lost_.insert(number);
@@ -175,28 +173,28 @@ Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
   const int64_t read_at_ns = clock.wall().time_since_epoch().count();
   if (!self->begun_.stop_requested()) {
     const EitherStop either(stop, self->begun_.get_token());
-    Event never;
-    co_await never.wait(either.token(), timeout);
+    co_await Event().wait(either.token(), timeout);
     if (!self->begun_.stop_requested())
       co_return fail("what an earlier run left waits for receivers", ErrorKind::full);
   }
   const bool has_client = timeout != Duration::max();
-  if (!has_client && origin.owner.empty()) {
-    CO_TRY(origin.owner, co_await self->reader_route_.await_owner(stop));
+  outgoing::LineOwner read_for;
+  if (!has_client && !origin.is_pushed) {
+    const outgoing::ReaderRoute whole(self->route_);
+    CO_TRY(read_for, co_await (origin.reader ? *origin.reader : whole).await_owner(stop));
   }
   const SteadyTime deadline = has_client ? clock.steady() + timeout : SteadyTime::max();
   Handover handover = begin_handover(self, origin.kept, has_client);
-  std::shared_ptr<Attempt>& attempt = handover.attempt;
-  DeliveryPointer& delivery = handover.delivery;
+  auto& [attempt, delivery] = handover;
   Backoff backoff(offer_pause_min, offer_pause_max);
   bool has_waited = false;
   std::string route = self->route_.key();
-  const std::string owner = origin.owner.empty() ? route : origin.owner;
+  const std::string owner = read_for ? *read_for : route;
   for (; !outgoing::has_replacement({owner}, {route}); route = self->route_.key()) {
     attempt->owner = route;
     Result<> result = self->has_lines_set_aside(route)
                           ? fail("earlier lines wait for receivers", ErrorKind::full)
-                          : self->fanout_.receive({entries, delivery, read_at_ns, has_waited});
+                          : self->offer(read_for, {entries, delivery, read_at_ns, has_waited});
     // A client that is refused would hold back its later data, and repeat this to working backends.
     if (!result && result.error().kind() == ErrorKind::full &&
         delivery->admit() == Admit::within_size && delivery->has_moving_queue()) {
@@ -244,7 +242,7 @@ Task<Result<>> Forwarder::deliver_or_keep(std::shared_ptr<Forwarder> self,
                                           std::span<const LogEntry> entries, Duration timeout,
                                           StopToken stop) {
   const Result<> result =
-      co_await deliver(self, entries, nullptr, timeout, stop, {.owner = self->route_.key()});
+      co_await deliver(self, entries, nullptr, timeout, stop, {.is_pushed = true});
   if (result || result.error().kind() != ErrorKind::full || !stop.stop_requested())
     co_return result;
   co_return co_await run_blocking(self->executor_.blocking(),
@@ -327,7 +325,7 @@ Task<> Forwarder::deliver_held(std::shared_ptr<Forwarder> self, uint64_t number,
   batch.delivery->mark_stored();
   Backoff backoff(offer_pause_min, offer_pause_max);
   while (!outgoing::has_replacement({attempt->owner}, {self->route_.key()})) {
-    Result<> result = attempt->watch([&] { return self->fanout_.receive(batch); });
+    Result<> result = attempt->watch([&] { return self->route_.pass(attempt->owner, batch); });
     if (!result && result.error().kind() == ErrorKind::invalid)
       result = self->refuse_for_good(*batch.delivery, result.error());
     if (result) co_return;

@@ -17,9 +17,10 @@
 namespace alloy::loki {
 
 struct BatchOrigin {
-  // The route that the lines were read for. Without it, a source without a timeout waits after a
-  // change of the tenant, so that its reader can be stopped first.
-  std::string owner = {};
+  // The target that the lines were read from. A source without targets needs none.
+  const outgoing::ReaderRoute* reader = nullptr;
+  // A sender has brought the lines, so they don't wait for a reload. A timeout implies this.
+  bool is_pushed = false;
   // A refused batch leaves its delivery here, for a client that sends the same lines again.
   std::shared_ptr<void>* kept = nullptr;
 };
@@ -31,11 +32,9 @@ class Forwarder final {
   // `held_bytes_max` is how much may wait on disk; beyond, callers of deliver() do.
   Forwarder(Clock& clock, Executor& executor, Logger logger, MetricRegistry& metrics,
             SeriesStore& store, std::string folder, uint64_t held_bytes_max,
-            outgoing::StoredData* stored);
+            const Services& services);
 
-  void set_receivers(std::vector<LogsReceiverPointer> receivers);
-  const outgoing::LineRoute& route() const { return route_; }
-  outgoing::PendingReloads& reloads() { return reloads_; }
+  outgoing::SourceRoute& route() { return route_; }
 
   // Hands on what an earlier process left, and what receivers lose after they have taken it. Runs
   // as long as the component, which delivers nothing before.
@@ -62,6 +61,7 @@ class Forwarder final {
   static DeliveryPointer make_delivery(const std::shared_ptr<Forwarder>& self,
                                        std::shared_ptr<Attempt> attempt);
   Result<> refuse_for_good(Delivery& delivery, const Error& refusal) const;
+  Result<> offer(const outgoing::LineOwner& read_for, const LogBatch& batch);
   void note_lost(uint64_t number);
   Result<> leave_to(std::string owner, std::span<const LogEntry> entries);
   bool hold(Attempt& attempt, std::span<const LogEntry> entries);
@@ -78,10 +78,7 @@ class Forwarder final {
   MetricRegistry& metrics_;
   SeriesStore& store_;
   outgoing::StoredData* const stored_;  // If it is null, no batch is watched; see CrashNote.
-  LogsFanout fanout_;
-  outgoing::LineRoute route_{nullptr};  // No component is in front of a source.
-  outgoing::PendingReloads reloads_{stored_};
-  outgoing::ReaderRoute reader_route_{route_, reloads_};  // It is for batches without an owner.
+  outgoing::SourceRoute route_;
   incoming::HeldFiles held_;
   // Only create() sets these two.
   std::string component_id_;

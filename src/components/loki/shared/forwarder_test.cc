@@ -78,8 +78,8 @@ class Life {
   Life(const std::string& folder, std::shared_ptr<Receiver> receiver, Clock& clock = real_clock(),
        uint64_t held_bytes_max = 1 << 20)
       : forwarder_(std::make_shared<Forwarder>(clock, executor_, Logger(), metrics, store_, folder,
-                                               held_bytes_max, nullptr)) {
-    forwarder_->set_receivers({std::move(receiver)});
+                                               held_bytes_max, Services())) {
+    forwarder_->route().set_receivers({std::move(receiver)}, outgoing::no_targets);
     running_ = std::async(std::launch::async,
                           [this] { executor_.run(Forwarder::run(forwarder_, stop_.get_token())); });
   }

@@ -55,7 +55,7 @@ std::vector<std::string> HttpSource::paths() const {
 
 void HttpSource::configure(HttpSourceSettings settings,
                            std::vector<LogsReceiverPointer> forward_to) {
-  forwarder_->set_receivers(std::move(forward_to));
+  forwarder_->route().set_receivers(std::move(forward_to), outgoing::no_targets);
   auto next = std::make_shared<const HttpSourceSettings>(std::move(settings));
   const MutexLock lock(mutex_);
   settings_ = std::move(next);

@@ -402,7 +402,8 @@ LogFile::Progress LogFile::hand_on(Range range, std::string_view text, DeliveryP
                           return read_earlier({from, range.begin}, visit);
                         }};
   offer_lines(delivery, piece_bytes_ == 0 ? text : std::string_view(), place);
-  const auto result = pass_to_receivers(range, text, buffers.batch.batch(delivery, now));
+  const auto result =
+      pass_to_receivers(range, text, buffers.batch.batch(delivery, now), *buffers.owner);
   detach_held_lines(delivery, [&](std::string_view held) {
     const int64_t begin = range.begin + (held.data() - text.data());
     return ledger_->begin({begin, begin + std::ssize(held)});

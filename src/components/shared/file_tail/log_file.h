@@ -16,15 +16,12 @@
 #include "components/shared/file_tail/delivery_ledger.h"
 #include "components/shared/file_tail/rotation/read_history.h"
 #include "components/shared/file_tail/text_encoding.h"
+#include "components/shared/outgoing/storage/reader_route.h"
 #include "signals/log_batch_builder.h"
-#include "signals/logs_receiver.h"
 
 namespace alloy {
 class CrashNote;
 struct Options;
-namespace outgoing {
-class StoredData;
-}  // namespace outgoing
 }  // namespace alloy
 
 namespace alloy::file_tail {
@@ -53,15 +50,13 @@ struct ReadSettings {
 
 // The state that all files of a component share. It must outlive the files.
 struct ReadEnvironment {
-  LogsFanout& fanout;
+  outgoing::SourceRoute& route;
   Clock& clock;
   Logger logger;
   FileEvents* events = nullptr;  // If it is null, files are polled.
   std::shared_ptr<ReadMarks> marks;
   CrashWatch crashes = {};
   SerialMutex* huge_batch_turn = nullptr;  // The FileTable owns this mutex; it may be null.
-  // No lines are passed on while this returns true; see outgoing::ReaderRoute.
-  std::function<bool()> is_paused = [] { return false; };
 
   // Receivers copy a batch several times, so only one huge batch is passed on at a time. The wait
   // has a timeout, so a reader that hangs on a network file system only delays the others.
@@ -77,6 +72,7 @@ struct ReadBuffers {
   std::vector<char> bytes;
   std::string text;
   LogBatchBuilder batch;
+  outgoing::LineOwner owner;  // The lines of the present turn belong to it.
 };
 
 // The counters that a target's files share.
@@ -231,7 +227,8 @@ class LogFile {
   void watch_present_lines();
   bool find_suspect_region();
   void keep_until_delivered(Range range, std::shared_ptr<const CrashNote> note);
-  Result<> pass_to_receivers(Range range, std::string_view text, const LogBatch& batch);
+  Result<> pass_to_receivers(Range range, std::string_view text, const LogBatch& batch,
+                             const std::string& owner);
   std::optional<Progress> set_aside_if_deadly(Range range, std::string_view line,
                                               ReadCounters& counters);
   void count_gone(size_t bytes, ReadCounters& counters) const;

@@ -70,17 +70,17 @@ void LogFile::keep_until_delivered(Range range, std::shared_ptr<const CrashNote>
   });
 }
 
-Result<> LogFile::pass_to_receivers(Range range, std::string_view text, const LogBatch& batch) {
+Result<> LogFile::pass_to_receivers(Range range, std::string_view text, const LogBatch& batch,
+                                    const std::string& owner) {
   const auto turn = environment_.turn_for(text.size());
-  if (environment_.is_paused()) return fail("the destination is changing", ErrorKind::full);
-  if (range.begin >= watched_until_) return environment_.fanout.receive(batch);
+  if (range.begin >= watched_until_) return environment_.route.pass(owner, batch);
   const CrashWatch& watch = environment_.crashes;
   const bool is_alone = suspect_region_ && batch.entries.size() == 1;
   const auto note = is_alone ? note_of(watch, inode(), range.begin, text)
                              : note_of(watch, inode(), range.begin / region_bytes);
   keep_until_delivered(range, note);
   Result<> result;
-  note->watch([&] { result = environment_.fanout.receive(batch); });
+  note->watch([&] { result = environment_.route.pass(owner, batch); });
   if (is_alone) note->set_weight(held_line_weight);
   return result;
 }

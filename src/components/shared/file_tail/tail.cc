@@ -92,8 +92,10 @@ void Tail::open() {
 }
 
 Tail::Next Tail::work(ReadBuffers& buffers) {
-  // A turn keeps its labels, so one that begins before a reload has brought new ones reads nothing.
-  const bool is_paused = turn_.environment.read.is_paused();
+  // A turn keeps its labels, so it also keeps the tenant that was there before it took them.
+  buffers.owner = route().owner();
+  const bool is_paused = buffers.owner == nullptr;
+  if (route().is_cut_off()) turn_.environment.leave_rest(*this);
   if (!is_given_up() && stays_closed()) return {.after = closed_interval};
   if (!is_given_up() && !is_open_ && wants_open_.exchange(false)) open();
   const bool awaits_folder = wants_open_ && turn_.has_lost_folder;

@@ -384,7 +384,7 @@ std::optional<std::string> read_replaced(int asked_before, bool is_read, const s
   };
   AskedClock clock(run.clock, asked);
   const TailEnvironment environment{
-      .read = {.fanout = run.fanout, .clock = clock, .marks = run.environment.read.marks},
+      .read = {.route = run.route, .clock = clock, .marks = run.environment.read.marks},
       .positions = *run.positions,
       .open_files = run.open_files,
       .directories = run.directories,

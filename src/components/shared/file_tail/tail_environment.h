@@ -68,6 +68,8 @@ struct TailEnvironment {
   std::string data_folder = "/tmp";
   std::function<bool()> is_stopped = [] { return false; };
   const FileTable* table = nullptr;
+  // Gives up a removed target whose destination has been replaced.
+  std::function<void(Tail&)> leave_rest = [](Tail&) {};
 };
 
 }  // namespace alloy::file_tail

@@ -28,7 +28,7 @@ class OpenLineHolder final : public LogsReceiver {
 
 struct HoldingRun {
   explicit HoldingRun(const TestFolder& folder) : run(folder) {
-    run.fanout.set_receivers({run.collector, holder});
+    run.set_receivers({run.collector, holder});
   }
   Run run;
   std::shared_ptr<OpenLineHolder> holder = std::make_shared<OpenLineHolder>();

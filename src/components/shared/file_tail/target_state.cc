@@ -94,6 +94,7 @@ bool TargetState::revive() {
       is_lingering() && there && there->inode == vanished_ && there->born_ns <= vanished_begun_ns_;
   if (is_own_file) is_retired_ = begins_anew_ = true;
   lingers_until_ = SteadyTime::max();
+  if (!is_retired_) route_.come_back();
   return !is_retired_;
 }
 

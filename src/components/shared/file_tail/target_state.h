@@ -43,6 +43,7 @@ class TargetState {
   void publish_begin();
   void publish_end();
 
+  outgoing::ReaderRoute& route() { return route_; }
   PositionKey key() const;
   Compression compression() const;
   bool is_retired() const { return is_retired_; }
@@ -103,6 +104,7 @@ class TargetState {
 
  private:
   const TailEnvironment& environment_;
+  outgoing::ReaderRoute route_{environment_.read.route};
   std::atomic<bool> is_retired_ = false;
   std::atomic<bool> is_given_up_ = false;
   std::atomic<bool> begins_anew_ = false;

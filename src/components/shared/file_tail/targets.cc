@@ -35,20 +35,16 @@ TailedTargets::TailedTargets(TargetsOptions options)
       mounts_(std::move(options_.mounts)),
       queue_(options_.executor, options_.clock, mounts_,
              [this](const std::shared_ptr<Tail>& tail) { forget(tail); }),
-      environment_(make_environment()) {
-  if (options_.route != nullptr && options_.reloads != nullptr)
-    reader_route_.emplace(*options_.route, *options_.reloads);
-}
+      environment_(make_environment()) {}
 
 TailEnvironment TailedTargets::make_environment() {
-  return {.read = {.fanout = options_.fanout,
+  return {.read = {.route = options_.route,
                    .clock = options_.clock,
                    .logger = options_.logger,
                    .events = options_.events,
                    .marks = options_.marks,
                    .crashes = options_.crashes,
-                   .huge_batch_turn = options_.table ? options_.table->huge_batch_turn() : nullptr,
-                   .is_paused = [this] { return reader_route_ && reader_route_->must_wait(); }},
+                   .huge_batch_turn = options_.table ? options_.table->huge_batch_turn() : nullptr},
           .positions = *options_.positions,
           .open_files = open_files_,
           .directories = directories_,
@@ -69,7 +65,8 @@ TailEnvironment TailedTargets::make_environment() {
           .keys_of = [this](const std::string& path) { return keys_of(path); },
           .data_folder = options_.data_folder,
           .is_stopped = [this] { return is_stopped_.load(); },
-          .table = options_.table};
+          .table = options_.table,
+          .leave_rest = [this](Tail& tail) { leave_rest(tail); }};
 }
 
 // Retired targets are found too, because they still know how much of their rotated files was read.
@@ -136,8 +133,7 @@ bool TailedTargets::reconcile(const FileSearch& search) {
   is_complete_ = search.has_patterns || !has_links;  // A link may be retargeted at any time.
   relabel_missing(wanted);
   relabel(wanted);
-  if (reader_route_ && !reader_route_->update_owner()) give_up_for_other_tenant(wanted);
-  retire_others(wanted);
+  retire_others(wanted, hanging);
   std::vector<std::shared_ptr<Tail>> fresh = begin_new(wanted);
   std::vector<std::shared_ptr<Tail>> vanished = begin_vanished(wanted, fresh);
   count_passed_logs(search, hanging);
@@ -201,8 +197,20 @@ const std::shared_ptr<const TailSettings>& TailedTargets::settings_of(
 }
 
 // A target whose compression changes has to begin again.
-void TailedTargets::retire_others(const Labels& wanted) {
+void TailedTargets::retire_others(const Labels& wanted, const HangingMounts& hanging) {
+  // The table's patterns may be those of another source, which has taken a file with its tenant.
+  const bool may_miss = previous_->searches_itself() || !options_.route.awaits_targets();
   const MutexLock lock(mutex_);
+  // A reload may bring back a target that is ending, or remove the pattern of a deleted file.
+  if (options_.route.is_undecided()) {
+    for (const auto& [key, tail] : retired_) {
+      if (hanging.concern(key.path)) continue;
+      if (wanted.contains(key) || !is_removed(key))
+        tail->route().come_back();
+      else if (!inspect(key.path))
+        tail->route().leave();
+    }
+  }
   for (auto entry = tails_.begin(); entry != tails_.end();) {
     const std::string& path = entry->first.path;
     const bool is_wanted = wanted.contains(entry->first);
@@ -213,12 +221,13 @@ void TailedTargets::retire_others(const Labels& wanted) {
     }
     // A writer may remove and create a file again. Anything in between would be lost.
     const auto there = inspect(path);
-    if (there && !is_wanted && !entry->second->is_given_up() &&
+    if (there && !is_wanted && may_miss &&
         is_missed_by(*previous_, entry->first, *there, options_.table)) {
       is_complete_ = false;
       ++entry;
       continue;
     }
+    if (!is_wanted && is_removed(entry->first)) entry->second->route().leave();
     const auto excludes = [&](const Glob& pattern) { return pattern.matches(path); };
     if (!there && there.error().kind() == ErrorKind::not_found && !is_wanted)
       entry->second->linger();

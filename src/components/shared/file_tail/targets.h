@@ -14,7 +14,6 @@
 #include "components/shared/file_tail/rotation/stored_positions.h"
 #include "components/shared/file_tail/searched_folders.h"
 #include "components/shared/file_tail/tail_queue.h"
-#include "components/shared/outgoing/storage/reader_route.h"
 #include "signals/targets.h"
 
 namespace alloy::file_tail {
@@ -40,6 +39,7 @@ struct FileSearch {
   // All local.file_match had these patterns when the targets came, and may have others by now.
   std::vector<TargetList> found_by = {};
 
+  bool searches_itself() const { return has_patterns || would_find; }
   // Tells whether a target names the path.
   bool asks_for(const std::string& path) const;
   // Tells whether the component's own search or one of `patterns` would find a missing file.
@@ -73,7 +73,7 @@ struct TargetsOptions {
   Clock& clock;
   Logger logger;
   SeriesStore& store;
-  LogsFanout& fanout;
+  outgoing::SourceRoute& route;
   FileEvents* events = nullptr;
   std::string data_folder;
   std::shared_ptr<ReadMarks> marks;
@@ -81,9 +81,6 @@ struct TargetsOptions {
   MountWatch::System mounts = MountWatch::real_system();
   FileTable* table = nullptr;  // It is null where the component runs without a program.
   CrashWatch crashes = {};
-  // With these two, a target that was removed isn't finished for another tenant.
-  const outgoing::LineRoute* route = nullptr;
-  const outgoing::PendingReloads* reloads = nullptr;
 };
 
 class TailedTargets {
@@ -146,7 +143,8 @@ class TailedTargets {
   bool awaits_targets() const;
   void note_followed(std::span<const PositionKey> former, const HangingMounts& hanging);
   void save_route();
-  void give_up_for_other_tenant(const Labels& wanted);
+  void leave_rest(Tail& tail);
+  bool is_removed(const PositionKey& key) const;
   void finish_removed(const HangingMounts& hanging);
   void begin_removed(const PositionKey& key, const FileInfo& file);
   void relabel(const Labels& wanted);
@@ -163,7 +161,7 @@ class TailedTargets {
   SeriesRef series_of(const PositionKey& key, const LabelSet& labels) const;
   const std::shared_ptr<const TailSettings>& settings_of(const std::string& path) const
       REQUIRES(mutex_);
-  void retire_others(const Labels& wanted);
+  void retire_others(const Labels& wanted, const HangingMounts& hanging);
   bool is_leaving(const std::string& path) const REQUIRES(mutex_);
   std::vector<std::shared_ptr<Tail>> begin_new(const Labels& wanted);
   std::vector<std::shared_ptr<Tail>> begin_vanished(const Labels& wanted,
@@ -214,7 +212,6 @@ class TailedTargets {
   // Only wake_in_replaced_folders() uses these inodes of the targets' folders.
   std::map<std::string, Inode> folder_inodes_;
 
-  std::optional<outgoing::ReaderRoute> reader_route_;  // All targets share it.
   mutable Mutex mutex_;
   std::shared_ptr<const FileTable::Section> section_ GUARDED_BY(mutex_);
   std::shared_ptr<const TailSettings> settings_ GUARDED_BY(mutex_);

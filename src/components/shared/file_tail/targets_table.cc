@@ -74,13 +74,13 @@ bool TailedTargets::is_undecided() const {
 
 // The labels of a local.file_match only come with its first file, which may take long.
 bool TailedTargets::awaits_targets() const {
-  return !previous_->has_patterns && !previous_->would_find && previous_->targets.empty();
+  return !previous_->searches_itself() && previous_->targets.empty();
 }
 
 // A file that a component's own patterns don't find any more was excluded on purpose.
 void TailedTargets::note_followed(std::span<const PositionKey> former,
                                   const HangingMounts& hanging) {
-  const bool searches = previous_->has_patterns || previous_->would_find;
+  const bool searches = previous_->searches_itself();
   for (const PositionKey& key : former) {
     if (hanging.concern(key.path) || !options_.marks->is_followed(key) || find_target(key))
       continue;
@@ -115,45 +115,45 @@ void TailedTargets::finish_removed(const HangingMounts& hanging) {
 }
 
 void TailedTargets::save_route() {
-  if (options_.route == nullptr) return;
-  const std::optional<std::string> owner =
-      reader_route_ ? reader_route_->update_owner() : options_.route->key();
+  const outgoing::LineOwner owner = options_.route.owner();
   if (!owner) return;
-  const std::string& route = *owner;
-  const MutexLock lock(mutex_);
-  if (keeps_route_ || route == saved_route_) return;
-  if (replace_private_file(options_.data_folder + "/route", route)) saved_route_ = route;
+  MutexLock lock(mutex_);
+  if (keeps_route_ || *owner == saved_route_) return;
+  const Retired retired = retired_;
+  lock.unlock();
+  // Otherwise, the next start would finish them for this route.
+  for (const auto& [key, tail] : retired) leave_rest(*tail);
+  lock.lock();
+  if (replace_private_file(options_.data_folder + "/route", *owner)) saved_route_ = *owner;
+}
+
+// A search misses a file during its rotation. The table also has the patterns of other sources.
+bool TailedTargets::is_removed(const PositionKey& key) const {
+  return !previous_->find_pattern(key, options_.table) ||
+         (!previous_->searches_itself() && inspect(key.path));
 }
 
 // The positions stay, so a target that returns goes on where it was.
-void TailedTargets::give_up_for_other_tenant(const Labels& wanted) {
-  MutexLock lock(mutex_);
-  const auto all = tails_;
+void TailedTargets::leave_rest(Tail& tail) {
+  MutexLock lock(mutex_);  // The target can't be revived meanwhile.
+  if (tail.is_given_up() || !tail.route().is_cut_off()) return;
+  const bool is_behind = tail.durable().bytes < tail.size();
+  const PositionKey key = tail.key();
+  options_.marks->set_followed(key, false);
+  tail.give_up();
   lock.unlock();
-  const bool has_own_patterns = previous_->has_patterns || previous_->would_find;
-  for (const auto& [key, tail] : all) {
-    if (wanted.contains(key)) continue;
-    // A search misses a file during its rotation. The table also has the patterns of other sources.
-    if (previous_->find_pattern(key, options_.table) && (has_own_patterns || !inspect(key.path)))
-      continue;
-    if (tail->position() < tail->size() || has_unread_rest(key)) {
-      options_.logger.warn("the rest of a removed target is left, since its destination is gone",
-                           {{"path", key.path}});
-      const MutexLock counting(mutex_);
-      ++losses_.vanished;
-    }
-    tail->give_up();
-    options_.marks->set_followed(key, false);
-    queue_.wake(tail);
-  }
+  if (!is_behind && (mounts_.hanging().concern(key.path) || !has_unread_rest(key))) return;
+  options_.logger.warn("the rest of a removed target is left, since its destination is gone",
+                       {{"path", key.path}});
+  lock.lock();
+  ++losses_.vanished;
 }
 
 void TailedTargets::begin_removed(const PositionKey& key, const FileInfo& file) {
   const std::optional<LabelSet> labels = labels_of_position(key);
   const bool is_there = inspect(key.path).has_value();
   const bool has_other_tenant =
-      options_.route != nullptr &&
-      options_.route->replaces(read_file(options_.data_folder + "/route").value_or(""));
+      options_.route.replaces(read_file(options_.data_folder + "/route").value_or(""));
   MutexLock lock(mutex_);
   const auto& settings = settings_of(key.path);
   const auto excludes = [&](const Glob& pattern) { return pattern.matches(key.path); };
@@ -167,6 +167,7 @@ void TailedTargets::begin_removed(const PositionKey& key, const FileInfo& file) 
   retired_.emplace(key, tail);
   lock.unlock();
   tail->load();
+  tail->route().leave();
   tail->retire(file);
   tail->open();
   queue_.wake(tail);

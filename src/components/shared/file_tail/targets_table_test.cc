@@ -42,12 +42,12 @@ class Source {
                  .clock = clock,
                  .logger = {},
                  .store = store_,
-                 .fanout = fanout_,
+                 .route = route_,
                  .data_folder = folder.path + "/loki.source.file." + name,
                  .marks = stored.marks,
                  .positions = stored.positions,
                  .table = &table}) {
-    fanout_.set_receivers({gate});
+    route_.set_receivers({gate}, outgoing::no_targets);
     reader_ = std::thread([this] { executor_.run(targets.run(stop_.get_token())); });
   }
   ~Source() {
@@ -90,7 +90,7 @@ class Source {
  private:
   Executor executor_{2};
   SeriesStore store_;
-  LogsFanout fanout_;
+  outgoing::SourceRoute route_;
   FileSearch search_;
   StopSource stop_;
   std::thread reader_;

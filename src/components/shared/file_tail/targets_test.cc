@@ -77,12 +77,12 @@ class TargetsRun {
                   .clock = real_clock(),
                   .logger = {},
                   .store = store_,
-                  .fanout = fanout_,
+                  .route = route_,
                   .data_folder = folder.path,
                   .marks = *ReadMarks::open(folder.path + "/read_marks"),
                   .positions = *PositionsFile::open(folder.path + "/positions.yml", nullptr),
                   .mounts = std::move(mounts)}) {
-    fanout_.set_receivers({collector_});
+    route_.set_receivers({collector_}, outgoing::no_targets);
     reader_ = std::thread([this] { executor_.run(targets_.run(stop_.get_token())); });
   }
   ~TargetsRun() {
@@ -122,7 +122,7 @@ class TargetsRun {
  private:
   Executor executor_{2};
   SeriesStore store_;
-  LogsFanout fanout_;
+  outgoing::SourceRoute route_;
   std::shared_ptr<SharedCollector> collector_ = std::make_shared<SharedCollector>();
   FileSearch search_;
   TailedTargets targets_;

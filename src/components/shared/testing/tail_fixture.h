@@ -103,7 +103,7 @@ struct Run {
       bool is_stopping = false, FileTable* table = nullptr)
       : is_stopped(is_stopping),
         positions(*PositionsFile::open(folder.path + "/positions.yml", nullptr)) {
-    fanout.set_receivers({collector});
+    set_receivers({collector});
     environment.read.marks = *ReadMarks::open(folder.path + "/read_marks");
     environment.table = table;
     if (table != nullptr)
@@ -113,6 +113,9 @@ struct Run {
       return false;
     };
     tail = make_tail(folder);
+  }
+  void set_receivers(std::vector<LogsReceiverPointer> receivers) {
+    route.set_receivers(std::move(receivers), outgoing::no_targets);
   }
   std::shared_ptr<Tail> make_tail(const TestFolder& folder) { return make_tail(folder.key()); }
   std::shared_ptr<Tail> make_tail(const PositionKey& key) {
@@ -138,12 +141,12 @@ struct Run {
   bool is_stopped;
   std::shared_ptr<Collector> collector = std::make_shared<Collector>();
   SeriesStore store;
-  LogsFanout fanout;
+  outgoing::SourceRoute route;
   ManualClock clock;
   std::unique_ptr<PositionsFile> positions;
   OpenFiles open_files;
   Directories directories;
-  TailEnvironment environment{.read = {.fanout = fanout, .clock = clock},
+  TailEnvironment environment{.read = {.route = route, .clock = clock},
                               .positions = *positions,
                               .open_files = open_files,
                               .directories = directories,

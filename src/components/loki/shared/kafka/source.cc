@@ -34,7 +34,7 @@ Result<> Source::update(SourceSettings settings, std::vector<LogsReceiverPointer
                      .gather = [this, shared]() -> std::unique_ptr<Gatherer> {
                        return std::make_unique<EntryGatherer>(options_, forwarder_, shared);
                      }}));
-  forwarder_->set_receivers(std::move(forward_to));
+  forwarder_->route().set_receivers(std::move(forward_to), outgoing::no_targets);
   return {};
 }
 

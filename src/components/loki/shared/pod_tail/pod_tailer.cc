@@ -397,9 +397,8 @@ Task<Result<>> PodTailer::deliver(std::shared_ptr<Batch> batch, PodLogPosition b
     const MutexLock lock(mutex_);
     volume_.add(WallTime(Duration(batch->lines.front().timestamp_ns)), batch->text.size());
   }
-  CO_TRY(std::string owner, co_await route_.await_owner(stop));
   CO_TRY(co_await Forwarder::deliver(environment_.forwarder, batch->entries, batch, Duration::max(),
-                                     std::move(stop), {.owner = std::move(owner)}));
+                                     std::move(stop), {.reader = &route_}));
   held_.reset();
   due_.reset();
   commit(behind);

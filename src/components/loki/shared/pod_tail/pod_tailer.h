@@ -116,7 +116,7 @@ class PodTailer {
   const SeriesRef labels_;
   const SteadyTime began_;
   const Logger logger_;
-  outgoing::ReaderRoute route_{environment_.forwarder->route(), environment_.forwarder->reloads()};
+  outgoing::ReaderRoute route_{environment_.forwarder->route()};
   std::optional<PodLogPosition> position_;  // None: from the beginning.
   LineRhythm rhythm_;
   std::optional<ContainerRuns> runs_;  // This is from the last look at the pod.

@@ -110,7 +110,7 @@ void PodTailers::update(std::shared_ptr<kubernetes::ApiClient> client, bool tail
 }
 
 void PodTailers::update(WantedPods wanted) {
-  environment_.forwarder->reloads().note_update();
+  if (!wanted.pending) wanted.pending = wanted_.pending;
   wanted_ = std::move(wanted);
   changed_.notify();
 }
@@ -138,8 +138,8 @@ Task<> PodTailers::reconcile(StopToken stop) {
     asking_ = StopSource();
     tasks_.spawn(learn_version(settings_, asking_.get_token()));
   }
-  const int reloads = environment_.forwarder->reloads().count();
   const WantedPods wanted = wanted_;
+  wanted_.pending.reset();  // The copy lasts until the readers match.
   std::map<Key, const PodTarget*> by_key;
   for (const PodTarget& target : wanted.own) by_key.emplace(target.position_key(), &target);
 
@@ -149,7 +149,6 @@ Task<> PodTailers::reconcile(StopToken stop) {
   const auto kept = all_running();
   for (const auto& [key, target] : by_key)
     if (!kept.contains(key)) start(*target, stop);
-  environment_.forwarder->reloads().note_applied(reloads);
   forget_gone(by_key, wanted.elsewhere);
   note_route();
 }

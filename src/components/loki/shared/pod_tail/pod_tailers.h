@@ -38,6 +38,7 @@ struct WantedPods {
   // Paths of the positions of those that other nodes read now: they are kept, for when these
   // containers come back to us.
   std::set<std::string> elsewhere;
+  outgoing::PendingTargets pending = nullptr;
 };
 
 class PodTailers {

@@ -176,7 +176,7 @@ Task<Result<>> Cloudflare::update(Arguments arguments) {
   for (const auto& [name, value] : arguments.labels) labels.set(name, value);
   target->labels = store_.intern(labels.labels());
   target->key = {"cursor-" + arguments.zone_id, labels.build().describe()};
-  forwarder_->set_receivers(arguments.forward_to);
+  forwarder_->route().set_receivers(arguments.forward_to, outgoing::no_targets);
   target->arguments = std::move(arguments);
   const MutexLock lock(mutex_);
   target_ = std::move(target);

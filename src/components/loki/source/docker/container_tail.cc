@@ -389,9 +389,8 @@ struct ContainerTail::Batch {
 };
 
 Task<Result<>> ContainerTail::deliver(std::shared_ptr<Batch> batch, StopToken stop) {
-  CO_TRY(std::string owner, co_await route_.await_owner(stop));
   co_return co_await Forwarder::deliver(environment_.forwarder, batch->entries, batch,
-                                        Duration::max(), stop, {.owner = std::move(owner)});
+                                        Duration::max(), stop, {.reader = &route_});
 }
 
 Task<Result<>> ContainerTail::hand_on(std::vector<LogLine> lines, StopToken stop) {

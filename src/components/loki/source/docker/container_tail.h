@@ -153,7 +153,7 @@ class ContainerTail {
   const std::string labels_text_;
   const SeriesRef standard_output_;
   const SeriesRef standard_error_;
-  outgoing::ReaderRoute route_{environment_.forwarder->route(), environment_.forwarder->reloads()};
+  outgoing::ReaderRoute route_{environment_.forwarder->route()};
   Place place_;
   // The open lines of an answer that has broken off are kept until the engine answers again.
   std::unique_ptr<Answer> answer_;

@@ -8,10 +8,10 @@
 #include "base/mutex.h"
 #include "base/system/private_storage.h"
 #include "base/text.h"
+#include "component/log_readers.h"
 #include "components/loki/source/docker/container_tail.h"
 #include "components/shared/outgoing/storage/stored_data.h"
 #include "net/url.h"
-#include "services/docker_log_readers.h"
 #include "services/identity.h"
 #include "signals/targets.h"
 
@@ -163,6 +163,7 @@ class Docker final : public AwaitingComponentWith<Arguments> {
   std::unique_ptr<PositionsFile> targets_;
   std::shared_ptr<const Arguments> arguments_;
   std::shared_ptr<DockerEngine> engine_;
+  outgoing::PendingTargets pending_;
   Event changed_;
   mutable Mutex mutex_;
   std::map<std::string, std::unique_ptr<Followed>> followed_ GUARDED_BY(mutex_);
@@ -213,8 +214,7 @@ Task<Result<>> Docker::update(Arguments arguments) {
           std::move(engine).error().with_context("failed to create docker client"));
     engine_ = std::make_shared<DockerEngine>(*std::move(engine));
   }
-  forwarder_->reloads().note_update();
-  forwarder_->set_receivers(arguments.forward_to);
+  forwarder_->route().set_receivers(arguments.forward_to, &pending_);
   arguments_ = std::make_shared<const Arguments>(std::move(arguments));
   changed_.notify();
   co_return Result<>();
@@ -224,7 +224,7 @@ Task<Result<>> Docker::update(Arguments arguments) {
 Task<> Docker::reconcile() {
   const auto arguments = arguments_;
   const auto engine = engine_;
-  const int reloads = forwarder_->reloads().count();
+  const auto pending = std::exchange(pending_, nullptr);
   const auto wanted = containers_of(*arguments);
   std::vector<std::string> ending;
   for (const auto& [id, followed] : all_followed()) {
@@ -250,7 +250,6 @@ Task<> Docker::reconcile() {
   }
   for (const auto& [id, labels] : wanted)
     if (find_followed(id) == nullptr) begin(id, labels);
-  forwarder_->reloads().note_applied(reloads);
 }
 
 Task<> Docker::end(std::string id) {
@@ -294,8 +293,8 @@ Task<> Docker::follow(Followed* followed) {
 }
 
 Task<> Docker::run(StopToken stop) {
-  auto* const readers = options().services.find<DockerLogReaders>();
-  if (readers != nullptr) ++readers->count;
+  auto* const readers = options().services.find<LogReaders>();
+  if (readers != nullptr) ++readers->docker_sources;
   std::vector<PositionsOwner::File> files = places_->files();
   const auto explain = [](const PositionKey& key) { return PositionsOwner::Entry{key.path, true}; };
   files.insert(files.begin(),
@@ -319,7 +318,7 @@ Task<> Docker::run(StopToken stop) {
   co_await tasks.join();
   (void)co_await run_blocking(options().executor.blocking(), [this] { return save(); });
   owner_.leave();
-  if (readers != nullptr) --readers->count;
+  if (readers != nullptr) --readers->docker_sources;
 }
 
 // A writer may get another tenant without an update of this component.

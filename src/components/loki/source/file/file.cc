@@ -76,9 +76,8 @@ class SourceFile final : public AwaitingComponentWith<Arguments> {
   std::shared_ptr<const Given> given_;
   StopSource pause_;  // Ends the pause between two searches for files.
   file_tail::FileHealth health_;
-  LogsFanout fanout_;
-  outgoing::LineRoute route_{nullptr};
-  outgoing::PendingReloads reloads_{options().services.find<outgoing::StoredData>()};
+  outgoing::SourceRoute route_{options().services};
+  outgoing::PendingTargets pending_;
   std::unique_ptr<FileEvents> events_;
   std::unique_ptr<TailedTargets> targets_;
 };
@@ -89,10 +88,7 @@ Task<Result<>> SourceFile::update(Arguments arguments) {
     search.found_by = table->patterns();
   if (targets_ == nullptr) CO_TRY(co_await start(arguments.legacy_positions_file));
   if (given_ == nullptr) report_healthy("");
-  reloads_.note_update();
-  // The route comes first, since the readers look at it before they use the receivers.
-  route_.set({arguments.forward_to});
-  fanout_.set_receivers(arguments.forward_to);
+  route_.set_receivers(arguments.forward_to, &pending_);
   targets_->announce([search](const std::string& path) { return search.asks_for(path); });
   given_ = std::make_shared<const Given>(std::move(arguments), std::move(search));
   report_health();
@@ -123,15 +119,13 @@ Task<Result<>> SourceFile::start(std::string legacy_positions) {
                                 .clock = clock(),
                                 .logger = logger(),
                                 .store = *store,
-                                .fanout = fanout_,
+                                .route = route_,
                                 .events = events_.get(),
                                 .data_folder = options().data_path,
                                 .marks = std::move(kept.marks),
                                 .positions = std::move(kept.positions),
                                 .table = options().services.find<file_tail::FileTable>(),
-                                .crashes = file_tail::CrashWatch::of(options()),
-                                .route = &route_,
-                                .reloads = &reloads_});
+                                .crashes = file_tail::CrashWatch::of(options())});
   options().metrics.collector(
       [targets = targets_.get()](MetricFamilies& families) { collect(*targets, families); });
   co_return Result<>();
@@ -154,11 +148,11 @@ Task<> SourceFile::follow_arguments(StopToken stop) {
   Backoff backoff(predecessor_interval, predecessor_interval_max);
   while (!stop.stop_requested()) {
     const auto given = given_;
-    const int reloads = reloads_.count();
+    auto pending = std::exchange(pending_, nullptr);
     const bool is_complete = co_await run_blocking(
         options().executor.blocking(),
         [targets = targets_.get(), given] { return targets->reconcile(given->search); });
-    reloads_.note_applied(reloads);
+    pending.reset();
     report_health();
     if (given != given_) continue;
     pause_ = StopSource();

@@ -226,7 +226,7 @@ Task<Result<>> GcpLog::pull(Arguments arguments) {
                                      forwarder_));
   co_await stop_listening();
   co_await stop_pulling();
-  forwarder_->set_receivers(std::move(arguments.forward_to));
+  forwarder_->route().set_receivers(std::move(arguments.forward_to), outgoing::no_targets);
   puller_ = std::move(puller);
   show("pull", pull.labels);
   if (is_running_) start_pulling();

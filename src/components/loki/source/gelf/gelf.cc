@@ -149,7 +149,7 @@ class Gelf final : public AwaitingComponentWith<Arguments> {
                                      [this](const Listening& given) { return open(given); }));
     if (listener_.address() != former)
       logger().info("listening for GELF UDP messages", {{"listen_address", listener_.address()}});
-    shared_.forwarder->set_receivers(arguments.forward_to);
+    shared_.forwarder->route().set_receivers(arguments.forward_to, outgoing::no_targets);
     shared_.arguments = std::move(arguments);
     co_return Result<>();
   }

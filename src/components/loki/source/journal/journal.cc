@@ -161,7 +161,7 @@ Task<Result<>> SourceJournal::update(Arguments arguments) {
     if (!match.empty() && std::ranges::count(match, '=') != 1)
       co_return fail(fmt::format("Error parsing journal reader 'matches' configuration value: {}",
                                  quote(match)));
-  forwarder_->set_receivers(arguments.forward_to);
+  forwarder_->route().set_receivers(arguments.forward_to, outgoing::no_targets);
   arguments_ = std::make_shared<const Arguments>(std::move(arguments));
   co_return Result<>();
 }

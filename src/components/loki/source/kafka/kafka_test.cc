@@ -43,7 +43,7 @@ TEST_CASE("lines that wait for room are left to the next owner of their partitio
   const auto collector = std::make_shared<loki::TestCollector>(store);
   collector->refuse(1'000'000);
   const auto forwarder = loki::Forwarder::create(options);
-  forwarder->set_receivers({collector});
+  forwarder->route().set_receivers({collector}, outgoing::no_targets);
   loki::kafka::EntryGatherer gatherer(options, forwarder,
                                       std::make_shared<loki::kafka::SourceSettings>(
                                           loki::kafka::SourceSettings{.labels = {{"job", "j"}}}));

@@ -58,6 +58,7 @@ class SourceKubernetes final : public AwaitingComponentWith<Arguments> {
   PositionsOwner owner_{options()};
   std::shared_ptr<PositionsFile> positions_;
   std::optional<Arguments> arguments_;
+  outgoing::PendingTargets pending_;
   Event cluster_changed_;
   std::atomic<bool> is_clustered_ = false;
 };
@@ -67,12 +68,12 @@ Task<Result<>> SourceKubernetes::update(Arguments arguments) {
     CO_TRY(positions_, co_await open_saved_positions(options()));
     tailers_.set_positions(positions_);
   }
-  forwarder_->set_receivers(arguments.forward_to);
   if (!arguments_ || arguments_->client != arguments.client) {
     CO_TRY(auto client, with_context(kubernetes::ApiClient::create(arguments.client, options()),
                                      "building Kubernetes config"));
     tailers_.update(std::move(client), false);
   }
+  forwarder_->route().set_receivers(arguments.forward_to, &pending_);
   is_clustered_ = arguments.clustering.enabled;
   arguments_ = std::move(arguments);
   distribute();
@@ -84,6 +85,7 @@ void SourceKubernetes::distribute() {
       arguments_->clustering.enabled ? options().services.find<Cluster>() : nullptr;
   const auto view = cluster != nullptr ? cluster->view() : nullptr;
   WantedPods wanted;
+  wanted.pending = std::exchange(pending_, nullptr);
   KeySet seen;
   for (const Target& labels : arguments_->targets) {
     const uint64_t key = key_in_cluster(labels);

@@ -121,7 +121,7 @@ Task<Result<>> Events::update(Arguments arguments) {
     CO_TRY(setup->client, with_context(kubernetes::ApiClient::create(arguments.client, options()),
                                        "building Kubernetes client config"));
   }
-  forwarder_->set_receivers(arguments.forward_to);
+  forwarder_->route().set_receivers(arguments.forward_to, outgoing::no_targets);
   setup->arguments = std::move(arguments);
   setup_ = std::move(setup);
   changed_.notify();

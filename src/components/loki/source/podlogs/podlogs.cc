@@ -112,6 +112,7 @@ class SourcePodLogs final : public AwaitingComponentWith<Arguments> {
   PositionsOwner owner_{options()};
   std::shared_ptr<PositionsFile> positions_;
   std::shared_ptr<const Setup> setup_;
+  outgoing::PendingTargets pending_;
   std::atomic<bool> is_clustered_ = false;
   std::shared_ptr<kubernetes::ObjectWatch> cluster_;  // While it is followed.
   Event changed_;                                     // The setup, or who shares the work.
@@ -129,7 +130,6 @@ Task<Result<>> SourcePodLogs::update(Arguments arguments) {
     CO_TRY(positions_, co_await open_saved_positions(options()));
     tailers_.set_positions(positions_);
   }
-  forwarder_->set_receivers(arguments.forward_to);
   if (setup_ != nullptr && setup_->arguments.client == arguments.client) {
     setup->client = setup_->client;
   } else {
@@ -139,6 +139,7 @@ Task<Result<>> SourcePodLogs::update(Arguments arguments) {
   if (setup_ == nullptr || setup_->client != setup->client ||
       setup_->arguments.tail_from_end != arguments.tail_from_end)
     tailers_.update(setup->client, arguments.tail_from_end);
+  forwarder_->route().set_receivers(arguments.forward_to, &pending_);
   setup->arguments = std::move(arguments);
   setup_ = std::move(setup);
   is_clustered_ = setup_->arguments.clustering.enabled;
@@ -207,6 +208,7 @@ Task<> SourcePodLogs::follow_once(StopToken stop) {
   tasks.spawn(Wait::run(this, setup, &other));
   bool is_reconciled = false;
   while (co_await cluster->next(other.get_token())) {
+    if (!setup_->follows_alike(*setup)) continue;  // These are the pods of a former setup.
     if (is_reconciled && !concerns_any(cluster->changes(), *cluster)) continue;
     is_reconciled = cluster->is_complete();
     const SteadyTime began = clock().steady();
@@ -241,7 +243,9 @@ void SourcePodLogs::reconcile(const kubernetes::ObjectWatch& cluster) {
     infos.push_back(std::move(found.info));
     std::ranges::move(found.targets, std::back_inserter(targets));
   }
-  tailers_.update(distribute(std::move(targets)));
+  WantedPods wanted = distribute(std::move(targets));
+  wanted.pending = std::exchange(pending_, nullptr);
+  tailers_.update(std::move(wanted));
   const MutexLock lock(mutex_);
   infos_ = std::move(infos);
 }

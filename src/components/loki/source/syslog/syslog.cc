@@ -113,7 +113,8 @@ Result<> Syslog::update(Arguments arguments) {
   awaits_closing_ |= has_other_receivers && std::ranges::any_of(ports_, [this](const auto& port) {
                        return port && has_to_move(*port);
                      });
-  if (!awaits_closing_) forwarder_->set_receivers(arguments_.forward_to);
+  if (!awaits_closing_)
+    forwarder_->route().set_receivers(arguments_.forward_to, outgoing::no_targets);
   if (DryRun::includes(options())) try_ports();
   changed_.notify();
   return {};
@@ -187,7 +188,7 @@ Task<> Syslog::reconcile() {
   co_await ending.join();
   if (closes) {
     awaits_closing_ = false;
-    forwarder_->set_receivers(arguments_.forward_to);
+    forwarder_->route().set_receivers(arguments_.forward_to, outgoing::no_targets);
   }
   ports_ = std::move(chosen);
   wanted_ = wanted;

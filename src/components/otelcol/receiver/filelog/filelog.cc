@@ -58,10 +58,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
   explicit Filelog(Options options)
       : AwaitingComponentWith(std::move(options)),
         forwarder_(std::make_shared<Forwarder>(this->options(), "file_log")),
-        records_(std::make_shared<RecordMaker>(this->options(), forwarder_)) {
-    fanout_.set_receivers({records_});
-    route_.set({{records_}});
-  }
+        records_(std::make_shared<RecordMaker>(this->options(), forwarder_)) {}
 
   Task<Result<>> update(Arguments arguments) override {
     CO_TRY(arguments.check());
@@ -73,8 +70,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     CO_TRY(file_tail::TextEncoding::find(encoding));
     CO_TRY(records_->update(arguments));
     if (!targets_) CO_TRY(co_await start(arguments.storage));
-    reloads_.note_update();
-    forwarder_->set_output(arguments.output);
+    route_.set_receivers({records_}, &pending_, [&] { forwarder_->set_output(arguments.output); });
     arguments.encoding = std::move(encoding);
     targets_->announce([search](const std::string& path) { return search.includes(path); });
     given_ = std::make_shared<const Given>(std::move(arguments), std::move(search), piece_bytes);
@@ -128,15 +124,13 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
                                   .clock = clock(),
                                   .logger = logger(),
                                   .store = options().services.get<SeriesStore>(),
-                                  .fanout = fanout_,
+                                  .route = route_,
                                   .events = events_.get(),
                                   .data_folder = folder,
                                   .marks = marks_,
                                   .positions = positions_,
                                   .table = options().services.find<file_tail::FileTable>(),
-                                  .crashes = file_tail::CrashWatch::of(options()),
-                                  .route = &route_,
-                                  .reloads = &reloads_});
+                                  .crashes = file_tail::CrashWatch::of(options())});
     options().metrics.collector([this](MetricFamilies& families) { collect(families); });
     co_return Result<>();
   }
@@ -146,10 +140,10 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
   Task<> follow(StopToken stop) {
     while (!stop.stop_requested()) {
       const GivenPointer given = given_;
-      const int reloads = reloads_.count();
+      auto pending = std::exchange(pending_, nullptr);
       co_await run_blocking(options().executor.blocking(),
                             [this, given, stop] { look(given, stop); });
-      reloads_.note_applied(reloads);
+      pending.reset();
       if (given != given_) continue;
       pause_ = StopSource();
       // It has a copy, as it may be called on another thread while pause_ is replaced.
@@ -371,9 +365,8 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
 
   const std::shared_ptr<Forwarder> forwarder_;
   const std::shared_ptr<RecordMaker> records_;
-  LogsFanout fanout_;
-  outgoing::LineRoute route_{nullptr};
-  outgoing::PendingReloads reloads_{options().services.find<outgoing::StoredData>()};
+  outgoing::SourceRoute route_{options().services};
+  outgoing::PendingTargets pending_;
   std::unique_ptr<FileEvents> events_;
   std::shared_ptr<PositionsFile> positions_;
   std::shared_ptr<file_tail::ReadMarks> marks_;

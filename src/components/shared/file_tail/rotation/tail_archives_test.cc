@@ -271,7 +271,7 @@ TEST_CASE("a rotated file that nobody took and that was compressed since is read
   {
     Run run(folder);
     CHECK(run.read() == "one ");
-    run.fanout.set_receivers({std::make_shared<Refuser>()});
+    run.set_receivers({std::make_shared<Refuser>()});
     SUBCASE("after some of it") { folder.write("two\n"); }
     SUBCASE("after nothing") {
       rename_aside(folder);
@@ -357,12 +357,12 @@ TEST_CASE("refused lines are taken from the archive of their truncated file") {
   const TestFolder folder;
   folder.write(many("a"));
   Run run(folder);
-  run.fanout.set_receivers({std::make_shared<Refuser>()});
+  run.set_receivers({std::make_shared<Refuser>()});
   run.read();
   folder.rotate_by_copy();
   run_program("gzip " + folder.log + ".1");
   run.read();
-  run.fanout.set_receivers({run.collector});
+  run.set_receivers({run.collector});
   CHECK(brief(run.read()) == "[a] ");
 }
 

@@ -92,7 +92,7 @@ TEST_CASE("a copy without the last lines is not read again if these were truncat
     folder.let_time_pass();
     fs::copy_file(folder.log, folder.log + ".1");
     folder.let_time_pass(folder.log + ".1");
-    run.fanout.set_receivers({run.collector, std::make_shared<Truncater>(folder)});
+    run.set_receivers({run.collector, std::make_shared<Truncater>(folder)});
     folder.write("late\n");
     SUBCASE("nor by the target of its own") {
       SUBCASE("that is found at once") { is_found = true; }
@@ -101,7 +101,7 @@ TEST_CASE("a copy without the last lines is not read again if these were truncat
       run.read_with(*run.make_tail(PositionKey{folder.log + ".1", "{}"}));
     }
     SUBCASE("nor with the original") { run.read(); }
-    run.fanout.set_receivers({run.collector});
+    run.set_receivers({run.collector});
     folder.write("new\n");
     CHECK(brief(run.read()) == expected + "new ");
   }
@@ -257,9 +257,9 @@ TEST_CASE("a short copy from before the first read is not read again, however fa
   run.environment.find_target = [&](const PositionKey& key) {
     return key.path == folder.log ? run.tail : nullptr;
   };
-  run.fanout.set_receivers({run.collector, std::make_shared<Truncater>(folder)});
+  run.set_receivers({run.collector, std::make_shared<Truncater>(folder)});
   CHECK(run.read() == "one late ");
-  run.fanout.set_receivers({run.collector});
+  run.set_receivers({run.collector});
   const auto copy = run.make_tail(PositionKey{folder.log + ".1", "{}"});
   run.read();
   CHECK(run.read_with(*copy) == "one late ");

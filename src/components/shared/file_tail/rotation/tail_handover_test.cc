@@ -108,7 +108,7 @@ TEST_CASE(
   folder.write(many("one"));
   Run run(folder);
   const auto holder = std::make_shared<Holder>();
-  run.fanout.set_receivers({holder});
+  run.set_receivers({holder});
   run.read();
   folder.write("two\n");
   run.read();

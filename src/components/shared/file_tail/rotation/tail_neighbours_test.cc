@@ -382,7 +382,7 @@ TEST_CASE("a log without a copy isn't polled while its receiver holds its lines"
   const TestFolder folder;
   folder.write("one\n");
   Run run(folder);
-  run.fanout.set_receivers({std::make_shared<Holder>()});
+  run.set_receivers({std::make_shared<Holder>()});
   const TailSettings polled{.poll_min = 1s, .poll_max = 1s};
   run.tail->set_settings(std::make_shared<const TailSettings>(polled));
   run.read();

@@ -133,7 +133,7 @@ TEST_CASE("the next file of a hard link is no copy, although it has only the hea
   Run run(folder);
   const auto rotator = std::make_shared<Rotator>();
   rotator->folder = &folder;
-  run.fanout.set_receivers({run.collector, rotator});
+  run.set_receivers({run.collector, rotator});
   CHECK(run.read() == "header one header ");
 }
 

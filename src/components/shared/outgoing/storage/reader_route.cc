@@ -1,78 +1,112 @@
 #include "components/shared/outgoing/storage/reader_route.h"
 
+#include "component/log_readers.h"
 #include "components/shared/outgoing/storage/served_by.h"
 #include "components/shared/outgoing/storage/stored_data.h"
 
 namespace alloy::outgoing {
 
-// A writer asks for all held lines before it changes its tenant, and that call tells the time.
-PendingReloads::PendingReloads(StoredData* stored) : stored_(stored) {
-  if (stored == nullptr) return;
-  subscription_ = stored->hold_lines([announced_at = announced_at_] {
-    *announced_at = real_clock().steady();
-    return false;
-  });
+// Silent readers haven't noticed the last load, and the next one may remove their targets.
+SourceRoute::SourceRoute(const Services& services)
+    : stored_(services.find<StoredData>()), readers_(services.find<LogReaders>()) {
+  if (readers_ != nullptr) subscription_ = readers_->before_loads([this] { follow(); });
 }
 
-void PendingReloads::note_update() {
-  if (stored_ != nullptr && stored_->is_loading()) ++count_;
+void SourceRoute::set_receivers(std::vector<LogsReceiverPointer> receivers, PendingTargets* pending,
+                                const std::function<void()>& change) {
+  if (pending != no_targets && stored_ != nullptr && stored_->is_loading()) *pending = pending_;
+  MutexLock lock(mutex_);
+  const bool reroutes = !receivers_.empty() && (receivers != receivers_ || change);
+  lock.unlock();
+  const auto pause = reroutes && readers_ != nullptr ? readers_->pause() : nullptr;
+  if (change) change();
+  route_.set({receivers});
+  fanout_.set_receivers(receivers);
+  lock.lock();
+  receivers_.swap(receivers);
+  version_.reset();
+  lock.unlock();
+  follow();
 }
 
-// The count rises during a load, so it has to be read second.
-bool PendingReloads::has_any() const {
-  return stored_ != nullptr && (stored_->is_loading() || count_ > 0);
+// Targets become pending during a load, so they have to be looked at second.
+bool SourceRoute::is_undecided() const {
+  return stored_ != nullptr && (stored_->is_loading() || pending_.use_count() > 1);
 }
 
-bool PendingReloads::has_change_since(SteadyTime time) const {
-  constexpr Duration change_time_max = 2s;  // The change follows its announcement.
-  return announced_at_->load() > time - change_time_max;
-}
-
-bool ReaderRoute::must_wait() {
-  return (reloads_.has_any() || is_waiting_ || reloads_.has_change_since(followed_at_)) &&
-         !update_owner();
-}
-
-std::optional<std::string> ReaderRoute::update_owner() {
+// Makes the present route the owner, unless that has to wait for the targets of a reload.
+SourceRoute::Followed SourceRoute::follow() {
   // Loads of modules may follow each other without a pause.
   constexpr Duration wait_max = 30s;
-  const SteadyTime now = real_clock().steady();
-  std::string present = route_.key();
-  const bool is_undecided = reloads_.has_any();
   const MutexLock lock(mutex_);
-  const bool is_replaced =
-      !owner_.empty() && present != owner_ && has_replacement({owner_}, {present});
-  if (is_replaced && has_left_) return owner_;
-  if (is_replaced && is_undecided) {
-    if (!is_waiting_.exchange(true)) waiting_since_ = now;
-    if (now - waiting_since_ < wait_max) return std::nullopt;
+  std::optional<uint64_t> version;
+  if (stored_ != nullptr && !stored_->is_loading()) version = stored_->destinations_version();
+  if (version && version == version_) return {owner_};
+  version_.reset();
+  std::string present = route_.key();
+  if (is_undecided() && has_replacement({*owner_}, {present})) {
+    const SteadyTime now = real_clock().steady();
+    if (!waiting_since_) waiting_since_ = now;
+    if (now - *waiting_since_ < wait_max) return {.owner = owner_, .is_replaced = true};
   }
-  is_waiting_ = false;
-  followed_at_ = now;
-  return owner_ = std::move(present);
+  waiting_since_.reset();
+  version_ = version;
+  if (present != *owner_) owner_ = std::make_shared<std::string>(std::move(present));
+  return {owner_};
 }
 
-Task<Result<std::string>> ReaderRoute::await_owner(StopToken stop) {
+LineOwner SourceRoute::owner() {
+  if (readers_ != nullptr && readers_->is_paused()) return nullptr;
+  Followed followed = follow();
+  return followed.is_replaced ? nullptr : std::move(followed.owner);
+}
+
+Result<> SourceRoute::pass(const std::string& owner, const LogBatch& batch) {
+  const LogReaders::Passing passing(readers_);
+  const LineOwner present = this->owner();
+  if (present == nullptr || (*present != owner && has_replacement({owner}, {*present})))
+    return fail("the destination is changing", ErrorKind::full);
+  return fanout_.receive(batch);
+}
+
+// A target leaves before its source follows a new route, so it has to be looked at second.
+LineOwner ReaderRoute::owner() const {
+  LineOwner present = source_.owner();
+  const MutexLock lock(mutex_);
+  return present && last_owner_ ? last_owner_ : present;
+}
+
+Task<Result<LineOwner>> ReaderRoute::await_owner(StopToken stop) const {
   constexpr Duration poll_interval = 50ms;
-  std::optional<std::string> found = update_owner();
-  for (; !found; found = update_owner()) {
+  LineOwner found = owner();
+  for (; !found; found = owner()) {
     co_await sleep_for(poll_interval, stop);
     if (stop.stop_requested())
       co_return fail("the destination has changed meanwhile", ErrorKind::stopped);
   }
-  co_return *std::move(found);
+  co_return found;
 }
 
-// A silent reader hasn't noticed earlier reloads, which have kept its target.
 void ReaderRoute::leave() {
-  (void)update_owner();
+  LineOwner present = source_.follow().owner;
   const MutexLock lock(mutex_);
-  has_left_ = true;
+  if (!last_owner_) last_owner_ = std::move(present);
+}
+
+void ReaderRoute::come_back() {
+  const MutexLock lock(mutex_);
+  last_owner_ = nullptr;
 }
 
 std::optional<std::string> ReaderRoute::last_owner() const {
   const MutexLock lock(mutex_);
-  return has_left_ ? std::optional(owner_) : std::nullopt;
+  return last_owner_ ? std::optional(*last_owner_) : std::nullopt;
+}
+
+bool ReaderRoute::is_cut_off() const {
+  const std::optional<std::string> last = last_owner();
+  const LineOwner present = last ? source_.owner() : nullptr;
+  return present && has_replacement({*last}, {*present});
 }
 
 }  // namespace alloy::outgoing

@@ -3,7 +3,7 @@
 // has been replaced, until their source has applied the targets of that reload.
 #pragma once
 
-#include <atomic>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,61 +11,91 @@
 #include "base/clock.h"
 #include "base/mutex.h"
 #include "base/task.h"
+#include "component/services.h"
 #include "components/shared/outgoing/storage/line_route.h"
+
+namespace alloy {
+class LogReaders;
+}
 
 namespace alloy::outgoing {
 
-// Tells whether the readers of a source may be those of a former configuration. It is thread-safe.
-class PendingReloads {
- public:
-  // `stored` may be null.
-  explicit PendingReloads(StoredData* stored);
+// This is the key of the route that lines were read for; see LineRoute::key().
+using LineOwner = std::shared_ptr<const std::string>;
 
-  // The source calls this whenever it gets targets.
-  void note_update();
-  // The source takes this number before it begins and ends readers, and reports it afterwards.
-  int count() const { return count_; }
-  void note_applied(int count) { count_ -= count; }
-  bool has_any() const;
-  // Tells whether a tenant may have been replaced after that time, also outside a load.
-  bool has_change_since(SteadyTime time) const;
+// A source keeps this until its readers match the targets of a reload: those of removed targets
+// have called ReaderRoute::leave(), and the others have their new labels.
+using PendingTargets = std::shared_ptr<const void>;
+// A source passes this if it never reads on for arguments that it no longer has.
+inline constexpr PendingTargets* no_targets = nullptr;
+
+// The way out of a log source. It is thread-safe.
+class SourceRoute {
+ public:
+  explicit SourceRoute(const Services& services = {});
+
+  // During a load, it sets `pending`. `change` may reroute what lies behind the receivers.
+  void set_receivers(std::vector<LogsReceiverPointer> receivers, PendingTargets* pending,
+                     const std::function<void()>& change = nullptr);
+  std::string key() const { return route_.key(); }
+  bool replaces(const std::string& former_key) const { return route_.replaces(former_key); }
+
+  // Returns whom lines belong to that are read now, or null if the readers have to wait.
+  LineOwner owner();
+  // Refuses the batch while the readers have to wait, or if its owner has been replaced.
+  Result<> pass(const std::string& owner, const LogBatch& batch);
+  // What a sender brings during a reload may take either route, so it never waits.
+  Result<> pass_pushed(const LogBatch& batch) { return fanout_.receive(batch); }
+
+  // Tells whether the readers may be those of a former configuration.
+  bool is_undecided() const;
+  // Tells whether they wait for that reason, because a destination has been replaced.
+  bool awaits_targets() { return follow().is_replaced; }
 
  private:
-  const StoredData* const stored_;
-  const std::shared_ptr<std::atomic<SteadyTime>> announced_at_ =
-      std::make_shared<std::atomic<SteadyTime>>(SteadyTime::min());
+  friend class ReaderRoute;
+  struct Followed {
+    LineOwner owner;
+    bool is_replaced = false;
+  };
+  Followed follow();
+
+  const StoredData* const stored_;  // These two are null without a program.
+  LogReaders* const readers_;
+  const PendingTargets pending_ = std::make_shared<char>();  // The source holds its copies.
+  LogsFanout fanout_;
+  LineRoute route_{nullptr};  // No component is in front of a source.
+  Mutex mutex_;
+  std::vector<LogsReceiverPointer> receivers_ GUARDED_BY(mutex_);
+  LineOwner owner_ GUARDED_BY(mutex_) = std::make_shared<std::string>();
+  // The owner is the present key as long as StoredData has this version of the destinations.
+  std::optional<uint64_t> version_ GUARDED_BY(mutex_);
+  std::optional<SteadyTime> waiting_since_ GUARDED_BY(mutex_);
   std::shared_ptr<void> subscription_;
-  std::atomic<int> count_ = 0;
 };
 
-// The destinations that the lines of a reader belong to. It is thread-safe.
+// Says whom the lines of one target belong to. It is thread-safe.
 class ReaderRoute {
  public:
-  // Both arguments must outlive this object.
-  ReaderRoute(const LineRoute& route, const PendingReloads& reloads)
-      : route_(route), reloads_(reloads), owner_(route.key()) {}
+  // The source must outlive this object.
+  explicit ReaderRoute(SourceRoute& source) : source_(source) {}
 
-  // Follows the route as far as that is safe, and returns the key of the one that the lines belong
-  // to. Returns nothing if the reader has to wait.
-  std::optional<std::string> update_owner();
-  // Waits for update_owner(). Only a stop makes it fail.
-  Task<Result<std::string>> await_owner(StopToken stop);
-  // Tells whether update_owner() returns nothing, and costs next to nothing between reloads.
-  bool must_wait();
-  // The reader's target is gone, so the rest of its log never follows to another tenant.
+  // Returns null if the reader has to wait.
+  LineOwner owner() const;
+  // Waits for owner(). Only a stop makes it fail.
+  Task<Result<LineOwner>> await_owner(StopToken stop) const;
+  // The target is gone, so the rest of its log never follows to another tenant.
   void leave();
-  // Returns nothing before leave().
+  void come_back();
+  // Returns nothing unless the target has left.
   std::optional<std::string> last_owner() const;
+  // Tells whether the target has left, and a finished reload has replaced its destination.
+  bool is_cut_off() const;
 
  private:
-  const LineRoute& route_;
-  const PendingReloads& reloads_;
-  std::atomic<SteadyTime> followed_at_ = real_clock().steady();
-  std::atomic<bool> is_waiting_ = false;
+  SourceRoute& source_;
   mutable Mutex mutex_;
-  std::string owner_ GUARDED_BY(mutex_);
-  SteadyTime waiting_since_ GUARDED_BY(mutex_);
-  bool has_left_ GUARDED_BY(mutex_) = false;
+  LineOwner last_owner_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::outgoing

@@ -1,0 +1,55 @@
+// Knows the sources that read logs, and lets a load pause them. A reader checks where its lines go
+// and then passes them on, so no component may change between these two steps.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+
+#include "base/clock.h"
+#include "base/mutex.h"
+
+namespace alloy {
+
+// This is a thread-safe service.
+class LogReaders {
+ public:
+  // Returns when the batches that are under way have arrived, or after 5 s. Readers wait while
+  // the result lives, but at most 10 s, since a change may hang.
+  [[nodiscard]] std::shared_ptr<void> pause();
+  bool is_paused() const;
+
+  // A reader keeps one from before it asks is_paused() until it has passed its batch on.
+  class Passing {
+   public:
+    explicit Passing(LogReaders* readers) : readers_(readers) {
+      if (readers_ != nullptr) ++readers_->passing_;
+    }
+    ~Passing() {
+      if (readers_ != nullptr) --readers_->passing_;
+    }
+    Passing(const Passing&) = delete;
+    Passing& operator=(const Passing&) = delete;
+
+   private:
+    LogReaders* const readers_;  // It is null where a component runs without a program.
+  };
+
+  // While the result lives, announce_load() calls `listener`, which must not call back.
+  [[nodiscard]] std::shared_ptr<void> before_loads(std::function<void()> listener);
+  void announce_load();
+
+  // Short lives of containers are only worth finding for these, since a scrape would come too late.
+  std::atomic<int> docker_sources = 0;
+
+ private:
+  std::atomic<int> passing_ = 0;
+  std::atomic<int> pauses_ = 0;
+  std::atomic<SteadyTime> paused_at_;
+  Mutex mutex_;
+  std::map<uint64_t, std::function<void()>> listeners_ GUARDED_BY(mutex_);
+  uint64_t last_number_ GUARDED_BY(mutex_) = 0;
+};
+
+}  // namespace alloy
