@@ -82,7 +82,7 @@ class RetriedRequests(Story):
 
     def api(self):
         return block("loki.source.api", "in", f'http {{\nlisten_address = "127.0.0.1"\nlisten_port = {self.port}\n}}\n'
-                                              'forward_to = [loki.process.p.receiver]')
+                                              'labels = {a = "b"}\nforward_to = [loki.process.p.receiver]')
 
     def push(self, *lines):
         return post(self.port, "/loki/api/v1/push", {"streams": [{"stream": {"a": "b"}, "values": [[str(NOW), line] for line in lines]}]})
@@ -92,6 +92,9 @@ class RetriedRequests(Story):
         config += self.otlp("filler", self.filler_port, logs=FULL, metrics=FULL)
         self.config = config
         self.alloy = self.enter(Alloy(self.folder, config, ["--stability.level=experimental"]))
+
+    def with_next_tenant(self):
+        return self.config.replace('/full"\n', '/next"\nheaders = {"X-Scope-OrgID" = "next"}\n')
 
     def stages(self, text):
         return (block("loki.process", "p", f"forward_to = [otelcol.receiver.loki.lines.receiver]\n{text}")
@@ -123,25 +126,64 @@ class RetriedRequests(Story):
         eventually(lambda: "item 2" in "".join(self.backends.bodies["full"]), what="the lines")
         self.assertEqual(self.alloy.metric_sum("loki_process_dropped_lines_total"), 0)
 
-    def test_a_refused_push_goes_on_with_its_open_block(self):
-        self.start(self.api() + self.stages('stage.multiline {\nfirstline = "^item"\nmax_wait_time = "1h"\n}'))
-        self.assertEqual(self.push("item 1", "a"), 204)
+    def hold_a_line_at_a_full_queue(self):
+        self.start(self.api() + self.stages('stage.multiline {\nfirstline = "^item"\nmax_wait_time = "1h"\n}'),
+                   "\nqueue_size = 1\nnum_consumers = 1\n")
+        self.assertEqual(self.push("item 0", "item 1"), 204)
+        eventually(lambda: self.backends.items("full"), what="the first block")
         self.fill("logs")
-        self.assertEqual(self.push("b", "item 2", "c"), 503)
+
+    def check_blocks(self, *blocks):
+        """Two more blocks end the last one, and show that nothing else is under way."""
+        eventually(lambda: self.push("item end", "item open") == 204, what="room for the end")
+        eventually(lambda: "item end" in self.backends.items("full"), what="the end")
+        self.assertEqual(self.backends.items("full"), [*blocks, "item end"])
+
+    def test_a_refused_push_goes_on_with_its_open_block(self):
+        self.hold_a_line_at_a_full_queue()
+        self.assertEqual(self.push("a", "item 2", "b"), 204)
+        self.assertEqual(self.push("c", "item 3", "d"), 503)
         self.recover()
-        self.assertEqual(self.push("b", "item 2", "c"), 204)
-        self.assertEqual(self.push("item 3"), 204)
-        eventually(lambda: r"item 2\nc" in self.backends.items("full"), what="the second block")
-        self.assertEqual(self.backends.items("full"), [r"item 1\na\nb", r"item 2\nc"])
+        self.assertEqual(self.push("c", "item 3", "d"), 204)
+        self.check_blocks("item 0", r"item 1\na", r"item 2\nb\nc", r"item 3\nd")
+
+    def test_a_client_that_gives_up_strands_no_held_line(self):
+        self.hold_a_line_at_a_full_queue()
+        self.push("item 2")
+        self.recover()
+        eventually(lambda: "item 1" in self.backends.items("full"), what="the line that was held")
+
+    def test_a_retry_without_times_repeats_no_held_line(self):
+        self.hold_a_line_at_a_full_queue()
+        requests = ["item 2\nitem 3\n", "item 4\nitem 5\n"]
+        refused = [body for body in requests if post(self.port, "/loki/api/v1/raw", body) != 204]
+        self.recover()
+        self.assertEqual({post(self.port, "/loki/api/v1/raw", body) for body in refused}, {204})
+        self.check_blocks(*(f"item {number}" for number in range(6)))
+
+    def test_a_stop_at_a_full_queue_repeats_no_line_beside_a_held_one(self):
+        self.hold_a_line_at_a_full_queue()
+        self.assertEqual(self.alloy.stop(), 0)
+        self.backends.is_down = False
+        self.alloy.start()
+        self.check_blocks("item 0", "item 1")
+
+    def test_nor_does_a_new_tenant(self):
+        self.hold_a_line_at_a_full_queue()
+        self.assertEqual(self.alloy.reload(self.with_next_tenant())[0], 200)
+        self.assertEqual(self.push("item 2", "item 3"), 204)
+        eventually(lambda: self.backends.items("next"), what="a line for the next tenant")
+        self.backends.is_down = False
+        self.assertEqual(self.alloy.reload(self.config)[0], 200)
+        self.check_blocks("item 0", "item 1")
+        self.assertNotIn("item 1", self.backends.items("next"))
 
     def test_a_retried_push_reaches_the_tenant_that_has_come_meanwhile(self):
-        self.start(self.api() + self.stages('stage.multiline {\nfirstline = "^item"\nmax_wait_time = "1h"\n}'))
-        self.assertEqual(self.push("item 0"), 204)
-        self.fill("logs")
+        self.hold_a_line_at_a_full_queue()
+        self.assertEqual(self.push("item of the former tenant"), 204)
         requests = ("item 1", "item 2"), ("item 3", "item 4")
         self.assertEqual([self.push(*lines) for lines in requests], [503, 503])
-        config = self.config.replace('/full"\n', '/next"\nheaders = {"X-Scope-OrgID" = "next"}\n')
-        self.assertEqual(self.alloy.reload(config)[0], 200)
+        self.assertEqual(self.alloy.reload(self.with_next_tenant())[0], 200)
         self.assertEqual([self.push(*lines) for lines in requests], [204, 204])
         self.assertEqual(self.push("item 5"), 204)
         eventually(lambda: "item 4" in self.backends.items("next"), what="the last whole block")

@@ -32,6 +32,8 @@ struct LinesAttachment {
   void operator()(Delivery* delivery) const { delete delivery; }
 };
 
+struct StoringMark : std::default_delete<Delivery> {};
+
 const LinesAttachment* attachment_of(const DeliveryPointer& delivery) {
   return std::get_deleter<LinesAttachment>(delivery);
 }
@@ -97,6 +99,14 @@ DeliveryPointer make_file_delivery(Delivery::Settled settled,
   return make_attached(std::move(settled), {.lines = std::move(lines)});
 }
 
+DeliveryPointer make_storing_delivery(Delivery::Settled settled) {
+  return {new Delivery(std::move(settled)), StoringMark()};
+}
+
+bool is_storing(const DeliveryPointer& delivery) {
+  return std::get_deleter<StoringMark>(delivery) != nullptr;
+}
+
 void offer_lines(const DeliveryPointer& batch, std::string_view text, const FilePlace& place) {
   OfferedLines& lines = *attachment_of(batch)->lines;
   const MutexLock lock(lines.mutex);
@@ -157,14 +167,17 @@ DeliveryPointer with_released(const DeliveryPointer& batch, std::vector<Delivery
   if (batch != nullptr) released.push_back(batch);
   // A full writer must not hold back the other ones, as with the batches that these came in.
   const bool is_stored = std::ranges::all_of(released, &Delivery::is_stored);
+  const bool are_storing = std::ranges::all_of(released, is_storing);
   const DeliveryPointer first = released.front();
   DeliveryPointer all = Delivery::join(std::move(released));
-  if (all == first) {
-    const auto pass_failure = [first](const Delivery::Settlement& settlement) {
-      if (settlement.outcome == Delivery::Outcome::failed) first->fail(settlement.refusal);
+  if (all == first || are_storing) {
+    const auto pass_failure = [joined = all](const Delivery::Settlement& settlement) {
+      if (settlement.outcome == Delivery::Outcome::failed) joined->fail(settlement.refusal);
     };
     const LinesAttachment* attachment = attachment_of(first);
-    all = attachment ? make_attached(pass_failure, *attachment) : Delivery::create(pass_failure);
+    all = are_storing  ? make_storing_delivery(pass_failure)
+          : attachment ? make_attached(pass_failure, *attachment)
+                       : Delivery::create(pass_failure);
   }
   if (is_stored) all->mark_stored();
   return all;

@@ -50,6 +50,11 @@ const FilePlace* place_of(const DeliveryPointer& batch);
 void detach_held_lines(const DeliveryPointer& batch,
                        const std::function<DeliveryPointer(std::string_view lines)>& begin);
 
+// Creates the delivery of a source that stores the whole batch while a receiver keeps any of it,
+// and then goes on. It never reads these lines again, and can't repeat only some of them.
+DeliveryPointer make_storing_delivery(Delivery::Settled settled);
+bool is_storing(const DeliveryPointer& delivery);
+
 // Describes where a line came from. The caller of a stage owns the data of both members.
 struct LineOrigin {
   std::string_view line = {};  // The line's original text within the batch.

@@ -41,7 +41,7 @@ void Processor::configure(std::unique_ptr<Pipeline> pipeline, outgoing::LineRout
       // The processor keeps the lines that are refused now, and offers them again.
       pipeline->take_over(*installed_->pipeline, [&] {
         mutex_.assume_held();
-        if (auto refused = flush_all(*installed_)) remember(std::move(refused));
+        if (auto refused = flush_all(*installed_, Admit::within_size)) remember(std::move(refused));
       });
     }
     installed_ = std::make_shared<Installed>();
@@ -54,9 +54,11 @@ void Processor::configure(std::unique_ptr<Pipeline> pipeline, outgoing::LineRout
 bool Processor::send_held() {
   bool had_lines = false;
   deferred_.run([&] {
+    const Admit admit = force_refused_flushes();
     const MutexLock lock(mutex_);
     had_lines = installed_ != nullptr && !is_closed() && installed_->pipeline->deadline();
-    if (auto refused = had_lines ? flush_all(*installed_) : nullptr) remember(std::move(refused));
+    if (auto refused = had_lines ? flush_all(*installed_, admit) : nullptr)
+      remember(std::move(refused));
     if (had_lines) announced_flush_.reset();
   });
   return had_lines;
@@ -104,6 +106,7 @@ Result<> Processor::process(const LogBatch& batch, const Suspects& suspects) {
   }
   std::unique_ptr<Run> run;
   std::shared_ptr<Installed> installed;
+  Holds holds = Holds::nothing;
   {
     const MutexLock lock(mutex_);
     installed = installed_;
@@ -117,10 +120,11 @@ Result<> Processor::process(const LogBatch& batch, const Suspects& suspects) {
     const auto next = installed->pipeline->deadline();
     if (next && !announced_flush_ && wake_) wake_();
     if (next) deferred_.note_held();
+    if (next || !run->released.empty()) holds = Holds::lines;
     announced_flush_ = next;
   }
   Result<> result;
-  run->all_suspects.blame_for([&] { result = send(*run, batch); });
+  run->all_suspects.blame_for([&] { result = send(*run, batch, holds); });
   run->delivery = nullptr;
   run->released.clear();
   const MutexLock lock(mutex_);
@@ -128,7 +132,7 @@ Result<> Processor::process(const LogBatch& batch, const Suspects& suspects) {
   return result;
 }
 
-Result<> Processor::send(Run& run, const LogBatch& batch) {
+Result<> Processor::send(Run& run, const LogBatch& batch, Holds holds) {
   if (live_.is_watched()) show("OUT", run.out);
   if (run.out.empty()) return {};
   const LogBatch out{.entries = run.out,
@@ -141,8 +145,12 @@ Result<> Processor::send(Run& run, const LogBatch& batch) {
     if (out.delivery != nullptr) out.delivery->fail(Refusal::of(result.error()));
     return result;
   }
-  remember(keep(out, batch.delivery, result.error()));
-  return result;
+  // A refused client may give up, or come back as a stranger, while its lines are mixed with held
+  // ones. So the batch is taken, and the next one is refused before the stages see it.
+  const bool is_taken = holds == Holds::lines && is_storing(batch.delivery) &&
+                        result.error().kind() == ErrorKind::full;
+  remember(keep(out, is_taken ? nullptr : batch.delivery, result.error()));
+  return is_taken ? Result<>() : result;
 }
 
 std::unique_ptr<Processor::Refused> Processor::keep(const LogBatch& batch,
@@ -153,6 +161,7 @@ std::unique_ptr<Processor::Refused> Processor::keep(const LogBatch& batch,
   if (of_batch != nullptr) refused->of_batch = of_batch->origin();
   if (batch.delivery != of_batch) refused->joined = batch.delivery;
   refused->read_at_ns = batch.read_at_ns;
+  if (batch.delivery != nullptr) refused->way = batch.delivery->way();
   refused->owner = route().key();
   for (const LogEntry& entry : batch.entries) {
     LogBatchBuilder& lines = refused->lines;
@@ -173,6 +182,7 @@ Result<> Processor::send_again(Refused& refused, const DeliveryPointer& waiting)
     delivery->fail();  // Their source still has them, and knows whose they are.
     return {};
   }
+  const Delivery::Fork fork(delivery.get(), refused.way);
   return pass_before(waiting, refused.lines.batch(std::move(delivery), refused.read_at_ns));
 }
 
@@ -202,6 +212,7 @@ void Processor::remember(std::unique_ptr<Refused> refused) {
   const DeliveryPointer of_batch = refused->of_batch.lock();
   if (of_batch == nullptr) {
     refused_flushes_.push_back(std::move(refused));
+    if (wake_) wake_();
     return;
   }
   if (!refused->refusal.is_permanent) flushes_from_ = clock_.steady() + refusal_echo;
@@ -233,6 +244,20 @@ Result<> Processor::send_refused_flushes(const DeliveryPointer& waiting) {
     if (!drop_if_final(refused)) return sent;
   }
   return {};
+}
+
+// Before a new tenant or a stop, a source would have to repeat a whole stored batch for one line
+// that is left here, so these lines may exceed the size of a queue. Later ones may do so too,
+// unless they would overtake some; the result says that.
+Admit Processor::force_refused_flushes() {
+  const MutexLock lock(refused_mutex_);
+  for (; !refused_flushes_.empty(); refused_flushes_.erase(refused_flushes_.begin())) {
+    Refused& refused = *refused_flushes_.front();
+    if (!is_storing(refused.joined)) return Admit::within_size;
+    refused.joined->set_admit(Admit::beyond_size);
+    if (!send_again(refused, nullptr)) return Admit::within_size;
+  }
+  return Admit::beyond_size;
 }
 
 Result<> Processor::release_due() {
@@ -282,11 +307,12 @@ std::optional<SteadyTime> Processor::next_flush() {
   if (installed_ == nullptr || is_closed()) return std::nullopt;
   const auto next = installed_->pipeline->deadline();
   if (!next) return review;
-  // A line that comes now may have to go earlier than those that wait already.
-  return std::min(*next, clock_.steady() + *installed_->pipeline->wait_min());
+  // A line that comes or is refused now may have to go earlier than those that wait already.
+  return std::min(*next,
+                  clock_.steady() + std::min(*installed_->pipeline->wait_min(), refusal_echo));
 }
 
-std::unique_ptr<Processor::Refused> Processor::flush_all(Installed& installed) {
+std::unique_ptr<Processor::Refused> Processor::flush_all(Installed& installed, Admit admit) {
   auto run = take_run(installed);
   run->begin(nullptr);
   installed.pipeline->flush(SteadyTime::max(), *run);
@@ -294,12 +320,14 @@ std::unique_ptr<Processor::Refused> Processor::flush_all(Installed& installed) {
   if (live_.is_watched()) show("OUT", run->out);
   const LogBatch out{.entries = run->out,
                      .delivery = with_released(nullptr, std::move(run->released))};
+  if (is_storing(out.delivery)) out.delivery->set_admit(admit);
   const Result<> passed = pass_on(out);
   return passed ? nullptr : keep(out, nullptr, passed.error());
 }
 
 uint64_t Processor::close() {
   ExportedReceiver::close();
+  const Admit admit = force_refused_flushes();
   uint64_t lost = 0;
   {
     const MutexLock lock(refused_mutex_);
@@ -317,7 +345,7 @@ uint64_t Processor::close() {
     refused_flushes_.clear();
   }
   MutexLock lock(mutex_);
-  const auto refused = installed_ == nullptr ? nullptr : flush_all(*installed_);
+  const auto refused = installed_ == nullptr ? nullptr : flush_all(*installed_, admit);
   lock.unlock();
   // Sources that wait for the delivery read refused lines again.
   if (refused != nullptr && refused->joined != nullptr) {

@@ -57,6 +57,7 @@ class Processor final : public LinesRelay {
     Refusal refusal;
     SteadyTime kept_until;
     int64_t read_at_ns = 0;
+    uint64_t way = 0;   // Fan-outs know by it which of their receivers have the lines.
     std::string owner;  // The key of the route on which they were refused.
   };
 
@@ -70,8 +71,10 @@ class Processor final : public LinesRelay {
   Result<> process(const LogBatch& batch, const Suspects& suspects);
   Result<> release_due();
   Result<> send_refused_flushes(const DeliveryPointer& waiting);
+  Admit force_refused_flushes();
   std::unique_ptr<Run> take_run(Installed& installed) REQUIRES(mutex_);
-  Result<> send(Run& run, const LogBatch& batch);
+  enum class Holds : unsigned char { nothing, lines };
+  Result<> send(Run& run, const LogBatch& batch, Holds holds);
   Result<> send_again(Refused& refused, const DeliveryPointer& waiting);
   Result<> pass_before(const DeliveryPointer& waiting, const LogBatch& out);
   std::unique_ptr<Refused> keep(const LogBatch& batch, const DeliveryPointer& of_batch,
@@ -80,7 +83,7 @@ class Processor final : public LinesRelay {
   void remember(std::unique_ptr<Refused> refused);
   void forget_abandoned() REQUIRES(refused_mutex_);
   // Passes on everything that is held back. Returns it if the receivers refuse it.
-  std::unique_ptr<Refused> flush_all(Installed& installed) REQUIRES(mutex_);
+  std::unique_ptr<Refused> flush_all(Installed& installed, Admit admit) REQUIRES(mutex_);
   void show(std::string_view direction, std::span<const LogEntry> entries) const;
 
   SeriesStore& store_;

@@ -6,6 +6,7 @@
 #include "base/backoff.h"
 #include "base/linux/crash_note.h"
 #include "base/memory/memory_budget.h"
+#include "components/shared/line_holds.h"
 #include "components/shared/outgoing/storage/served_by.h"
 #include "services/stop_either.h"
 
@@ -107,7 +108,7 @@ DeliveryPointer Forwarder::make_delivery(const std::shared_ptr<Forwarder>& self,
     if (!number) return;
     is_over ? self->held_.remove(*number) : self->note_lost(*number);
   };
-  DeliveryPointer delivery = Delivery::create(settle);
+  DeliveryPointer delivery = make_storing_delivery(settle);
   attempt->delivery = delivery;
   return delivery;
 }
