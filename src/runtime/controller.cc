@@ -137,13 +137,12 @@ void Controller::State::note_refusal(LoadFailure::Stage stage) {
 // Failed nodes are tried again, such as a renamed listener whose port has since become free. Once
 // all have succeeded, the whole text is in force.
 void Controller::State::forget_mended_refusal() {
-  const auto structure = root->structure();
   const auto has_failed = [](const Member& member) {
     return member.node->failure.get() != nullptr;
   };
   MutexLock lock(mutex);
-  if (is_applied_in_part && structure != nullptr &&
-      std::ranges::none_of(structure->members, has_failed))
+  const auto structure = is_applied_in_part ? root->structure() : nullptr;
+  if (structure != nullptr && std::ranges::none_of(structure->members, has_failed))
     metrics.forget_refusal();
 }
 

@@ -94,6 +94,17 @@ sending_queue {{\n{queue}\n}}\nretry_on_failure {{\ninitial_interval = "50ms"\nm
         self.take_turns("cumulativetodelta", lambda value: point(CUMULATIVE, value, BEGIN),
                         [("a", [1, 3], [2]), ("b", [100, 110], [10]), ("a", [1000, 1004], [2, 4])])
 
+    def test_a_tenant_that_returns_gets_no_counts_of_a_series_that_began_without_it(self):
+        self.take_turns("cumulativetodelta", lambda value: point(CUMULATIVE, value, BEGIN), [("a", [1, 3], [2])])
+        start = None
+        for tenant, values, count in [("b", [100, 110], 1), ("a", [1000, 1004], 2)]:
+            self.assertEqual(self.alloy.reload(self.chain("cumulativetodelta") + self.for_tenant("e", tenant))[0], 200)
+            start = start or time.time_ns()
+            for value in values:
+                self.assertEqual(self.send(point(CUMULATIVE, value, start)), 200)
+            eventually(lambda one=tenant, wanted=count: len(self.backend.values[one]) >= wanted)
+        self.assertEqual(self.backend.values["a"], [2, 4])
+
     def test_a_suspended_tenant_holds_up_only_itself_behind_a_processor_that_holds_data(self):
         self.backend.suspended = {"x"}
         auth = block("otelcol.auth.headers", "h", f'header {{\nkey = "{HEADER}"\nfrom_context = "{HEADER}"\n}}')

@@ -24,6 +24,8 @@ struct Claims {
   std::atomic<uint64_t> promised_bytes = 0;
   std::atomic<int64_t> held_bytes = 0;
   std::atomic<uint64_t> reusable_bytes = 0;
+  // No claim has begun with less resident memory, so the program takes about this much at rest.
+  std::atomic<int64_t> rested_bytes = INT64_MAX / 2;
   Mutex mutex;
   ConditionVariable left;
   size_t leaving GUARDED_BY(mutex) = 0;
@@ -102,7 +104,11 @@ bool MemoryClaim::ask_for(size_t bytes) {
   const Scope unclaimed(nullptr);  // Measuring allocates.
   granted_ = held_ + static_cast<int64_t>(bytes) + step_bytes;
   publish(held_);
-  if (!resident_before_) resident_before_ = resident_without_work();
+  if (!resident_before_) {
+    resident_before_ = resident_without_work();
+    std::atomic<int64_t>& rested = all_claims().rested_bytes;
+    rested = std::min<int64_t>(rested, *resident_before_);
+  }
   // A list that doubles fills half of its new memory at once, and perhaps never the rest.
   bytes /= 2;
   if (fits(bytes)) return true;
@@ -122,12 +128,14 @@ bool MemoryClaim::ask_for(size_t bytes) {
 }
 
 // Senders drop what is refused for good. So that needs proof: the work has had the memory of an
-// idle program to itself.
+// idle or rested program to itself, and that was most of the limit.
 bool MemoryClaim::can_never_fit(size_t bytes) {
   const auto limit = static_cast<int64_t>(process_.limit_bytes);
   const int64_t before = resident_before_.value_or(limit);
   const bool has_grown_alone = resident_without_work() - before <= limit / 8;
-  return bytes > process_.limit_bytes || (has_grown_alone && is_alone_beside(before));
+  const bool was_rested = before <= all_claims().rested_bytes + limit / 16 && before < limit / 2;
+  return bytes > process_.limit_bytes ||
+         (has_grown_alone && is_alone_beside(was_rested ? 0 : before));
 }
 
 bool MemoryClaim::has_idle_program_to_itself() {

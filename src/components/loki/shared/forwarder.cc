@@ -361,6 +361,7 @@ Task<> Forwarder::run(std::shared_ptr<Forwarder> self, StopToken stop) {
     const MutexLock lock(self->mutex_);
     numbers.merge(std::exchange(self->lost_, {}));
   }
+  self->route_.end();
 }
 
 }  // namespace alloy::loki

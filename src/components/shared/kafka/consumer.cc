@@ -1,6 +1,7 @@
 #include "components/shared/kafka/consumer.h"
 
 #include <array>
+#include <atomic>
 #include <set>
 
 #include <fmt/format.h>
@@ -98,7 +99,15 @@ class LibraryConsumer final : public Consumer, private MessageDetails {
   const rd_kafka_message_t* message_ = nullptr;  // The message in `event_`, if it has one.
 };
 
+// The clients that can't be destroyed keep their threads; see close().
+constexpr int left_clients_max = 200;
+std::atomic<int> left_clients = 0;
+
 Result<> LibraryConsumer::start() {
+  if (left_clients >= left_clients_max)
+    return fail(
+        "too many consumers were closed while they joined their group; restart the program, or use "
+        "librdkafka 2.3 or later");
   TRY(auto configuration, Configuration::create(options_->settings));
   rd_kafka_conf_t* conf = configuration.get();
   library_.conf_set_events(
@@ -121,6 +130,7 @@ LibraryConsumer::~LibraryConsumer() {
   }
   if (!can_be_destroyed_) {
     static_cast<void>(options_.release());
+    ++left_clients;
   } else if (client_ != nullptr) {
     library_.destroy_flags(client_, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
   }

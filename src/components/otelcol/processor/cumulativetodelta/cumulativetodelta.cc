@@ -272,7 +272,8 @@ class CumulativeToDelta final : public Processor<Arguments> {
         point.edit().max.reset();
       }
       const uint64_t start = point.read().start_time_unix_nano;
-      if (start != 0 && start < owner.came) return false;  // Another tenant has got its counts.
+      // Another tenant has got its counts.
+      if (start != 0 && start < owner.came && time >= owner.left) return false;
       if (initial == "keep") point.edit().start_time_unix_nano = 0;
       return initial == "keep" || (initial == "auto" && start >= started_ && start != time);
     }

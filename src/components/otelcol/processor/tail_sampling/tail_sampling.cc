@@ -361,7 +361,7 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     show_sizes();
   }
   Result<> take_in(const otlp::Batch& spans, uint8_t hops) override {
-    TRY(held().check_room(nullptr));
+    TRY(held().check_room(nullptr, sender_of(spans)));
     return hold(spans, hops);
   }
   void take_in(const Decisions& decisions) override {

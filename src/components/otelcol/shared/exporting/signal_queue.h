@@ -171,6 +171,7 @@ class SignalQueue final : private RecordResults {
   Replacement replacement_ GUARDED_BY(mutex_) = Replacement::none;
   bool has_backlog_ GUARDED_BY(mutex_) = false;    // It has not been empty since a failure.
   bool holds_tenants_ GUARDED_BY(mutex_) = false;  // hold() has had a client.
+  bool has_new_input_ GUARDED_BY(mutex_) = false;  // A client was let in since the last hold().
   bool is_stopping_ GUARDED_BY(mutex_) = false;
   bool has_ended_ GUARDED_BY(mutex_) = false;  // The folder may have another owner by now.
   bool was_used_ GUARDED_BY(mutex_) = false;   // Since the last call of tidy().

@@ -148,6 +148,7 @@ Result<> SignalQueue::hold(std::shared_ptr<std::string> encoded, size_t items,
   if (outlets_.empty()) return {};
   if (!log_) open_log();
   holds_tenants_ = holds_tenants_ || !client.empty();
+  has_new_input_ = false;
   TRY(queue_.admit(nullptr, Source::cannot_wait));
   if (parts.empty())
     add({options_.signal, *encoded, items, nullptr, nullptr, true, encoded}, client);
@@ -164,12 +165,19 @@ bool SignalQueue::is_backed_up(Admit admit, std::optional<std::string_view> clie
   if (!check_memory(*log_, 0)) return true;
   // No tenant has the second name.
   const std::string tenant = client || !holds_tenants_ ? tenant_of(client.value_or("")) : "all";
-  return admit != Admit::beyond_size && std::ranges::all_of(outlets_, [&](const auto& outlet) {
-           const outgoing::Sender& sender = *outlet.sender;
-           const queue::ReaderStats of_others = sender.held_up_beside(tenant);
-           return (sender.is_failing() && of_others.records_pending == 0) ||
-                  without(sender.queued(), of_others).pending[record_bytes_count] > held_bytes_max;
-         });
+  // Without input, only the series of tenants that are down would be added again and again.
+  const bool counts_all = !client && !has_new_input_;
+  const auto is_full = [&](const auto& outlet) {
+    const outgoing::Sender& sender = *outlet.sender;
+    const queue::ReaderStats of_others = sender.held_up_beside(tenant);
+    const queue::ReaderStats own =
+        counts_all ? sender.queued() : without(sender.queued(), of_others);
+    return (sender.is_failing() && of_others.records_pending == 0) ||
+           own.pending[record_bytes_count] > held_bytes_max;
+  };
+  if (admit != Admit::beyond_size && std::ranges::all_of(outlets_, is_full)) return true;
+  has_new_input_ = has_new_input_ || client;
+  return false;
 }
 
 Result<> SignalQueue::check_disk(Delivery& input) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <algorithm>
+#include <optional>
 #include <vector>
 
 #include "components/otelcol/shared/consumer.h"
@@ -18,7 +19,7 @@ class SeriesOwners {
   struct Owner {
     outgoing::OutputIdentity destinations = {};
     uint64_t number = 0;
-    // These are Unix nanoseconds, or 0. They say when the owner first took another one's place,
+    // These are Unix nanoseconds, or 0. They say when the owner last took another one's place,
     // and when another one last took its own.
     uint64_t came = 0;
     uint64_t left = 0;
@@ -31,8 +32,10 @@ class SeriesOwners {
   const Owner& follow(const Outputs& outputs) {
     constexpr size_t owners_max = 16;
     if (stored_ == nullptr) return present();
-    const uint64_t version = stored_->destinations_version();
-    if (std::exchange(version_, version) == version) return present();
+    // During a load, the version may be ahead of the destinations.
+    std::optional<uint64_t> version;
+    if (!stored_->is_loading()) version = stored_->destinations_version();
+    if (std::exchange(version_, version) == version && version) return present();
     outgoing::OutputIdentity next = outputs.destinations(otlp::Signal::metrics);
     if (next.empty()) return present();
     const auto is_same = [&](const Owner& owner) {
@@ -45,8 +48,9 @@ class SeriesOwners {
         std::rotate(known, known + 1, owners_.end());
       } else {
         if (owners_.size() == owners_max) owners_.erase(owners_.begin());
-        owners_.push_back({.number = ++last_number_, .came = now});
+        owners_.push_back({.number = ++last_number_});
       }
+      owners_.back().came = now;
     }
     owners_.back().destinations = std::move(next);
     return present();
@@ -56,7 +60,7 @@ class SeriesOwners {
  private:
   const outgoing::StoredData* const stored_;  // It may be null.
   Clock& clock_;
-  uint64_t version_ = UINT64_MAX;
+  std::optional<uint64_t> version_;
   uint64_t last_number_ = 0;
   std::vector<Owner> owners_ = std::vector<Owner>(1);  // The last one is the present one.
 };

@@ -37,6 +37,9 @@ class SourceRoute {
   // During a load, it sets `pending`. `change` may reroute what lies behind the receivers.
   void set_receivers(std::vector<LogsReceiverPointer> receivers, PendingTargets* pending,
                      const std::function<void()>& change = nullptr);
+  // A source whose deliveries may outlive it calls this at its end. They end under the locks of
+  // queues, and mustn't wait for a load there.
+  void end() { subscription_.reset(); }
   std::string key() const { return route_.key(); }
   bool replaces(const std::string& former_key) const { return route_.replaces(former_key); }
 
