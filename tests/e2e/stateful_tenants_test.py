@@ -90,6 +90,17 @@ sending_queue {{\n{queue}\n}}\nretry_on_failure {{\ninitial_interval = "50ms"\nm
         self.take_turns("deltatocumulative", lambda value: point(DELTA, value),
                         [("a", [1, 2], [1, 3]), ("b", [10, 20], [10, 30]), ("a", [4], [1, 3, 7])])
 
+    def test_totals_go_on_while_one_output_keeps_its_tenant(self):
+        def config(label, second):
+            both = self.chain("deltatocumulative").replace("otlphttp.e.input", f"otlphttp.{label}.input, otelcol.exporter.otlphttp.f.input")
+            return both + self.for_tenant(label, "a") + self.for_tenant("f", second)
+        self.start(config("e", "b"))
+        for count, turn in enumerate([("e", "b"), ("e", "c"), ("renamed", "b"), ("e", "c")], 1):
+            self.assertEqual(self.alloy.reload(config(*turn))[0], 200)
+            self.assertEqual(self.send(point(DELTA, 1)), 200)
+            eventually(lambda wanted=count: len(self.backend.values["a"]) >= wanted)
+        self.assertEqual(self.backend.values["a"], [1, 2, 3, 4])
+
     def test_no_tenant_gets_what_was_counted_for_another(self):
         self.take_turns("cumulativetodelta", lambda value: point(CUMULATIVE, value, BEGIN),
                         [("a", [1, 3], [2]), ("b", [100, 110], [10]), ("a", [1000, 1004], [2, 4])])

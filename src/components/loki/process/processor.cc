@@ -147,8 +147,9 @@ Result<> Processor::send(Run& run, const LogBatch& batch, Holds holds) {
   }
   // A refused client may give up, or come back as a stranger, while its lines are mixed with held
   // ones. So the batch is taken, and the next one is refused before the stages see it.
+  // A batch from the source's disk always comes again, and mustn't hold up datagrams meanwhile.
   const bool is_taken = holds == Holds::lines && is_storing(batch.delivery) &&
-                        result.error().kind() == ErrorKind::full;
+                        !batch.delivery->is_stored() && result.error().kind() == ErrorKind::full;
   remember(keep(out, is_taken ? nullptr : batch.delivery, result.error()));
   return is_taken ? Result<>() : result;
 }

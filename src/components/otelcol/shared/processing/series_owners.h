@@ -36,11 +36,10 @@ class SeriesOwners {
     std::optional<uint64_t> version;
     if (!stored_->is_loading()) version = stored_->destinations_version();
     if (std::exchange(version_, version) == version && version) return present();
-    outgoing::OutputIdentity next = outputs.destinations(otlp::Signal::metrics);
+    outgoing::OutputIdentity next =
+        outgoing::without_owners_on_the_way(outputs.destinations(otlp::Signal::metrics));
     if (next.empty()) return present();
-    const auto is_same = [&](const Owner& owner) {
-      return !outgoing::changes_owner(owner.destinations, next);
-    };
+    const auto is_same = [&](const Owner& owner) { return goes_on(owner.destinations, next); };
     if (!is_same(present())) {
       const auto now = static_cast<uint64_t>(clock_.wall().time_since_epoch().count());
       owners_.back().left = now;
@@ -58,6 +57,20 @@ class SeriesOwners {
   const Owner& present() const { return owners_.back(); }
 
  private:
+  // All outputs get the same points. So the series go on as long as one of them may have the same
+  // tenant and account as before: it would take a return to older totals for an increase.
+  static bool goes_on(const outgoing::OutputIdentity& former,
+                      const outgoing::OutputIdentity& next) {
+    for (const outgoing::DestinationIdentity& one : former) {
+      for (const outgoing::DestinationIdentity& other : next) {
+        if (one.tenant == other.tenant &&
+            (one.account == other.account || one.account.empty() || other.account.empty()))
+          return true;
+      }
+    }
+    return former.empty();
+  }
+
   const outgoing::StoredData* const stored_;  // It may be null.
   Clock& clock_;
   std::optional<uint64_t> version_;
