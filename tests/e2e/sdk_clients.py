@@ -3,6 +3,7 @@
 The packages come from where pip, npm, go and mvn are configured to get them. They are fetched once, into
 the folder build/sdks. If that fails, the tests are skipped and say what is missing; a client that can't be
 built or run is a failure."""
+import fcntl
 import os
 import pathlib
 import shutil
@@ -27,7 +28,13 @@ class Client:
         self.problem = None  # The reason why the packages can't be fetched.
 
     def install(self):
-        """Fetches what the client needs, unless it is there."""
+        """Fetches what the client needs, unless it is there. Tests that run side by side take turns."""
+        self.folder.parent.mkdir(parents=True, exist_ok=True)
+        with open(self.folder.with_suffix(".lock"), "w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            self._install()
+
+    def _install(self) -> None:
         for tool in self.tools:
             if not shutil.which(tool):
                 raise unittest.SkipTest(f"{self.title} needs {tool}, which is not installed")
