@@ -38,19 +38,21 @@ std::string_view family_of(std::string_view name, FamilyType type, bool has_suff
 // all are from, and Prometheus refuses all for one sample that is out of order. So only batches
 // with the same origin share a request, and totals don't depend on the series of other senders.
 uint64_t origin_of(const MetricBatch& batch, const SeriesStore& store) {
-  if (current_batch_facts().is_aggregated) return 1;
+  constexpr uint64_t no_replica = 0;
+  constexpr uint64_t aggregation = 1;
+  if (current_batch_facts().is_aggregated) return aggregation;
   const Series* first = !batch.samples.empty()      ? batch.samples.front().series
                         : !batch.histograms.empty() ? batch.histograms.front().series
                         : !batch.exemplars.empty()  ? batch.exemplars.front().series
                                                     : nullptr;
-  if (first == nullptr) return 0;
+  if (first == nullptr) return no_replica;
   for (const std::string_view name : usual_replica_labels) {
     const Label replica{name, store.label(*first, name)};
     if (replica.value.empty()) continue;
     const Label sender[] = {{"cluster", store.label(*first, "cluster")}, replica};
     return stable_hash(sender);
   }
-  return 0;
+  return no_replica;
 }
 
 }  // namespace

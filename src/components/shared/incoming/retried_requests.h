@@ -24,8 +24,8 @@ class RetriedRequests {
   std::shared_ptr<void> take(uint64_t key);
   // `bytes` is the size of the copies that components may keep for as long as `state` lives.
   void keep(uint64_t key, std::shared_ptr<void> state, size_t bytes);
-  // Is for short memory. That is also why requests are refused, so those stay whose clients may
-  // still come back.
+  // A source calls this while memory is short. That also causes refusals, so recent requests stay:
+  // their clients may still come back.
   void forget_abandoned();
 
  private:

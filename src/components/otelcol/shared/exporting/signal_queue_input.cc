@@ -163,8 +163,10 @@ bool SignalQueue::is_backed_up(Admit admit, std::optional<std::string_view> clie
   if (replacement_ != Replacement::none) return true;
   if (!log_) return false;
   if (!check_memory(*log_, 0)) return true;
-  // No tenant has the second name.
-  const std::string tenant = client || !holds_tenants_ ? tenant_of(client.value_or("")) : "all";
+  // A flush is for all tenants. It asks in the name of none, so each that is down counts as
+  // another.
+  constexpr const char* no_tenant = "none";
+  const std::string tenant = client || !holds_tenants_ ? tenant_of(client.value_or("")) : no_tenant;
   // Without input, only the series of tenants that are down would be added again and again.
   const bool counts_all = !client && !has_new_input_;
   const auto is_full = [&](const auto& outlet) {

@@ -57,7 +57,7 @@ void HeldOutput::send(std::shared_ptr<std::string> encoded, size_t items,
   }
 }
 
-Result<> HeldOutput::check_room(Delivery* input, std::optional<std::string_view> sender) const {
+Result<> HeldOutput::check_room(Delivery* input, std::string_view sender) const {
   const Admit admit = input != nullptr ? input->admit() : Admit::within_size;
   if (admit == Admit::beyond_size) {
     TRY(queue_.check_disk(*input));

@@ -25,7 +25,7 @@ class HeldOutput final : private SendingObserver {
   void send(std::shared_ptr<std::string> encoded, size_t items, const std::string& sender);
   // Fails with the kind `full` while the outputs take nothing of the sender, unless that would hold
   // up other outputs of the input's source.
-  Result<> check_room(Delivery* input, std::optional<std::string_view> sender = {}) const;
+  Result<> check_room(Delivery* input, std::string_view sender) const;
   // Returns `beyond_size` if such input has come since the last call, and so has to be passed on.
   Admit begin_round() const { return admitted_.exchange(Admit::within_size); }
   // While this is true, the processor should make no more.

@@ -123,11 +123,12 @@ TEST_CASE_FIXTURE(HeldFixture, "a held output keeps what is refused, in order, a
   send("234");
   REQUIRE(eventually(
       [&] { return held->is_blocked(Admit::within_size) && health == HealthState::unhealthy; }));
-  CHECK(held->check_room(nullptr).error().kind() == ErrorKind::full);
+  CHECK(held->check_room(nullptr, "").error().kind() == ErrorKind::full);
   CHECK(eventually([&] { return total("otelcol_processor_unsent_items") == 3; }));
   a->is_full = false;
   CHECK(eventually([&] { return a->got() == "1234"; }));
-  CHECK(eventually([&] { return held->check_room(nullptr) && health == HealthState::healthy; }));
+  CHECK(
+      eventually([&] { return held->check_room(nullptr, "") && health == HealthState::healthy; }));
   CHECK(eventually([&] { return total("otelcol_processor_unsent_items") == 0; }));
 }
 
@@ -147,7 +148,7 @@ TEST_CASE_FIXTURE(HeldFixture, "a held output repeats only for the output that n
   auto client = otlp::ClientContext{.metadata = {{"tenant", {"red"}}}};
   send("12", otlp::encode_client(&client, {.headers = {"tenant"}}));
   REQUIRE(eventually([&] { return a->got() == "1red2red"; }));
-  CHECK(held->check_room(nullptr));
+  CHECK(held->check_room(nullptr, ""));
   SUBCASE("while it runs") { b->is_full = false; }
   SUBCASE("after a restart") {
     stop();

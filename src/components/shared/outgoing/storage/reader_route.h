@@ -47,7 +47,8 @@ class SourceRoute {
   LineOwner owner();
   // Refuses the batch while the readers have to wait, or if its owner has been replaced.
   Result<> pass(const std::string& owner, const LogBatch& batch);
-  // What a sender brings during a reload may take either route, so it never waits.
+  // Pushed lines never wait for a reload, because both the old and the new route are right for
+  // them.
   Result<> pass_pushed(const LogBatch& batch) { return fanout_.receive(batch); }
 
   // Tells whether the readers may be those of a former configuration.
