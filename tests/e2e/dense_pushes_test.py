@@ -1,7 +1,6 @@
 """Pushes requests of very many tiny items, several at once, into a program with little memory.
 
-Each is within the limits of a single request, and becomes far more than its size. Only a receiver's own
-work is held to the limit, so nothing behind it does any."""
+Each is within the limits of a single request, and becomes far more than its size, in its receiver or behind it."""
 import base64
 import gzip
 import socket
@@ -56,12 +55,15 @@ NOT_DENSE = {("loki.source.gcplog", "http"), ("otelcol.extension.jaeger_remote_s
 
 class DensePushes(Story):
 
-    def start(self, entrance, limit=LIMIT):
-        """Returns a function that pushes a body into the entrance."""
+    def start(self, entrance, limit=LIMIT, behind=""):
+        """Returns a function that pushes a body into the entrance. The first component in `behind` gets it."""
         (name, kind), (path, arguments), port = entrance, ARGUMENTS[entrance], free_port()
         signals = SIGNALS.get(name, "")
         arguments = arguments.replace(TO, NOP + "".join(f"\n{signal} = {NOP}" for signal in signals.split()))
-        config = PIPELINES + f'{name} "a" {{\n{arguments.replace("PORT", str(port))}\n}}\n'
+        if behind:
+            first = behind.split()[0] + ".a"
+            arguments = arguments.replace(NOP, f"[{first}.input]").replace("[]", f"[{first}.receiver]")
+        config = PIPELINES + behind + f'{name} "a" {{\n{arguments.replace("PORT", str(port))}\n}}\n'
         self.alloy = self.enter(Alloy(tempfile.mkdtemp(dir=self.folder), config, ["--stability.level=experimental"],
                                       wrap=["env", f"GOMEMLIMIT={limit}"]))
         self.port = port
@@ -96,8 +98,28 @@ class DensePushes(Story):
         self.assertLess(peak_bytes(self.alloy.child.pid), PEAK_MAX)
 
     def is_taken_or_told_to_retry(self, status):
-        self.assertIn(status, (200, 503))
-        return status == 200
+        self.assertIn(status, TAKEN | {503})
+        return status != 503
+
+    def test_processors_work_on_large_requests_one_by_one(self):
+        actions = "".join(f'action {{\nkey = "key.{i}"\nvalue = "value"\naction = "insert"\n}}\n' for i in range(8))
+        behind = f'otelcol.processor.attributes "a" {{\n{actions}output {{ logs = {NOP} }}\n}}\n'
+        send = self.start(("otelcol.receiver.otlp", "http"), behind=behind)
+        record = field(2, field(5, field(1, b"x" * 40)) + field(6, field(1, b"k") + field(2, field(1, b"v"))))
+        body = field(1, field(2, record * 60_000))
+        together(3, lambda wait: self.is_taken_or_told_to_retry(send(body, None, wait)))
+        self.assertLess(peak_bytes(self.alloy.child.pid), PEAK_MAX)
+
+    def test_a_push_whose_lines_become_a_stream_each_stays_near_the_limit(self):
+        send = self.start(("loki.source.api", "http"), behind=f'''loki.process "a" {{
+          forward_to = [loki.write.a.receiver]
+          stage.logfmt {{ mapping = {{id = ""}} }}
+          stage.labels {{ values = {{id = ""}} }}
+        }}
+        loki.write "a" {{\nendpoint {{ url = "http://127.0.0.1:{free_port()}/" }}\n}}\n''')
+        body = snappy(field(1, field(1, b'{a="b"}') + b"".join(field(2, field(2, b"id=%d" % i)) for i in range(200_000))))
+        eventually(lambda: self.is_taken_or_told_to_retry(send(body)), 60)
+        self.assertLess(peak_bytes(self.alloy.child.pid), PEAK_MAX)
 
     def test_a_request_that_can_never_fit_is_refused_for_good(self):
         self.assertEqual(self.start(HEC)(events(150_000), JSON), 413)

@@ -15,6 +15,8 @@ namespace {
 // Usual requests take less than this, so they are neither measured nor refused.
 constexpr int64_t unasked_bytes = 4 << 20;
 constexpr int64_t step_bytes = 1 << 20;
+// The components behind a receiver take up to this many times the size of an ordinary request.
+constexpr uint64_t later_growth = 32;
 // A program without work takes less than this, also after it has been busy.
 constexpr int64_t idle_bytes_max = 32 << 20;
 // The work that leaves may need a lock that a waiting one holds.
@@ -51,7 +53,8 @@ const MemoryClaim::Process& MemoryClaim::this_process() {
   return *process;
 }
 
-MemoryClaim::MemoryClaim(const Process& process) : process_(process), granted_(unasked_bytes) {}
+MemoryClaim::MemoryClaim(const Process& process, uint64_t arrived_bytes)
+    : process_(process), request_bytes_(arrived_bytes), granted_(unasked_bytes) {}
 
 MemoryClaim::Scope::Scope(MemoryClaim* claim)
     : claim_(claim), outer_(std::exchange(current_, claim)) {}
@@ -83,7 +86,19 @@ void MemoryClaim::hand_over() {
   current_->is_interruptible_ = false;
   // A parser whose budget has ended may have made only a part.
   if (current_->verdict_ != Verdict::granted) throw Interrupted();
-  current_->is_finished_ = true;
+  if (!std::exchange(current_->is_finished_, true))
+    current_->request_bytes_ += static_cast<uint64_t>(std::max<int64_t>(current_->held_, 0));
+  if (!current_->turn_) current_->wait_for_turn();
+}
+
+void MemoryClaim::wait_for_turn() {
+  const uint64_t bytes = request_bytes_ * later_growth;
+  const uint64_t limit = process_.limit_bytes;
+  if (bytes < limit / MemoryTurn::limit_fraction) return;
+  const uint64_t room = limit - std::min(process_.resident_bytes(), limit);
+  turn_.emplace(MemoryTurn::Need{.bytes = std::min(bytes, limit), .room_bytes = room});
+  // The allocator keeps what an earlier request has freed for the thread that worked on it.
+  if (bytes > std::max(room, limit / 2)) process_.trim();
 }
 
 Result<> MemoryClaim::check() {
@@ -179,6 +194,7 @@ void MemoryClaim::interrupt(size_t bytes) const {
 
 void MemoryClaim::pause() {
   is_interruptible_ = false;
+  turn_.reset();
   publish(held_);
   if (promised_ > 0) all_claims().promised_bytes -= std::exchange(promised_, 0);
   if (!std::exchange(is_leaving_, false)) return;

@@ -6,7 +6,8 @@
 // (shared/incoming/claimed_work.h).
 //
 // A claim ends when the first batch is passed on. From then on, components change their state and
-// work on the data of others, so a refusal would lose or repeat something.
+// work on the data of others, so a refusal would lose or repeat something. Instead, a large request
+// first waits for a MemoryTurn, which covers whatever these components make of it.
 //
 // Builds with sanitizers have their own operator new, and so count nothing.
 #pragma once
@@ -18,6 +19,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/memory/memory_turn.h"
 
 namespace alloy {
 
@@ -37,8 +39,8 @@ class MemoryClaim {
   // So much of the resident memory is free for new series, and doesn't count for this_process().
   static void set_reusable_bytes(uint64_t bytes);
 
-  // The process outlives the claim.
-  explicit MemoryClaim(const Process& process);
+  // The process outlives the claim. `arrived_bytes` of the request were read before it.
+  explicit MemoryClaim(const Process& process, uint64_t arrived_bytes = 0);
   ~MemoryClaim() { publish(0); }
   MemoryClaim(const MemoryClaim&) = delete;
   MemoryClaim& operator=(const MemoryClaim&) = delete;
@@ -106,12 +108,15 @@ class MemoryClaim {
   bool can_never_fit(size_t bytes);
   bool is_alone_beside(int64_t other_bytes) const;
   int64_t resident_without_work() const;
+  void wait_for_turn();
   void publish(int64_t bytes);
   void pause();
 
   static inline constinit thread_local MemoryClaim* current_ = nullptr;
 
   const Process& process_;
+  uint64_t request_bytes_;  // From the first hand-over on, it includes what the work held then.
+  std::optional<MemoryTurn> turn_;
   int64_t held_ = 0;       // What the work has allocated, less what it has freed.
   int64_t granted_;        // The work may hold this much before it has to ask again.
   uint64_t promised_ = 0;  // This much has been granted last, and may not be resident yet.

@@ -9,6 +9,7 @@
 #include "components/shared/line_holds.h"
 #include "components/shared/outgoing/storage/served_by.h"
 #include "services/stop_either.h"
+#include "signals/batch_part.h"
 
 namespace alloy::loki {
 namespace {
@@ -17,6 +18,10 @@ constexpr uint64_t disk_bytes_max = uint64_t{1} << 30;
 constexpr Duration offer_pause_min = 10ms;
 constexpr Duration offer_pause_max = 1s;
 constexpr Duration answer_time = 50ms;
+// Each line may become a stream of its own, which takes about 1 KiB in the stages and the writer.
+// They forget streams between batches, so a large push goes on in parts.
+constexpr uint64_t limit_bytes_per_line = 8 << 10;
+constexpr uint64_t part_lines_min = 8192;
 
 }  // namespace
 
@@ -65,9 +70,6 @@ std::shared_ptr<Forwarder> Forwarder::create(const Options& options) {
                                   options.services.get<SeriesStore>(), options.data_path + "/held",
                                   disk_bytes_max, options.services);
   forwarder->component_id_ = options.global_id();
-  const auto* memory = options.services.find<MemoryBudget>();
-  uint64_t& growth = forwarder->growth_bytes_max_;
-  if (memory != nullptr && memory->limit() > 0) growth = std::min(growth, memory->limit() / 4);
   return forwarder;
 }
 
@@ -83,6 +85,10 @@ Forwarder::Forwarder(Clock& clock, Executor& executor, Logger logger, MetricRegi
       route_(services),
       held_(std::move(folder), held_bytes_max, stored_) {
   count_dropped("unreadable", 0);
+  const auto* memory = services.find<MemoryBudget>();
+  if (memory == nullptr || memory->limit() == 0) return;
+  growth_bytes_max_ = std::min(growth_bytes_max_, memory->limit() / 4);
+  pushed_lines_max_ = std::max(part_lines_min, memory->limit() / limit_bytes_per_line);
 }
 
 void Forwarder::count_dropped(std::string reason, double batches) {
@@ -136,7 +142,24 @@ Result<> Forwarder::refuse_for_good(Delivery& delivery, const Error& refusal) co
 }
 
 Result<> Forwarder::offer(const outgoing::LineOwner& read_for, const LogBatch& batch) {
-  return read_for ? route_.pass(*read_for, batch) : route_.pass_pushed(batch);
+  if (read_for) return route_.pass(*read_for, batch);
+  return batch.entries.size() > pushed_lines_max_ ? offer_in_parts(batch)
+                                                  : route_.pass_pushed(batch);
+}
+
+Result<> Forwarder::offer_in_parts(const LogBatch& batch) {
+  Result<> all;
+  LogBatch part = batch;
+  for (size_t first = 0; first < batch.entries.size(); first += pushed_lines_max_) {
+    part.entries =
+        batch.entries.subspan(first, std::min(pushed_lines_max_, batch.entries.size() - first));
+    Result<> taken = pass_part(batch.delivery, {this, first / pushed_lines_max_},
+                               [&] { return route_.pass_pushed(part); });
+    // A part that is refused for good doesn't keep the others from their receivers.
+    if (!taken && taken.error().kind() != ErrorKind::invalid) return taken;
+    if (!taken) all = std::move(taken);
+  }
+  return all;
 }
 
 void Forwarder::note_lost(uint64_t number) {

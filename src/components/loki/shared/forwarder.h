@@ -62,6 +62,7 @@ class Forwarder final {
                                        std::shared_ptr<Attempt> attempt);
   Result<> refuse_for_good(Delivery& delivery, const Error& refusal) const;
   Result<> offer(const outgoing::LineOwner& read_for, const LogBatch& batch);
+  Result<> offer_in_parts(const LogBatch& batch);
   void note_lost(uint64_t number);
   Result<> leave_to(std::string owner, std::span<const LogEntry> entries);
   bool hold(Attempt& attempt, std::span<const LogEntry> entries);
@@ -80,9 +81,10 @@ class Forwarder final {
   outgoing::StoredData* const stored_;  // If it is null, no batch is watched; see CrashNote.
   outgoing::SourceRoute route_;
   incoming::HeldFiles held_;
-  // Only create() sets these two.
-  std::string component_id_;
+  std::string component_id_;  // Only create() sets it.
+  // The constructor fits these two to the memory limit.
   uint64_t growth_bytes_max_ = 64 << 20;
+  size_t pushed_lines_max_ = SIZE_MAX;
   // Only run() uses these two.
   uint64_t harmful_bytes_ = 0;
   std::set<std::string> absent_owners_;

@@ -6,6 +6,7 @@
 
 #include <doctest/doctest.h>
 
+#include "base/memory/memory_budget.h"
 #include "base/mutex.h"
 #include "base/testing/wait_until.h"
 
@@ -27,7 +28,7 @@ class Receiver final : public LogsReceiver, public outgoing::LeadsLinesToDestina
   }
   Result<> receive(const LogBatch& batch) override {
     const MutexLock lock(mutex_);
-    ++calls;
+    if (++calls == refused_call) return fail("full", ErrorKind::full);
     if (refusals_left > 0) {
       --refusals_left;
       return fail("full", ErrorKind::full);
@@ -58,6 +59,7 @@ class Receiver final : public LogsReceiver, public outgoing::LeadsLinesToDestina
   }
   std::atomic<int> calls = 0;
   std::atomic<int> refusals_left = 0;
+  std::atomic<int> refused_call = 0;
   std::atomic<int> losses_left = 0;
   std::atomic<bool> holds = false;
   std::atomic<bool> promises_answer = false;
@@ -76,9 +78,9 @@ using Lines = std::vector<std::string>;
 class Life {
  public:
   Life(const std::string& folder, std::shared_ptr<Receiver> receiver, Clock& clock = real_clock(),
-       uint64_t held_bytes_max = 1 << 20)
+       uint64_t held_bytes_max = 1 << 20, const Services& services = {})
       : forwarder_(std::make_shared<Forwarder>(clock, executor_, Logger(), metrics, store_, folder,
-                                               held_bytes_max, Services())) {
+                                               held_bytes_max, services)) {
     forwarder_->route().set_receivers({std::move(receiver)}, outgoing::no_targets);
     running_ = std::async(std::launch::async,
                           [this] { executor_.run(Forwarder::run(forwarder_, stop_.get_token())); });
@@ -96,6 +98,14 @@ class Life {
     Result<> result;
     executor_.run(
         into(forwarder_, std::span(&entry, 1), delivery_timeout, std::move(stop), &result));
+    return result;
+  }
+  Result<> push(const Lines& lines) {
+    const SeriesRef labels = store_.intern({});
+    std::vector<LogEntry> entries;
+    for (const std::string& line : lines) entries.push_back({.labels = labels.get(), .line = line});
+    Result<> result;
+    executor_.run(into(forwarder_, entries, 1h, {}, &result));
     return result;
   }
   Result<> deliver_or_keep(std::string_view line, StopToken stop) {
@@ -151,6 +161,18 @@ TEST_CASE_FIXTURE(Fixture, "a batch is handed on until it is taken") {
   receiver->refusals_left = 2;
   CHECK(Life(folder, receiver).deliver("x"));
   CHECK(receiver->calls == 3);
+}
+
+TEST_CASE_FIXTURE(Fixture, "a large push goes on in parts, and a refusal repeats none of them") {
+  MemoryBudget memory(64 << 20, real_clock(), [] { return 0; });
+  Services services;
+  services.add(memory);
+  Lines lines;
+  for (int i = 0; i < 20'000; ++i) lines.push_back(std::to_string(i));
+  receiver->refused_call = 2;
+  CHECK(Life(folder, receiver, real_clock(), 1 << 20, services).push(lines));
+  CHECK(receiver->calls == 4);
+  CHECK((receiver->lines() == lines));
 }
 
 TEST_CASE_FIXTURE(Fixture, "a batch that was lost on its way is handed on again") {

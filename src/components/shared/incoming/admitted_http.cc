@@ -107,8 +107,8 @@ Task<net::ServerResponse> answer_admitted(Admission* admission,
   const auto ticket = std::make_shared<Admission::Ticket>(*admission);
   request.body = std::make_unique<AdmittedBody>(request, ticket);
   net::ServerResponse response;
-  const Result<> claimed =
-      co_await run_claimed(admission, call_handler(handler.get(), std::move(request), &response));
+  const Result<> claimed = co_await run_claimed(
+      admission, call_handler(handler.get(), std::move(request), &response), 0);
   ticket->release();
   if (!claimed && claimed.error().kind() == ErrorKind::full) {
     replace_answer(response, 413, claimed.error().message());

@@ -49,13 +49,13 @@ Task<> run_until_interrupted(Task<> work) {
 
 }  // namespace
 
-Task<Result<>> run_claimed(Admission* admission, Task<> work) {
+Task<Result<>> run_claimed(Admission* admission, Task<> work, uint64_t arrived_bytes) {
   const MemoryClaim::Process& process = MemoryClaim::this_process();
   if (process.limit_bytes == 0) {
     co_await std::move(work);
     co_return Result<>();
   }
-  const auto claim = std::make_shared<MemoryClaim>(process);
+  const auto claim = std::make_shared<MemoryClaim>(process, arrived_bytes);
   const AnyExecutor claiming = ClaimingExecutor{co_await asio::this_coro::executor, claim};
   std::exception_ptr thrown;
   try {

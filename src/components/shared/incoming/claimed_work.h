@@ -9,7 +9,7 @@ namespace alloy::incoming {
 
 // After an error, the work's own answer must not be sent, since it may have left something out. An
 // error of the kind `full` is final; after any other, the sender should try again later. The
-// admission counts both.
-Task<Result<>> run_claimed(Admission* admission, Task<> work);
+// admission counts both. `arrived_bytes` is the part of the request that the work doesn't read.
+Task<Result<>> run_claimed(Admission* admission, Task<> work, uint64_t arrived_bytes);
 
 }  // namespace alloy::incoming

@@ -47,21 +47,22 @@ class GroupByAttributes final : public Processor<Arguments> {
 
  private:
   Result<> take(const otlp::Batch& batch) override {
+    // The decoded items are gone before the next components take their memory.
+    TRY(const std::string encoded, regroup_batch(batch));
+    otlp::Batch changed = batch;
+    changed.encoded = encoded;
+    return pass(changed);
+  }
+
+  Result<std::string> regroup_batch(const otlp::Batch& batch) {
     MutexLock lock(mutex_);
     const std::shared_ptr<const std::vector<std::string>> keys = keys_;
     lock.unlock();
     EditedBatch edited(batch, options().clock);
-    std::string encoded;
-    if (batch.signal == otlp::Signal::traces) {
-      TRY(encoded, regroup<otlp::Span>(edited, ottl::Level::span, *keys));
-    } else if (batch.signal == otlp::Signal::logs) {
-      TRY(encoded, regroup<otlp::LogRecord>(edited, ottl::Level::log, *keys));
-    } else {
-      TRY(encoded, regroup_metrics(edited, *keys));
-    }
-    otlp::Batch changed = batch;
-    changed.encoded = encoded;
-    return pass(changed);
+    if (batch.signal == otlp::Signal::metrics) return regroup_metrics(edited, *keys);
+    return batch.signal == otlp::Signal::traces
+               ? regroup<otlp::Span>(edited, ottl::Level::span, *keys)
+               : regroup<otlp::LogRecord>(edited, ottl::Level::log, *keys);
   }
 
   // Counts the items of a batch with and without attributes to group by.

@@ -7,7 +7,10 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
+
+#include "base/memory/memory_turn.h"
 
 namespace alloy::otelcol {
 
@@ -38,7 +41,7 @@ class Offer {
   const Terms terms_;
   Offer* const outer_;
   bool has_waited_ = false;
-  bool has_turn_ = false;
+  std::optional<MemoryTurn> turn_;
 };
 
 // Encodes telemetry into the empty `out`, and waits for the turn if it is large. If `out` is longer

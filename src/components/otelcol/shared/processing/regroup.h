@@ -39,12 +39,13 @@ class Regrouped {
     if (last_ != nullptr && budget_.is_exceeded()) return *last_;
     budget_.add_written(otlp::bytes_of(resource.attributes) + otlp::bytes_of(scope.attributes) +
                         scope.name.size() + scope.version.size());
-    const otlp::AnyValue attributes =
-        otlp::AnyValue::of(const_cast<otlp::Attributes&>(resource.attributes)).deep_copy(scratch_);
-    for (const otlp::KeyValue& pair : added) {
-      attributes.as_map().set(scratch_, pair.key, pair.value);
-    }
-    otlp::Digest key = otlp::Digest().add(attributes.as_map());
+    // Each item may get a resource of its own, so no list has more room than it needs.
+    otlp::Attributes attributes;
+    attributes.reserve(scratch_, resource.attributes.size() + added.size());
+    for (const otlp::KeyValue& pair : resource.attributes)
+      attributes.push_back(scratch_, {pair.key, pair.value.deep_copy(scratch_)});
+    for (const otlp::KeyValue& pair : added) attributes.set(scratch_, pair.key, pair.value);
+    otlp::Digest key = otlp::Digest().add(attributes);
     if (schemas_ == Schemas::apart) key.add(context.resource_schema_url.read());
     const auto [found, is_new] = resources_.try_emplace(key);
     if (is_new) {
@@ -53,7 +54,8 @@ class Regrouped {
       items.schema_url = context.resource_schema_url.read();
       items.resource = otlp::Lazy<otlp::Resource>(scratch_);
       items.resource.edit() = resource;
-      items.resource.edit().attributes = attributes.as_map();
+      items.resource.edit().attributes = attributes;
+      items.scopes.reserve(scratch_, 1);
       root_.edit().resources.push_back(scratch_, found->second);
     }
     otlp::Digest scope_key = key.add(scope.name).add(scope.version).add(scope.attributes);
@@ -65,6 +67,7 @@ class Regrouped {
       items.schema_url = context.scope_schema_url.read();
       items.scope = otlp::Lazy<otlp::Scope>(scratch_);
       items.scope.edit() = scope;
+      items.items.reserve(scratch_, 1);
       found->second.edit().scopes.push_back(scratch_, scope_found->second);
     }
     last_place_ = place;

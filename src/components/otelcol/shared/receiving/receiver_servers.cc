@@ -29,8 +29,10 @@ Task<net::grpc::Reply> reply_claimed(incoming::Admission* admission,
                                      std::shared_ptr<const net::grpc::UnaryHandler> handler,
                                      net::grpc::Call call, std::string message) {
   net::grpc::Reply reply;
+  const size_t message_bytes = message.size();
   const Result<> claimed = co_await incoming::run_claimed(
-      admission, call_method(handler.get(), std::move(call), std::move(message), &reply));
+      admission, call_method(handler.get(), std::move(call), std::move(message), &reply),
+      message_bytes);
   if (claimed) co_return reply;
   const bool is_final = claimed.error().kind() == ErrorKind::full;
   co_return net::grpc::Status{

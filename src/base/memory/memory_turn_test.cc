@@ -1,0 +1,47 @@
+#include "base/memory/memory_turn.h"
+
+#include <atomic>
+#include <chrono>
+#include <latch>
+#include <optional>
+#include <thread>
+
+#include <doctest/doctest.h>
+
+namespace alloy {
+
+using namespace std::chrono_literals;
+
+TEST_CASE("a MemoryTurn that doesn't fit beside another one waits for its end") {
+  std::optional<MemoryTurn> first(std::in_place, MemoryTurn::Need{.bytes = 60, .room_bytes = 100});
+  std::latch has_begun(1);
+  std::atomic<bool> has_ended = false;
+  std::jthread other([&] {
+    const auto start = std::chrono::steady_clock::now();
+    has_begun.count_down();
+    const MemoryTurn second({.bytes = 41, .room_bytes = 100});
+    // On a busy machine, the wait may time out.
+    CHECK((has_ended || std::chrono::steady_clock::now() - start >= 2s));
+  });
+  has_begun.wait();
+  std::this_thread::sleep_for(20ms);  // This gives the other thread time to go on wrongly.
+  has_ended = true;
+  first.reset();
+}
+
+TEST_CASE("threads that ask for a further MemoryTurn get it one after the other") {
+  std::latch both_have_one(2);
+  std::atomic<int> finished = 0;
+  const auto work = [&] {
+    const MemoryTurn shared({.bytes = 50, .room_bytes = 100});
+    both_have_one.arrive_and_wait();
+    const MemoryTurn further(MemoryTurn::exclusive);
+    ++finished;
+  };
+  std::thread other(work);
+  work();
+  other.join();
+  CHECK(finished == 2);
+}
+
+}  // namespace alloy
