@@ -66,6 +66,8 @@ class Admission {
     std::string_view refusal_;  // This literal is the metric's reason for the last refusal.
   };
 
+  // Returns null if there is no limit.
+  MemoryBudget* memory() const { return memory_; }
   // Tells whether reading from streams must pause. wait_for_memory() waits until it can resume.
   bool holds_streams_back() { return is_at_least(MemoryLevel::full); }
   Task<> wait_for_memory(StopToken stop);

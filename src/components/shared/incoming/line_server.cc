@@ -1,8 +1,11 @@
 #include "components/shared/incoming/line_server.h"
 
+#include <array>
 #include <tuple>
 
 #include "base/mutex.h"
+#include "components/shared/incoming/stream_gate.h"
+#include "net/socket/socket_stream.h"
 #include "net/socket/stream_server.h"
 #include "net/socket/udp_socket.h"
 
@@ -10,7 +13,9 @@ namespace alloy::incoming {
 namespace {
 
 constexpr size_t stream_piece_bytes = 64 << 10;
-// An unfinished record larger than the read buffer reserves memory in steps of this size. A line
+// A connection that waits for data or for memory only has a buffer of this size.
+constexpr size_t first_bytes = 1 << 10;
+// An unfinished record larger than a piece reserves memory in steps of this size. A line
 // fits into one step, so a connection never has to wait for a second step to finish a line.
 constexpr size_t reserved_step_bytes = 1 << 20;
 // A connection with a reservation waits only this long for more memory, because other connections
@@ -150,8 +155,7 @@ class StreamFeeder final : public SinkFeeder {
     OptionsPointer options;  // The sink was created with these options.
     bool has_reservation = false;
     std::unique_ptr<LineSink> sink = nullptr;
-    // Only the pages that are read into take memory.
-    std::unique_ptr<char[]> buffer = nullptr;
+    std::array<char, first_bytes> first = {};
   };
 
   Task<> receive(StopToken stop) override { return server_->run(std::move(stop)); }
@@ -163,7 +167,12 @@ class StreamFeeder final : public SinkFeeder {
       Connection connection{
           .transport = transport, .ticket = Admission::Ticket(admission_), .options = options()};
       connection.sink = connection.options->make_sink(connection.ticket);
-      co_await feed(&connection, std::move(stop));
+      co_await feed(&connection, stop);
+      if (stop.stop_requested() && !transport->stream()->is_open()) {
+        admission_.count_closed("stopped");
+        logger_.warn("a connection was closed before all its data was read",
+                     {{"remote", transport->remote_address()}});
+      }
     } catch (const std::bad_alloc&) {
       admission_.count_closed("out_of_memory");
     }
@@ -172,30 +181,49 @@ class StreamFeeder final : public SinkFeeder {
   Task<> feed(Connection* connection, StopToken stop) {
     net::Transport& transport = *connection->transport;
     Ends ends{end_of(transport.remote_address()), end_of(transport.local_address())};
+    StreamGate::Holding holding(gate_);
     for (bool is_open = true; is_open && !connection->sink->is_broken();) {
-      const Result<size_t> got = co_await read(connection, stop);
+      const Result<size_t> got = co_await read_first(connection, stop);
       is_open = got && *got > 0;
+      if (const auto used = options(); used->names) co_await look_up_names(used, &ends, stop);
+      if (!connection->has_reservation) co_await holding.wait_for_room(stop);
       const OptionsPointer used = options();
-      if (used->names) co_await look_up_names(used, &ends, stop);
       if (std::exchange(connection->options, used) != used) {
         const auto former = std::exchange(connection->sink, used->make_sink(connection->ticket));
         connection->sink->continue_from(*former, ends);
       }
       LineSink& sink = *connection->sink;
+      size_t in_hand = sink.unfinished_bytes();
       if (is_open) {
-        sink.add({connection->buffer.get(), *got}, ends);
+        in_hand += add_piece(*connection, *got, ends);
       } else {
         sink.finish(ends, got || stop.stop_requested() ? Result<>() : std::unexpected(got.error()));
       }
+      holding.set({.in_hand = connection->has_reservation ? 0 : in_hand});
       co_await pass_on(&sink, Duration::max());
+      holding.set({.unfinished = sink.unfinished_bytes()});
       const std::string answer = sink.take_answer();
       if (!answer.empty() && !co_await transport.write(answer, {}, answer_timeout))
         transport.close();
     }
   }
 
-  // Reads the next piece as soon as there is memory for it.
-  Task<Result<size_t>> read(Connection* connection, StopToken stop) {
+  // Gives the sink the first bytes and what has arrived behind them. Returns the size of both.
+  static size_t add_piece(Connection& connection, size_t size, const Ends& ends) {
+    if (size < first_bytes) {
+      connection.sink->add({connection.first.data(), size}, ends);
+      return size;
+    }
+    const auto piece = std::make_unique_for_overwrite<char[]>(stream_piece_bytes);
+    std::ranges::copy(connection.first, piece.get());
+    size +=
+        connection.transport->stream()->read(piece.get() + size, stream_piece_bytes - size).size;
+    connection.sink->add({piece.get(), size}, ends);
+    return size;
+  }
+
+  // Waits for the first bytes of the next piece, and before that for the memory of a long record.
+  Task<Result<size_t>> read_first(Connection* connection, StopToken stop) {
     const size_t unfinished = connection->sink->unfinished_bytes();
     const bool is_large = unfinished > stream_piece_bytes;
     const bool had_reservation = std::exchange(connection->has_reservation, is_large);
@@ -208,17 +236,11 @@ class StreamFeeder final : public SinkFeeder {
         timeout = unfinished_record_timeout;
     } else {
       connection->ticket.release();
-      if (admission_.holds_streams_back()) {
-        connection->buffer.reset();
-        co_await admission_.wait_for_memory(stop);
-      }
     }
-    if (!connection->buffer)
-      connection->buffer = std::make_unique_for_overwrite<char[]>(stream_piece_bytes);
-    co_return co_await connection->transport->read(connection->buffer.get(), stream_piece_bytes,
-                                                   timeout);
+    co_return co_await connection->transport->read(connection->first.data(), first_bytes, timeout);
   }
 
+  StreamGate gate_{admission_};
   std::unique_ptr<net::StreamServer> server_;
 };
 

@@ -1,0 +1,44 @@
+#include "components/shared/incoming/stream_gate.h"
+
+namespace alloy::incoming {
+namespace {
+
+// Short lines take up to 32 times their size when they are parsed.
+constexpr uint64_t in_hand_fraction = 128;
+constexpr uint64_t unfinished_fraction = 8;
+// A connection with more than this of a record goes on, because the record's end frees memory.
+constexpr size_t begun_bytes_min = 8 << 10;
+// A longer record has a reservation of its own.
+constexpr size_t begun_bytes_max = 128 << 10;
+constexpr Duration look_interval = 100ms;
+
+}  // namespace
+
+void StreamGate::Holding::set(Bytes bytes) {
+  if (bytes.unfinished < begun_bytes_min || bytes.unfinished > begun_bytes_max)
+    bytes.unfinished = 0;
+  // The differences wrap around when they are negative, and the sums are right again.
+  gate_.in_hand_bytes_ += bytes.in_hand - bytes_.in_hand;
+  gate_.unfinished_bytes_ += bytes.unfinished - bytes_.unfinished;
+  bytes_ = bytes;
+}
+
+bool StreamGate::Holding::waits_for_others() const {
+  MemoryBudget* const memory = gate_.admission_.memory();
+  if (memory == nullptr) return false;
+  const uint64_t limit = memory->limit();
+  if (memory->room() > limit / 2) return false;
+  return gate_.in_hand_bytes_ > limit / in_hand_fraction ||
+         (bytes_.unfinished == 0 && gate_.unfinished_bytes_ > limit / unfinished_fraction);
+}
+
+Task<> StreamGate::Holding::wait_for_room(StopToken stop) const {
+  while (true) {
+    if (!stop.stop_requested() && gate_.admission_.holds_streams_back())
+      co_await gate_.admission_.wait_for_memory(stop);
+    if (!waits_for_others()) co_return;
+    co_await sleep_for(look_interval, {});
+  }
+}
+
+}  // namespace alloy::incoming

@@ -1,0 +1,47 @@
+// Decides when a connection may go on reading. Thousands of connections share one memory limit, and
+// what they have read is only freed by receivers that need memory themselves. So connections stop
+// early, and their data stays in the system's buffers and with its senders.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+
+#include "components/shared/incoming/admission.h"
+
+namespace alloy::incoming {
+
+// The connections of one server share a gate, which is thread-safe. Without a limit, none waits.
+class StreamGate {
+ public:
+  explicit StreamGate(Admission& admission) : admission_(admission) {}
+
+  // What one connection holds in memory.
+  class Holding {
+   public:
+    explicit Holding(StreamGate& gate) : gate_(gate) {}
+    ~Holding() { set({}); }
+    Holding(const Holding&) = delete;
+    Holding& operator=(const Holding&) = delete;
+
+    struct Bytes {
+      size_t in_hand = 0;     // They are being passed on.
+      size_t unfinished = 0;  // They wait for the rest of their record.
+    };
+    void set(Bytes bytes);
+    // After a stop, it only waits for other connections, which end soon.
+    Task<> wait_for_room(StopToken stop) const;
+
+   private:
+    bool waits_for_others() const;
+
+    StreamGate& gate_;
+    Bytes bytes_;
+  };
+
+ private:
+  Admission& admission_;
+  std::atomic<size_t> in_hand_bytes_ = 0;
+  std::atomic<size_t> unfinished_bytes_ = 0;
+};
+
+}  // namespace alloy::incoming

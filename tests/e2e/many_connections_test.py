@@ -1,0 +1,61 @@
+"""Checks that many connections together stay within the memory limit, and that none waits for ever."""
+import re
+import socket
+import unittest
+
+from entrance_test import ENTRANCES, TIMEOUT, TO, post
+from peers import Alloy, Story, eventually, free_port, http
+from products_test import MIB, peak_bytes
+from sender_shapes_test import is_listening
+
+LIMIT = 64 * MIB
+CONNECTIONS = 900  # A process may have no more than 1,024 descriptors.
+LINE = b"<13>1 - h a - - - " + b"x" * 81 + b"\n"
+WRITERS = '''loki.write "a" {\nendpoint { url = "http://127.0.0.1:CLOSED/" }\n}
+otelcol.exporter.otlphttp "a" {\nclient { endpoint = "http://127.0.0.1:CLOSED" }\nsending_queue { queue_size = 100000 }\n}\n'''
+COUNTERS = {"loki.source.syslog": "loki_source_syslog_entries_total",
+            "otelcol.receiver.tcplog": "otelcol_receiver_accepted_log_records_total"}
+
+
+class ManyConnections(Story):
+
+    def start(self, name, kind):
+        arguments = next(arguments for *entrance, _, arguments in ENTRANCES if entrance == [name, kind])
+        arguments = arguments.replace(TO, "[otelcol.exporter.otlphttp.a.input]").replace("[]", "[loki.write.a.receiver]")
+        self.port = free_port()
+        config = WRITERS.replace("CLOSED", str(free_port())) + f'{name} "a" {{\n{arguments.replace("PORT", str(self.port))}\n}}\n'
+        self.alloy = self.enter(Alloy(self.folder, config, ["--stability.level=experimental"],
+                                      wrap=["env", f"GOMEMLIMIT={LIMIT}"]))
+        eventually(lambda: is_listening("tcp", self.port))
+        return [self.enter(socket.create_connection(("127.0.0.1", self.port), TIMEOUT)) for _ in range(CONNECTIONS)]
+
+    def check_burst(self, name):
+        for connection in self.start(name, "tcp"):
+            connection.sendall(LINE * 600)
+        eventually(lambda: self.alloy.metric_sum(COUNTERS[name]) == CONNECTIONS * 600, 120, "all lines to be taken")
+        self.assertLess(peak_bytes(self.alloy.child.pid), LIMIT)
+
+    def test_a_burst_of_syslog_senders_arrives(self):
+        self.check_burst("loki.source.syslog")
+
+    def test_a_burst_of_senders_of_lines_arrives(self):
+        self.check_burst("otelcol.receiver.tcplog")
+
+    def test_long_lines_that_all_begin_before_one_ends_arrive(self):
+        connections = self.start("otelcol.receiver.tcplog", "tcp")
+        for piece in (b"x" * 60_000, b"\n"):
+            for connection in connections:
+                connection.sendall(piece)
+        eventually(lambda: self.alloy.metric_sum(COUNTERS["otelcol.receiver.tcplog"]) == CONNECTIONS, 120, "all lines to be taken")
+        self.assertLess(peak_bytes(self.alloy.child.pid), LIMIT)
+
+    def test_long_headers_without_an_end_keep_no_other_request_out(self):
+        for connection in self.start("otelcol.receiver.otlp", "http"):
+            connection.sendall(b"POST /v1/logs HTTP/1.1\r\nA: " + b"x" * 60_000)
+        refused = r'alloy_connections_refused_total\{.*reason="head_too_large".*\} (\d+)'
+        eventually(lambda: int(re.search(refused, http(self.alloy.url("/metrics"))[1])[1]) >= CONNECTIONS // 2, what="refusals")
+        eventually(lambda: post(self.port, "/v1/logs", b"") == 200, what="a push to be taken")
+
+
+if __name__ == "__main__":
+    unittest.main()
