@@ -161,15 +161,18 @@ Task<Result<>> Http1Connection::fill(size_t size, Duration timeout) {
 Task<std::optional<Http1Head>> Http1Connection::read_head() {
   size_t scanned = 0;
   SteadyTime started = real_clock().steady();
+  head_share_.release();
   while (true) {
     // Empty lines before a request are skipped (RFC 9112, section 2.2).
     while (scanned == 0 && (buffered().starts_with('\r') || buffered().starts_with('\n'))) {
       consume(1);
     }
     const size_t size = find_head_end(buffered(), scanned);
-    if (size > context_->options.head_bytes_max ||
-        (size == 0 && buffered().size() > context_->options.head_bytes_max)) {
-      co_await refuse(431, Rejection::head_too_large, "request header too large");
+    if (const auto refusal =
+            context_->admit_head(size > 0 ? size : buffered().size(), head_share_)) {
+      std::string().swap(in_);
+      in_begin_ = 0;
+      co_await refuse(refusal->status, Rejection::head_too_large, std::string(refusal->detail));
       co_return std::nullopt;
     }
     if (size > 0) {

@@ -55,6 +55,7 @@ class Http1Connection : public std::enable_shared_from_this<Http1Connection> {
   // About the current request.
   uint64_t request_number_ = 0;
   Http1Head head_;
+  MemoryAllowance::Share head_share_;
   StopSource stop_;
   Duration body_timeout_{};
   bool sent_continue_ = false;

@@ -109,6 +109,7 @@ void Http2Connection::begin_stream(int32_t id) {
   const HttpServerOptions& options = context_->options;
   auto stream = std::make_shared<Served>();
   stream->id = id;
+  stream->context = context_;
   stream->shared = std::make_shared<Http2Stream>(
       shared(), id,
       Http2Stream::Limits{options.body_bytes_max, options.body_timeout, options.write_timeout});
@@ -122,9 +123,14 @@ void Http2Connection::begin_stream(int32_t id) {
 
 void Http2Connection::receive_field(http2::Stream& stream, std::string_view name,
                                     std::string_view value) {
-  ServerRequest& request = own(stream).request;
-  if (stream.has_head) {
-    own(stream).shared->receive_trailer(std::string(name), std::string(value));
+  Served& served = own(stream);
+  ServerRequest& request = served.request;
+  if (!served.head_refusal)
+    served.head_refusal = context_->admit_head(stream.head_bytes, served.head_share);
+  if (served.head_refusal) {
+    request.headers = {};
+  } else if (stream.has_head) {
+    served.shared->receive_trailer(std::string(name), std::string(value));
   } else if (name == ":method") {
     request.method = value;
   } else if (name == ":path") {
@@ -174,9 +180,11 @@ void Http2Connection::refuse(Served& stream, int status, Rejection reason,
 
 void Http2Connection::begin_request(Served& stream) {
   ServerRequest request = std::move(stream.request);
-  if (stream.head_bytes > context_->options.head_bytes_max) {
-    return refuse(stream, 431, Rejection::head_too_large, "request header too large");
-  }
+  // The session drops the fields beyond the limit, so the size is only known now.
+  if (!stream.head_refusal)
+    stream.head_refusal = context_->admit_head(stream.head_bytes, stream.head_share);
+  if (const auto refusal = stream.head_refusal)
+    return refuse(stream, refusal->status, Rejection::head_too_large, refusal->detail);
   const std::string target = request.target;
   if (!set_target(request, target)) {
     return refuse(stream, 400, Rejection::malformed, "invalid request target");

@@ -29,6 +29,9 @@ class Http2Connection final : public http2::Session, public Http2Stream::Connect
   struct Served final : http2::Stream {
     ServerRequest request;  // The head as it comes in, field by field.
     std::shared_ptr<Http2Stream> shared;
+    std::shared_ptr<ServerContext> context;  // It has the allowance of the share.
+    MemoryAllowance::Share head_share;
+    std::optional<ServerContext::HeadRefusal> head_refusal;
     SteadyTime reset_at = SteadyTime::max();
   };
   static Served& own(http2::Stream& stream) { return static_cast<Served&>(stream); }

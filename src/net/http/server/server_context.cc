@@ -119,6 +119,13 @@ std::string_view rejection_name(Rejection reason) {
   return "";
 }
 
+std::optional<ServerContext::HeadRefusal> ServerContext::admit_head(size_t bytes,
+                                                                    MemoryAllowance::Share& share) {
+  if (bytes > options.head_bytes_max) return HeadRefusal{431, "request header too large"};
+  if (bytes <= usual_head_bytes || share.resize(long_heads, bytes)) return std::nullopt;
+  return HeadRefusal{503, "too many requests with long headers"};
+}
+
 void ServerContext::reject(Rejection reason, std::string_view remote_address,
                            std::string_view detail) {
   ++stats.rejected[static_cast<size_t>(reason)];

@@ -22,7 +22,16 @@ struct ServerContext {
   // Large answers that wait for their clients share this much memory.
   static constexpr uint64_t unread_bytes_max = 128 << 20;
   MemoryAllowance unread{unread_bytes_max};
+  // Unusually long heads share this much until their requests end.
+  static constexpr size_t usual_head_bytes = 8 << 10;
+  MemoryAllowance long_heads{16 << 20};
 
+  struct HeadRefusal {
+    int status = 0;
+    std::string_view detail;
+  };
+  // Takes the size that the head of a request has so far, and charges a long one to `share`.
+  std::optional<HeadRefusal> admit_head(size_t bytes, MemoryAllowance::Share& share);
   void reject(Rejection reason, std::string_view remote_address, std::string_view detail);
   void record(const RequestRecord& record);
 };
