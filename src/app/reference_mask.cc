@@ -93,6 +93,11 @@ std::vector<std::string> forms_of(const std::string& value) {
   std::vector<std::string> forms = {value, net::escape_query(value),
                                     net::escape_path_segment(value),
                                     net::Url{.path = value}.escaped_path()};
+  // A value that is escaped for a path is shown without its escapes, or with the usual ones.
+  if (const auto escaped = value.contains('%') ? net::parse_url("http://h/" + value) : fail("");
+      escaped && escaped->path.size() > convert::otelcol::distinct_bytes_min)
+    forms.insert(forms.end(), {escaped->path.substr(1),
+                               net::Url{.path = escaped->path}.escaped_path().substr(1)});
   // A setting shows a duration in its usual form.
   if (const auto duration = parse_duration(value);
       duration && !convert::otelcol::is_common_word(value))

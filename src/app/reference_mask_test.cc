@@ -26,6 +26,11 @@ TEST_CASE("a long value becomes its reference in every string, however it is esc
         R"({"n":12345678,"12345678":"${env:K}"})");
 }
 
+TEST_CASE("a value with percent escapes stays a reference without them") {
+  CHECK(masked_for("a: http://h/in/${env:K}", "secret%2Bkey%3D", R"("/in/secret+key=/v1/logs")") ==
+        R"("/in/${env:K}/v1/logs")");
+}
+
 TEST_CASE("a short value becomes its reference as a word, or with the text around it") {
   CHECK(masked_for("a: ${env:K}", "pin", R"(a = ["pin", "spinning"])") ==
         R"(a = ["${env:K}", "spinning"])");
