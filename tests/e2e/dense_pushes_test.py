@@ -106,9 +106,20 @@ class DensePushes(Story):
         behind = f'otelcol.processor.attributes "a" {{\n{actions}output {{ logs = {NOP} }}\n}}\n'
         send = self.start(("otelcol.receiver.otlp", "http"), behind=behind)
         record = field(2, field(5, field(1, b"x" * 40)) + field(6, field(1, b"k") + field(2, field(1, b"v"))))
-        body = field(1, field(2, record * 60_000))
+        body = field(1, field(2, record * 75_000))
         together(3, lambda wait: self.is_taken_or_told_to_retry(send(body, None, wait)))
-        self.assertLess(peak_bytes(self.alloy.child.pid), PEAK_MAX)
+        self.assertLess(peak_bytes(self.alloy.child.pid), LIMIT)
+
+    def test_connectors_pass_on_each_large_metric_before_they_begin_the_next(self):
+        body = field(1, field(2, b"".join(field(2, field(6, field(1, b"k") + field(2, field(1, b"%d" % i)))) for i in range(20_000))))
+        for name, kind in (("count", ""), ("signaltometrics", 'histogram { value = "1" }')):
+            with self.subTest(name):
+                metrics = "".join(f'logs {{\nname = "m{i}"\nattributes {{ key = "k" }}\n{kind}\n}}\n' for i in range(15))
+                send = self.start(("otelcol.receiver.otlp", "http"),
+                                  behind=f'otelcol.connector.{name} "a" {{\n{metrics}output {{ metrics = {NOP} }}\n}}\n')
+                self.assertEqual(send(body), 200)
+                self.assertEqual(self.alloy.metric_sum("otelcol_exporter_nop_discarded_metric_points_total"), 15 * 20_000)
+                self.assertLess(peak_bytes(self.alloy.child.pid), LIMIT)
 
     def test_a_push_whose_lines_become_a_stream_each_stays_near_the_limit(self):
         send = self.start(("loki.source.api", "http"), behind=f'''loki.process "a" {{

@@ -183,6 +183,12 @@ class Count final : public Processor<Arguments> {
 
   Result<> take(const otlp::Batch& batch) override {
     const std::shared_ptr<const Program> program = program_.get();
+    return pass_made_metrics<CompiledMetric>(
+        batch, *program, this, [&](auto& left) { return count(batch, left); },
+        [this](const otlp::Batch& counts) { return pass(counts); });
+  }
+
+  Result<otlp::Part> count(const otlp::Batch& batch, std::span<const CompiledMetric>& left) {
     EditedBatch edited(batch, options().clock);
     ottl::Tally tally(options().logger);
     Regrouped<Metric> made(edited.scratch(), edited.budget());
@@ -191,7 +197,8 @@ class Count final : public Processor<Arguments> {
         "github.com/open-telemetry/opentelemetry-collector-contrib/connector/countconnector";
     std::map<std::tuple<const void*, const void*, otlp::Digest>, Counted> counted;
     std::map<std::pair<const void*, Level>, Period> periods;  // By resource.
-    for (const CompiledMetric& metric : *program) {
+    for (; !left.empty() && counted.size() < piece_points_min(); left = left.subspan(1)) {
+      const CompiledMetric& metric = left.front();
       if (metric.signal != batch.signal) continue;
       TRY(edited.visit(
           metric.conditions.level(), [&](ottl::Context& context) -> Result<ottl::Verdict> {
@@ -215,14 +222,10 @@ class Count final : public Processor<Arguments> {
             return ottl::Verdict::keep;
           }));
     }
-    if (counted.empty()) return {};
+    if (counted.empty()) return otlp::Part();
     for (const auto& [key, each] : counted) add(each, made, edited.scratch());
-    TRY(const std::string encoded, made.encoded());
-    otlp::Batch counts = batch;
-    counts.signal = Signal::metrics;
-    counts.encoded = encoded;
-    counts.items = counted.size();
-    return pass(counts);
+    TRY(std::string encoded, made.encoded());
+    return otlp::Part{.encoded = std::move(encoded), .items = counted.size()};
   }
 
   // Nothing if the item lacks an attribute that has no default.

@@ -244,6 +244,14 @@ class SignalToMetrics final : public Processor<Arguments> {
   Result<> take(const otlp::Batch& batch) override {
     MutexLock lock(mutex_);
     const std::shared_ptr<const Program> program = program_;
+    lock.unlock();
+    return pass_made_metrics<CompiledMetric>(
+        batch, *program, this, [&](auto& left) { return measure(batch, left); },
+        [this](const otlp::Batch& metrics) { return pass(metrics); });
+  }
+
+  Result<otlp::Part> measure(const otlp::Batch& batch, std::span<const CompiledMetric>& left) {
+    MutexLock lock(mutex_);
     const ottl::ErrorMode mode = error_mode_;
     const std::string instance = instance_;
     lock.unlock();
@@ -255,7 +263,8 @@ class SignalToMetrics final : public Processor<Arguments> {
         "github.com/open-telemetry/opentelemetry-collector-contrib/connector/"
         "signaltometricsconnector";
     std::map<std::tuple<const void*, const void*, otlp::Digest>, Series> all;
-    for (const CompiledMetric& metric : *program) {
+    for (; !left.empty() && all.size() < piece_points_min(); left = left.subspan(1)) {
+      const CompiledMetric& metric = left.front();
       if (metric.signal != batch.signal) continue;
       const Lazy<otlp::Resource>* seen = nullptr;
       const Lazy<otlp::Resource>* resource = nullptr;  // What is made of it.
@@ -300,13 +309,9 @@ class SignalToMetrics final : public Processor<Arguments> {
       add(series, made, edited.scratch());
       ++points;
     }
-    if (points == 0) return {};
-    TRY(const std::string encoded, made.encoded());
-    otlp::Batch metrics = batch;
-    metrics.signal = Signal::metrics;
-    metrics.encoded = encoded;
-    metrics.items = points;
-    return pass(metrics);
+    if (points == 0) return otlp::Part();
+    TRY(std::string encoded, made.encoded());
+    return otlp::Part{.encoded = std::move(encoded), .items = points};
   }
 
   static const Attributes& attributes_of(const ottl::Context& context) {
