@@ -73,6 +73,7 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
   std::string hidden_rule_;  // The match of a rule that can never apply.
   std::set<std::pair<std::string, bool>> logged_guesses_;
   std::set<uint64_t> saved_names_;
+  SteadyTime next_passed_saving_;
   Aggregator::RemovedLabels checked_labels_;
   SteadyTime next_check_;
   std::vector<std::string> label_doubts_;
@@ -146,6 +147,7 @@ Task<> Aggregate::restore(Duration interval, Duration stale_after) {
   const auto [was_shared, state] = co_await run_blocking(options().executor.blocking(), [&] {
     has_crashed = has_crashed_since_state(options().data_path);
     saved_replica_label_ = read_replica_label(options().data_path);
+    aggregator_->restore_passed_series(read_passed_series(options().data_path));
     saved_names_ = read_misleading_names(options().data_path);
     return std::pair(is_state_shared(options().data_path),
                      read_state(options().data_path, age_max, room));
@@ -314,7 +316,13 @@ Task<Result<>> Aggregate::save(std::string records) {
       TRY(write_misleading_names(folder, names));
       saved_names_ = std::move(names);
     }
-    return {};
+    if (moment_ != Moment::stop && clock().steady() < next_passed_saving_) return {};
+    // Most series may pass, so a large file is written less often.
+    constexpr int64_t bytes_per_ms = 250;
+    std::string passed = aggregator_->passed_series();
+    next_passed_saving_ =
+        clock().steady() + std::min<Duration>(std::ssize(passed) / bytes_per_ms * 1ms, 1min);
+    return write_passed_series(folder, std::move(passed));
   });
 }
 

@@ -196,6 +196,29 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate ends the former place of a seri
   CHECK(next_interval() == Texts{{"g", "3"}});
 }
 
+TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate ends a gauge that has passed before a restart") {
+  const auto scrape_in = [](Fixture& run, const Values& values) {
+    const SeriesRef up = series_named(run.store, "up");
+    const Sample report{up.get(), run.time_ms + 1000, 1};
+    const BatchTargetScope scope(nullptr, nullptr,
+                                 {.reports = {&report, 1}, .scrape_interval = 50s});
+    run.scrape(values);
+  };
+  REQUIRE(update("match = \"other\"\nwithout = [\"pod\"]").has_value());
+  harness.start();
+  scrape_in(*this, {{"g,pod=a", 1}});
+  harness.stop();
+  Fixture next_run;
+  std::filesystem::copy(harness.make_options().data_path,
+                        next_run.harness.make_options().data_path);
+  next_run.start();
+  scrape_in(next_run, {{"g,pod=a", 1}, {"g,pod=new", 2}});
+  Texts sent = next_run.next_interval();
+  sent.merge(next_run.next_interval());
+  CHECK(sent["g,pod=a"] == "stale");
+  CHECK_FALSE(sent.contains("g,pod=new"));
+}
+
 TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate says when a result has two writers") {
   SUBCASE("a series that passes") {
     start();

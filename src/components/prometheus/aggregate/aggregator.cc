@@ -23,18 +23,6 @@ Counter& dropped_counter(MetricRegistry& metrics, std::string reason) {
                          flow::lost(flow::metrics), {{"reason", std::move(reason)}});
 }
 
-// Describes the scrape that the current batch is from, if there is one.
-struct Aggregator::Scrape {
-  const BatchFacts& facts = current_batch_facts();
-  const int64_t time_ms = facts.reports.empty() ? never : facts.reports.front().timestamp_ms;
-  const int64_t step_ms = std::min<int64_t>(facts.scrape_interval / 1ms, Reading::step_max_ms);
-  // The scrape's list of added series holds only right after a scrape that has succeeded.
-  const bool follows_success = time_ms != never && time_ms < facts.previous_scrape_ms + 2 * step_ms;
-  const std::unordered_set<const Series*> added{facts.added.begin(), facts.added.end()};
-
-  bool has_added(const Series& series) const { return added.contains(&sent_series(series)); }
-};
-
 Aggregator::Aggregator(const Options& options)
     : SamplesRelay(options),
       store_(options.services.get<SeriesStore>()),
@@ -60,6 +48,7 @@ Aggregator::Aggregator(const Options& options)
                                  "How far the result that has waited longest is behind.")),
       now_ms_(to_unix_milliseconds(clock_.wall())),
       table_(store_, now_ms_),
+      passed_series_(store_),
       called_ms_(now_ms_),
       closed_ms_(now_ms_),
       writer_(store_.pool()) {}
@@ -68,6 +57,7 @@ void Aggregator::configure(std::vector<RulePointer> rules, const Arguments& argu
   set_next(arguments.forward_to);
   const MutexLock lock(mutex_);
   begin_batch();
+  next_ = arguments.forward_to;
   if (std::exchange(replica_label_, arguments.replica_label) != arguments.replica_label ||
       !std::ranges::equal(rules, table_.rules().rules(), [](const auto& one, const auto& other) {
         return one->key == other->key && one->keeps_input == other->keeps_input;
@@ -104,6 +94,7 @@ Result<> Aggregator::take(const MetricBatch& batch) {
     count_known_starts(batch);
     count_new_counters(batch, scrape);
     sort_out_samples(batch, scrape, passed);
+    if (scrape.time_ms != never) passed_series_.note(passed.samples, now_ms_);
     inputs_.set(static_cast<double>(table_.inputs_count()));
   }
   const MetricBatch rest{.samples = passed.samples,
@@ -241,11 +232,15 @@ void Aggregator::sort_out_samples(const MetricBatch& batch, const Scrape& scrape
   bool has_matched = false;
   for (const Sample& sample : batch.samples) {
     prefetch_after(batch.samples, sample);
+    Place place = find(*sample.series);
+    const bool is_new = place.input != 0 && !place.is_passed &&
+                        table_.input(place.input).scraped_ms < scrape.facts.previous_scrape_ms;
+    const int64_t time_ms = is_new ? end_raw_gauge(sample, place, scrape) : sample.timestamp_ms;
     const int64_t switch_ms = former_places_.empty() ? never : time_of_switch(sample);
     const int64_t begins_ms = switch_ms != never
                                   ? std::max(switch_ms, sample.timestamp_ms)
-                                  : end_former_place(*sample.series, sample.timestamp_ms, passed);
-    const Place place = find(*sample.series);
+                                  : end_former_place(*sample.series, time_ms, passed);
+    if (!former_places_.empty()) place = find(*sample.series);
     if (switch_ms != never) {
       absorbed += pass_at_switch(sample, switch_ms, passed) ? 0U : 1U;
     } else {
@@ -487,6 +482,7 @@ void Aggregator::shut_down() {
   places_.clear();
   muted_.clear();
   switches_.clear();
+  next_.clear();
 }
 
 }  // namespace alloy::prometheus::aggregate

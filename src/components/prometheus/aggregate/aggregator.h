@@ -11,10 +11,12 @@
 #include "base/mutex.h"
 #include "component/component.h"
 #include "components/prometheus/aggregate/guessed_types.h"
+#include "components/prometheus/aggregate/passed_series.h"
 #include "components/prometheus/aggregate/results.h"
 #include "components/prometheus/aggregate/rule_views.h"
 #include "components/prometheus/shared/live_metrics.h"
 #include "components/shared/outgoing/storage/sample_route.h"
+#include "signals/batch_target.h"
 
 namespace alloy::prometheus::aggregate {
 
@@ -54,6 +56,8 @@ class Aggregator final : public outgoing::SamplesRelay {
   std::vector<RuleView> rule_views();
   std::set<uint64_t> misleading_names();
   void restore_misleading_names(std::set<uint64_t> names);
+  std::string passed_series();
+  void restore_passed_series(std::string_view saved);
   void set_mixed_cluster(bool is_mixed);
   void set_shared_until(int64_t time_ms) {
     const MutexLock lock(mutex_);
@@ -109,8 +113,21 @@ class Aggregator final : public outgoing::SamplesRelay {
     SeriesRef series;
     int64_t time_ms = 0;
     int64_t due_ms = 0;
+    // This is its scrape interval if it no longer passes, but only waits for its marker.
+    int64_t waiting_step_ms = 0;
   };
-  struct Scrape;
+  // Describes the scrape that the current batch is from, if there is one.
+  struct Scrape {
+    const BatchFacts& facts = current_batch_facts();
+    const int64_t time_ms = facts.reports.empty() ? never : facts.reports.front().timestamp_ms;
+    const int64_t step_ms = std::min<int64_t>(facts.scrape_interval / 1ms, Reading::step_max_ms);
+    // The scrape's list of added series holds only right after a scrape that has succeeded.
+    const bool follows_success =
+        time_ms != never && time_ms < facts.previous_scrape_ms + 2 * step_ms;
+    const std::unordered_set<const Series*> added{facts.added.begin(), facts.added.end()};
+
+    bool has_added(const Series& series) const { return added.contains(&sent_series(series)); }
+  };
   enum class StartSource : uint8_t { batch, facts };
 
   Result<> take(const MetricBatch& batch) override;
@@ -124,6 +141,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   void retire_places() REQUIRES(mutex_);
   int64_t time_of_switch(const Sample& sample) REQUIRES(mutex_);
   bool pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed) REQUIRES(mutex_);
+  int64_t end_raw_gauge(const Sample& sample, Place place, const Scrape& scrape) REQUIRES(mutex_);
   void find_stored_place(const Series& series) REQUIRES(mutex_);
   int64_t end_former_place(const Series& series, int64_t time_ms, Passed& passed) REQUIRES(mutex_);
   void begin_batch() REQUIRES(mutex_);
@@ -192,6 +210,8 @@ class Aggregator final : public outgoing::SamplesRelay {
   // The places by the former rules. Each is ended by a later sample of its series.
   std::vector<Place> former_places_ GUARDED_BY(mutex_);
   std::unordered_map<uint32_t, Switch> switches_ GUARDED_BY(mutex_);  // The key is the slot.
+  PassedSeries passed_series_ GUARDED_BY(mutex_);
+  std::vector<MetricsReceiverPointer> next_ GUARDED_BY(mutex_);
   // For each metric, these are the names of the labels that its stored results had at the start.
   std::map<std::string, std::set<std::vector<std::string>>, std::less<>> stored_shapes_
       GUARDED_BY(mutex_);

@@ -255,6 +255,16 @@ void Aggregator::restore_misleading_names(std::set<uint64_t> names) {
   table_.misleading_names() = std::move(names);
 }
 
+std::string Aggregator::passed_series() {
+  const MutexLock lock(mutex_);
+  return passed_series_.save(to_unix_milliseconds(clock_.wall()));
+}
+
+void Aggregator::restore_passed_series(std::string_view saved) {
+  const MutexLock lock(mutex_);
+  passed_series_.restore(saved);
+}
+
 // The result has some of the series' labels, in the same order.
 void Aggregator::note_removed_labels(const Rule& rule) {
   constexpr size_t names_max = 1000;

@@ -15,14 +15,32 @@ struct Targets {
   }
   void scrape(int64_t pod) {
     const Sample report{up.get(), bench.now_ms(), 1};
+    const int64_t previous_ms = scraped_ms ? std::exchange((*scraped_ms)[pod], bench.now_ms()) : 0;
     const BatchTargetScope scope(nullptr, nullptr,
-                                 {.reports = {&report, 1}, .scrape_interval = interval_s * 1s});
+                                 {.reports = {&report, 1},
+                                  .scrape_interval = interval_s * 1s,
+                                  .previous_scrape_ms = previous_ms,
+                                  .is_shared = is_shared});
     const auto seconds = static_cast<double>((bench.now_ms() - begin_ms) / 1000);
     const std::string own = fmt::format(",pod={}{}", pod, labels);
     // A scrape keeps its series, by which the aggregator remembers their places.
     for (const std::string& name : {"g" + own, "c_total" + own})
       kept[name] = sample_text::series_named(bench.store, name);
-    bench.push({{"g" + own, 5}, {"c_total" + own, seconds}});
+    const sample_text::Values values = {{"g" + own, 5}, {"c_total" + own, seconds}};
+    if (!is_led_past) return bench.push(values);
+    REQUIRE(sample_text::send(*bench.backend, bench.store, bench.now_ms(), values));
+  }
+  void stop() {
+    bench.aggregator->end_missed_switches(Closings::Occasion::stop);
+    bench.send(bench.aggregator->close_at_stop(Closings::Occasion::usual));
+  }
+  // Until `exact_from_ms`, the sum may lack series, but has none twice.
+  void check_gauges(int64_t exact_from_ms = 0) const {
+    CHECK(bench.backend->histories.at("g").back().value == 100);
+    for (int64_t time_ms = begin_ms + 60'000; time_ms < bench.now_ms(); time_ms += 1000)
+      REQUIRE_MESSAGE(
+          (time_ms < exact_from_ms ? gauges_at(time_ms) <= 100 : gauges_at(time_ms) == 100),
+          (time_ms - begin_ms));
   }
   // Adds up the series `g` as a query at that time does.
   double gauges_at(int64_t time_ms) const {
@@ -49,6 +67,10 @@ struct Targets {
   int64_t count = 20;
   std::string labels = {};
   std::map<std::string, SeriesRef> kept = {};
+  bool is_led_past = false;
+  bool is_shared = false;
+  // If this is set, each scrape tells the time of the one before it.
+  std::optional<std::map<int64_t, int64_t>> scraped_ms = {};
 };
 
 }  // namespace
@@ -220,6 +242,135 @@ TEST_CASE("raw gauges end if their target leaves or the program stops before the
     for (const auto& [name, history] : targets.bench.backend->histories)
       if (name.starts_with("g,")) CHECK_MESSAGE(is_stale_marker(history.back().value), name);
   }
+}
+
+TEST_CASE("a sum over gauges holds when a restart brings their rule") {
+  for (const int64_t interval_s : {15, 60}) {
+    for (int phase = 0; phase < 120; phase += 7) {
+      Targets targets{.interval_s = interval_s};
+      const std::string selector = std::exchange(targets.bench.selector, "none");
+      targets.bench.configure();
+      targets.scrape_for(240 + phase);
+      if (phase < 60) targets.stop();
+      targets.bench.clock.advance(10s);
+      targets.bench.selector = selector;
+      targets.bench.start();
+      targets.scrape_for(400);
+      targets.check_gauges();
+    }
+  }
+}
+
+TEST_CASE("a sum over gauges holds through a crash or an early stop after a reload of their rule") {
+  for (const int64_t interval_s : {15, 60}) {
+    for (int phase = 0; phase < 60; phase += 13) {
+      for (int seconds = 0; seconds < 130; seconds += 9) {
+        INFO(interval_s, " ", phase, " ", seconds);
+        Targets targets{.interval_s = interval_s};
+        targets.bench.backend->takes_repeated_markers = true;
+        const std::string selector = std::exchange(targets.bench.selector, "none");
+        targets.bench.configure();
+        targets.scrape_for(240 + phase);
+        targets.bench.selector = selector;
+        targets.bench.configure();
+        seconds == 0 ? targets.stop() : targets.scrape_for(seconds);
+        // A marker that is already sent can't wait for the first sum of the next process.
+        const bool has_markers = targets.gauges_at(INT64_MAX) < 100;
+        const int64_t first_sum_ms = targets.bench.now_ms() + interval_s * 1000 + 60'000;
+        targets.bench.start();
+        targets.scrape_for(400);
+        targets.check_gauges(has_markers ? first_sum_ms : 0);
+      }
+    }
+  }
+}
+
+TEST_CASE("a sum over gauges holds when a reload puts the component in their way") {
+  for (const int64_t interval_s : {15, 60}) {
+    for (int phase = 0; phase < 120; phase += 7) {
+      Targets targets{.interval_s = interval_s, .is_led_past = true};
+      targets.scraped_ms.emplace();
+      targets.scrape_for(240 + phase);
+      if (phase < 60) targets.bench.start();
+      targets.is_led_past = false;
+      targets.scrape_for(400);
+      targets.check_gauges();
+    }
+  }
+}
+
+TEST_CASE("a sum over gauges holds if a new component stops before its result has taken over") {
+  for (const bool is_removed : {false, true}) {
+    Targets targets{.interval_s = 15, .is_led_past = true};
+    targets.scraped_ms.emplace();
+    targets.scrape_for(180 - static_cast<int>(targets.begin_ms / 1000 % 60));
+    targets.bench.start();
+    targets.is_led_past = false;
+    targets.scrape_for(20);
+    targets.stop();
+    if (is_removed) targets.bench.disk = "";
+    targets.is_led_past = is_removed;
+    targets.scraped_ms.reset();
+    targets.bench.start();
+    targets.scrape_for(400);
+    for (int64_t time_ms = targets.begin_ms + 60'000; time_ms < targets.bench.now_ms();
+         time_ms += 1000)
+      REQUIRE_MESSAGE(targets.gauges_at(time_ms) == 100, (time_ms - targets.begin_ms));
+  }
+}
+
+TEST_CASE("raw gauges of a cluster don't end before the new owner of their result has begun") {
+  for (int phase = 0; phase < 60; phase += 3) {
+    Targets targets{.interval_s = 15, .is_led_past = true, .is_shared = true};
+    targets.scraped_ms.emplace();
+    targets.scrape_for(240 + phase);
+    targets.bench.start();
+    targets.is_led_past = false;
+    targets.bench.aggregator->place_groups([](uint64_t) { return false; },
+                                           [](uint64_t) { return false; });
+    targets.scrape_for(6);
+    targets.bench.aggregator->place_groups([](uint64_t) { return true; },
+                                           [](uint64_t) { return false; });
+    targets.bench.aggregator->take_records(targets.bench.aggregator->take_samples_for_others());
+    targets.scrape_for(400);
+    targets.check_gauges();
+  }
+}
+
+TEST_CASE_FIXTURE(Targets, "a gauge that the backend hasn't had lately gets no marker") {
+  const auto raw_samples = [&] {
+    size_t samples = 0;
+    for (const auto& [name, history] : bench.backend->histories)
+      if (name.contains("pod=")) samples += history.size();
+    return samples;
+  };
+  const std::string selector = bench.selector;
+  SUBCASE("the component is renamed") {
+    scraped_ms.emplace();
+    scrape_for(200);
+    bench.disk = bench.passed_on_disk = "";
+  }
+  SUBCASE("the disk doesn't last") {
+    scrape_for(200);
+    bench.disk = bench.passed_on_disk = "";
+  }
+  SUBCASE("the targets come together with their rule") {
+    bench.selector = "none";
+    bench.configure();
+    scrape_for(200);
+    labels = ",zone=new";
+  }
+  SUBCASE("it has passed long ago") {
+    bench.selector = "none";
+    bench.configure();
+    scrape_for(200);
+    bench.pass(420);
+  }
+  const size_t before = raw_samples();
+  bench.selector = selector;
+  bench.start();
+  scrape_for(400);
+  CHECK(raw_samples() == before);
 }
 
 TEST_CASE("raw gauges stay in order and end, if the rules change again before their switch") {

@@ -95,9 +95,9 @@ Result<Rule> Rule::create(const RuleArguments& arguments) {
   TRY(rule.grouping.validate());
   TRY(rule.kind, parse_kind(arguments.type));
   TRY(rule.outputs, outputs_of(arguments));
-  const bool keeps_name = arguments.prefix.empty() &&
-                          std::ranges::count(rule.outputs, Output::sum, &Output::function) > 0;
-  if (arguments.keep_input && keeps_name)
+  rule.keeps_name = arguments.prefix.empty() &&
+                    std::ranges::count(rule.outputs, Output::sum, &Output::function) > 0;
+  if (arguments.keep_input && rule.keeps_name)
     return fail("keep_input needs a prefix, or queries would add the sum to its own input");
   rule.prefix = arguments.prefix;
   rule.keeps_input = arguments.keep_input;

@@ -18,6 +18,7 @@ namespace {
 
 CheckedFile totals_file(const std::string& folder) { return {folder + "/totals", "totals 1"}; }
 CheckedFile types_file(const std::string& folder) { return {folder + "/types", "types 1"}; }
+CheckedFile passed_file(const std::string& folder) { return {folder + "/passed", "passed 1"}; }
 std::string mark_path(const std::string& folder) { return folder + "/shared"; }
 
 // No copy of a file has its time of change.
@@ -100,6 +101,14 @@ std::string read_replica_label(const std::string& folder) {
 
 Result<> write_replica_label(const std::string& folder, std::string_view label) {
   return replace_private_file(folder + "/replica_label", label);
+}
+
+std::string read_passed_series(const std::string& folder) {
+  return passed_file(folder).read().value_or("");
+}
+
+Result<> write_passed_series(const std::string& folder, std::string saved) {
+  return passed_file(folder).write(std::move(saved));
 }
 
 std::set<uint64_t> read_misleading_names(const std::string& folder) {

@@ -36,6 +36,10 @@ bool is_state_shared(const std::string& folder);
 std::string read_replica_label(const std::string& folder);
 Result<> write_replica_label(const std::string& folder, std::string_view label);
 
+// See PassedSeries. The text is empty if the file is damaged.
+std::string read_passed_series(const std::string& folder);
+Result<> write_passed_series(const std::string& folder, std::string saved);
+
 // See Table::misleading_names(). They are empty if the file is damaged.
 std::set<uint64_t> read_misleading_names(const std::string& folder);
 Result<> write_misleading_names(const std::string& folder, const std::set<uint64_t>& names);

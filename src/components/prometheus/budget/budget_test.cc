@@ -352,6 +352,15 @@ TEST_CASE_FIXTURE(Fixture, "a series that gets its place by a restart leaves the
   CHECK(excess->take() == Texts{{"b", "stale"}});
 }
 
+TEST_CASE_FIXTURE(Fixture, "prometheus.budget tells which series it has passed and not ended") {
+  REQUIRE(update("max_series = 2").has_value());
+  CHECK(passing("a b c") == "a b");
+  CHECK(passing("b", stale_marker()) == "b");
+  for (const std::string_view name : {"a", "b", "c"})
+    CHECK(remote_write::is_active_in({{receiver_of(harness)}}, *series_named(store, name)) ==
+          (name == "a"));
+}
+
 TEST_CASE_FIXTURE(Fixture, "prometheus.budget can count without enforcing") {
   REQUIRE(update("max_series = 1\nenforce = false").has_value());
   const SeriesRef kept = series_named(store, "b");

@@ -187,6 +187,13 @@ bool Ledger::is_refused(const Series& series, int64_t time_ms) const {
           (entry.refused_ms != never_refused && time_ms <= entry.refused_ms));
 }
 
+bool Ledger::is_active(const Series& series) const {
+  if (series.slot() >= entries_.size()) return false;
+  const Entry& entry = entries_[series.slot()];
+  return entry.generation == series.generation() && entry.standing == Standing::admitted &&
+         !entry.has_ended;
+}
+
 std::vector<Sample> Ledger::note_way(const MetricBatch& batch, Way way) {
   std::vector<Sample> markers;
   const auto note = [&](const auto& sample) {

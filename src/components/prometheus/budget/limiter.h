@@ -6,6 +6,7 @@
 #include "component/component.h"
 #include "components/prometheus/budget/ledger.h"
 #include "components/prometheus/budget/place_notes.h"
+#include "components/prometheus/remote_write/series_tracker.h"
 #include "components/shared/outgoing/storage/sample_route.h"
 #include "signals/metrics/active_series.h"
 
@@ -59,7 +60,7 @@ struct AccountInfo {
 };
 
 // All functions may be called from any thread.
-class Limiter final : public outgoing::SamplesRelay {
+class Limiter final : public outgoing::SamplesRelay, public remote_write::KnowsActiveSeries {
  public:
   explicit Limiter(const Options& options);
 
@@ -78,6 +79,7 @@ class Limiter final : public outgoing::SamplesRelay {
   Result<> save();
 
   std::vector<AccountInfo> largest_accounts();
+  bool is_active(const Series& series) override;
 
  private:
   Result<> take(const MetricBatch& batch) override;

@@ -7,6 +7,7 @@
 #include "base/mutex.h"
 #include "component/testing/component_harness.h"
 #include "components/prometheus/remote_write/arguments.h"
+#include "components/prometheus/remote_write/series_tracker.h"
 #include "components/shared/outgoing/sending_threads.h"
 #include "components/shared/testing/test_endpoint.h"
 #include "services/identity.h"
@@ -58,6 +59,15 @@ struct Fixture {
     });
   }
 };
+
+TEST_CASE("the receiver tells which series it has had") {
+  Fixture f;
+  f.update(Fixture::endpoint(f.one.url()));
+  f.receive("one_metric");
+  const std::vector<Label> other = {{"__name__", "other"}};
+  CHECK(is_active_in({{f.receiver()}}, *f.alive.front()));
+  CHECK_FALSE(is_active_in({{f.receiver()}}, *f.series.intern(other)));
+}
 
 TEST_CASE("series are sent to the tenants that their label names") {
   Fixture f;

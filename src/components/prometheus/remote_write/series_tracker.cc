@@ -1,5 +1,7 @@
 #include "components/prometheus/remote_write/series_tracker.h"
 
+#include <algorithm>
+
 namespace alloy::prometheus::remote_write {
 namespace {
 
@@ -13,15 +15,23 @@ bool is_before(uint32_t tick, uint32_t other) {
   return ((tick - other) & ticks_mask) > ticks_mask / 2;
 }
 
+uint8_t mark_of(const Series& series) { return static_cast<uint8_t>(series.generation() | 0x80); }
+
 }  // namespace
+
+bool is_active_in(std::span<const MetricsReceiverPointer> receivers, const Series& series) {
+  return std::ranges::all_of(receivers, [&](const MetricsReceiverPointer& receiver) {
+    auto* const knowing = dynamic_cast<KnowsActiveSeries*>(receiver.get());
+    return knowing != nullptr && knowing->is_active(series);
+  });
+}
 
 inline void SeriesTracker::see(const Series& series, int64_t time_ms, bool ended) {
   const uint32_t slot = series.slot();
   if (slot >= entries_.size()) [[unlikely]]
     entries_.resize(slot + 1);
   Entry& entry = entries_[slot];
-  const Entry next{.mark = (series.generation() & 0x7f) | 0x80,
-                   .last_tick = tick_of(time_ms) & ticks_mask};
+  const Entry next{.mark = mark_of(series), .last_tick = tick_of(time_ms) & ticks_mask};
   if (entry.mark != next.mark || ended) [[unlikely]] {
     replace(entry, next, ended);
   } else if (is_before(entry.last_tick, next.last_tick)) {
@@ -58,6 +68,11 @@ void SeriesTracker::sweep(int64_t oldest_ms) {
     ++inactive_;
     --counts_.active;
   }
+}
+
+bool SeriesTracker::is_active(const Series& series) const {
+  const MutexLock lock(mutex_);
+  return series.slot() < entries_.size() && entries_[series.slot()].mark == mark_of(series);
 }
 
 SeriesTracker::Counts SeriesTracker::counts() const {

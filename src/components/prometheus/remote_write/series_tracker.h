@@ -6,8 +6,20 @@
 
 #include "base/mutex.h"
 #include "signals/metrics/metric_batch.h"
+#include "signals/metrics_receiver.h"
 
 namespace alloy::prometheus::remote_write {
+
+// A receiver implements this if it knows which series it has sent on without ending them.
+class KnowsActiveSeries {
+ public:
+  virtual ~KnowsActiveSeries() = default;
+  // It may be called from any thread, and calls no other component.
+  virtual bool is_active(const Series& series) = 0;
+};
+
+// Returns false unless all of the receivers know that.
+bool is_active_in(std::span<const MetricsReceiverPointer> receivers, const Series& series);
 
 class SeriesTracker {
  public:
@@ -22,10 +34,11 @@ class SeriesTracker {
   // Series whose last sample is older become inactive. The next sweep counts them as removed.
   void sweep(int64_t oldest_ms);
   Counts counts() const;
+  bool is_active(const Series& series) const;
 
  private:
   // There is an entry for each of millions of series, so it has only the lowest bits of both
-  // numbers. An error would only show in the counts.
+  // numbers. An error would only show in the counts, or cause a needless staleness marker.
   struct Entry {
     uint32_t mark : 8 = 0;        // It is made from the generation of the series; 0: there is none.
     uint32_t last_tick : 24 = 0;  // The time of its last sample.

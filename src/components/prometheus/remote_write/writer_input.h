@@ -16,12 +16,14 @@
 namespace alloy::prometheus::remote_write {
 
 class WriterInput final : public outgoing::WriterInput<MetricBatch, Outbox>,
-                          public outgoing::LeadsSamplesToDestinations {
+                          public outgoing::LeadsSamplesToDestinations,
+                          public KnowsActiveSeries {
  public:
   // `program` has the metrics that all components share; null: none.
   WriterInput(std::string name, SeriesStore& store, MetricRegistry& own, MetricRegistry* program);
 
   outgoing::OutputIdentity sample_destinations() const override { return destinations(); }
+  bool is_active(const Series& series) override { return series_.is_active(series); }
   // Shown every batch that comes in. Set before the first one does.
   void set_observer(std::function<void(const MetricBatch&)> observer) {
     observer_ = std::move(observer);

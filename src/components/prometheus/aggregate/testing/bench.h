@@ -4,6 +4,7 @@
 #include <doctest/doctest.h>
 
 #include "components/prometheus/aggregate/aggregator.h"
+#include "components/prometheus/remote_write/series_tracker.h"
 #include "components/prometheus/shared/testing/sample_text.h"
 
 namespace alloy::prometheus::aggregate::on_bench {
@@ -15,7 +16,7 @@ struct TimedValue {
 using History = std::vector<TimedValue>;
 
 // Keeps all samples, and refuses what a backend would. A native histogram stands for its count.
-struct StrictBackend final : MetricsReceiver {
+struct StrictBackend final : MetricsReceiver, remote_write::KnowsActiveSeries {
   explicit StrictBackend(const SeriesStore& series_store) : store(series_store) {}
   Result<> receive(const MetricBatch& batch) override {
     for (const auto& [series, time_ms, value] : batch.samples) add(*series, {time_ms, value});
@@ -27,8 +28,16 @@ struct StrictBackend final : MetricsReceiver {
     }
     return {};
   }
+  bool is_active(const Series& series) override {
+    const auto found = histories.find(sample_text::name_of(store, series));
+    return found != histories.end() && !is_stale_marker(found->second.back().value);
+  }
   void add(const Series& series, TimedValue point) {
     History& history = histories[sample_text::name_of(store, series)];
+    // A backend ignores a sample that it already has.
+    if (!history.empty() && history.back().time_ms == point.time_ms && takes_repeated_markers &&
+        is_stale_marker(history.back().value) && is_stale_marker(point.value))
+      return;
     REQUIRE((history.empty() || history.back().time_ms < point.time_ms));
     history.push_back(point);
   }
@@ -36,6 +45,7 @@ struct StrictBackend final : MetricsReceiver {
   const SeriesStore& store;
   std::map<std::string, History> histories;
   NativeHistogram last_histogram;
+  bool takes_repeated_markers = false;
 };
 
 // Gives an aggregator a clock, a disk and a backend. It adds up over the label `pod`.
@@ -72,10 +82,12 @@ class Bench : private ComponentHost {
                                                       .stability_min = Stability::experimental,
                                                       .host = *this});
     configure();
+    aggregator->restore_passed_series(passed_on_disk);
     aggregator->restore(disk);
   }
   void send(Aggregator::Closed closed) {
     disk = std::move(closed.state);
+    passed_on_disk = aggregator->passed_series();
     problem = closed.problem;
     REQUIRE(aggregator->send(closed.results).has_value());
   }
@@ -109,6 +121,7 @@ class Bench : private ComponentHost {
   std::string type = "auto";
   std::vector<RuleArguments> rules_before;
   std::string disk;
+  std::string passed_on_disk;
   std::string problem;
 
  private:
