@@ -361,6 +361,78 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.budget tells which series it has passed a
           (name == "a"));
 }
 
+TEST_CASE_FIXTURE(Fixture, "the replicas of a series share a place") {
+  REQUIRE(update("max_series = 2").has_value());
+  harness.start();
+  const auto of = [](std::string_view replica, std::string_view names) {
+    std::string series;
+    for (const std::string_view name : split(names, ' '))
+      series +=
+          fmt::format("{}{},__replica__={},cluster=x", series.empty() ? "" : " ", name, replica);
+    return series;
+  };
+  CHECK(passing(of("1", "a b c")) == of("1", "a b"));
+  CHECK(passing(of("2", "c b a")) == of("2", "a b"));
+  SUBCASE("unless the backend can't deduplicate them") {
+    CHECK(passing("a,__replica__=2 a,__replica__=2,cluster=y") == "");
+    REQUIRE(update("max_series = 4\nreplica_label = \"\"").has_value());
+    CHECK(passing(of("3", "a")) == "");
+  }
+  SUBCASE("but not without a limit") {
+    for (int replica = 3; replica < 12; ++replica)
+      CHECK(passing(of(std::to_string(replica), "a")).empty() == (replica > 8));
+  }
+  SUBCASE("until the last one has ended") {
+    pass(15min);
+    CHECK(passing(of("2", "a")) == of("2", "a"));
+    pass(10min);
+    CHECK(passing("c d") == "c");
+  }
+  SUBCASE("also after a restart") {
+    harness.stop();
+    Fixture next_run;
+    std::filesystem::copy(harness.make_options().data_path,
+                          next_run.harness.make_options().data_path);
+    REQUIRE(next_run.update("max_series = 3").has_value());
+    CHECK(next_run.passing(of("2", "d c b a")) == of("2", "a b d"));
+    CHECK(next_run.passing(of("1", "a b c d")) == of("1", "a b d"));
+  }
+}
+
+TEST_CASE_FIXTURE(Fixture, "replicas give up their own places once their label is named") {
+  const std::string pair = "a,r=1,site=x a,r=2,site=x";
+  const std::string named = "max_series = 2\nreplica_label = \"r\"\ncluster_label = \"site\"";
+  REQUIRE(update("max_series = 2").has_value());
+  harness.start();
+  CHECK(passing(pair + " b") == pair);
+  harness.stop();
+  Fixture next_run;
+  std::filesystem::copy(harness.make_options().data_path,
+                        next_run.harness.make_options().data_path);
+  SUBCASE("by a restart") {}
+  SUBCASE("by a reload") {
+    REQUIRE(next_run.update("max_series = 2").has_value());
+    CHECK(next_run.passing(pair) == pair);
+  }
+  REQUIRE(next_run.update(named).has_value());
+  CHECK(next_run.passing(pair + " b c") == pair + " b");
+}
+
+TEST_CASE_FIXTURE(Fixture, "a pushed histogram of a pair needs its places once, and stays whole") {
+  REQUIRE(update("max_series = 3\nreplica_label = \"r\"\ncluster_label = \"k\"").has_value());
+  harness.start();
+  const BatchTargetScope scope(nullptr, nullptr, {.may_be_partial = true});
+  for (int scrape = 0; scrape < 4; ++scrape) {
+    for (const int replica : {1, 2}) {
+      time_ms += 10'000;
+      for (const std::string_view name : {"h_bucket", "h_count", "h_sum"})
+        CHECK(passing(fmt::format("{},k=x,r={}", name, replica)).empty() ==
+              (scrape == 0 || (scrape == 1 && replica == 1)));
+      pass(10s);
+    }
+  }
+}
+
 TEST_CASE_FIXTURE(Fixture, "prometheus.budget can count without enforcing") {
   REQUIRE(update("max_series = 1\nenforce = false").has_value());
   const SeriesRef kept = series_named(store, "b");

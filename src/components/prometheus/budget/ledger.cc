@@ -54,22 +54,25 @@ std::string Offender::label() const {
 
 void Ledger::set_limits(Limits limits) {
   const bool has_other_label = limits.label != limits_.label;
+  // Each replica has a budget of its own then.
+  if (limits.replicas.replica == limits.label) limits.replicas.replica.clear();
+  const bool has_other_replicas = limits.replicas != limits_.replicas;
   limits_ = std::move(limits);
   for (auto& [value, account] : accounts_) account.series_max = limit_of(value);
-  if (!has_other_label) return;
+  if (!has_other_label && !has_other_replicas) return;
   for (auto& [value, account] : accounts_) account.admissions = {};
   for (auto& [hash, reserved] : reserved_) {
+    if (!has_other_label) break;
     --std::exchange(reserved.account, &unassigned_)->series;
     ++unassigned_.series;
   }
   for (Entry& entry : entries_) {
-    if (entry.standing != Standing::admitted) {
-      remove(entry);
-      continue;
-    }
-    --entry.account->series;
-    entry.account = &account_of(store_.label(store_.at(entry.series), limits_.label));
-    ++entry.account->series;
+    entry.standing == Standing::admitted ? leave_place(entry) : remove(entry);
+  }
+  for (Entry& entry : entries_) {
+    if (entry.standing != Standing::admitted) continue;
+    identify(entry, store_.at(entry.series));
+    take_place(entry);
   }
   // The values of the former label must get no share of the unassigned places.
   std::erase_if(accounts_, [](const auto& pair) { return pair.second.series == 0; });
@@ -93,9 +96,10 @@ bool Ledger::note_sample(const Series& series, int64_t time_ms, SteadyTime now) 
     return !is_refused(series, time_ms);
   }
   Account& account = *entry.account;
-  const bool may_fit = arrives_apart(entry) ? account.admissions.apply(part_of(series), time_ms,
-                                                                       places_in(account), now)
-                                            : samples_ != Samples::raw || room_in(account) > 0;
+  const bool may_fit = place_to_share(entry) != nullptr ? true
+                       : arrives_apart(entry) ? account.admissions.apply(part_of(series), time_ms,
+                                                                         places_in(account), now)
+                                              : samples_ != Samples::raw || room_in(account) > 0;
   if (is_new && !may_fit) account.offender.note(series, store_);
   if (may_fit && !std::exchange(entry.is_candidate, true))
     candidates_.push_back({&series, time_ms, is_new});
@@ -132,8 +136,10 @@ std::vector<Sample> Ledger::admit_noted(SteadyTime now) {
     std::optional<bool> fits;
   };
   std::unordered_map<uint64_t, Whole> wholes;
-  for (const Candidate& candidate : candidates_)
-    if (const uint64_t hash = entries_[candidate.series->slot()].histogram) ++wholes[hash].parts;
+  for (const Candidate& candidate : candidates_) {
+    const Entry& entry = entries_[candidate.series->slot()];
+    if (entry.histogram != 0 && place_to_share(entry) == nullptr) ++wholes[entry.histogram].parts;
+  }
   auto replaced = count_replaced();
   for (const auto& [series, time_ms, is_new] : std::exchange(candidates_, {})) {
     Entry& entry = entries_[series->slot()];
@@ -142,7 +148,9 @@ std::vector<Sample> Ledger::admit_noted(SteadyTime now) {
     const int64_t room = room_in(account) +
                          (replaced.empty() ? 0 : std::min(replaced[&account], account.series_max));
     bool fits = room > 0;
-    if (arrives_apart(entry)) {
+    if (place_to_share(entry) != nullptr) {
+      fits = true;
+    } else if (arrives_apart(entry)) {
       const auto refused_ms = account.admissions.decide(part_of(*series), places_in(account), now);
       fits = refused_ms.has_value();
       entry.refused_ms = refused_ms.value_or(never_refused);
@@ -169,7 +177,7 @@ bool Ledger::arrives_apart(const Entry& entry) const {
 }
 
 Part Ledger::part_of(const Series& series) {
-  store_.labels_of(series, labels_);
+  read_labels(series);
   const Label role[] = {{metric_name_label, value_of(labels_, metric_name_label)},
                         {"le", value_of(labels_, "le")},
                         {"quantile", value_of(labels_, "quantile")}};
@@ -307,32 +315,75 @@ Ledger::Entry& Ledger::entry_of(const Series& series) {
   return entry;
 }
 
-void Ledger::enter(Entry& entry, const Series& series) {
+// Reads the labels that the backend stores. Returns true if the series is from a replica.
+bool Ledger::read_labels(const Series& series) {
   store_.labels_of(series, labels_);
-  entry.standing = Standing::over;
+  if (!limits_.replicas.is_replica(labels_)) return false;
+  labels_.erase(
+      std::ranges::find(labels_, std::string_view(limits_.replicas.replica), &Label::name));
+  return true;
+}
+
+void Ledger::identify(Entry& entry, const Series& series) {
+  entry.is_replica = read_labels(series);
+  entry.hash = stable_hash(labels_);
   entry.account = &account_of(value_of(labels_, limits_.label));
+}
+
+// There is a limit, so that a flood of replicas can't get around the budget.
+const Ledger::Shared* Ledger::place_to_share(const Entry& entry) const {
+  constexpr int64_t replicas_max = 8;
+  if (!entry.is_replica) return nullptr;
+  const auto found = shared_.find(entry.hash);
+  return found != shared_.end() && found->second.replicas < replicas_max ? &found->second : nullptr;
+}
+
+void Ledger::take_place(Entry& entry) {
+  if (const Shared* shared = place_to_share(entry)) {
+    entry.refused_ms = shared->refused_ms;
+    ++shared_[entry.hash].replicas;
+    return;
+  }
+  entry.is_replica =
+      entry.is_replica && shared_.try_emplace(entry.hash, Shared{1, entry.refused_ms}).second;
+  ++entry.account->series;
+}
+
+void Ledger::leave_place(const Entry& entry) {
+  if (entry.is_replica && --shared_[entry.hash].replicas > 0) return;
+  if (entry.is_replica) shared_.erase(entry.hash);
+  --entry.account->series;
+}
+
+void Ledger::enter(Entry& entry, const Series& series) {
+  identify(entry, series);
+  entry.standing = Standing::over;
   ++entry.account->series_over;
   if (is_histogram_part(labels_)) entry.histogram = histogram_hash(labels_);
 }
 
 bool Ledger::claim_reserved(Entry& entry, const Series& series, SteadyTime now) {
-  if (reserved_.empty()) return false;
+  if (reserved_.empty() && shared_.empty()) return false;
+  // A replica has had a place of its own in earlier releases, or with another `replica_label`.
   store_.labels_of(series, labels_);
-  const auto found = reserved_.find(stable_hash(labels_));
-  if (found == reserved_.end()) return false;
-  --found->second.account->series;
-  reserved_.erase(found);
-  entry.account = &account_of(value_of(labels_, limits_.label));
+  auto found = reserved_.find(stable_hash(labels_));
+  const bool is_replica = read_labels(series);
+  if (found == reserved_.end() && is_replica) found = reserved_.find(stable_hash(labels_));
+  if (found != reserved_.end()) {
+    --found->second.account->series;
+    reserved_.erase(found);
+  } else if (place_to_share({.hash = stable_hash(labels_), .is_replica = is_replica}) == nullptr) {
+    return false;
+  }
   admit(entry, series, now);
   return true;
 }
 
 void Ledger::admit(Entry& entry, const Series& series, SteadyTime now) {
-  store_.labels_of(series, labels_);
-  entry.hash = stable_hash(labels_);
+  identify(entry, series);
   entry.standing = Standing::admitted;
   entry.series = store_.number_of(*store_.share(series).detach());
-  ++entry.account->series;
+  take_place(entry);
   if (histograms_ == Histograms::may_arrive_apart && is_histogram_part(labels_))
     entry.account->admissions.learn(part_of(series), now);
 }
@@ -340,7 +391,7 @@ void Ledger::admit(Entry& entry, const Series& series, SteadyTime now) {
 void Ledger::remove(Entry& entry) {
   if (entry.standing == Standing::over) --entry.account->series_over;
   if (entry.standing == Standing::admitted) {
-    --entry.account->series;
+    leave_place(entry);
     store_.release(store_.at(entry.series));
   }
   entry = {};

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "components/prometheus/budget/admission.h"
+#include "components/prometheus/remote_write/replica_labels.h"
 #include "signals/metrics/metric_batch.h"
 
 namespace alloy::prometheus::budget {
@@ -16,6 +17,7 @@ struct Limits {
   std::string label;
   int64_t series_max = 0;
   std::map<std::string, int64_t> overrides;
+  remote_write::ReplicaLabels replicas = {};
 };
 
 // Finds the metric that most refused series have, and its label with most values.
@@ -98,7 +100,7 @@ class Ledger {
   enum class Standing : uint8_t { unknown, exempt, admitted, over, ended };
   struct Entry {
     Account* account = nullptr;  // Null unless the series is admitted or over.
-    uint64_t hash = 0;           // The stable hash of an admitted series.
+    uint64_t hash = 0;           // The stable hash of its labels, without that of a replica.
     // The hash of the classic histogram that it is a part of, as long as that matters, or 0.
     uint64_t histogram = 0;
     int64_t refused_ms = never_refused;
@@ -109,12 +111,18 @@ class Ledger {
     Standing standing = Standing::unknown;
     bool is_candidate = false;
     bool has_ended = false;  // Its last sample was a staleness marker.
+    bool is_replica = false;
     Way way = Way::none;
   };
   // The place of a series that hasn't come since it was restored.
   struct Reserved {
     Account* account = nullptr;  // It is `unassigned_` if the label has changed.
     SteadyTime seen;
+  };
+  // The replicas of a series have one place.
+  struct Shared {
+    int64_t replicas = 0;
+    int64_t refused_ms = never_refused;  // That of the first one.
   };
   struct Candidate {
     const Series* series = nullptr;
@@ -130,6 +138,11 @@ class Ledger {
   }
   std::unordered_map<const Account*, int64_t> count_replaced() const;
   Entry& entry_of(const Series& series);
+  bool read_labels(const Series& series);
+  void identify(Entry& entry, const Series& series);
+  const Shared* place_to_share(const Entry& entry) const;
+  void take_place(Entry& entry);
+  void leave_place(const Entry& entry);
   void enter(Entry& entry, const Series& series);
   bool claim_reserved(Entry& entry, const Series& series, SteadyTime now);
   bool arrives_apart(const Entry& entry) const;
@@ -145,6 +158,7 @@ class Ledger {
   std::map<std::string, Account, std::less<>> accounts_;
   Account unassigned_{.value = "\xff"};  // No label has this value, since it isn't UTF-8.
   std::unordered_map<uint64_t, Reserved> reserved_;  // The key is the series' hash.
+  std::unordered_map<uint64_t, Shared> shared_;      // The same.
   Histograms histograms_ = Histograms::arrive_whole;
   Samples samples_ = Samples::raw;
   std::vector<Candidate> candidates_;  // The series belong to the current batch.

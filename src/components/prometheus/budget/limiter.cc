@@ -81,7 +81,10 @@ void Limiter::configure(const Arguments& arguments) {
   is_enforced_ = arguments.enforce;
   stale_after_ = arguments.stale_after;
   is_stored_ = false;
-  ledger_.set_limits({arguments.label, arguments.max_series, arguments.overrides});
+  ledger_.set_limits({arguments.label,
+                      arguments.max_series,
+                      arguments.overrides,
+                      {arguments.replica_label, arguments.cluster_label}});
 }
 
 void Limiter::set_copies(StateCopies* copies) {

@@ -22,6 +22,8 @@ struct Arguments {
   std::string label;
   int64_t max_series = 0;
   std::map<std::string, int64_t> overrides;
+  std::string replica_label = remote_write::ReplicaLabels().replica;
+  std::string cluster_label = remote_write::ReplicaLabels().cluster;
   bool enforce = true;
   Duration stale_after = active_series_window;
 
@@ -34,6 +36,10 @@ struct Arguments {
         optional<&T::overrides>("overrides", "Other numbers for single values."),
         optional<&T::overflow_to>("overflow_to",
                                   "Components that receive the series over a budget."),
+        optional<&T::replica_label>("replica_label",
+                                    "Label by which the backend deduplicates a pair of senders."),
+        optional<&T::cluster_label>("cluster_label",
+                                    "Label by which the backend tells such pairs apart."),
         optional<&T::enforce>("enforce", "Whether series over a budget are dropped."),
         optional<&T::stale_after>("stale_after", "How long a series without samples counts."));
   }

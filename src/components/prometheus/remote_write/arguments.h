@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "components/prometheus/remote_write/replica_labels.h"
 #include "components/shared/http_client_arguments.h"
 #include "schema/fields.h"
 #include "signals/metrics_receiver.h"
@@ -270,6 +271,8 @@ struct EndpointArguments {
   std::optional<AzureAdArguments> azuread;
   std::optional<GoogleIamArguments> google_iam;
   bool round_robin_dns = false;
+  std::string replica_label = ReplicaLabels().replica;
+  std::string cluster_label = ReplicaLabels().cluster;
   std::optional<TenantArguments> tenant;
   std::optional<CollectorRules> collector_rules;
 
@@ -297,6 +300,12 @@ struct EndpointArguments {
         block<&T::metadata>("metadata_config", "Settings for the metadata of protocol 1.0."),
         blocks<&T::write_relabel_configs>(
             "write_relabel_config", "Relabelling rules for series, applied before they are sent."),
+        optional<&T::replica_label>("replica_label",
+                                    "Label by which the backend deduplicates a pair of senders.")
+            .ours(),
+        optional<&T::cluster_label>("cluster_label",
+                                    "Label by which the backend tells such pairs apart.")
+            .ours(),
         block<&T::sigv4>("sigv4", "Signs requests for AWS."),
         block<&T::azuread>("azuread", "Authenticates with Azure Active Directory."),
         block<&T::google_iam>("google_iam", "Authenticates with Google Cloud."),

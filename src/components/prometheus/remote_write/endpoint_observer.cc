@@ -37,6 +37,7 @@ EndpointObserver::EndpointObserver(std::shared_ptr<EndpointMetrics> metrics,
       protocol_(plan.settings.protocol),
       sample_age_max_(plan.queue.sample_age_limit),
       tenant_header_(plan.tenant_header),
+      replicas_(plan.settings.replicas),
       shown_url_(plan.destination ? plan.destination->shown_url : std::string()),
       clock_(clock),
       logger_(std::move(logger)) {}

@@ -37,7 +37,8 @@ std::string_view family_of(std::string_view name, FamilyType type, bool has_suff
 // Backends judge a request as a whole. Mimir and Cortex take its first series for the replica that
 // all are from, and Prometheus refuses all for one sample that is out of order. So only batches
 // with the same origin share a request, and totals don't depend on the series of other senders.
-uint64_t origin_of(const MetricBatch& batch, const SeriesStore& store) {
+uint64_t origin_of(const MetricBatch& batch, const SeriesStore& store,
+                   const ReplicaLabels& replicas) {
   constexpr uint64_t no_replica = 0;
   constexpr uint64_t aggregation = 1;
   if (current_batch_facts().is_aggregated) return aggregation;
@@ -46,10 +47,12 @@ uint64_t origin_of(const MetricBatch& batch, const SeriesStore& store) {
                         : !batch.exemplars.empty()  ? batch.exemplars.front().series
                                                     : nullptr;
   if (first == nullptr) return no_replica;
-  for (const std::string_view name : usual_replica_labels) {
+  const auto& [default_label, operator_label] = usual_replica_labels;
+  for (const std::string_view name :
+       {std::string_view(replicas.replica), default_label, operator_label}) {
     const Label replica{name, store.label(*first, name)};
     if (replica.value.empty()) continue;
-    const Label sender[] = {{"cluster", store.label(*first, "cluster")}, replica};
+    const Label sender[] = {{"cluster", store.label(*first, replicas.cluster)}, replica};
     return stable_hash(sender);
   }
   return no_replica;
@@ -268,7 +271,7 @@ void Outbox::receive(const MetricBatch& batch) {
 void Outbox::write_batch(const MetricBatch& batch, Encoded* encoded) {
   take(batch.delivery, [&] {
     mutex_.assume_held();
-    origin_ = origin_of(batch, store_);
+    origin_ = origin_of(batch, store_, settings_.replicas);
     if (const bool is_v2 = settings_.protocol == Protocol::v2; is_v2 || settings_.send_metadata) {
       metadata_.learn(batch.metadata);
       extras_.begin(batch, metadata_,

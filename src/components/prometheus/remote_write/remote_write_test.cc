@@ -10,6 +10,7 @@
 #include "components/prometheus/remote_write/series_tracker.h"
 #include "components/shared/outgoing/sending_threads.h"
 #include "components/shared/testing/test_endpoint.h"
+#include "services/cost/meter.h"
 #include "services/identity.h"
 
 namespace alloy {
@@ -67,6 +68,47 @@ TEST_CASE("the receiver tells which series it has had") {
   const std::vector<Label> other = {{"__name__", "other"}};
   CHECK(is_active_in({{f.receiver()}}, *f.alive.front()));
   CHECK_FALSE(is_active_in({{f.receiver()}}, *f.series.intern(other)));
+}
+
+TEST_CASE("the replicas of a pair get separate requests, and the page Cost counts them once") {
+  struct Case {
+    std::string arguments;
+    std::string_view replica_label;
+    std::string_view cluster_label;
+    int64_t series = 0;
+  };
+  const std::string named = "replica_label = \"copy\"\ncluster_label = \"site\"";
+  for (const Case& one : {Case{"", "__replica__", "cluster", 2}, Case{named, "copy", "site", 2},
+                          Case{"replica_label = \"\"", "__replica__", "cluster", 3},
+                          Case{"cluster_label = \"site\"", "__replica__", "cluster", 3}}) {
+    CAPTURE(one.arguments);
+    cost::Meter meter(real_clock(), 0);
+    const auto counted = [&] {
+      cost::Amount sum;
+      meter.look([&](const cost::Times& times) {
+        meter.items(cost::Signal::metrics).visit(times, [&](auto, const cost::Amount& amount) {
+          sum += amount;
+          return true;
+        });
+      });
+      return sum;
+    };
+    counted();
+    Fixture f;
+    f.harness.services().add<cost::Meter>(meter);
+    f.update(Fixture::endpoint(f.one.url(), one.arguments));
+    for (const auto& [replica, cluster] : {std::pair("a", "east"), {"b", "east"}, {"a", "west"}}) {
+      const std::vector<Label> labels = {
+          {"__name__", "m"}, {one.replica_label, replica}, {one.cluster_label, cluster}};
+      const Sample sample{f.alive.emplace_back(f.series.intern(labels)).get(), 1'900'000'000'000,
+                          1};
+      REQUIRE(f.receiver()->receive({.samples = {&sample, 1}}));
+    }
+    f.harness.start();
+    REQUIRE(f.eventually([&] { return counted().items == 3; }));
+    CHECK(counted().series == one.series);
+    CHECK(f.one.bodies().size() == 3);
+  }
 }
 
 TEST_CASE("series are sent to the tenants that their label names") {

@@ -1,5 +1,7 @@
 // Tells the page "Cost" which series a request has. The numbers of the fields are those of
 // https://prometheus.io/docs/specs/prw/remote_write_spec/ and of its version 2.0.
+#include <algorithm>
+
 #include "components/prometheus/remote_write/encoding/request_reader.h"
 #include "components/prometheus/remote_write/endpoint_observer.h"
 #include "services/cost/tally.h"
@@ -33,11 +35,11 @@ struct SentSeries {
 }
 
 void add_referenced_labels(std::string_view references, std::span<const std::string_view> symbols,
-                           cost::Tally::Level& level) {
+                           std::vector<Label>& labels) {
   for (ProtobufReader in(references); !in.at_end();) {
     const uint64_t name = in.varint();
     const uint64_t value = in.varint();
-    if (std::max(name, value) < symbols.size()) level.add({symbols[name], symbols[value]});
+    if (std::max(name, value) < symbols.size()) labels.push_back({symbols[name], symbols[value]});
   }
 }
 
@@ -55,16 +57,24 @@ void EndpointObserver::itemize(const queue::Record& record, cost::Tally& tally) 
   std::vector<std::string_view> symbols;
   for (ProtobufReader in(*request); is_v2 && in.next();)
     if (in.field() == symbols_field) symbols.push_back(in.bytes());
+  // The references of version 2.0 mean something else in each request, and so do the same labels
+  // once `replica_label` is set.
+  const bool repeats_labels = !is_v2 && replicas_ == ReplicaLabels();
+  std::vector<Label> read;
   cost::Part{*request}.divide(series_field, [&](const cost::Part& series) {
     const auto [sent, labels] = read_sent_series(series, histograms_field);
-    // The references of version 2.0 mean something else in each request.
-    if (!is_v2 && tally.count_known(labels, sent)) return;
-    cost::Tally::Level level(tally);
+    if (repeats_labels && tally.count_known(labels, sent)) return;
+    read.clear();
     for (ProtobufReader in(labels); in.next();) {
       if (in.field() != series_labels_field) continue;
-      is_v2 ? add_referenced_labels(in.bytes(), symbols, level)
-            : level.add(cost::label_in(in.bytes()));
+      is_v2 ? add_referenced_labels(in.bytes(), symbols, read)
+            : read.push_back(cost::label_in(in.bytes()));
     }
+    // The label stays, because a rule in front of the writer must know of it.
+    if (replicas_.is_replica(read))
+      std::ranges::find(read, std::string_view(replicas_.replica), &Label::name)->value = "(any)";
+    cost::Tally::Level level(tally);
+    for (const Label& label : read) level.add(label);
     tally.count(sent);
   });
 }

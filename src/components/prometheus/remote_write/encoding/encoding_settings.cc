@@ -40,6 +40,11 @@ uint64_t EncodingSettings::hash() const {
     add(tenants->fallback);
     text += fmt::format("{}", tenants->keep_label);
   }
+  if (replicas != ReplicaLabels()) {
+    add("replicas");
+    add(replicas.replica);
+    add(replicas.cluster);
+  }
   return queue::checksum(text);
 }
 

@@ -10,6 +10,7 @@
 
 #include "base/duration.h"
 #include "components/prometheus/remote_write/encoding/request_writer.h"
+#include "components/prometheus/remote_write/replica_labels.h"
 #include "signals/relabel.h"
 
 namespace alloy::prometheus::remote_write {
@@ -31,6 +32,7 @@ struct EncodingSettings {
   bool send_custom_buckets = false;
   bool send_metadata = false;
   std::optional<TenantSettings> tenants;  // Empty: all series are of one.
+  ReplicaLabels replicas = {};
   size_t samples_max = 2000;     // A request takes no more samples, exemplars and histograms.
   Duration batch_deadline = 5s;  // A request that is not full is sent after this time.
 

@@ -1,0 +1,22 @@
+// The labels by which a backend recognises the senders of a pair. It stores their series once,
+// without the replica's label. The defaults and the need for both labels are those of Mimir:
+// https://grafana.com/docs/mimir/latest/configure/configure-high-availability-deduplication/
+#pragma once
+
+#include <string>
+
+#include "signals/metrics/series_grouping.h"
+
+namespace alloy::prometheus::remote_write {
+
+struct ReplicaLabels {
+  std::string replica = "__replica__";
+  std::string cluster = "cluster";
+
+  bool is_replica(std::span<const Label> labels) const {
+    return !value_of(labels, replica).empty() && !value_of(labels, cluster).empty();
+  }
+  bool operator==(const ReplicaLabels&) const = default;
+};
+
+}  // namespace alloy::prometheus::remote_write
