@@ -31,7 +31,7 @@ bool PassedSeries::has_passed(const Series& series, int64_t now_ms) {
 }
 
 PassedSeries::Entry& PassedSeries::entry_of(const Series& series) {
-  if (series.slot() >= entries_.size()) entries_.resize(series.slot() + 1);
+  if (series.slot() >= entries_.size()) entries_.resize(store_.slots());
   Entry& entry = entries_[series.slot()];
   const auto generation = static_cast<uint8_t>(series.generation());
   if (entry.hash != 0 && entry.generation == generation) return entry;
@@ -46,7 +46,9 @@ PassedSeries::Entry& PassedSeries::entry_of(const Series& series) {
 }
 
 std::string PassedSeries::save(int64_t now_ms) {
+  // Growing the text, also by the file's first line, would need its memory twice.
   std::string saved;
+  saved.reserve((stored_.size() + entries_.size()) * sizeof(Entry) + 64);
   for (std::vector<Entry>* entries : {&stored_, &entries_}) {
     for (Entry& entry : *entries) {
       if (!is_recent(entry.minute, now_ms)) entry.minute = 0;
