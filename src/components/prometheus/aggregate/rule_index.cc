@@ -1,22 +1,82 @@
 #include "components/prometheus/aggregate/rule_index.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 
-#include "base/text.h"
+#include "base/ascii.h"
+#include "base/contains.h"
 
 namespace alloy::prometheus::aggregate {
 namespace {
 
-// Returns texts of which each accepted value contains one: those behind a leading `.*` or `.+`.
-std::vector<std::string> middles_of(const LogSelector::Matcher& matcher) {
-  LogSelector::Matcher rest{matcher.label, matcher.operation, "", std::nullopt};
-  for (std::string_view choice : split(matcher.value, '|')) {
-    if (choice.starts_with(".*") || choice.starts_with(".+")) choice.remove_prefix(2);
-    rest.value.append(choice).append("|");
+// Returns the size of the class, escape or count at the beginning of a pattern. Returns nothing if
+// it has a form that is too rare to be worth knowing.
+std::optional<size_t> token_size(std::string_view pattern) {
+  const auto is_one_of = [&](size_t place, std::string_view characters) {
+    return place < pattern.size() && characters.contains(pattern[place]);
+  };
+  size_t end = 1;
+  if (pattern.starts_with('\\')) {
+    if (!is_one_of(end, R"(dDsSwWbB\.-_/:|()[]{}*+?^$)")) return std::nullopt;
+  } else if (pattern.starts_with('{')) {
+    end = pattern.find_first_not_of("0123456789,", 1);
+    if (!is_one_of(end, "}")) return std::nullopt;
+  } else if (pattern.starts_with('[')) {
+    // A bracket that comes first belongs to the class.
+    end = pattern.find_first_of("[]\\", is_one_of(1, "^") ? 3 : 2);
+    if (!is_one_of(end, "]") || is_one_of(1, "[\\") || pattern.starts_with("[^\\") ||
+        pattern.starts_with("[^["))
+      return std::nullopt;
+  } else {
+    return pattern.starts_with("(?") && !pattern.starts_with("(?:") ? std::nullopt
+                                                                    : std::optional<size_t>(1);
   }
-  if (!rest.value.empty()) rest.value.pop_back();
-  return beginnings_of(rest);
+  return end + 1;
+}
+
+// Returns the plain texts in each outer alternative of a pattern. Whatever the alternative matches
+// contains all of them.
+std::vector<std::vector<std::string>> plain_texts_of(std::string_view pattern) {
+  std::vector<std::vector<std::string>> alternatives = {{""}};
+  for (int depth = 0; !pattern.empty();) {
+    const std::optional<size_t> size = token_size(pattern);
+    if (!size) return {};
+    const char first = pattern.front();
+    pattern.remove_prefix(*size);
+    std::string& last = alternatives.back().back();
+    depth += (first == '(' ? 1 : 0) - (first == ')' ? 1 : 0);
+    if (depth < 0) return {};
+    if (depth == 0 && (ascii::is_letter_or_digit(first) || first == '_' || first == '-')) {
+      last += first;
+    } else if (depth == 0 && first == '|') {
+      alternatives.push_back({""});
+    } else if (!last.empty()) {
+      if (std::string_view("*?{").contains(first)) last.pop_back();
+      alternatives.back().emplace_back();
+    }
+  }
+  return alternatives;
+}
+
+// Each value that a matcher accepts begins with one of these texts, or else contains one.
+struct Listing {
+  std::vector<std::string> texts;
+  bool is_anywhere = false;
+};
+
+std::vector<Listing> listings_of(const LogSelector::Matcher& matcher) {
+  std::vector<Listing> listings = {{.texts = beginnings_of(matcher)}};
+  if (matcher.operation != LogSelector::Operation::matches) return listings;
+  const auto alternatives = plain_texts_of(matcher.value);
+  if (alternatives.size() == 1) {
+    for (const std::string& text : alternatives.front()) listings.push_back({{text}, true});
+  } else {
+    listings.push_back({.is_anywhere = true});
+    for (const std::vector<std::string>& texts : alternatives)
+      listings.back().texts.push_back(std::ranges::max(texts, {}, &std::string::size));
+  }
+  return listings;
 }
 
 }  // namespace
@@ -28,30 +88,28 @@ RuleIndex::RuleIndex(std::vector<RulePointer> rules) : rules_(std::move(rules)) 
   }
 }
 
-// The matcher with the shortest lists is chosen, so rules that share a name are told apart by
-// another label.
+// The listing with the shortest lists is chosen, so rules that share a name or its beginning are
+// told apart by another text.
 void RuleIndex::add(size_t position) {
   Beginnings* best = nullptr;
-  std::vector<std::string> best_texts;
+  Listing best_listing;
   size_t best_size = SIZE_MAX;
-  bool is_best_anywhere = false;
   for (const LogSelector::Matcher& matcher : rules_[position]->selector.matchers()) {
-    std::vector<std::string> texts = beginnings_of(matcher);
-    const bool is_anywhere = texts.empty();
-    if (is_anywhere) texts = middles_of(matcher);
-    if (texts.empty()) continue;
-    Beginnings& listed = by_label_[matcher.label];
-    size_t size = 0;
-    for (const std::string& text : texts) size = std::max(size, listed.rules[text].size());
-    if (size >= best_size) continue;
-    best = &listed;
-    best_texts = std::move(texts);
-    best_size = size;
-    is_best_anywhere = is_anywhere;
+    for (Listing& listing : listings_of(matcher)) {
+      if (listing.texts.empty() || contains(listing.texts, "")) continue;
+      Beginnings& listed = by_label_[matcher.label];
+      size_t size = 0;
+      for (const std::string& text : listing.texts)
+        size = std::max(size, listed.rules[text].size());
+      if (size >= best_size) continue;
+      best = &listed;
+      best_listing = std::move(listing);
+      best_size = size;
+    }
   }
   if (best == nullptr) return unlisted_.push_back(position);
-  for (const std::string& text : best_texts) {
-    best->lengths[text.size()] |= is_best_anywhere;
+  for (const std::string& text : best_listing.texts) {
+    best->lengths[text.size()] |= best_listing.is_anywhere;
     best->rules[text].push_back(position);
   }
 }

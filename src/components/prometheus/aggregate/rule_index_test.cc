@@ -1,8 +1,13 @@
 // The index finds what trying all rules in their order would, and tries few of them.
 #include "components/prometheus/aggregate/rule_index.h"
 
+#include <random>
+#include <set>
+
 #include <doctest/doctest.h>
 #include <fmt/format.h>
+
+#include "base/text.h"
 
 namespace alloy::prometheus::aggregate {
 namespace {
@@ -29,6 +34,50 @@ TEST_CASE("the index of rules misses no series that a pattern matches") {
   }
 }
 
+TEST_CASE("the index of rules misses no series that a random pattern matches") {
+  constexpr std::string_view tokens[] = {
+      "a",    "b",    "ab",   "-",           ".",     "*",       "+",     "?",     "|", "(",
+      ")",    "(?:",  "(?i)", "[",           "]",     "^",       "{0}",   "{1,2}", "{", "}",
+      "[ab]", "[]a]", "[^]]", "[[:alpha:]]", R"(\w)", R"(\x61)", R"(\|)", R"(\)"};
+  std::vector<std::string> jobs = {""};
+  for (size_t i = 0; jobs[i].size() < 3; ++i)
+    for (const char c : std::string_view("abA-]|")) jobs.push_back(jobs[i] + c);
+  std::mt19937 random(1);
+  int matches = 0;
+  for (int round = 0; round < 5000; ++round) {
+    std::string pattern;
+    for (auto left = 1 + random() % 6; left > 0; --left)
+      pattern += tokens[random() % std::size(tokens)];
+    const auto rule = Rule::create(
+        {.match = fmt::format("{{job=~{}}}", quote(pattern)), .by = std::vector<std::string>()});
+    if (!rule) continue;
+    // Each copy is listed under another of the pattern's texts.
+    const RuleIndex index(std::vector(4, std::make_shared<const Rule>(*rule)));
+    for (const std::string& job : jobs) {
+      const std::vector<Label> labels = {{"__name__", "m"}, {"job", job}};
+      if (!rule->selector.matches(labels)) continue;
+      const std::vector<size_t> found = index.candidates(labels);
+      REQUIRE_MESSAGE(std::set(found.begin(), found.end()).size() == 4, pattern, " on ", job);
+      ++matches;
+    }
+  }
+  CHECK(matches > 1000);
+}
+
+TEST_CASE("rules whose patterns begin alike are told apart by a later text") {
+  std::vector<RulePointer> rules;
+  for (int i = 0; i < 1000; ++i) {
+    rules.push_back(rule_matching(fmt::format(R"({{__name__=~"app_.*_m{}_total"}})", i)));
+    rules.push_back(rule_matching(fmt::format(R"(shared{{job=~"[a-z]+-{}"}})", i)));
+  }
+  const RuleIndex index(rules);
+  for (const auto& [name, position] : {std::pair{"app_x_m777_total", 0U}, {"shared", 1U}}) {
+    const std::vector<Label> labels = {{"__name__", name}, {"job", "ab-777"}};
+    CHECK(index.first_match(labels) == rules[2 * 777 + position]);
+    CHECK(index.candidates(labels).size() <= 5);
+  }
+}
+
 TEST_CASE("a series tries only a few of many rules") {
   std::vector<RulePointer> rules;
   for (int i = 0; i < 1000; ++i) {
@@ -46,10 +95,10 @@ TEST_CASE("a series tries only a few of many rules") {
   }
 }
 
-TEST_CASE("rules without a literal beginning are sorted out by the name of the metric") {
+TEST_CASE("rules without a plain text are sorted out by the name of the metric") {
   std::vector<RulePointer> rules(30'000);
   for (size_t i = 0; i < rules.size(); ++i)
-    rules[i] = rule_matching(fmt::format(R"({{__name__=~"._x{}"}})", i));
+    rules[i] = rule_matching(fmt::format(R"({{__name__=~"(?i)._x{}"}})", i));
   const RuleIndex index(rules);
   for (const char* pod : {"a", "b"}) {
     const std::vector<Label> labels = {{"__name__", "m_x29000"}, {"pod", pod}};
