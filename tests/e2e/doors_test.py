@@ -198,6 +198,7 @@ class DoorStory(Story):
 
 
 class Language(DoorStory):
+
     def run_with(self, config):
         return self.enter(Alloy(self.folder, config, args=["--stability.level=experimental"], patience=60))
 
@@ -213,6 +214,11 @@ class Language(DoorStory):
         return (f'declare "inner" {{\n{arguments}{inner}}}\n'
                 f'declare "outer" {{\n{arguments}inner "a" {{\n text = argument.text.value\n'
                 f' handler = argument.handler.value\n}}\n}}\nouter "a" {{\n{given}\n}}\n')
+
+    def test_every_server_of_the_collector_has_a_way_in_by_yaml(self):
+        without = {server for server, (*_, yaml_path) in SERVERS.items() if server.startswith("otelcol.") and not yaml_path}
+        # The Collector's own metrics are a setting of its service, which has no guard.
+        self.assertEqual(without, {"otelcol.extension.own_metrics"})
 
     def test_an_empty_value_from_elsewhere_shuts_every_door(self):
         file = f'local.file "empty" {{\n filename = "{self.empty}"\n}}\n'

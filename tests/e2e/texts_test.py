@@ -13,7 +13,7 @@ import urllib.parse
 import urllib.request
 
 from lsp_test import Editor
-from peers import ALLOY, BUSY, Alloy, Story, eventually
+from peers import ALLOY, BUSY, Alloy, Story, eventually, free_port
 
 TOP = pathlib.Path(__file__).parents[2]
 LIMIT = r"the evaluation (takes|makes) more than \d+ (steps|seconds|MiB)"
@@ -157,6 +157,9 @@ LOADING_COMMANDS = {"run": ["--storage.path=storage", "--server.http.listen-addr
                     "validate": ["--strict"], "lock": []}
 # The first five have tests of their own below, `plan` uses its route, and the others evaluate no expression of a user.
 OTHER_COMMANDS = {"eval", "lsp", "test", "convert", "otel", "plan", "completion", "fmt", "gql", "help", "tools"}
+# The first two have tests of their own below, and the others take only paths and names.
+TOOLS = {"prometheus.remote_write sample-stats", "storage send", "prometheus.remote_write target-stats",
+         "prometheus.remote_write wal-stats", "storage delete", "storage list", "storage show"}
 
 
 def peak_bytes(pid):
@@ -387,9 +390,33 @@ class Commands(Story):
         done = subprocess.run([ALLOY, *arguments], cwd=self.folder, capture_output=True, text=True, timeout=300 * BUSY)
         return done.returncode, done.stdout + done.stderr
 
+    def commands_of(self, *command):
+        listed = re.search(r"Available Commands:\n((?:  .*\n)+)", self.command(*command, "--help")[1])[1]
+        return set(re.findall(r"^  (\S+)", listed, re.M))
+
     def test_every_command_has_a_case(self):
-        listed = re.search(r"Available Commands:\n((?:  .*\n)+)", self.command("--help")[1])[1]
-        self.assertEqual(set(re.findall(r"^  (\S+)", listed, re.M)), {*LOADING_COMMANDS, *OTHER_COMMANDS})
+        self.assertEqual(self.commands_of(), {*LOADING_COMMANDS, *OTHER_COMMANDS})
+        self.assertEqual({f"{tool} {name}" for tool in self.commands_of("tools") for name in self.commands_of("tools", tool)}, TOOLS)
+
+    def test_tools_refuse_too_much_with_the_limit(self):
+        writer = 'prometheus.remote_write "a" {\nendpoint { url = "http://127.0.0.1:%d/" }\n}\n' % free_port()
+        alloy = self.enter(Alloy(self.folder, writer + '''prometheus.scrape "a" {
+          targets = [{__address__ = "127.0.0.1:%d"}]
+          scrape_interval = "100ms"
+          scrape_timeout = "100ms"
+          forward_to = [prometheus.remote_write.a.receiver]
+        }''' % free_port()))
+        eventually(lambda: alloy.metric_sum("prometheus_forwarded_samples_total") > 0)
+        self.assertEqual(alloy.stop(), 0)
+        (self.folder / "a.alloy").write_text(writer.replace("endpoint", "external_labels = {a = %s}\nendpoint" % TOO_LARGE[0]))
+        selector = "{%s}" % ",".join(r'a=~"\\pL{400}%d"' % i for i in range(400))
+        for arguments in (["prometheus.remote_write", "sample-stats", "--selector", selector, "storage/prometheus.remote_write.a"],
+                          ["storage", "send", "--storage.path=storage", "--through=prometheus.remote_write.a",
+                           "prometheus.remote_write.a", "a.alloy"]):
+            with self.subTest(arguments[1]):
+                status, output = self.command("tools", *arguments)
+                self.assertEqual(status, 1)
+                self.assertRegex(output, LIMIT)
 
     def test_commands_refuse_too_much_with_the_limit(self):
         for expression in TOO_LARGE[:3]:

@@ -9,8 +9,10 @@
 #include "app/commands/commands.h"
 #include "app/commands/wal_statistics.h"
 #include "app/output/text_table.h"
+#include "base/clock.h"
 #include "base/text.h"
 #include "signals/log_selector.h"
+#include "text/evaluation_budget.h"
 
 namespace alloy::app {
 namespace {
@@ -40,6 +42,9 @@ std::string format_labels(const WalSeries& series) {
 
 // up{job="a"}: a name, matchers, or both.
 Result<std::vector<LogSelector::Matcher>> parse_selector(std::string_view text) {
+  EvaluationBudget budget({.bytes = 128 << 20});
+  budget.limit_time(real_clock(), 20s);
+  const ThreadBudget charged(&budget);
   const size_t brace = std::min(text.find('{'), text.size());
   const std::string_view name = trim(text.substr(0, brace));
   const std::string_view braces = trim(text.substr(brace));

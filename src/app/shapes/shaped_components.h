@@ -41,6 +41,7 @@ inline ShapedArguments exporter_arguments() {
       {"debug", "verbosity = \"normal\""},
       {"elasticsearch", http},
       {"elasticsearch", http + "mapping {\n mode = \"none\"\n}"},
+      {"elasticsearch", http + "mapping {\n mode = \"raw\"\n}"},
       {"faro", http},
       {"file", "path = \"FOLDER/out\""},
       {"googlecloud", "project = \"p\"\n" + in_blocks({"metric", "trace"}, google) +
