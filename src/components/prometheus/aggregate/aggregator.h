@@ -59,6 +59,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   std::string passed_series();
   void restore_passed_series(std::string_view saved);
   void set_mixed_cluster(bool is_mixed);
+  void set_with_other_nodes(bool is_with_others) { is_with_other_nodes_ = is_with_others; }
   void set_shared_until(int64_t time_ms) {
     const MutexLock lock(mutex_);
     table_.set_shared_until(time_ms);
@@ -113,8 +114,7 @@ class Aggregator final : public outgoing::SamplesRelay {
     SeriesRef series;
     int64_t time_ms = 0;
     int64_t due_ms = 0;
-    // This is its scrape interval if it no longer passes, but only waits for its marker.
-    int64_t waiting_step_ms = 0;
+    bool only_awaits_marker = false;  // It has passed before, and no longer does.
   };
   // Describes the scrape that the current batch is from, if there is one.
   struct Scrape {
@@ -211,6 +211,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   std::vector<Place> former_places_ GUARDED_BY(mutex_);
   std::unordered_map<uint32_t, Switch> switches_ GUARDED_BY(mutex_);  // The key is the slot.
   PassedSeries passed_series_ GUARDED_BY(mutex_);
+  std::atomic<bool> is_with_other_nodes_ = false;
   std::vector<MetricsReceiverPointer> next_ GUARDED_BY(mutex_);
   // For each metric, these are the names of the labels that its stored results had at the start.
   std::map<std::string, std::set<std::vector<std::string>>, std::less<>> stored_shapes_

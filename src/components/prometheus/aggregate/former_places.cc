@@ -146,6 +146,8 @@ int64_t Aggregator::end_raw_gauge(const Sample& sample, Place place, const Scrap
   const int64_t time_ms = sample.timestamp_ms;
   if (time_ms != scrape.time_ms || scrape.step_ms == 0 || is_stale_marker(sample.value))
     return time_ms;
+  // In a cluster, the result may be held back for minutes, and the sum would lack the gauge.
+  if (is_with_other_nodes_ || scrape.facts.is_shared) return time_ms;
   // A former place ends by itself.
   if (series.slot() < former_places_.size() && former_places_[series.slot()].is_passed &&
       former_places_[series.slot()].generation == series.generation())
@@ -156,19 +158,16 @@ int64_t Aggregator::end_raw_gauge(const Sample& sample, Place place, const Scrap
   const bool was_raw = scrape.follows_success
                            ? !scrape.has_added(series) && remote_write::is_active_in(next_, series)
                            : passed_series_.has_passed(series, now_ms_);
-  // In a cluster, the first sum also waits until its owner has settled.
-  constexpr int64_t settling_ms = 10'000;
-  const int64_t round_ms = scrape.facts.is_shared ? time_ms + settling_ms : rules_changed_ms_;
+  const int64_t round_ms = std::max(rules_changed_ms_, table_.first_time());
   const int64_t switch_ms =
       table_.timing().end_from(std::max(round_ms + scrape.step_ms, time_ms) + 1);
   if (!was_raw || switch_ms - time_ms >= std::min(table_.timing().stale_after_ms, future_max_ms))
     return time_ms;
-  // The former process may have dated it for a switch already. Other nodes may have sent it since.
+  // The former process may have dated it for a switch already.
   const Reading& last = table_.input(place.input).reading;
   const bool is_counted = !scrape.follows_success && last.time_ms != never && !last.has_ended;
-  const int64_t end_ms =
-      is_counted ? std::max(last.time_ms, scrape.facts.is_shared ? time_ms : 0) : switch_ms;
-  switches_[series.slot()] = {store_.share(series), end_ms, end_ms, scrape.step_ms};
+  const int64_t end_ms = is_counted ? last.time_ms : switch_ms;
+  switches_[series.slot()] = {store_.share(series), end_ms, end_ms, true};
   // A stop leaves the marker to the next process: the series may go on raw without this component.
   passed_series_.note({&sample, 1}, now_ms_);
   return is_counted ? time_ms : switch_ms;
@@ -182,16 +181,13 @@ void Aggregator::end_missed_switches(Closings::Occasion occasion) {
   begin_batch();
   std::erase_if(switches_, [&](auto& entry) {
     mutex_.assume_held();
-    auto& [series, switch_ms, due_ms, step_ms] = entry.second;
+    auto& [series, switch_ms, due_ms, only_awaits_marker] = entry.second;
     const bool passes =
         entry.first < former_places_.size() && former_places_[entry.first].is_passed;
-    if (step_ms == 0 ? !passes : is_stop) return true;
+    if (only_awaits_marker ? is_stop : !passes) return true;
     if (!is_stop && now_ms_ < due_ms) return false;
     // A member with other rules may go on with the series.
-    const Place place = find(*series);
-    const bool is_scraped_here =
-        step_ms != 0 && table_.input(place.input).scraped_ms + step_ms >= switch_ms;
-    if (place.is_passed || (!is_stop && table_.may_lose_targets() && !is_scraped_here)) return true;
+    if (find(*series).is_passed || (!is_stop && table_.may_lose_targets())) return true;
     if (passes) former_places_[entry.first] = {};
     markers.push_back({ended.emplace_back(std::move(series)).get(),
                        std::min(switch_ms, now_ms_ + 1), stale_marker()});

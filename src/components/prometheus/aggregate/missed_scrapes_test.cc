@@ -319,25 +319,22 @@ TEST_CASE("a sum over gauges holds if a new component stops before its result ha
   }
 }
 
-TEST_CASE("raw gauges of a cluster don't end before the new owner of their result has begun") {
-  for (int phase = 0; phase < 60; phase += 3) {
-    Targets targets{.interval_s = 15, .is_led_past = true, .is_shared = true};
-    targets.scraped_ms.emplace();
+TEST_CASE("raw gauges don't end before a result that waits for a predecessor") {
+  for (int phase = 0; phase < 60; phase += 7) {
+    Targets targets{.interval_s = 15};
+    const std::string selector = std::exchange(targets.bench.selector, "none");
+    targets.bench.configure();
     targets.scrape_for(240 + phase);
+    targets.stop();
+    targets.bench.selector = selector;
     targets.bench.start();
-    targets.is_led_past = false;
-    targets.bench.aggregator->place_groups([](uint64_t) { return false; },
-                                           [](uint64_t) { return false; });
-    targets.scrape_for(6);
-    targets.bench.aggregator->place_groups([](uint64_t) { return true; },
-                                           [](uint64_t) { return false; });
-    targets.bench.aggregator->take_records(targets.bench.aggregator->take_samples_for_others());
+    targets.bench.aggregator->restore("", 30s);
     targets.scrape_for(400);
     targets.check_gauges();
   }
 }
 
-TEST_CASE_FIXTURE(Targets, "a gauge that the backend hasn't had lately gets no marker") {
+TEST_CASE_FIXTURE(Targets, "a gauge gets no marker where that could do harm") {
   const auto raw_samples = [&] {
     size_t samples = 0;
     for (const auto& [name, history] : bench.backend->histories)
@@ -359,6 +356,12 @@ TEST_CASE_FIXTURE(Targets, "a gauge that the backend hasn't had lately gets no m
     bench.configure();
     scrape_for(200);
     labels = ",zone=new";
+  }
+  SUBCASE("other nodes may hold its result back") {
+    bench.selector = "none";
+    bench.configure();
+    scrape_for(200);
+    is_shared = true;
   }
   SUBCASE("it has passed long ago") {
     bench.selector = "none";

@@ -187,6 +187,7 @@ class Table {
   // Counts what has been gathered for the chosen groups, as far as it is complete.
   void finish_gathering(const OwnerTest& is_chosen);
   // Another process may have sent the same results until then, so new ones begin no earlier.
+  int64_t first_time() const { return first_time_ms_; }
   void set_first_time(int64_t time_ms) { first_time_ms_ = time_ms; }
   // The groups of a scrape lie all over the memory. These load what count() will need.
   void prefetch_group(InputNumber number) const {

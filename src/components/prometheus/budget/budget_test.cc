@@ -352,17 +352,9 @@ TEST_CASE_FIXTURE(Fixture, "a series that gets its place by a restart leaves the
   CHECK(excess->take() == Texts{{"b", "stale"}});
 }
 
-TEST_CASE_FIXTURE(Fixture, "prometheus.budget tells which series it has passed and not ended") {
-  REQUIRE(update("max_series = 2").has_value());
-  CHECK(passing("a b c") == "a b");
-  CHECK(passing("b", stale_marker()) == "b");
-  for (const std::string_view name : {"a", "b", "c"})
-    CHECK(remote_write::is_active_in({{receiver_of(harness)}}, *series_named(store, name)) ==
-          (name == "a"));
-}
-
 TEST_CASE_FIXTURE(Fixture, "the replicas of a series share a place") {
-  REQUIRE(update("max_series = 2").has_value());
+  const std::string named = "\nreplica_label = \"__replica__\"";
+  REQUIRE(update("max_series = 2" + named).has_value());
   harness.start();
   const auto of = [](std::string_view replica, std::string_view names) {
     std::string series;
@@ -375,7 +367,7 @@ TEST_CASE_FIXTURE(Fixture, "the replicas of a series share a place") {
   CHECK(passing(of("2", "c b a")) == of("2", "a b"));
   SUBCASE("unless the backend can't deduplicate them") {
     CHECK(passing("a,__replica__=2 a,__replica__=2,cluster=y") == "");
-    REQUIRE(update("max_series = 4\nreplica_label = \"\"").has_value());
+    REQUIRE(update("max_series = 4").has_value());
     CHECK(passing(of("3", "a")) == "");
   }
   SUBCASE("but not without a limit") {
@@ -388,12 +380,21 @@ TEST_CASE_FIXTURE(Fixture, "the replicas of a series share a place") {
     pass(10min);
     CHECK(passing("c d") == "c");
   }
+  SUBCASE("and one keeps it if a restart removes the label") {
+    harness.stop();
+    Fixture next_run;
+    std::filesystem::copy(harness.make_options().data_path,
+                          next_run.harness.make_options().data_path);
+    REQUIRE(next_run.update("max_series = 2").has_value());
+    CHECK(next_run.passing(of("2", "c b a")) == of("2", "a b"));
+    CHECK(next_run.passing(of("1", "a b")) == "");
+  }
   SUBCASE("also after a restart") {
     harness.stop();
     Fixture next_run;
     std::filesystem::copy(harness.make_options().data_path,
                           next_run.harness.make_options().data_path);
-    REQUIRE(next_run.update("max_series = 3").has_value());
+    REQUIRE(next_run.update("max_series = 3" + named).has_value());
     CHECK(next_run.passing(of("2", "d c b a")) == of("2", "a b d"));
     CHECK(next_run.passing(of("1", "a b c d")) == of("1", "a b d"));
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/contains.h"
 #include "base/protobuf.h"
 #include "signals/metrics/series_grouping.h"
 
@@ -195,13 +196,6 @@ bool Ledger::is_refused(const Series& series, int64_t time_ms) const {
           (entry.refused_ms != never_refused && time_ms <= entry.refused_ms));
 }
 
-bool Ledger::is_active(const Series& series) const {
-  if (series.slot() >= entries_.size()) return false;
-  const Entry& entry = entries_[series.slot()];
-  return entry.generation == series.generation() && entry.standing == Standing::admitted &&
-         !entry.has_ended;
-}
-
 std::vector<Sample> Ledger::note_way(const MetricBatch& batch, Way way) {
   std::vector<Sample> markers;
   const auto note = [&](const auto& sample) {
@@ -369,6 +363,13 @@ bool Ledger::claim_reserved(Entry& entry, const Series& series, SteadyTime now) 
   auto found = reserved_.find(stable_hash(labels_));
   const bool is_replica = read_labels(series);
   if (found == reserved_.end() && is_replica) found = reserved_.find(stable_hash(labels_));
+  if (found == reserved_.end() && !is_replica) {
+    // It may have shared a place until a restart removed `replica_label`.
+    const auto is_usual = [](const Label& label) {
+      return contains(usual_replica_labels, label.name);
+    };
+    if (std::erase_if(labels_, is_usual) > 0) found = reserved_.find(stable_hash(labels_));
+  }
   if (found != reserved_.end()) {
     --found->second.account->series;
     reserved_.erase(found);

@@ -72,7 +72,6 @@ class Ledger {
   // Tells whether a series is known to have no place at this time. The parts of a histogram all
   // get theirs from the same timestamp on.
   bool is_refused(const Series& series, int64_t time_ms = INT64_MAX) const;
-  bool is_active(const Series& series) const;
   // Notes the way on which the batch's series without a place go. Returns a marker for each that
   // has gone the other way until now, and has to end there.
   enum class Way : uint8_t { none, passing, diverted };

@@ -217,11 +217,6 @@ std::vector<AccountInfo> Limiter::largest_accounts() {
   return largest;
 }
 
-bool Limiter::is_active(const Series& series) {
-  const MutexLock lock(mutex_);
-  return ledger_.is_active(series);
-}
-
 // Only a node that gets samples needs the places that the others have given out.
 void Limiter::join_copies() {
   if (copies_ == nullptr) return;

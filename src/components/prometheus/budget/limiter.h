@@ -6,7 +6,6 @@
 #include "component/component.h"
 #include "components/prometheus/budget/ledger.h"
 #include "components/prometheus/budget/place_notes.h"
-#include "components/prometheus/remote_write/series_tracker.h"
 #include "components/shared/outgoing/storage/sample_route.h"
 #include "signals/metrics/active_series.h"
 
@@ -22,7 +21,7 @@ struct Arguments {
   std::string label;
   int64_t max_series = 0;
   std::map<std::string, int64_t> overrides;
-  std::string replica_label = remote_write::ReplicaLabels().replica;
+  std::string replica_label;
   std::string cluster_label = remote_write::ReplicaLabels().cluster;
   bool enforce = true;
   Duration stale_after = active_series_window;
@@ -66,7 +65,7 @@ struct AccountInfo {
 };
 
 // All functions may be called from any thread.
-class Limiter final : public outgoing::SamplesRelay, public remote_write::KnowsActiveSeries {
+class Limiter final : public outgoing::SamplesRelay {
  public:
   explicit Limiter(const Options& options);
 
@@ -85,7 +84,6 @@ class Limiter final : public outgoing::SamplesRelay, public remote_write::KnowsA
   Result<> save();
 
   std::vector<AccountInfo> largest_accounts();
-  bool is_active(const Series& series) override;
 
  private:
   Result<> take(const MetricBatch& batch) override;

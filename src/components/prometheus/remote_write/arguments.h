@@ -271,7 +271,7 @@ struct EndpointArguments {
   std::optional<AzureAdArguments> azuread;
   std::optional<GoogleIamArguments> google_iam;
   bool round_robin_dns = false;
-  std::string replica_label = ReplicaLabels().replica;
+  std::string replica_label;
   std::string cluster_label = ReplicaLabels().cluster;
   std::optional<TenantArguments> tenant;
   std::optional<CollectorRules> collector_rules;

@@ -77,10 +77,12 @@ TEST_CASE("the replicas of a pair get separate requests, and the page Cost count
     std::string_view cluster_label;
     int64_t series = 0;
   };
+  const std::string usual = "replica_label = \"__replica__\"";
   const std::string named = "replica_label = \"copy\"\ncluster_label = \"site\"";
-  for (const Case& one : {Case{"", "__replica__", "cluster", 2}, Case{named, "copy", "site", 2},
-                          Case{"replica_label = \"\"", "__replica__", "cluster", 3},
-                          Case{"cluster_label = \"site\"", "__replica__", "cluster", 3}}) {
+  for (const Case& one :
+       {Case{usual, "__replica__", "cluster", 2}, Case{named, "copy", "site", 2},
+        Case{"", "__replica__", "cluster", 3},
+        Case{usual + "\ncluster_label = \"site\"", "__replica__", "cluster", 3}}) {
     CAPTURE(one.arguments);
     cost::Meter meter(real_clock(), 0);
     const auto counted = [&] {

@@ -1,5 +1,5 @@
 // The labels by which a backend recognises the senders of a pair. It stores their series once,
-// without the replica's label. The defaults and the need for both labels are those of Mimir:
+// without the replica's label. The need for both labels is that of Mimir:
 // https://grafana.com/docs/mimir/latest/configure/configure-high-availability-deduplication/
 #pragma once
 
@@ -10,7 +10,7 @@
 namespace alloy::prometheus::remote_write {
 
 struct ReplicaLabels {
-  std::string replica = "__replica__";
+  std::string replica;  // Only the user knows whether the backend deduplicates.
   std::string cluster = "cluster";
 
   bool is_replica(std::span<const Label> labels) const {

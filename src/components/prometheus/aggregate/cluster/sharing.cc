@@ -82,6 +82,7 @@ void Sharing::configure(const Arguments& arguments, uint64_t rules_key) {
 }
 
 void Sharing::set_mode(Mode mode) {
+  aggregator_.set_with_other_nodes(mode != Mode::off);
   if (std::exchange(mode_, mode) == mode) return;
   if (mode == Mode::off) workers_ = {};
   workers_.take_all_for_workers(mode == Mode::singleton);
