@@ -9,7 +9,6 @@
 #include "components/shared/line_holds.h"
 #include "components/shared/outgoing/storage/served_by.h"
 #include "services/stop_either.h"
-#include "signals/batch_part.h"
 
 namespace alloy::loki {
 namespace {
@@ -142,24 +141,7 @@ Result<> Forwarder::refuse_for_good(Delivery& delivery, const Error& refusal) co
 }
 
 Result<> Forwarder::offer(const outgoing::LineOwner& read_for, const LogBatch& batch) {
-  if (read_for) return route_.pass(*read_for, batch);
-  return batch.entries.size() > pushed_lines_max_ ? offer_in_parts(batch)
-                                                  : route_.pass_pushed(batch);
-}
-
-Result<> Forwarder::offer_in_parts(const LogBatch& batch) {
-  Result<> all;
-  LogBatch part = batch;
-  for (size_t first = 0; first < batch.entries.size(); first += pushed_lines_max_) {
-    part.entries =
-        batch.entries.subspan(first, std::min(pushed_lines_max_, batch.entries.size() - first));
-    Result<> taken = pass_part(batch.delivery, {this, first / pushed_lines_max_},
-                               [&] { return route_.pass_pushed(part); });
-    // A part that is refused for good doesn't keep the others from their receivers.
-    if (!taken && taken.error().kind() != ErrorKind::invalid) return taken;
-    if (!taken) all = std::move(taken);
-  }
-  return all;
+  return read_for ? route_.pass(*read_for, batch) : route_.pass_pushed(batch);
 }
 
 void Forwarder::note_lost(uint64_t number) {
@@ -210,6 +192,7 @@ Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
   const SteadyTime deadline = has_client ? clock.steady() + timeout : SteadyTime::max();
   Handover handover = begin_handover(self, origin.kept, has_client);
   auto& [attempt, delivery] = handover;
+  if (origin.admit != Admit::within_size) delivery->set_admit(origin.admit);
   Backoff backoff(offer_pause_min, offer_pause_max);
   bool has_waited = false;
   std::string route = self->route_.key();
@@ -260,6 +243,36 @@ Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
   if (has_client) co_return fail("the destination has changed meanwhile", ErrorKind::full);
   co_return co_await run_blocking(self->executor_.blocking(),
                                   [&] { return self->leave_to(owner, entries); });
+}
+
+// Each part is durable before the next begins, so a failure repeats only one of them.
+Task<Result<>> Forwarder::deliver_push(std::shared_ptr<Forwarder> self,
+                                       std::span<const LogEntry> entries, Duration timeout,
+                                       StopToken stop, std::shared_ptr<void>* kept) {
+  const size_t lines_max = self->pushed_lines_max_;
+  if (entries.size() <= lines_max)
+    co_return co_await deliver(self, entries, nullptr, timeout, std::move(stop), {.kept = kept});
+  struct Rest {
+    size_t first = 0;
+    std::shared_ptr<void> kept;
+  };
+  const auto rest = *kept ? std::static_pointer_cast<Rest>(std::exchange(*kept, nullptr))
+                          : std::make_shared<Rest>();
+  Result<> all;
+  for (; rest->first < entries.size(); rest->first += lines_max) {
+    const auto part =
+        entries.subspan(rest->first, std::min(lines_max, entries.size() - rest->first));
+    // A full queue would leave the push half taken, and the client may repeat it elsewhere.
+    const Admit admit = rest->first > 0 ? Admit::beyond_size : Admit::within_size;
+    Result<> taken =
+        co_await deliver(self, part, nullptr, timeout, stop, {.kept = &rest->kept, .admit = admit});
+    if (!taken && taken.error().kind() != ErrorKind::invalid) {
+      *kept = rest;
+      co_return taken;
+    }
+    if (!taken) all = std::move(taken);
+  }
+  co_return all;
 }
 
 Task<Result<>> Forwarder::deliver_or_keep(std::shared_ptr<Forwarder> self,

@@ -23,6 +23,7 @@ struct BatchOrigin {
   bool is_pushed = false;
   // A refused batch leaves its delivery here, for a client that sends the same lines again.
   std::shared_ptr<void>* kept = nullptr;
+  Admit admit = Admit::within_size;
 };
 
 class Forwarder final {
@@ -47,6 +48,11 @@ class Forwarder final {
   static Task<Result<>> deliver(std::shared_ptr<Forwarder> self, std::span<const LogEntry> entries,
                                 std::shared_ptr<const void> memory, Duration timeout,
                                 StopToken stop, BatchOrigin origin = {});
+  // The same for a client, whose push goes on in parts if it is large for the memory limit. `kept`
+  // is that of BatchOrigin.
+  static Task<Result<>> deliver_push(std::shared_ptr<Forwarder> self,
+                                     std::span<const LogEntry> entries, Duration timeout,
+                                     StopToken stop, std::shared_ptr<void>* kept);
   // The same for a source that can't get the batch again. A stop stores it for the next start.
   static Task<Result<>> deliver_or_keep(std::shared_ptr<Forwarder> self,
                                         std::span<const LogEntry> entries, Duration timeout,
@@ -62,7 +68,6 @@ class Forwarder final {
                                        std::shared_ptr<Attempt> attempt);
   Result<> refuse_for_good(Delivery& delivery, const Error& refusal) const;
   Result<> offer(const outgoing::LineOwner& read_for, const LogBatch& batch);
-  Result<> offer_in_parts(const LogBatch& batch);
   void note_lost(uint64_t number);
   Result<> leave_to(std::string owner, std::span<const LogEntry> entries);
   bool hold(Attempt& attempt, std::span<const LogEntry> entries);

@@ -100,12 +100,12 @@ class Life {
         into(forwarder_, std::span(&entry, 1), delivery_timeout, std::move(stop), &result));
     return result;
   }
-  Result<> push(const Lines& lines) {
+  Result<> push(const Lines& lines, std::shared_ptr<void>* kept) {
     const SeriesRef labels = store_.intern({});
     std::vector<LogEntry> entries;
     for (const std::string& line : lines) entries.push_back({.labels = labels.get(), .line = line});
     Result<> result;
-    executor_.run(into(forwarder_, entries, 1h, {}, &result));
+    executor_.run(push_into(forwarder_, entries, kept, &result));
     return result;
   }
   Result<> deliver_or_keep(std::string_view line, StopToken stop) {
@@ -118,6 +118,10 @@ class Life {
   MetricRegistry metrics;
 
  private:
+  static Task<> push_into(std::shared_ptr<Forwarder> forwarder, std::span<const LogEntry> entries,
+                          std::shared_ptr<void>* kept, Result<>* result) {
+    *result = co_await Forwarder::deliver_push(forwarder, entries, 0s, {}, kept);
+  }
   static Task<> keep_into(std::shared_ptr<Forwarder> forwarder, std::span<const LogEntry> entries,
                           StopToken stop, Result<>* result) {
     *result = co_await Forwarder::deliver_or_keep(forwarder, entries, 5s, std::move(stop));
@@ -169,9 +173,14 @@ TEST_CASE_FIXTURE(Fixture, "a large push goes on in parts, and a refusal repeats
   services.add(memory);
   Lines lines;
   for (int i = 0; i < 20'000; ++i) lines.push_back(std::to_string(i));
-  receiver->refused_call = 2;
-  CHECK(Life(folder, receiver, real_clock(), 1 << 20, services).push(lines));
-  CHECK(receiver->calls == 4);
+  Life life(folder, receiver, real_clock(), 1 << 20, services);
+  REQUIRE(life.deliver("first"));
+  receiver->refused_call = 3;
+  std::shared_ptr<void> kept;
+  CHECK_FALSE(life.push(lines, &kept));
+  CHECK(life.push(lines, &kept));
+  CHECK(receiver->calls == 5);
+  lines.insert(lines.begin(), "first");
   CHECK((receiver->lines() == lines));
 }
 
