@@ -16,6 +16,8 @@ Result<> pass_part(const DeliveryPointer& whole, PartName name,
     const Delivery::Fork fork(whole.get(), name.receiver, SIZE_MAX - name.number);
     TRY(send());
   }
+  // A full queue would leave the batch half taken, and a restart would then repeat that half.
+  if (whole->admit() == Admit::within_size) whole->set_admit(Admit::beyond_size);
   if (mark != nullptr) whole->mark_taken_by(name.receiver, {std::shared_ptr<void>(), mark});
   return {};
 }
