@@ -98,7 +98,7 @@ void MemoryClaim::wait_for_turn() {
   const uint64_t room = limit - std::min(process_.resident_bytes(), limit);
   turn_.emplace(MemoryTurn::Need{.bytes = std::min(bytes, limit), .room_bytes = room});
   // The allocator keeps what an earlier request has freed for the thread that worked on it.
-  if (bytes > std::max(room, limit / 2)) process_.trim();
+  if (room < limit / 2 && bytes > limit / 2) process_.trim();
 }
 
 Result<> MemoryClaim::check() {
