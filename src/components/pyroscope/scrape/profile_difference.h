@@ -20,6 +20,7 @@ class ProfileDifference {
   // Decreasing values mean that the program has restarted. The result then contains everything
   // since the restart.
   Result<std::optional<std::string>> take(std::string_view profile);
+  bool has_begun() const { return before_.has_value(); }
 
  private:
   std::optional<StackTotals> before_;

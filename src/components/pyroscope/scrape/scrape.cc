@@ -136,11 +136,14 @@ void Scrape::distribute() {
         known->update(settings_);
         continue;
       }
-      const TargetLoop::Environment environment = {.receivers = fanout_,
-                                                   .dropped = dropped_,
-                                                   .clock = clock(),
-                                                   .logger = logger(),
-                                                   .calculating = options().executor.any()};
+      const TargetLoop::Environment environment = {
+          .receivers = fanout_,
+          .dropped = dropped_,
+          .metrics = options().metrics,
+          .memory = options().services.find<MemoryBudget>(),
+          .clock = clock(),
+          .logger = logger(),
+          .calculating = options().executor.any()};
       choice.add(key, std::make_shared<TargetLoop>(environment, *std::move(made), settings_));
     }
   }

@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/memory/memory_budget.h"
 #include "component/testing/component_harness.h"
 #include "components/pyroscope/shared/testing/test_collector.h"
 
@@ -13,11 +14,14 @@ namespace pyroscope {
 namespace {
 
 struct Fixture {
+  std::atomic<uint64_t> used_bytes = 0;
+  MemoryBudget memory{100, real_clock(), [this] { return used_bytes.load(); }};
   std::shared_ptr<TestCollector> collector = std::make_shared<TestCollector>();
   ComponentHarness harness{pyroscope_scrape};
   TestBackend target{harness.executor()};
 
   Fixture() {
+    harness.services().add(memory);
     harness.variables().set("next", encapsulate<ProfilesReceiver>(collector));
     target.set_answer({.headers = {{"Content-Type", "application/octet-stream"}},
                        .body = std::string("\x0a\x02\x08\x01", 4)});
@@ -80,6 +84,25 @@ TEST_CASE_FIXTURE(Fixture, "a target that fails is down, with the reason") {
   harness.start();
   REQUIRE(eventually([&] { return harness.shown_debug_info().contains("\"down\""); }));
   CHECK(harness.shown_debug_info().contains("server returned HTTP status (404) no such profile"));
+}
+
+TEST_CASE_FIXTURE(Fixture, "a target whose totals must be kept waits while memory is short") {
+  used_bytes = 95;
+  REQUIRE(harness.update(fmt::format(R"(
+    targets    = [{{"__address__" = "{}"}}]
+    forward_to = [next]
+    profiling_config {{
+      profile.block {{ enabled = false }}
+      profile.mutex {{ enabled = false }}
+      profile.goroutine {{ enabled = false }}
+      profile.process_cpu {{ enabled = false }}
+    }})",
+                                     target.address())));
+  harness.start();
+  REQUIRE(eventually([&] { return harness.metric("alloy_scrapes_shed_total") >= 2; }));
+  CHECK(collector->taken().empty());
+  used_bytes = 0;
+  CHECK(eventually([&] { return !collector->taken().empty(); }));
 }
 
 TEST_CASE_FIXTURE(Fixture, "a difference that the target has measured is not subtracted again") {

@@ -98,6 +98,7 @@ Task<> TargetLoop::run(std::shared_ptr<TargetLoop> self, StopToken stop) {
 }
 
 Task<Result<>> TargetLoop::scrape(std::shared_ptr<const LoopSettings> settings, StopToken stop) {
+  CO_TRY(skip_from(MemoryLevel::over));
   // A target that measures must respond one second before the next turn.
   const Duration timeout =
       settings->timeout + (target_.measuring > 0s ? settings->interval - 1s : 0s);
@@ -124,7 +125,21 @@ Task<Result<>> TargetLoop::scrape(std::shared_ptr<const LoopSettings> settings, 
                                   [&] { return subtract_and_pass_on(response->body); });
 }
 
+Result<> TargetLoop::skip_from(MemoryLevel level) {
+  if (environment_.memory == nullptr || !environment_.memory->is_at_least(level)) return {};
+  environment_.metrics
+      .counter("alloy_scrapes_shed_total",
+               "Scrapes left out as a whole because the program was overloaded or short of memory.",
+               flow::lost(flow::profiles), {{"reason", "memory"}})
+      .add();
+  return fail("the scrape is skipped, because memory is short");
+}
+
 Result<> TargetLoop::subtract_and_pass_on(std::string_view profile) {
+  // The totals of a profile stay in memory. Large ones must not keep pushed data out for ever.
+  constexpr size_t small_bytes_max = 32 << 10;
+  if (!difference_.has_begun())
+    TRY(skip_from(profile.size() > small_bytes_max ? MemoryLevel::tight : MemoryLevel::full));
   TRY(const auto difference, difference_.take(profile));
   return difference ? pass_on(*difference) : Result<>();
 }

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/executor.h"
 #include "base/log.h"
+#include "base/memory/memory_budget.h"
 #include "base/mutex.h"
 #include "components/pyroscope/scrape/profile_difference.h"
 #include "components/pyroscope/scrape/profile_target.h"
@@ -38,6 +39,8 @@ class TargetLoop {
   struct Environment {
     ProfilesFanout& receivers;
     Counter& dropped;
+    MetricRegistry& metrics;
+    MemoryBudget* memory;  // It may be null.
     Clock& clock;
     const Logger& logger;
     AnyExecutor calculating;  // For what would hold up other profiles.
@@ -60,6 +63,7 @@ class TargetLoop {
   Duration first_pause(Duration interval) const;
   Task<> wait(SteadyTime* next, StopToken ended);
   Task<Result<>> scrape(std::shared_ptr<const LoopSettings> settings, StopToken stop);
+  Result<> skip_from(MemoryLevel level);
   Result<> pass_on(std::string_view profile);
   Result<> subtract_and_pass_on(std::string_view profile);
   void note(const Result<>& result, WallTime begun, Duration took);
