@@ -1,10 +1,11 @@
 """Checks that many connections together stay within the memory limit, and that none waits for ever."""
 import re
 import socket
+import ssl
 import unittest
 
 from entrance_test import ENTRANCES, TIMEOUT, TO, post
-from peers import Alloy, Story, eventually, free_port, http
+from peers import Alloy, Certificate, Story, eventually, free_port, http
 from products_test import MIB, peak_bytes
 from sender_shapes_test import is_listening
 
@@ -19,15 +20,15 @@ COUNTERS = {"loki.source.syslog": "loki_source_syslog_entries_total",
 
 class ManyConnections(Story):
 
-    def start(self, name, kind):
+    def start(self, name, kind, more="", count=CONNECTIONS):
         arguments = next(arguments for *entrance, _, arguments in ENTRANCES if entrance == [name, kind])
         arguments = arguments.replace(TO, "[otelcol.exporter.otlphttp.a.input]").replace("[]", "[loki.write.a.receiver]")
         self.port = free_port()
-        config = WRITERS.replace("CLOSED", str(free_port())) + f'{name} "a" {{\n{arguments.replace("PORT", str(self.port))}\n}}\n'
+        config = WRITERS.replace("CLOSED", str(free_port())) + f'{name} "a" {{\n{arguments.replace("PORT", str(self.port))}\n{more}\n}}\n'
         self.alloy = self.enter(Alloy(self.folder, config, ["--stability.level=experimental"],
                                       wrap=["env", f"GOMEMLIMIT={LIMIT}"]))
         eventually(lambda: is_listening("tcp", self.port))
-        return [self.enter(socket.create_connection(("127.0.0.1", self.port), TIMEOUT)) for _ in range(CONNECTIONS)]
+        return [self.enter(socket.create_connection(("127.0.0.1", self.port), TIMEOUT)) for _ in range(count)]
 
     def check_burst(self, name):
         for connection in self.start(name, "tcp"):
@@ -40,6 +41,18 @@ class ManyConnections(Story):
 
     def test_a_burst_of_senders_of_lines_arrives(self):
         self.check_burst("otelcol.receiver.tcplog")
+
+    def test_a_burst_of_senders_with_tls_arrives(self):
+        certificate, count = Certificate(self.folder), 500
+        tls = f'tls {{\ncert_file = "{certificate.cert}"\nkey_file = "{certificate.key}"\n}}'
+        self.start("otelcol.receiver.tcplog", "tcp", tls, count=0)
+        context = ssl.create_default_context(cafile=certificate.cert)
+        connections = [self.enter(context.wrap_socket(socket.create_connection(("127.0.0.1", self.port), TIMEOUT),
+                                                      server_hostname="localhost")) for _ in range(count)]
+        for connection in connections:
+            connection.sendall(LINE * 1000)
+        eventually(lambda: self.alloy.metric_sum(COUNTERS["otelcol.receiver.tcplog"]) == count * 1000, 120, "all lines to be taken")
+        self.assertLess(peak_bytes(self.alloy.child.pid), LIMIT)
 
     def test_long_lines_that_all_begin_before_one_ends_arrive(self):
         connections = self.start("otelcol.receiver.tcplog", "tcp")

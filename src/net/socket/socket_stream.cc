@@ -251,6 +251,12 @@ Transferred SocketStream::read(char* data, size_t size) {
   return got;
 }
 
+void SocketStream::stop_reading_ahead() {
+  if (tls_) SSL_set_read_ahead(tls_->ssl.get(), 0);
+}
+
+bool SocketStream::may_have_records() const { return tls_ && tls_->may_have_records; }
+
 Transferred SocketStream::tls_broken() {
   const unsigned long error = ERR_peek_last_error();
   const Transferred failed = broken(tls_error_text(last_openssl_error()));
@@ -296,7 +302,7 @@ Transferred SocketStream::write(std::span<const iovec> pieces) {
 }
 
 void SocketStream::when_readable(std::function<void()> resume) {
-  if (tls_ && tls_->may_have_records) return asio::post(strand_, std::move(resume));
+  if (may_have_records()) return asio::post(strand_, std::move(resume));
   socket_.async_wait(
       Socket::wait_read,
       asio::bind_executor(strand_, [resume = std::move(resume)](const error_code&) { resume(); }));

@@ -62,6 +62,11 @@ class SocketStream {
 
   Transferred read(char* data, size_t size);
   Transferred write(std::span<const iovec> pieces);
+  // Makes TLS take one record at a time from the socket, so that it keeps no data between reads
+  // that have room for a whole record.
+  void stop_reading_ahead();
+  // Tells whether read() may have something although the socket has nothing.
+  bool may_have_records() const;
   // Tells whether TLS still has to send something. If so, write again, if only without data.
   bool has_unsent() const;
   // These call once, when reading or writing is worth another try, or the stream has been closed.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <boost/asio/buffer.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/redirect_error.hpp>
 #include <fmt/format.h>
 
@@ -61,6 +62,17 @@ class TimedStream final : public Transport {
   // Data comes out of TLS record by record.
   Task<Result<size_t>> read_whole(char* data, size_t size, Duration timeout) override {
     return tls_ ? decrypt(data, size, timeout) : receive_whole(data, size, timeout);
+  }
+
+  Task<Result<>> wait_for_data(Duration timeout) override {
+    if (stream_->may_have_records()) {
+      // A peer that never stops sending must not keep the thread for itself.
+      co_await asio::post(asio::use_awaitable);
+      co_return Result<>();
+    }
+    char first = 0;
+    CO_TRY(co_await receive(&first, 1, MSG_PEEK, timeout));
+    co_return Result<>();
   }
 
   Task<Result<>> write(std::string_view first, std::string_view second, Duration timeout) override {

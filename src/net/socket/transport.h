@@ -30,6 +30,8 @@ class Transport {
   // The same for data of known size: waits until all of it has come, rather than for its first
   // bytes. Returns less if the peer is slow or has finished.
   virtual Task<Result<size_t>> read_whole(char* data, size_t size, Duration timeout) = 0;
+  // Returns when stream()->read() is worth a try, and takes no memory for the data until then.
+  virtual Task<Result<>> wait_for_data(Duration timeout) = 0;
   // All of both; the peer must take something each `timeout`.
   virtual Task<Result<>> write(std::string_view first, std::string_view second,
                                Duration timeout) = 0;

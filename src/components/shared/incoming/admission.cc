@@ -113,10 +113,11 @@ void Admission::recover() {
   host_.set_health(HealthState::healthy, "requests are taken again");
 }
 
-void Admission::count_overflow(uint32_t datagrams) {
+void Admission::count_overflow(uint32_t datagrams, FlowMeaning meaning) {
   metrics_
       .counter("alloy_datagrams_overflowed_total",
-               "Datagrams that the kernel dropped because they came faster than they were read.")
+               "Datagrams that the kernel dropped because they came faster than they were read.",
+               meaning)
       .add(datagrams);
 }
 

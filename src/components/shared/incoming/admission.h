@@ -78,7 +78,7 @@ class Admission {
   void note_refusal(std::string_view reason);
   // Counts a connection that a server has closed, by the names of net::Rejection.
   void count_closed(std::string_view reason);
-  void count_overflow(uint32_t datagrams);
+  void count_overflow(uint32_t datagrams, FlowMeaning meaning);
   // Makes the component healthy again if nothing was refused for a while. The program calls it
   // every few seconds.
   void recover();

@@ -1,6 +1,5 @@
 #include "components/shared/incoming/line_server.h"
 
-#include <array>
 #include <tuple>
 
 #include "base/mutex.h"
@@ -13,8 +12,7 @@ namespace alloy::incoming {
 namespace {
 
 constexpr size_t stream_piece_bytes = 64 << 10;
-// A connection that waits for data or for memory only has a buffer of this size.
-constexpr size_t first_bytes = 1 << 10;
+constexpr size_t tls_record_bytes_max = 16 << 10;
 // An unfinished record larger than a piece reserves memory in steps of this size. A line
 // fits into one step, so a connection never has to wait for a second step to finish a line.
 constexpr size_t reserved_step_bytes = 1 << 20;
@@ -155,7 +153,6 @@ class StreamFeeder final : public SinkFeeder {
     OptionsPointer options;  // The sink was created with these options.
     bool has_reservation = false;
     std::unique_ptr<LineSink> sink = nullptr;
-    std::array<char, first_bytes> first = {};
   };
 
   Task<> receive(StopToken stop) override { return server_->run(std::move(stop)); }
@@ -182,9 +179,9 @@ class StreamFeeder final : public SinkFeeder {
     net::Transport& transport = *connection->transport;
     Ends ends{end_of(transport.remote_address()), end_of(transport.local_address())};
     StreamGate::Holding holding(gate_);
+    transport.stream()->stop_reading_ahead();
     for (bool is_open = true; is_open && !connection->sink->is_broken();) {
-      const Result<size_t> got = co_await read_first(connection, stop);
-      is_open = got && *got > 0;
+      Result<> read = co_await wait_for_data(connection, stop);
       if (const auto used = options(); used->names) co_await look_up_names(used, &ends, stop);
       if (!connection->has_reservation) co_await holding.wait_for_room(stop);
       const OptionsPointer used = options();
@@ -193,13 +190,12 @@ class StreamFeeder final : public SinkFeeder {
         connection->sink->continue_from(*former, ends);
       }
       LineSink& sink = *connection->sink;
-      size_t in_hand = sink.unfinished_bytes();
-      if (is_open) {
-        in_hand += add_piece(*connection, *got, ends);
-      } else {
-        sink.finish(ends, got || stop.stop_requested() ? Result<>() : std::unexpected(got.error()));
-      }
-      holding.set({.in_hand = connection->has_reservation ? 0 : in_hand});
+      const size_t unfinished = sink.unfinished_bytes();
+      const net::Transferred got = read ? add_piece(transport, sink, ends) : net::Transferred();
+      if (got.state == net::Transfer::failed) read = fail(transport.stream()->problem());
+      is_open = read && got.state != net::Transfer::ended;
+      if (!is_open) sink.finish(ends, stop.stop_requested() ? Result<>() : read);
+      holding.set({.in_hand = connection->has_reservation ? 0 : unfinished + got.size});
       co_await pass_on(&sink, Duration::max());
       holding.set({.unfinished = sink.unfinished_bytes()});
       const std::string answer = sink.take_answer();
@@ -208,22 +204,23 @@ class StreamFeeder final : public SinkFeeder {
     }
   }
 
-  // Gives the sink the first bytes and what has arrived behind them. Returns the size of both.
-  static size_t add_piece(Connection& connection, size_t size, const Ends& ends) {
-    if (size < first_bytes) {
-      connection.sink->add({connection.first.data(), size}, ends);
-      return size;
-    }
+  // Gives the sink what has arrived. The buffer only lives for the call, so a connection that waits
+  // has none. Returns the state of the last read, and the size of all.
+  static net::Transferred add_piece(net::Transport& transport, LineSink& sink, const Ends& ends) {
     const auto piece = std::make_unique_for_overwrite<char[]>(stream_piece_bytes);
-    std::ranges::copy(connection.first, piece.get());
-    size +=
-        connection.transport->stream()->read(piece.get() + size, stream_piece_bytes - size).size;
-    connection.sink->add({piece.get(), size}, ends);
-    return size;
+    net::Transferred all;
+    do {
+      const net::Transferred got =
+          transport.stream()->read(piece.get() + all.size, stream_piece_bytes - all.size);
+      all = {got.state, all.size + got.size};
+    } while (transport.is_secure() && all.state == net::Transfer::done &&
+             all.size + tls_record_bytes_max <= stream_piece_bytes);
+    if (all.size > 0) sink.add({piece.get(), all.size}, ends);
+    return all;
   }
 
-  // Waits for the first bytes of the next piece, and before that for the memory of a long record.
-  Task<Result<size_t>> read_first(Connection* connection, StopToken stop) {
+  // Waits for the next piece, and before that for the memory of a long record.
+  Task<Result<>> wait_for_data(Connection* connection, StopToken stop) {
     const size_t unfinished = connection->sink->unfinished_bytes();
     const bool is_large = unfinished > stream_piece_bytes;
     const bool had_reservation = std::exchange(connection->has_reservation, is_large);
@@ -237,7 +234,7 @@ class StreamFeeder final : public SinkFeeder {
     } else {
       connection->ticket.release();
     }
-    co_return co_await connection->transport->read(connection->first.data(), first_bytes, timeout);
+    co_return co_await connection->transport->wait_for_data(timeout);
   }
 
   StreamGate gate_{admission_};
@@ -298,7 +295,7 @@ class DatagramFeeder final : public SinkFeeder {
   void count_overflow() {
     const uint32_t dropped = socket_->take_dropped();
     if (dropped == 0) return;
-    admission_.count_overflow(dropped);
+    admission_.count_overflow(dropped, options()->overflow);
     logger_.warn("datagrams came faster than they were read, and are lost",
                  {{"address", address_}, {"datagrams", dropped}});
   }

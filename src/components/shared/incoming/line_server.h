@@ -77,6 +77,8 @@ struct LineServerOptions {
   size_t datagram_bytes_max = 64 << 10;  // Longer datagrams are truncated.
   size_t datagrams_at_once = 64;
   int socket_buffer_bytes = 1 << 20;
+  // This is what a datagram counts as if the socket has no room for it.
+  FlowMeaning overflow = flow::lost(flow::logs, "overflow");
 };
 
 class LineServer {

@@ -97,7 +97,8 @@ TEST_CASE_FIXTURE(LineFixture, "datagrams that don't fit into the socket's buffe
   open(LineServerOptions::Protocol::udp);
   for (size_t i = 0; i < sent; ++i) send_datagram(std::string(30'000, 'a') + "\n");
   start();
-  const Counter& overflowed = metrics.counter("alloy_datagrams_overflowed_total", "");
+  const Counter& overflowed =
+      metrics.counter("alloy_datagrams_overflowed_total", "", flow::lost(flow::logs, "overflow"));
   CHECK(wait_until([&] { return passed + static_cast<size_t>(overflowed.value()) == sent; }));
   CHECK(passed < sent);
 }

@@ -245,7 +245,8 @@ class FluentForward final : public ListeningReceiver<Arguments> {
                                         [this](net::RequestMemory&) {
                                           return std::make_unique<HeartbeatSink>(clock());
                                         },
-                                    .datagram_bytes_max = 64}));
+                                    .datagram_bytes_max = 64,
+                                    .overflow = {}}));
     return server;
   }
 

@@ -138,7 +138,8 @@ Result<std::unique_ptr<DatagramServer>> DatagramServer::create(DatagramServerOpt
            .datagram_bytes_max = options.packet_bytes_max + 1,
            .socket_buffer_bytes = options.socket_buffer_bytes > 0
                                       ? static_cast<int>(options.socket_buffer_bytes)
-                                      : socket_buffer_default},
+                                      : socket_buffer_default,
+           .overflow = flow::lost(flow::traces, "overflow")},
           admission, component.executor, component.logger));
   return std::unique_ptr<DatagramServer>(new DatagramServer(std::move(state)));
 }

@@ -207,7 +207,8 @@ Result<std::unique_ptr<Listener>> listen_udp(Executor& executor, const std::stri
        .listen_address = address,
        .make_sink =
            [&current](net::RequestMemory&) { return std::make_unique<PacketSink>(current); },
-       .socket_buffer_bytes = buffer_bytes > 0 ? buffer_bytes : udp_buffer_bytes},
+       .socket_buffer_bytes = buffer_bytes > 0 ? buffer_bytes : udp_buffer_bytes,
+       .overflow = flow::lost(flow::metrics, "overflow")},
       current.get()->admission, executor, current.get()->logger);
   if (!listener) return fail("failed to start UDP listener: " + listener.error().message());
   return listener;
