@@ -192,7 +192,6 @@ Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
   const SteadyTime deadline = has_client ? clock.steady() + timeout : SteadyTime::max();
   Handover handover = begin_handover(self, origin.kept, has_client);
   auto& [attempt, delivery] = handover;
-  if (origin.admit != Admit::within_size) delivery->set_admit(origin.admit);
   Backoff backoff(offer_pause_min, offer_pause_max);
   bool has_waited = false;
   std::string route = self->route_.key();
@@ -245,32 +244,32 @@ Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
                                   [&] { return self->leave_to(owner, entries); });
 }
 
-// Each part is durable before the next begins, so a failure repeats only one of them.
+// A client can only repeat the whole push. So once the first part is taken, the others wait on disk
+// if their receivers don't take them in time.
 Task<Result<>> Forwarder::deliver_push(std::shared_ptr<Forwarder> self,
                                        std::span<const LogEntry> entries, Duration timeout,
                                        StopToken stop, std::shared_ptr<void>* kept) {
-  const size_t lines_max = self->pushed_lines_max_;
-  if (entries.size() <= lines_max)
-    co_return co_await deliver(self, entries, nullptr, timeout, std::move(stop), {.kept = kept});
-  struct Rest {
-    size_t first = 0;
-    std::shared_ptr<void> kept;
+  const auto next_part = [&] {
+    const auto part = entries.first(std::min(entries.size(), self->pushed_lines_max_));
+    entries = entries.subspan(part.size());
+    return part;
   };
-  const auto rest = *kept ? std::static_pointer_cast<Rest>(std::exchange(*kept, nullptr))
-                          : std::make_shared<Rest>();
-  Result<> all;
-  for (; rest->first < entries.size(); rest->first += lines_max) {
-    const auto part =
-        entries.subspan(rest->first, std::min(lines_max, entries.size() - rest->first));
-    // A full queue would leave the push half taken, and the client may repeat it elsewhere.
-    const Admit admit = rest->first > 0 ? Admit::beyond_size : Admit::within_size;
-    Result<> taken =
-        co_await deliver(self, part, nullptr, timeout, stop, {.kept = &rest->kept, .admit = admit});
-    if (!taken && taken.error().kind() != ErrorKind::invalid) {
-      *kept = rest;
-      co_return taken;
+  const auto may_pass_later = [](const Result<>& result) {
+    return !result && result.error().kind() != ErrorKind::invalid;
+  };
+  const SteadyTime begun = self->clock_.steady();
+  Result<> all = co_await deliver(self, next_part(), nullptr, timeout, stop, {.kept = kept});
+  if (may_pass_later(all)) co_return all;
+  for (bool is_refused = false; !entries.empty();) {
+    const std::span<const LogEntry> part = next_part();
+    if (!is_refused) {
+      const Duration left = std::max<Duration>(timeout - (self->clock_.steady() - begun), 0s);
+      Result<> taken = co_await deliver(self, part, nullptr, left, stop, {.is_pushed = true});
+      is_refused = may_pass_later(taken);
+      if (!taken && !is_refused) all = std::move(taken);
     }
-    if (!taken) all = std::move(taken);
+    const auto store = [&] { return self->leave_to(self->route_.key(), part); };
+    if (is_refused) CO_TRY(co_await run_blocking(self->executor_.blocking(), store));
   }
   co_return all;
 }

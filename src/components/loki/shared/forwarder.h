@@ -23,7 +23,6 @@ struct BatchOrigin {
   bool is_pushed = false;
   // A refused batch leaves its delivery here, for a client that sends the same lines again.
   std::shared_ptr<void>* kept = nullptr;
-  Admit admit = Admit::within_size;
 };
 
 class Forwarder final {

@@ -175,11 +175,14 @@ TEST_CASE_FIXTURE(Fixture, "a large push goes on in parts, and a refusal repeats
   for (int i = 0; i < 20'000; ++i) lines.push_back(std::to_string(i));
   Life life(folder, receiver, real_clock(), 1 << 20, services);
   REQUIRE(life.deliver("first"));
-  receiver->refused_call = 3;
   std::shared_ptr<void> kept;
-  CHECK_FALSE(life.push(lines, &kept));
+  SUBCASE("of the first part") {
+    receiver->refused_call = 2;
+    CHECK_FALSE(life.push(lines, &kept));
+  }
+  SUBCASE("of a later one") { receiver->refused_call = 3; }
   CHECK(life.push(lines, &kept));
-  CHECK(receiver->calls == 5);
+  REQUIRE(wait_until([&] { return receiver->calls == 5; }));
   lines.insert(lines.begin(), "first");
   CHECK((receiver->lines() == lines));
 }

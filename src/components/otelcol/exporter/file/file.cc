@@ -3,9 +3,9 @@
 #include "component/dry_run.h"
 #include "components/otelcol/exporter/file/telemetry_files.h"
 #include "components/otelcol/shared/exporting/exporter_metrics.h"
+#include "components/otelcol/shared/processing/batch_parts.h"
 #include "components/otelcol/shared/processing/flow_signal.h"
 #include "components/shared/outgoing/storage/stored_data.h"
-#include "signals/batch_part.h"
 
 namespace alloy::otelcol::exporter_file {
 namespace {

@@ -9,8 +9,8 @@
 #include <fmt/format.h>
 
 #include "base/protobuf.h"
+#include "components/otelcol/shared/processing/batch_parts.h"
 #include "net/http/body_codec.h"
-#include "signals/batch_part.h"
 #include "signals/otlp/messages.h"
 #include "text/patterns/path_part.h"
 #include "wire/otlp_json.h"

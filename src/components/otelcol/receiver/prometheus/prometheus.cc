@@ -4,11 +4,11 @@
 #include "components/otelcol/receiver/prometheus/batch_pieces.h"
 #include "components/otelcol/receiver/prometheus/telemetry_writer.h"
 #include "components/otelcol/shared/consumer.h"
+#include "components/otelcol/shared/processing/batch_parts.h"
 #include "components/otelcol/shared/processing/converter_component.h"
 #include "components/shared/outgoing/storage/sample_route.h"
 #include "components/shared/outgoing/storage/served_by.h"
 #include "services/identity.h"
-#include "signals/batch_part.h"
 #include "signals/metrics_receiver.h"
 
 namespace alloy::otelcol::receiver_prometheus {
