@@ -150,6 +150,7 @@ class StreamFeeder final : public SinkFeeder {
   struct Connection {
     std::shared_ptr<net::Transport> transport;
     Admission::Ticket ticket;
+    StreamGate::Holding holding;
     OptionsPointer options;  // The sink was created with these options.
     bool has_reservation = false;
     std::unique_ptr<LineSink> sink = nullptr;
@@ -161,8 +162,10 @@ class StreamFeeder final : public SinkFeeder {
     try {
       // Thousands of connections may wait, so they get nothing of their own before.
       if (admission_.holds_streams_back()) co_await admission_.wait_for_memory(stop);
-      Connection connection{
-          .transport = transport, .ticket = Admission::Ticket(admission_), .options = options()};
+      Connection connection{.transport = transport,
+                            .ticket = Admission::Ticket(admission_),
+                            .holding = StreamGate::Holding(gate_),
+                            .options = options()};
       connection.sink = connection.options->make_sink(connection.ticket);
       co_await feed(&connection, stop);
       if (stop.stop_requested() && !transport->stream()->is_open()) {
@@ -178,7 +181,7 @@ class StreamFeeder final : public SinkFeeder {
   Task<> feed(Connection* connection, StopToken stop) {
     net::Transport& transport = *connection->transport;
     Ends ends{end_of(transport.remote_address()), end_of(transport.local_address())};
-    StreamGate::Holding holding(gate_);
+    StreamGate::Holding& holding = connection->holding;
     transport.stream()->stop_reading_ahead();
     for (bool is_open = true; is_open && !connection->sink->is_broken();) {
       Result<> read = co_await wait_for_data(connection, stop);
@@ -229,11 +232,12 @@ class StreamFeeder final : public SinkFeeder {
       const size_t steps = (unfinished + reserved_step_bytes - 1) / reserved_step_bytes;
       CO_TRY(co_await connection->ticket.reserve_with_timeout(
           steps * reserved_step_bytes, had_reservation ? growth_timeout : Duration::max(), stop));
-      if (timeout == Duration() || timeout > unfinished_record_timeout)
-        timeout = unfinished_record_timeout;
     } else {
       connection->ticket.release();
     }
+    if ((is_large || connection->holding.is_in_the_way()) &&
+        (timeout == Duration() || timeout > unfinished_record_timeout))
+      timeout = unfinished_record_timeout;
     co_return co_await connection->transport->wait_for_data(timeout);
   }
 

@@ -23,21 +23,22 @@ void StreamGate::Holding::set(Bytes bytes) {
   bytes_ = bytes;
 }
 
-bool StreamGate::Holding::waits_for_others() const {
-  MemoryBudget* const memory = gate_.admission_.memory();
-  if (memory == nullptr) return false;
-  const uint64_t limit = memory->limit();
-  if (memory->room() > limit / 2) return false;
-  return gate_.in_hand_bytes_ > limit / in_hand_fraction ||
-         (bytes_.unfinished == 0 && gate_.unfinished_bytes_ > limit / unfinished_fraction);
+bool StreamGate::has_many_unfinished() const {
+  const MemoryBudget* const memory = admission_.memory();
+  return memory != nullptr && unfinished_bytes_ > memory->limit() / unfinished_fraction;
 }
 
 Task<> StreamGate::Holding::wait_for_room(StopToken stop) const {
-  while (true) {
-    if (!stop.stop_requested() && gate_.admission_.holds_streams_back())
+  MemoryBudget* const memory = gate_.admission_.memory();
+  while (memory != nullptr && memory->room() <= memory->limit() / 2) {
+    const bool waits_for_ends = bytes_.unfinished == 0 && gate_.has_many_unfinished();
+    if (!stop.stop_requested() && (waits_for_ends || gate_.admission_.holds_streams_back())) {
       co_await gate_.admission_.wait_for_memory(stop);
-    if (!waits_for_others()) co_return;
-    co_await sleep_for(look_interval, {});
+    } else if (waits_for_ends || gate_.in_hand_bytes_ > memory->limit() / in_hand_fraction) {
+      co_await sleep_for(look_interval, {});
+    } else {
+      break;
+    }
   }
 }
 

@@ -30,15 +30,17 @@ class StreamGate {
     void set(Bytes bytes);
     // After a stop, it only waits for other connections, which end soon.
     Task<> wait_for_room(StopToken stop) const;
+    // Tells whether other connections may have to wait until this one's record has ended.
+    bool is_in_the_way() const { return bytes_.unfinished > 0 && gate_.has_many_unfinished(); }
 
    private:
-    bool waits_for_others() const;
-
     StreamGate& gate_;
     Bytes bytes_;
   };
 
  private:
+  bool has_many_unfinished() const;
+
   Admission& admission_;
   std::atomic<size_t> in_hand_bytes_ = 0;
   std::atomic<size_t> unfinished_bytes_ = 0;
