@@ -110,9 +110,9 @@ class DensePushes(Story):
         together(3, lambda wait: self.is_taken_or_told_to_retry(send(body, None, wait)))
         self.assertLess(peak_bytes(self.alloy.child.pid), LIMIT)
 
-    def test_connectors_pass_on_each_large_metric_before_they_begin_the_next(self):
+    def test_connectors_encode_each_large_metric_before_they_begin_the_next(self):
         body = field(1, field(2, b"".join(field(2, field(6, field(1, b"k") + field(2, field(1, b"%d" % i)))) for i in range(20_000))))
-        for name, kind in (("count", ""), ("signaltometrics", 'histogram { value = "1" }')):
+        for name, kind in (("count", ""), ("signaltometrics", 'sum { value = "1" }')):
             with self.subTest(name):
                 metrics = "".join(f'logs {{\nname = "m{i}"\nattributes {{ key = "k" }}\n{kind}\n}}\n' for i in range(15))
                 send = self.start(("otelcol.receiver.otlp", "http"),

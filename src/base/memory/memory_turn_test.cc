@@ -31,17 +31,18 @@ TEST_CASE("a MemoryTurn that doesn't fit beside another one waits for its end") 
 
 TEST_CASE("threads that ask for a further MemoryTurn get it one after the other") {
   std::latch both_have_one(2);
-  std::atomic<int> finished = 0;
+  std::atomic<int> inside = 0;
+  const auto start = std::chrono::steady_clock::now();
   const auto work = [&] {
     const MemoryTurn shared({.bytes = 50, .room_bytes = 100});
     both_have_one.arrive_and_wait();
     const MemoryTurn further(MemoryTurn::exclusive);
-    ++finished;
+    CHECK((++inside == 1 || std::chrono::steady_clock::now() - start >= 2s));
+    std::this_thread::sleep_for(20ms);  // This gives the other thread time to go on wrongly.
+    --inside;
   };
-  std::thread other(work);
+  const std::jthread other(work);
   work();
-  other.join();
-  CHECK(finished == 2);
 }
 
 }  // namespace alloy

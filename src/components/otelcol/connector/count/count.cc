@@ -183,9 +183,15 @@ class Count final : public Processor<Arguments> {
 
   Result<> take(const otlp::Batch& batch) override {
     const std::shared_ptr<const Program> program = program_.get();
-    return pass_made_metrics<CompiledMetric>(
-        batch, *program, this, [&](auto& left) { return count(batch, left); },
-        [this](const otlp::Batch& counts) { return pass(counts); });
+    TRY(const otlp::Part made, make_metrics<CompiledMetric>(batch, *program, [&](auto& left) {
+          return count(batch, left);
+        }));
+    if (made.items == 0) return {};
+    otlp::Batch counts = batch;
+    counts.signal = Signal::metrics;
+    counts.encoded = made.encoded;
+    counts.items = made.items;
+    return pass(counts);
   }
 
   Result<otlp::Part> count(const otlp::Batch& batch, std::span<const CompiledMetric>& left) {
@@ -197,7 +203,7 @@ class Count final : public Processor<Arguments> {
         "github.com/open-telemetry/opentelemetry-collector-contrib/connector/countconnector";
     std::map<std::tuple<const void*, const void*, otlp::Digest>, Counted> counted;
     std::map<std::pair<const void*, Level>, Period> periods;  // By resource.
-    for (; !left.empty() && counted.size() < piece_points_min(); left = left.subspan(1)) {
+    for (; !left.empty() && counted.size() < decoded_points_max(); left = left.subspan(1)) {
       const CompiledMetric& metric = left.front();
       if (metric.signal != batch.signal) continue;
       TRY(edited.visit(

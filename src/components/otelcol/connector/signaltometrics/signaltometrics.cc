@@ -245,9 +245,15 @@ class SignalToMetrics final : public Processor<Arguments> {
     MutexLock lock(mutex_);
     const std::shared_ptr<const Program> program = program_;
     lock.unlock();
-    return pass_made_metrics<CompiledMetric>(
-        batch, *program, this, [&](auto& left) { return measure(batch, left); },
-        [this](const otlp::Batch& metrics) { return pass(metrics); });
+    TRY(const otlp::Part made, make_metrics<CompiledMetric>(batch, *program, [&](auto& left) {
+          return measure(batch, left);
+        }));
+    if (made.items == 0) return {};
+    otlp::Batch metrics = batch;
+    metrics.signal = Signal::metrics;
+    metrics.encoded = made.encoded;
+    metrics.items = made.items;
+    return pass(metrics);
   }
 
   Result<otlp::Part> measure(const otlp::Batch& batch, std::span<const CompiledMetric>& left) {
@@ -263,7 +269,7 @@ class SignalToMetrics final : public Processor<Arguments> {
         "github.com/open-telemetry/opentelemetry-collector-contrib/connector/"
         "signaltometricsconnector";
     std::map<std::tuple<const void*, const void*, otlp::Digest>, Series> all;
-    for (; !left.empty() && all.size() < piece_points_min(); left = left.subspan(1)) {
+    for (; !left.empty() && all.size() < decoded_points_max(); left = left.subspan(1)) {
       const CompiledMetric& metric = left.front();
       if (metric.signal != batch.signal) continue;
       const Lazy<otlp::Resource>* seen = nullptr;

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "components/otelcol/shared/consumer.h"
-#include "signals/batch_part.h"
 #include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol {
@@ -12,26 +11,24 @@ inline Result<> check_connector_output(const OutputArguments& output) {
   return {};
 }
 
-// Each configured metric may have a point for each item. So once a connector has this many points,
-// it passes them on before it begins the next metric.
-inline size_t piece_points_min() { return otlp::RequestBudget::memory_base() / 4096; }
+// Each configured metric may have a point for each item, and points take far less memory once they
+// are encoded. So a connector that has this many encodes them before it begins the next metric.
+inline size_t decoded_points_max() { return otlp::RequestBudget::memory_base() / 4096; }
 
-// Passes on what a connector makes of a batch. `make(left)` takes metrics from the front of `left`,
-// and returns their points as an otlp::Part. `pass` is that of the connector.
+// Returns what a connector makes of a batch. `make(left)` takes metrics from the front of `left`,
+// and returns their points.
 template <class Metric>
-Result<> pass_made_metrics(const otlp::Batch& batch, std::span<const Metric> left,
-                           const void* connector, const auto& make, const auto& pass) {
-  for (size_t number = 0; !left.empty(); ++number) {
-    TRY(const otlp::Part made, make(left));
-    if (made.items == 0) continue;
-    otlp::Batch metrics = batch;
-    metrics.signal = otlp::Signal::metrics;
-    metrics.encoded = made.encoded;
-    metrics.items = made.items;
-    const auto send = [&] { return pass(metrics); };
-    TRY(left.empty() ? send() : pass_part(batch.delivery, {connector, number}, send));
+Result<otlp::Part> make_metrics(const otlp::Batch& batch, std::span<const Metric> left,
+                                const auto& make) {
+  otlp::RequestBudget budget(batch.encoded.size());
+  otlp::Part all;
+  while (!left.empty()) {
+    TRY(otlp::Part made, make(left));
+    if (!budget.add_written(made.encoded.size())) TRY(budget.check());
+    all.encoded = all.items == 0 ? std::move(made.encoded) : std::move(all.encoded) + made.encoded;
+    all.items += made.items;
   }
-  return {};
+  return all;
 }
 
 }  // namespace alloy::otelcol
