@@ -121,17 +121,6 @@ class DensePushes(Story):
                 self.assertEqual(self.alloy.metric_sum("otelcol_exporter_nop_discarded_metric_points_total"), 15 * 20_000)
                 self.assertLess(peak_bytes(self.alloy.child.pid), LIMIT)
 
-    def test_a_push_whose_lines_become_a_stream_each_stays_near_the_limit(self):
-        send = self.start(("loki.source.api", "http"), behind=f'''loki.process "a" {{
-          forward_to = [loki.write.a.receiver]
-          stage.logfmt {{ mapping = {{id = ""}} }}
-          stage.labels {{ values = {{id = ""}} }}
-        }}
-        loki.write "a" {{\nendpoint {{ url = "http://127.0.0.1:{free_port()}/" }}\n}}\n''')
-        body = snappy(field(1, field(1, b'{a="b"}') + b"".join(field(2, field(2, b"id=%d" % i)) for i in range(200_000))))
-        eventually(lambda: self.is_taken_or_told_to_retry(send(body)), 60)
-        self.assertLess(peak_bytes(self.alloy.child.pid), PEAK_MAX)
-
     def test_a_request_that_can_never_fit_is_refused_for_good(self):
         self.assertEqual(self.start(HEC)(events(150_000), JSON), 413)
         self.assertEqual(self.alloy.metric_sum("otelcol_receiver_accepted_log_records_total"), 0)

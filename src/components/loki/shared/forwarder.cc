@@ -17,10 +17,6 @@ constexpr uint64_t disk_bytes_max = uint64_t{1} << 30;
 constexpr Duration offer_pause_min = 10ms;
 constexpr Duration offer_pause_max = 1s;
 constexpr Duration answer_time = 50ms;
-// Each line may become a stream of its own, which takes about 1 KiB in the stages and the writer.
-// They forget streams between batches, so a large push goes on in parts.
-constexpr uint64_t limit_bytes_per_line = 8 << 10;
-constexpr uint64_t part_lines_min = 8192;
 
 }  // namespace
 
@@ -69,6 +65,9 @@ std::shared_ptr<Forwarder> Forwarder::create(const Options& options) {
                                   options.services.get<SeriesStore>(), options.data_path + "/held",
                                   disk_bytes_max, options.services);
   forwarder->component_id_ = options.global_id();
+  const auto* memory = options.services.find<MemoryBudget>();
+  uint64_t& growth = forwarder->growth_bytes_max_;
+  if (memory != nullptr && memory->limit() > 0) growth = std::min(growth, memory->limit() / 4);
   return forwarder;
 }
 
@@ -84,10 +83,6 @@ Forwarder::Forwarder(Clock& clock, Executor& executor, Logger logger, MetricRegi
       route_(services),
       held_(std::move(folder), held_bytes_max, stored_) {
   count_dropped("unreadable", 0);
-  const auto* memory = services.find<MemoryBudget>();
-  if (memory == nullptr || memory->limit() == 0) return;
-  growth_bytes_max_ = std::min(growth_bytes_max_, memory->limit() / 4);
-  pushed_lines_max_ = std::max(part_lines_min, memory->limit() / limit_bytes_per_line);
 }
 
 void Forwarder::count_dropped(std::string reason, double batches) {
@@ -242,36 +237,6 @@ Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
   if (has_client) co_return fail("the destination has changed meanwhile", ErrorKind::full);
   co_return co_await run_blocking(self->executor_.blocking(),
                                   [&] { return self->leave_to(owner, entries); });
-}
-
-// A client can only repeat the whole push. So once the first part is taken, the others wait on disk
-// if their receivers don't take them in time.
-Task<Result<>> Forwarder::deliver_push(std::shared_ptr<Forwarder> self,
-                                       std::span<const LogEntry> entries, Duration timeout,
-                                       StopToken stop, std::shared_ptr<void>* kept) {
-  const auto next_part = [&] {
-    const auto part = entries.first(std::min(entries.size(), self->pushed_lines_max_));
-    entries = entries.subspan(part.size());
-    return part;
-  };
-  const auto may_pass_later = [](const Result<>& result) {
-    return !result && result.error().kind() != ErrorKind::invalid;
-  };
-  const SteadyTime begun = self->clock_.steady();
-  Result<> all = co_await deliver(self, next_part(), nullptr, timeout, stop, {.kept = kept});
-  if (may_pass_later(all)) co_return all;
-  for (bool is_refused = false; !entries.empty();) {
-    const std::span<const LogEntry> part = next_part();
-    if (!is_refused) {
-      const Duration left = std::max<Duration>(timeout - (self->clock_.steady() - begun), 0s);
-      Result<> taken = co_await deliver(self, part, nullptr, left, stop, {.is_pushed = true});
-      is_refused = may_pass_later(taken);
-      if (!taken && !is_refused) all = std::move(taken);
-    }
-    const auto store = [&] { return self->leave_to(self->route_.key(), part); };
-    if (is_refused) CO_TRY(co_await run_blocking(self->executor_.blocking(), store));
-  }
-  co_return all;
 }
 
 Task<Result<>> Forwarder::deliver_or_keep(std::shared_ptr<Forwarder> self,

@@ -47,11 +47,6 @@ class Forwarder final {
   static Task<Result<>> deliver(std::shared_ptr<Forwarder> self, std::span<const LogEntry> entries,
                                 std::shared_ptr<const void> memory, Duration timeout,
                                 StopToken stop, BatchOrigin origin = {});
-  // The same for a client, whose push goes on in parts if it is large for the memory limit. `kept`
-  // is that of BatchOrigin.
-  static Task<Result<>> deliver_push(std::shared_ptr<Forwarder> self,
-                                     std::span<const LogEntry> entries, Duration timeout,
-                                     StopToken stop, std::shared_ptr<void>* kept);
   // The same for a source that can't get the batch again. A stop stores it for the next start.
   static Task<Result<>> deliver_or_keep(std::shared_ptr<Forwarder> self,
                                         std::span<const LogEntry> entries, Duration timeout,
@@ -85,10 +80,9 @@ class Forwarder final {
   outgoing::StoredData* const stored_;  // If it is null, no batch is watched; see CrashNote.
   outgoing::SourceRoute route_;
   incoming::HeldFiles held_;
-  std::string component_id_;  // Only create() sets it.
-  // The constructor fits these two to the memory limit.
+  // Only create() sets these two.
+  std::string component_id_;
   uint64_t growth_bytes_max_ = 64 << 20;
-  size_t pushed_lines_max_ = SIZE_MAX;
   // Only run() uses these two.
   uint64_t harmful_bytes_ = 0;
   std::set<std::string> absent_owners_;

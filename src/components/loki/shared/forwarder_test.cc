@@ -6,7 +6,6 @@
 
 #include <doctest/doctest.h>
 
-#include "base/memory/memory_budget.h"
 #include "base/mutex.h"
 #include "base/testing/wait_until.h"
 
@@ -28,7 +27,7 @@ class Receiver final : public LogsReceiver, public outgoing::LeadsLinesToDestina
   }
   Result<> receive(const LogBatch& batch) override {
     const MutexLock lock(mutex_);
-    if (++calls == refused_call) return fail("full", ErrorKind::full);
+    ++calls;
     if (refusals_left > 0) {
       --refusals_left;
       return fail("full", ErrorKind::full);
@@ -59,7 +58,6 @@ class Receiver final : public LogsReceiver, public outgoing::LeadsLinesToDestina
   }
   std::atomic<int> calls = 0;
   std::atomic<int> refusals_left = 0;
-  std::atomic<int> refused_call = 0;
   std::atomic<int> losses_left = 0;
   std::atomic<bool> holds = false;
   std::atomic<bool> promises_answer = false;
@@ -78,9 +76,9 @@ using Lines = std::vector<std::string>;
 class Life {
  public:
   Life(const std::string& folder, std::shared_ptr<Receiver> receiver, Clock& clock = real_clock(),
-       uint64_t held_bytes_max = 1 << 20, const Services& services = {})
+       uint64_t held_bytes_max = 1 << 20)
       : forwarder_(std::make_shared<Forwarder>(clock, executor_, Logger(), metrics, store_, folder,
-                                               held_bytes_max, services)) {
+                                               held_bytes_max, Services())) {
     forwarder_->route().set_receivers({std::move(receiver)}, outgoing::no_targets);
     running_ = std::async(std::launch::async,
                           [this] { executor_.run(Forwarder::run(forwarder_, stop_.get_token())); });
@@ -100,14 +98,6 @@ class Life {
         into(forwarder_, std::span(&entry, 1), delivery_timeout, std::move(stop), &result));
     return result;
   }
-  Result<> push(const Lines& lines, std::shared_ptr<void>* kept) {
-    const SeriesRef labels = store_.intern({});
-    std::vector<LogEntry> entries;
-    for (const std::string& line : lines) entries.push_back({.labels = labels.get(), .line = line});
-    Result<> result;
-    executor_.run(push_into(forwarder_, entries, kept, &result));
-    return result;
-  }
   Result<> deliver_or_keep(std::string_view line, StopToken stop) {
     const SeriesRef labels = store_.intern({});
     const LogEntry entry{.labels = labels.get(), .timestamp_ns = 7, .line = line};
@@ -118,10 +108,6 @@ class Life {
   MetricRegistry metrics;
 
  private:
-  static Task<> push_into(std::shared_ptr<Forwarder> forwarder, std::span<const LogEntry> entries,
-                          std::shared_ptr<void>* kept, Result<>* result) {
-    *result = co_await Forwarder::deliver_push(forwarder, entries, 0s, {}, kept);
-  }
   static Task<> keep_into(std::shared_ptr<Forwarder> forwarder, std::span<const LogEntry> entries,
                           StopToken stop, Result<>* result) {
     *result = co_await Forwarder::deliver_or_keep(forwarder, entries, 5s, std::move(stop));
@@ -165,26 +151,6 @@ TEST_CASE_FIXTURE(Fixture, "a batch is handed on until it is taken") {
   receiver->refusals_left = 2;
   CHECK(Life(folder, receiver).deliver("x"));
   CHECK(receiver->calls == 3);
-}
-
-TEST_CASE_FIXTURE(Fixture, "a large push goes on in parts, and a refusal repeats none of them") {
-  MemoryBudget memory(64 << 20, real_clock(), [] { return 0; });
-  Services services;
-  services.add(memory);
-  Lines lines;
-  for (int i = 0; i < 20'000; ++i) lines.push_back(std::to_string(i));
-  Life life(folder, receiver, real_clock(), 1 << 20, services);
-  REQUIRE(life.deliver("first"));
-  std::shared_ptr<void> kept;
-  SUBCASE("of the first part") {
-    receiver->refused_call = 2;
-    CHECK_FALSE(life.push(lines, &kept));
-  }
-  SUBCASE("of a later one") { receiver->refused_call = 3; }
-  CHECK(life.push(lines, &kept));
-  REQUIRE(wait_until([&] { return receiver->calls == 5; }));
-  lines.insert(lines.begin(), "first");
-  CHECK((receiver->lines() == lines));
 }
 
 TEST_CASE_FIXTURE(Fixture, "a batch that was lost on its way is handed on again") {

@@ -14,6 +14,8 @@ namespace {
 
 constexpr std::string_view tenant_label = "__tenant_id__";
 
+using Memory = std::pair<std::shared_ptr<const void>, std::shared_ptr<const void>>;
+
 Task<HttpSourceResult> only_text(std::string text) {
   co_return HttpSourceResult{.status = 200, .body = std::move(text)};
 }
@@ -135,9 +137,10 @@ Task<HttpSourceResult> HttpSource::read(const Route& route,
   }
   if (count == 0) co_return result;
   const std::span<const LogEntry> entries = result.entries->entries();
+  const auto memory = std::make_shared<const Memory>(result.entries, result.memory);
   std::shared_ptr<void> kept = retried_.is_empty() ? nullptr : retried_.take(key_of(result));
-  const auto delivered = co_await Forwarder::deliver_push(forwarder_, entries, settings->timeout,
-                                                          request->stop, &kept);
+  const auto delivered = co_await Forwarder::deliver(forwarder_, entries, memory, settings->timeout,
+                                                     request->stop, {.kept = &kept});
   if (kept) retried_.keep(key_of(result), std::move(kept), bytes_of(entries));
   if (!delivered) {
     const bool is_permanent = delivered.error().kind() == ErrorKind::invalid;
