@@ -2,9 +2,11 @@
 import re
 import socket
 import ssl
+import threading
 import unittest
 
 from entrance_test import ENTRANCES, TIMEOUT, TO, post
+from http_targets import Quiet, Server
 from peers import Alloy, Certificate, Story, eventually, free_port, http
 from products_test import MIB, peak_bytes
 from sender_shapes_test import is_listening
@@ -16,6 +18,27 @@ WRITERS = '''loki.write "a" {\nendpoint { url = "http://127.0.0.1:CLOSED/" }\n}
 otelcol.exporter.otlphttp "a" {\nclient { endpoint = "http://127.0.0.1:CLOSED" }\nsending_queue { queue_size = 100000 }\n}\n'''
 COUNTERS = {"loki.source.syslog": "loki_source_syslog_entries_total",
             "otelcol.receiver.tcplog": "otelcol_receiver_accepted_log_records_total"}
+
+
+class Containers(Server):
+    """Is a Docker engine. Each container has written so many lines, and goes on running."""
+
+    def __init__(self, lines):
+        self.closing = closing = threading.Event()
+        log = b"".join(b"2026-01-01T00:00:00.%09dZ " % i + LINE for i in range(lines))
+
+        class Handler(Quiet):
+            def do_HEAD(self):
+                self.answer(200, b"")
+
+            def do_GET(self):
+                if "/logs?" not in self.path:
+                    return self.answer(200, b'{"State": {"Running": true}, "Config": {"Tty": true}}', "application/json")
+                self.send_response(200)
+                self.end_headers()
+                self.wfile.write(log)
+                return closing.wait()
+        super().__init__(Handler)
 
 
 class ManyConnections(Story):
@@ -61,6 +84,19 @@ class ManyConnections(Story):
                 connection.sendall(piece)
         eventually(lambda: self.alloy.metric_sum(COUNTERS["otelcol.receiver.tcplog"]) == CONNECTIONS, 120, "all lines to be taken")
         self.assertLess(peak_bytes(self.alloy.child.pid), LIMIT)
+
+    def test_the_backlogs_of_many_containers_arrive_although_they_fill_the_memory(self):
+        count, lines = 250, 1000
+        engine = self.enter(Containers(lines))
+        self.addCleanup(engine.closing.set)
+        targets = ",".join(f'{{__meta_docker_container_id = "{i}", number = "{i}"}}' for i in range(count))
+        config = WRITERS.replace("CLOSED", str(free_port())) + f'''loki.source.docker "a" {{
+          host = "http://127.0.0.1:{engine.port}"
+          targets = [{targets}]
+          forward_to = [loki.write.a.receiver]
+        }}'''
+        alloy = self.enter(Alloy(self.folder, config, wrap=["env", "GOMEMLIMIT=48MiB"]))
+        eventually(lambda: alloy.metric_sum("alloy_writer_received_entries_total") == count * lines, 120, "all lines to be taken")
 
     def test_long_headers_without_an_end_keep_no_other_request_out(self):
         for connection in self.start("otelcol.receiver.otlp", "http"):

@@ -230,7 +230,8 @@ void prepare_easy(void* easy, Exchange& exchange, CurlLists& lists, char* error_
   set(easy, CURLOPT_QUICK_EXIT, 1L);
   set(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
   set(easy, CURLOPT_MAXAGE_CONN, (milliseconds_up(exchange.idle_timeout) + 999) / 1000);
-  set(easy, CURLOPT_BUFFERSIZE, 128L << 10);
+  // Hundreds of throttled answers may be open, and libcurl keeps a second buffer for a paused one.
+  set(easy, CURLOPT_BUFFERSIZE, exchange.throttle ? 16L << 10 : 128L << 10);
   set(easy, CURLOPT_ERRORBUFFER, error_buffer);
   set<long>(easy, CURLOPT_HTTP_VERSION,
             exchange.allows_http2 ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_1_1);
