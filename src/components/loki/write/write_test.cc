@@ -78,8 +78,8 @@ TEST_CASE_FIXTURE(Fixture, "a tenant that the endpoint limits holds up no other"
   CHECK(one.has_in_order({"noisy 1", "noisy 2"}));
 }
 
-TEST_CASE_FIXTURE(
-    Fixture, "while memory is full, most batches are refused, so that their sources slow down") {
+TEST_CASE_FIXTURE(Fixture,
+                  "while memory is full, entries are refused, so that their sources wait") {
   uint64_t used = 99;
   MemoryBudget memory(100, real_clock(), [&] { return used; });
   ComponentHarness limited{loki_write};
@@ -94,10 +94,6 @@ TEST_CASE_FIXTURE(
   REQUIRE_FALSE(refused);
   CHECK(refused.error().kind() == ErrorKind::full);
   CHECK(limited.metric("alloy_log_batches_refused_total") == 1);
-  int taken = 0;
-  for (int offer = 1; offer < 80; ++offer)
-    taken += receiver->receive({.entries = {&entry, 1}}) ? 1 : 0;
-  CHECK(taken == 20);
   used = 10;
   CHECK(eventually([&] { return receiver->receive({.entries = {&entry, 1}}).has_value(); }));
 }

@@ -4,17 +4,10 @@
 
 namespace alloy::loki::write {
 
-// The sources that wait may hold the very memory that they wait for, so they only slow down.
-bool WriterInput::waits_for_memory() {
-  constexpr uint32_t offers_per_batch = 4;
-  return memory_ != nullptr && memory_->is_at_least(MemoryLevel::full) &&
-         ++offers_while_full_ % offers_per_batch != 0;
-}
-
 Result<> WriterInput::take(const LogBatch& batch) {
   return with_outboxes([&](const auto& outboxes) -> Result<> {
     if (outboxes.empty()) return fail(name() + " has no queue to write to");
-    if (waits_for_memory()) {
+    if (memory_ != nullptr && memory_->is_at_least(MemoryLevel::full)) {
       metrics_
           .counter("alloy_log_batches_refused_total",
                    "Batches that their sources have to hold back and hand on again.",

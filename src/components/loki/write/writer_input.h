@@ -1,7 +1,6 @@
 // The receiver that loki.write exports: hands what comes to every outbox.
 #pragma once
 
-#include <atomic>
 #include <string>
 #include <utility>
 
@@ -28,10 +27,8 @@ class WriterInput final : public outgoing::WriterInput<LogBatch, Outbox>,
  private:
   // Refuses while the queue or the memory is full, so that the sources wait.
   Result<> take(const LogBatch& batch) override;
-  bool waits_for_memory();
 
   MemoryBudget* memory_;  // Null: never full.
-  std::atomic<uint32_t> offers_while_full_ = 0;
   MetricRegistry& metrics_;
   Counter& received_;
 };
