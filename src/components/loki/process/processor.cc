@@ -15,6 +15,7 @@ namespace {
 
 // With fewer batches, it isn't worth searching for those that no source will send again.
 constexpr size_t refused_few = 256;
+constexpr size_t refused_bytes_few = 4 << 20;
 // A source that is refused can't bring the next part of a line, so waiting for it doesn't count
 // until the source has had this long to go on.
 constexpr Duration refusal_echo = std::chrono::seconds(2);
@@ -28,6 +29,7 @@ Processor::Processor(SeriesStore& store, const Options& component)
     : LinesRelay(component),
       store_(store),
       clock_(component.clock),
+      memory_(component.services.find<MemoryBudget>()),
       logger_(component.logger),
       live_(component) {}
 
@@ -104,6 +106,8 @@ Result<> Processor::process(const LogBatch& batch, const Suspects& suspects) {
     flushes_from_ = clock_.steady() + refusal_echo;
     return sent;
   }
+  if (batch.delivery && batch.delivery->admit() == Admit::within_size && keeps_too_much())
+    return fail("the receivers of " + name() + " are full, and memory is short", ErrorKind::full);
   std::unique_ptr<Run> run;
   std::shared_ptr<Installed> installed;
   Holds holds = Holds::nothing;
@@ -130,6 +134,19 @@ Result<> Processor::process(const LogBatch& batch, const Suspects& suspects) {
   const MutexLock lock(mutex_);
   installed->free.push_back(std::move(run));
   return result;
+}
+
+// Each of thousands of files may leave a refused batch here. One that is refused before the stages
+// have seen it needs no copy.
+bool Processor::keeps_too_much() {
+  if (memory_ == nullptr || !memory_->is_at_least(MemoryLevel::tight)) return false;
+  const MutexLock lock(refused_mutex_);
+  // Batches whose sources have given up mustn't keep new ones out.
+  if (clock_.steady() >= flushes_from_) return false;
+  size_t bytes = 0;
+  return std::ranges::any_of(refused_, [&](const auto& entry) {
+    return (bytes += entry.second->bytes) > refused_bytes_few;
+  });
 }
 
 Result<> Processor::send(Run& run, const LogBatch& batch, Holds holds) {
@@ -166,6 +183,7 @@ std::unique_ptr<Processor::Refused> Processor::keep(const LogBatch& batch,
   refused->owner = route().key();
   for (const LogEntry& entry : batch.entries) {
     LogBatchBuilder& lines = refused->lines;
+    refused->bytes += sizeof entry + entry.line.size();
     lines.entries().push_back({.labels = lines.hold(store_.share(*entry.labels)),
                                .timestamp_ns = entry.timestamp_ns,
                                .line = lines.keep(entry.line),

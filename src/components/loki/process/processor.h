@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/linux/crash_note.h"
+#include "base/memory/memory_budget.h"
 #include "base/mutex.h"
 #include "components/loki/process/pipeline.h"
 #include "components/loki/shared/lines_relay.h"
@@ -57,6 +58,7 @@ class Processor final : public LinesRelay {
     Refusal refusal;
     SteadyTime kept_until;
     int64_t read_at_ns = 0;
+    size_t bytes = 0;
     uint64_t way = 0;   // Fan-outs know by it which of their receivers have the lines.
     std::string owner;  // The key of the route on which they were refused.
   };
@@ -69,6 +71,7 @@ class Processor final : public LinesRelay {
   }
   bool send_held() override;
   Result<> process(const LogBatch& batch, const Suspects& suspects);
+  bool keeps_too_much();
   Result<> release_due();
   Result<> send_refused_flushes(const DeliveryPointer& waiting);
   Admit force_refused_flushes();
@@ -88,6 +91,7 @@ class Processor final : public LinesRelay {
 
   SeriesStore& store_;
   Clock& clock_;
+  MemoryBudget* const memory_;  // It may be null.
   const Logger logger_;
   const LiveLogs live_;
   DeferredWork deferred_;
