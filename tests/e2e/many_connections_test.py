@@ -98,6 +98,29 @@ class ManyConnections(Story):
         alloy = self.enter(Alloy(self.folder, config, wrap=["env", "GOMEMLIMIT=48MiB"]))
         eventually(lambda: alloy.metric_sum("alloy_writer_received_entries_total") == count * lines, 120, "all lines to be taken")
 
+    def test_many_files_behind_a_stage_wait_for_a_full_queue_within_the_limit(self):
+        for number in range(400):
+            (self.folder / f"{number}.log").write_bytes(LINE * 3000)
+        config = f'''loki.write "a" {{
+          endpoint {{
+            url = "http://127.0.0.1:{free_port()}/"
+            batch_size = "1KiB"
+            queue_config {{ capacity = "2KiB" }}
+          }}
+        }}
+        loki.source.file "a" {{
+          targets = [{{__path__ = "{self.folder}/[0-9]*.log"}}]
+          file_match {{ enabled = true }}
+          forward_to = [loki.process.a.receiver]
+        }}
+        loki.process "a" {{
+          stage.decolorize {{ }}
+          forward_to = [loki.write.a.receiver]
+        }}'''
+        alloy = self.enter(Alloy(self.folder, config, ["--stability.level=experimental"], wrap=["env", f"GOMEMLIMIT={LIMIT}"]))
+        eventually(lambda: alloy.metric_sum("alloy_memory_given_back_total") >= 3, 60, "all files to have had their turn")
+        self.assertLess(peak_bytes(alloy.child.pid), 1.5 * LIMIT)
+
     def test_long_headers_without_an_end_keep_no_other_request_out(self):
         for connection in self.start("otelcol.receiver.otlp", "http"):
             connection.sendall(b"POST /v1/logs HTTP/1.1\r\nA: " + b"x" * 60_000)

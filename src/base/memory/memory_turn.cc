@@ -11,7 +11,7 @@ namespace {
 // if nothing has changed for this long.
 constexpr std::chrono::seconds turn_timeout{2};
 
-struct Turns {
+struct TurnState {
   Mutex mutex;
   ConditionVariable changed;
   uint64_t bytes GUARDED_BY(mutex) = 0;  // Threads that wait don't count.
@@ -20,8 +20,8 @@ struct Turns {
 };
 
 // Threads of the pool may still be at work while the program exits, so it is never destroyed.
-Turns& all_turns() {
-  static Turns* const turns = new Turns;
+TurnState& turn_state() {
+  static TurnState* const turns = new TurnState;
   return *turns;
 }
 
@@ -30,7 +30,7 @@ constinit thread_local uint64_t bytes_of_thread = 0;
 }  // namespace
 
 MemoryTurn::MemoryTurn(Need need) : bytes_(need.bytes) {
-  Turns& turns = all_turns();
+  TurnState& turns = turn_state();
   const MutexLock lock(turns.mutex);
   // Two threads that both ask for a further turn would otherwise wait for each other.
   turns.bytes -= bytes_of_thread;
@@ -50,7 +50,7 @@ MemoryTurn::MemoryTurn(Need need) : bytes_(need.bytes) {
 }
 
 MemoryTurn::~MemoryTurn() {
-  Turns& turns = all_turns();
+  TurnState& turns = turn_state();
   const MutexLock lock(turns.mutex);
   bytes_of_thread -= bytes_;
   turns.bytes -= bytes_;

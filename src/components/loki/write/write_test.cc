@@ -78,8 +78,7 @@ TEST_CASE_FIXTURE(Fixture, "a tenant that the endpoint limits holds up no other"
   CHECK(one.has_in_order({"noisy 1", "noisy 2"}));
 }
 
-TEST_CASE_FIXTURE(Fixture,
-                  "while memory is full, entries are refused, so that their sources wait") {
+TEST_CASE_FIXTURE(Fixture, "while memory is full, only the sources of many streams wait") {
   uint64_t used = 99;
   MemoryBudget memory(100, real_clock(), [&] { return used; });
   ComponentHarness limited{loki_write};
@@ -90,12 +89,20 @@ TEST_CASE_FIXTURE(Fixture,
   const SeriesRef labels = series.intern(std::span(&label, 1));
   const LogEntry entry{.labels = labels.get(), .timestamp_ns = 1, .line = "x"};
   const auto receiver = limited.exports<Exports>()->receiver;
-  const auto refused = receiver->receive({.entries = {&entry, 1}});
+  std::vector<LogEntry> entries(100, entry);
+  CHECK(receiver->receive({.entries = entries}));
+  std::vector<SeriesRef> streams;
+  for (LogEntry& each : entries) {
+    const std::string number = std::to_string(streams.size());
+    const Label own{"id", number};
+    each.labels = streams.emplace_back(series.intern(std::span(&own, 1))).get();
+  }
+  const auto refused = receiver->receive({.entries = entries});
   REQUIRE_FALSE(refused);
   CHECK(refused.error().kind() == ErrorKind::full);
   CHECK(limited.metric("alloy_log_batches_refused_total") == 1);
   used = 10;
-  CHECK(eventually([&] { return receiver->receive({.entries = {&entry, 1}}).has_value(); }));
+  CHECK(eventually([&] { return receiver->receive({.entries = entries}).has_value(); }));
 }
 
 TEST_CASE_FIXTURE(Fixture, "an entry is sent with the headers of the protocol and the tenant") {

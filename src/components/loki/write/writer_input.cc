@@ -1,13 +1,31 @@
 #include "components/loki/write/writer_input.h"
 
 #include <algorithm>
+#include <vector>
+
+#include "base/contains.h"
 
 namespace alloy::loki::write {
+namespace {
+
+// Only streams stay in memory. Any other batch frees memory when it is taken, and its source may
+// hold the very memory that it would wait for.
+bool has_many_streams(const LogBatch& batch) {
+  constexpr size_t few = 64;
+  std::vector<const Series*> streams;
+  for (const LogEntry& entry : batch.entries) {
+    if (!contains(streams, entry.labels)) streams.push_back(entry.labels);
+    if (streams.size() > few) return true;
+  }
+  return false;
+}
+
+}  // namespace
 
 Result<> WriterInput::take(const LogBatch& batch) {
   return with_outboxes([&](const auto& outboxes) -> Result<> {
     if (outboxes.empty()) return fail(name() + " has no queue to write to");
-    if (memory_ != nullptr && memory_->is_at_least(MemoryLevel::full)) {
+    if (memory_ != nullptr && memory_->is_at_least(MemoryLevel::full) && has_many_streams(batch)) {
       metrics_
           .counter("alloy_log_batches_refused_total",
                    "Batches that their sources have to hold back and hand on again.",
