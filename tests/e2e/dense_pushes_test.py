@@ -61,8 +61,7 @@ class DensePushes(Story):
         signals = SIGNALS.get(name, "")
         arguments = arguments.replace(TO, NOP + "".join(f"\n{signal} = {NOP}" for signal in signals.split()))
         if behind:
-            first = behind.split()[0] + ".a"
-            arguments = arguments.replace(NOP, f"[{first}.input]").replace("[]", f"[{first}.receiver]")
+            arguments = arguments.replace(NOP, f"[{behind.split()[0]}.a.input]")
         config = PIPELINES + behind + f'{name} "a" {{\n{arguments.replace("PORT", str(port))}\n}}\n'
         self.alloy = self.enter(Alloy(tempfile.mkdtemp(dir=self.folder), config, ["--stability.level=experimental"],
                                       wrap=["env", f"GOMEMLIMIT={limit}"]))
@@ -98,8 +97,8 @@ class DensePushes(Story):
         self.assertLess(peak_bytes(self.alloy.child.pid), PEAK_MAX)
 
     def is_taken_or_told_to_retry(self, status):
-        self.assertIn(status, TAKEN | {503})
-        return status != 503
+        self.assertIn(status, (200, 503))
+        return status == 200
 
     def test_processors_work_on_large_requests_one_by_one(self):
         actions = "".join(f'action {{\nkey = "key.{i}"\nvalue = "value"\naction = "insert"\n}}\n' for i in range(8))
@@ -107,7 +106,7 @@ class DensePushes(Story):
         send = self.start(("otelcol.receiver.otlp", "http"), behind=behind)
         record = field(2, field(5, field(1, b"x" * 40)) + field(6, field(1, b"k") + field(2, field(1, b"v"))))
         body = field(1, field(2, record * 75_000))
-        together(3, lambda wait: self.is_taken_or_told_to_retry(send(body, None, wait)))
+        self.assertIn(True, together(3, lambda wait: self.is_taken_or_told_to_retry(send(body, None, wait))))
         self.assertLess(peak_bytes(self.alloy.child.pid), LIMIT)
 
     def test_connectors_encode_each_large_metric_before_they_begin_the_next(self):

@@ -198,7 +198,6 @@ class DoorStory(Story):
 
 
 class Language(DoorStory):
-
     def run_with(self, config):
         return self.enter(Alloy(self.folder, config, args=["--stability.level=experimental"], patience=60))
 

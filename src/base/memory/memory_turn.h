@@ -1,5 +1,5 @@
-// Makes work that may take much memory wait until it fits beside such work on other threads. So
-// requests that fit into the memory limit one by one also fit when they come together.
+// Makes work that may take much memory wait until it fits beside such work on other threads.
+// Requests that come together then don't all take their working memory at once.
 #pragma once
 
 #include <cstdint>

@@ -8,8 +8,8 @@
 namespace alloy::loki::write {
 namespace {
 
-// Only streams stay in memory. Any other batch frees memory when it is taken, and its source may
-// hold the very memory that it would wait for.
+// The writer keeps streams in memory, but no lines. So taking a batch of few streams frees memory,
+// whereas refusing it may leave its source holding the very memory that it waits for.
 bool has_many_streams(const LogBatch& batch) {
   constexpr size_t few = 64;
   std::vector<const Series*> streams;

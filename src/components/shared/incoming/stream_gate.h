@@ -15,7 +15,7 @@ class StreamGate {
  public:
   explicit StreamGate(Admission& admission) : admission_(admission) {}
 
-  // What one connection holds in memory.
+  // Each connection tells the gate through one of these how much it holds in memory.
   class Holding {
    public:
     explicit Holding(StreamGate& gate) : gate_(gate) {}
