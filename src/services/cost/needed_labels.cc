@@ -103,7 +103,10 @@ void NeededLabels::add_argument(std::string_view name, const Value& value, Reade
     // In a relabelling rule, these are about values, or about labels that are removed.
     const bool is_about_values =
         block.find("source_labels") != nullptr && (key == "regex" || key == "replacement");
-    if (key == "cluster_label" && text_argument(block, "replica_label").empty()) continue;
+    // Every endpoint and budget has this default, which means nothing until a replica is named.
+    if (key == "cluster_label" && text_argument(block, key) == "cluster" &&
+        text_argument(block, "replica_label").empty())
+      continue;
     if (!is_about_values && (key != "target_label" || action != name_of(RelabelAction::replace)))
       add_argument(key, member, reader);
   }

@@ -145,7 +145,9 @@ bool Processor::keeps_too_much() {
   if (clock_.steady() >= flushes_from_) return false;
   size_t bytes = 0;
   return std::ranges::any_of(refused_, [&](const auto& entry) {
-    return (bytes += entry.second->bytes) > refused_bytes_few;
+    const Refused& refused = *entry.second;
+    if (refused.joined || !refused.of_batch.expired()) bytes += refused.bytes;
+    return bytes > refused_bytes_few;
   });
 }
 
@@ -221,6 +223,7 @@ bool Processor::drop_if_final(Refused& refused) const {
     logger_.error("lines were refused for good", {{"err", refused.refusal.message}});
   if (refused.joined) std::exchange(refused.joined, nullptr)->fail(refused.refusal);
   refused.lines.clear();
+  refused.bytes = 0;
   return true;
 }
 
