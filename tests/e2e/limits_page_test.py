@@ -29,6 +29,7 @@ LIMITS = [
     ("all components of a load", "runtime/nodes", "load_bytes_base"),
     ("the operators of", "components/otelcol/shared/operators", "operators_bytes_base operators_growth_max"),
     ("texts in a list that a call spells out", "ottl", "texts_bytes_max"),
+    ("archives that one component", "components/shared/file_tail/decoding", "turns_max"),
     ("one header of a response", "net/http/client", "head_line_bytes_max"),
     ("all headers of a response", "net/http/client", "head_size_max"),
     ("content of `remote.http`", "components/remote", "content_bytes_max"),

@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "components/shared/file_tail/byte_source.h"
-#include "components/shared/file_tail/text_encoding.h"
+#include "components/shared/file_tail/decoding/byte_source.h"
+#include "components/shared/file_tail/decoding/text_encoding.h"
 
 namespace {
 

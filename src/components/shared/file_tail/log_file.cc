@@ -5,7 +5,7 @@
 #include <cstring>
 #include <unistd.h>
 
-#include "components/shared/file_tail/zero_runs.h"
+#include "components/shared/file_tail/decoding/zero_runs.h"
 
 namespace alloy::file_tail {
 namespace {
@@ -64,6 +64,7 @@ Result<> LogFile::open(Descriptor file, const ReadSettings& settings) {
   modified_ns_ = info.modified_ns;
   watch_present_lines();
   TRY(const int64_t begin, skip_byte_order_mark(settings));
+  drop_source();  // An archive may wait long for its turn.
   if (position_ < begin) {
     position_ = scanned_ = begin;
     mark_.set_offset(begin);
@@ -291,6 +292,10 @@ bool LogFile::is_confirmed(Range range, std::string_view text) {
 }
 
 bool LogFile::is_settled() const { return !refused_ && ledger_->is_settled(); }
+
+bool LogFile::needs_reading() const {
+  return is_open() && (!has_ended_ || refused_ || ledger_->find_failed());
+}
 
 LogFile::Progress LogFile::fail_with(const Error& error) {
   error_ = error.message();

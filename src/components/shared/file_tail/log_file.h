@@ -12,10 +12,10 @@
 #include "base/log.h"
 #include "base/mutex.h"
 #include "base/system/file_events.h"
-#include "components/shared/file_tail/byte_source.h"
+#include "components/shared/file_tail/decoding/byte_source.h"
+#include "components/shared/file_tail/decoding/text_encoding.h"
 #include "components/shared/file_tail/delivery_ledger.h"
 #include "components/shared/file_tail/rotation/read_history.h"
-#include "components/shared/file_tail/text_encoding.h"
 #include "components/shared/outgoing/storage/reader_route.h"
 #include "signals/log_batch_builder.h"
 
@@ -158,6 +158,10 @@ class LogFile {
   bool has_ended() const { return has_ended_; }
   // Tells whether everything that was read has been acknowledged.
   bool is_settled() const;
+  // Tells whether read_some() would read anything, new data or lines that have to be sent again.
+  bool needs_reading() const;
+  // Frees the decompressor. The next read then has to unpack the file from its start.
+  void drop_source() { source_.reset(); }
 
   // Returns a snapshot of the file's state. Its `bytes` are valid while the file stays open.
   KnownFile known() const;

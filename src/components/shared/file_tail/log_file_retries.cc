@@ -1,6 +1,6 @@
 // This part of LogFile reads lines again that a receiver has refused or failed to deliver.
+#include "components/shared/file_tail/decoding/zero_runs.h"
 #include "components/shared/file_tail/log_file.h"
-#include "components/shared/file_tail/zero_runs.h"
 
 namespace alloy::file_tail {
 namespace {

@@ -1,7 +1,7 @@
 // This part of LogFile keeps bytes that are no text out of lines: byte order marks, and runs of
 // zeros, which aren't part of a file's identity either.
+#include "components/shared/file_tail/decoding/zero_runs.h"
 #include "components/shared/file_tail/log_file.h"
-#include "components/shared/file_tail/zero_runs.h"
 
 namespace alloy::file_tail {
 namespace {

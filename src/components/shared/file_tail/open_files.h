@@ -7,7 +7,7 @@
 #include <unordered_map>
 
 #include "base/mutex.h"
-#include "components/shared/file_tail/byte_source.h"
+#include "components/shared/file_tail/decoding/byte_source.h"
 #include "components/shared/file_tail/rotation/read_marks.h"
 #include "components/shared/file_tail/rotation/rotated_files.h"
 

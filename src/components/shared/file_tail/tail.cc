@@ -1,7 +1,6 @@
 #include "components/shared/file_tail/tail.h"
 
 #include <algorithm>
-#include <sys/resource.h>
 #include <utility>
 
 #include <fmt/format.h>
@@ -37,23 +36,6 @@ constexpr Duration continuation_timeout = 10s;
 
 constexpr Duration closed_interval = 1s;
 
-// The kernel assigns the lowest free descriptor, so a descriptor's number shows how many are left.
-struct DescriptorLimits {
-  int64_t kept = 0;    // A file with a descriptor from here on is closed once it is fully read.
-  int64_t opened = 0;  // Higher descriptors are left for connections, queues and searches.
-};
-
-DescriptorLimits descriptor_limits() {
-  rlimit limit = {.rlim_cur = RLIM_INFINITY, .rlim_max = RLIM_INFINITY};
-  ::getrlimit(RLIMIT_NOFILE, &limit);
-  const auto all = static_cast<int64_t>(std::min<rlim_t>(limit.rlim_cur, rlim_t{1} << 31));
-  const int64_t reserve = std::min(std::clamp<int64_t>(all / 16, 64, 2048), all / 4);
-  // A closed file can be deleted with unread lines, so as many files as possible are kept open. But
-  // others get the lowest free numbers too, and files must still have turns when they use the
-  // whole reserve.
-  return {.kept = all - 2 * reserve - reserve / 4, .opened = all - reserve};
-}
-
 // Tells whether reading has stopped before the end, for a reason that will pass.
 bool is_interrupted(LogFile& file) {
   if (file.awaits_text()) return file.text_size() == file.size();
@@ -79,18 +61,6 @@ Tail::Tail(const TailEnvironment& environment, const PositionKey& key, SeriesRef
 
 void Tail::load() { had_marks_ = files_.load() || stored_position(turn_) > 0; }
 
-void Tail::open() {
-  if (const auto next = open_file("/dev/null"); next && next->get() >= descriptor_limits().opened) {
-    set_problem("files wait for their turn, since the limit of open files is nearly reached");
-    wants_open_ = true;
-    return;
-  }
-  const bool is_started = path_.start();
-  show_problem();
-  // Setting either flag hands the target over to work(), which retries if necessary.
-  (is_started ? is_open_ : wants_open_) = true;
-}
-
 Tail::Next Tail::work(ReadBuffers& buffers) {
   // A turn keeps its labels, so it also keeps the tenant that was there before it took them.
   buffers.owner = route().owner();
@@ -107,6 +77,7 @@ Tail::Next Tail::work(ReadBuffers& buffers) {
     }
     // The next reader may free the marks, so late acknowledgements must not update them.
     for (size_t i = 0; i < files_.size(); ++i) files_[i].ledger()->abandon();
+    turn_.environment.unpacking->give_back(this, turn_.key.path);
     forget(Position::stays);
     return {.is_over = true};
   }
@@ -120,73 +91,16 @@ Tail::Next Tail::work(ReadBuffers& buffers) {
   if (!turn_.is_hindered && !path_.is_waiting() && (files_.empty() || !files_.last().is_doubtful()))
     complete_look();
   is_refused_ = is_paused;
-  has_progress_ = false;
-  const bool has_more = !is_paused && read_files(buffers);
-  turn_.is_behind = has_more || is_refused_;
+  has_progress_ = awaits_unpacking_ = false;
+  const bool has_more =
+      !is_paused && (turn_.is_compressed() ? read_archives(buffers) : read_files(buffers));
+  turn_.is_behind = has_more || is_refused_ || awaits_unpacking_;
   announce_end(!turn_.is_behind);
   finish_files();
   path_.look_back();
   files_.show();
   show_problem();
   return give_way() ? Next{.after = closed_interval} : next(has_more);
-}
-
-bool Tail::has_scarce_descriptor() const {
-  constexpr int always_kept = 16;
-  const int descriptor = files_.empty() ? -1 : files_.last().descriptor();
-  return descriptor >= always_kept && descriptor >= descriptor_limits().kept;
-}
-
-// Closes a fully read file to free its descriptor. On a change, it resumes as after a restart.
-bool Tail::give_way() {
-  if (files_.size() != 1 || turn_.is_behind || turn_.has_lost_folder || turn_.has_news ||
-      is_retired() || !has_scarce_descriptor())
-    return false;
-  const LogFile& file = files_.last();
-  // Files that wait for a search would otherwise hold the descriptors that the search needs.
-  if (turn_.is_hindered) {
-    if (!file.is_settled() || (file.links() == 0 && file.position() < file.text_size()))
-      return false;
-    files_.close_last();
-    is_open_ = has_read_ = false;
-    wants_open_ = true;
-    return true;
-  }
-  const bool awaits_line_end = !file.has_ended() && file.position() < file.text_size() &&
-                               turn_.settings->partial_line_timeout > Duration::zero();
-  const auto info = inspect(turn_.key.path);
-  if (!is_current(file) || !file.is_settled() || file.is_doubtful() || awaits_line_end ||
-      (file.awaits_text() && file.text_size() == file.size()) || !info ||
-      info->inode != file.inode() || info->size != file.size() ||
-      info->modified_ns != file.modified_ns() ||
-      file_time_now() - info->changed_ns < file_time_grain_ns)
-    return false;
-  closed_ = *info;
-  // A watch needs no descriptor. It gets new lines read at once, before the file may be deleted.
-  if (FileEvents* events = file.is_watched() ? turn_.environment.read.events : nullptr) {
-    auto watch = events->watch(file.descriptor(), files_.waker());
-    if (watch) closed_watch_.emplace(*std::move(watch));
-  }
-  files_.close_last();
-  is_open_ = false;
-  return true;
-}
-
-bool Tail::stays_closed() {
-  if (!closed_) return false;
-  begin_turn();
-  begin_look();
-  const auto now = inspect(turn_.key.path);
-  if (!is_retired() && now && now->inode == closed_->inode && now->size == closed_->size &&
-      now->changed_ns == closed_->changed_ns) {
-    complete_look();
-    return true;
-  }
-  closed_.reset();
-  closed_watch_.reset();
-  has_read_ = false;
-  wants_open_ = true;
-  return false;
 }
 
 void Tail::begin_turn() {
@@ -200,6 +114,19 @@ void Tail::begin_turn() {
   turn_.environment.positions.remove(turn_.key);
   turn_.key = *std::move(news.key);
   files_.move_to(turn_.key);
+}
+
+// Does the same as read_files(), but only in the target's turn to unpack.
+bool Tail::read_archives(ReadBuffers& buffers) {
+  UnpackingTurns& turns = *turn_.environment.unpacking;
+  bool needs_turn = false;
+  for (size_t i = 0; i < files_.size(); ++i) needs_turn |= files_[i].needs_reading();
+  awaits_unpacking_ = needs_turn && !turns.take(this, turn_.key.path, turn_.now(), files_.waker());
+  const bool has_more = !awaits_unpacking_ && read_files(buffers);
+  if (has_more || is_refused_) return has_more;
+  for (size_t i = 0; i < files_.size(); ++i) files_[i].drop_source();
+  if (!awaits_unpacking_) turns.give_back(this, turn_.key.path);
+  return false;
 }
 
 // Returns whether there may be more data to read at once.
@@ -397,8 +324,7 @@ bool Tail::is_finished(const LogFile& file) const {
     return !is_last && (file.links() > 0 || file.is_handed_over() ||
                         now - file.grown_at() >= continuation_timeout);
   if (file.failed_since()) return now - *file.failed_since() >= rotated_timeout;
-  const bool is_compressed = turn_.is_compressed();
-  return is_compressed && now - file.grown_at() >= rotated_timeout;
+  return turn_.is_compressed() && !turn_.is_behind && now - file.grown_at() >= rotated_timeout;
 }
 
 // Tells whether the file is now under the path of another target, which continues with it, while

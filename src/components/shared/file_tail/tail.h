@@ -50,6 +50,7 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
   bool has_scarce_descriptor() const;
   bool give_way();
   bool stays_closed();
+  bool read_archives(ReadBuffers& buffers);
   bool read_files(ReadBuffers& buffers);
   bool read_file(LogFile& file, ReadBuffers& buffers, int& budget);
   void read_rest(LogFile& file, const LogFile* successor, ReadBuffers& buffers);
@@ -80,6 +81,7 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
   bool has_read_ = false;
   bool is_refused_ = false;
   bool is_held_back_ = false;  // Reading hasn't caught up since lines were refused.
+  bool awaits_unpacking_ = false;
   bool has_progress_ = false;
   Duration refused_pause_ = Duration::zero();
   Duration poll_pause_ = Duration::zero();

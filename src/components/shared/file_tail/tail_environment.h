@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "components/shared/file_tail/decoding/unpacking_turns.h"
 #include "components/shared/file_tail/log_file.h"
 #include "components/shared/file_tail/open_files.h"
 #include "components/shared/file_tail/rotation/file_table.h"
@@ -70,6 +71,7 @@ struct TailEnvironment {
   const FileTable* table = nullptr;
   // Gives up a removed target whose destination has been replaced.
   std::function<void(Tail&)> leave_rest = [](Tail&) {};
+  std::shared_ptr<UnpackingTurns> unpacking = std::make_shared<UnpackingTurns>();
 };
 
 }  // namespace alloy::file_tail

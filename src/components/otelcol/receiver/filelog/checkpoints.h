@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "components/shared/file_tail/byte_source.h"
+#include "components/shared/file_tail/decoding/byte_source.h"
 
 namespace alloy::otelcol::receiver_filelog {
 

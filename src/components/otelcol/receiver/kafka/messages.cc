@@ -12,7 +12,7 @@
 #include "components/otelcol/receiver/kafka/jaeger_json.h"
 #include "components/otelcol/receiver/zipkin/formats.h"
 #include "components/otelcol/shared/telemetry_builder.h"
-#include "components/shared/file_tail/text_encoding.h"
+#include "components/shared/file_tail/decoding/text_encoding.h"
 #include "ottl/json_text.h"
 #include "wire/otlp_json.h"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "components/shared/file_tail/text_encoding.h"
+#include "components/shared/file_tail/decoding/text_encoding.h"
 #include "schema/fields.h"
 #include "text/patterns/search_expression.h"
 

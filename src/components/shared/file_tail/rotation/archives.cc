@@ -6,8 +6,8 @@
 #include <filesystem>
 #include <unistd.h>
 
+#include "components/shared/file_tail/decoding/zero_runs.h"
 #include "components/shared/file_tail/mount_watch.h"
-#include "components/shared/file_tail/zero_runs.h"
 
 namespace alloy::file_tail {
 namespace {

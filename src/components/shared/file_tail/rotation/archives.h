@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "components/shared/file_tail/byte_source.h"
+#include "components/shared/file_tail/decoding/byte_source.h"
 #include "components/shared/file_tail/rotation/rotated_files.h"
 
 namespace alloy::file_tail {

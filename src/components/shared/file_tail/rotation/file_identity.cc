@@ -6,8 +6,8 @@
 #include <unistd.h>
 #include <xxhash.h>
 
-#include "components/shared/file_tail/byte_source.h"
-#include "components/shared/file_tail/zero_runs.h"
+#include "components/shared/file_tail/decoding/byte_source.h"
+#include "components/shared/file_tail/decoding/zero_runs.h"
 
 namespace alloy::file_tail {
 

@@ -1,4 +1,4 @@
-#include "components/shared/file_tail/byte_source.h"
+#include "components/shared/file_tail/decoding/byte_source.h"
 
 #include <bzlib.h>
 #include <filesystem>

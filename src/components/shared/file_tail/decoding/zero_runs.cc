@@ -1,4 +1,4 @@
-#include "components/shared/file_tail/zero_runs.h"
+#include "components/shared/file_tail/decoding/zero_runs.h"
 
 #include <algorithm>
 #include <cerrno>

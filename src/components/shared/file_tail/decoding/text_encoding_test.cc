@@ -1,4 +1,4 @@
-#include "components/shared/file_tail/text_encoding.h"
+#include "components/shared/file_tail/decoding/text_encoding.h"
 
 #include <doctest/doctest.h>
 

@@ -1,0 +1,34 @@
+// Lets only a few targets of a component unpack their archives at a time. A decompressor takes up
+// to ten megabytes until its archive has been read, and a folder may have thousands of archives.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+
+#include "base/clock.h"
+#include "base/mutex.h"
+
+namespace alloy::file_tail {
+
+// The class is thread-safe.
+class UnpackingTurns {
+ public:
+  static constexpr size_t turns_max = 4;
+  // A holder that doesn't renew its turn for this long hangs on a mount, and loses it.
+  static constexpr Duration renewal_timeout = 30s;
+
+  // Begins or renews the reader's turn. Otherwise `wake` is called when one is free for it. Waiting
+  // readers are woken in the order of their paths, which is that of dated archives.
+  bool take(const void* reader, const std::string& path, SteadyTime now,
+            std::function<void()> wake);
+  // Ends the reader's turn or its wait.
+  void give_back(const void* reader, const std::string& path);
+
+ private:
+  Mutex mutex_;
+  std::map<const void*, SteadyTime> renewed_at_ GUARDED_BY(mutex_);
+  std::map<std::pair<std::string, const void*>, std::function<void()>> waiting_ GUARDED_BY(mutex_);
+};
+
+}  // namespace alloy::file_tail

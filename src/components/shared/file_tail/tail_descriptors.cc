@@ -1,0 +1,100 @@
+// This part of Tail opens and closes its file, so that files take turns when descriptors are
+// scarce.
+#include <algorithm>
+#include <sys/resource.h>
+
+#include "components/shared/file_tail/tail.h"
+
+namespace alloy::file_tail {
+namespace {
+
+// The kernel assigns the lowest free descriptor, so a descriptor's number shows how many are left.
+struct DescriptorLimits {
+  int64_t kept = 0;    // A file with a descriptor from here on is closed once it is fully read.
+  int64_t opened = 0;  // Higher descriptors are left for connections, queues and searches.
+};
+
+DescriptorLimits descriptor_limits() {
+  rlimit limit = {.rlim_cur = RLIM_INFINITY, .rlim_max = RLIM_INFINITY};
+  ::getrlimit(RLIMIT_NOFILE, &limit);
+  const auto all = static_cast<int64_t>(std::min<rlim_t>(limit.rlim_cur, rlim_t{1} << 31));
+  const int64_t reserve = std::min(std::clamp<int64_t>(all / 16, 64, 2048), all / 4);
+  // A closed file can be deleted with unread lines, so as many files as possible are kept open. But
+  // others get the lowest free numbers too, and files must still have turns when they use the
+  // whole reserve.
+  return {.kept = all - 2 * reserve - reserve / 4, .opened = all - reserve};
+}
+
+}  // namespace
+
+void Tail::open() {
+  if (const auto next = open_file("/dev/null"); next && next->get() >= descriptor_limits().opened) {
+    set_problem("files wait for their turn, since the limit of open files is nearly reached");
+    wants_open_ = true;
+    return;
+  }
+  const bool is_started = path_.start();
+  show_problem();
+  // Setting either flag hands the target over to work(), which retries if necessary.
+  (is_started ? is_open_ : wants_open_) = true;
+}
+
+bool Tail::has_scarce_descriptor() const {
+  constexpr int always_kept = 16;
+  const int descriptor = files_.empty() ? -1 : files_.last().descriptor();
+  return descriptor >= always_kept && descriptor >= descriptor_limits().kept;
+}
+
+// Closes a fully read file to free its descriptor. On a change, it resumes as after a restart.
+bool Tail::give_way() {
+  if (files_.size() != 1 || turn_.is_behind || turn_.has_lost_folder || turn_.has_news ||
+      is_retired() || !has_scarce_descriptor())
+    return false;
+  const LogFile& file = files_.last();
+  // Files that wait for a search would otherwise hold the descriptors that the search needs.
+  if (turn_.is_hindered) {
+    if (!file.is_settled() || (file.links() == 0 && file.position() < file.text_size()))
+      return false;
+    files_.close_last();
+    is_open_ = has_read_ = false;
+    wants_open_ = true;
+    return true;
+  }
+  const bool awaits_line_end = !file.has_ended() && file.position() < file.text_size() &&
+                               turn_.settings->partial_line_timeout > Duration::zero();
+  const auto info = inspect(turn_.key.path);
+  if (!is_current(file) || !file.is_settled() || file.is_doubtful() || awaits_line_end ||
+      (file.awaits_text() && file.text_size() == file.size()) || !info ||
+      info->inode != file.inode() || info->size != file.size() ||
+      info->modified_ns != file.modified_ns() ||
+      file_time_now() - info->changed_ns < file_time_grain_ns)
+    return false;
+  closed_ = *info;
+  // A watch needs no descriptor. It gets new lines read at once, before the file may be deleted.
+  if (FileEvents* events = file.is_watched() ? turn_.environment.read.events : nullptr) {
+    auto watch = events->watch(file.descriptor(), files_.waker());
+    if (watch) closed_watch_.emplace(*std::move(watch));
+  }
+  files_.close_last();
+  is_open_ = false;
+  return true;
+}
+
+bool Tail::stays_closed() {
+  if (!closed_) return false;
+  begin_turn();
+  begin_look();
+  const auto now = inspect(turn_.key.path);
+  if (!is_retired() && now && now->inode == closed_->inode && now->size == closed_->size &&
+      now->changed_ns == closed_->changed_ns) {
+    complete_look();
+    return true;
+  }
+  closed_.reset();
+  closed_watch_.reset();
+  has_read_ = false;
+  wants_open_ = true;
+  return false;
+}
+
+}  // namespace alloy::file_tail
