@@ -29,8 +29,10 @@ class LabelSet {
   explicit LabelSet(std::vector<Label> labels);
   // From labels that are sorted by name without repetition.
   static LabelSet from_sorted(std::span<const Label> labels);
+  // Does the same, but the result shares the text of the labels that this set has too.
+  LabelSet changed_to(std::span<const Label> labels) const;
 
-  size_t size() const { return data_ ? reinterpret_cast<const Header*>(data_.get())->count : 0; }
+  size_t size() const { return data_ ? header().count : 0; }
   bool empty() const { return size() == 0; }
   Label operator[](size_t index) const;
   // The value; empty if there is no such label.
@@ -51,12 +53,17 @@ class LabelSet {
  private:
   // In one allocation: the header, the ends of names and values in the text, the text.
   struct Header {
-    uint32_t count;
+    uint32_t count : 31;
+    uint32_t is_overlay : 1;  // The header then begins an Overlay instead.
   };
+  struct Overlay;
   struct Ends {
     uint32_t name;
     uint32_t value;
   };
+  const Header& header() const { return *reinterpret_cast<const Header*>(data_.get()); }
+  const Overlay* overlay() const;
+  Label own_label(size_t index) const;
   const Ends* ends() const { return reinterpret_cast<const Ends*>(data_.get() + sizeof(Header)); }
   const char* text() const { return reinterpret_cast<const char*>(ends() + size()); }
 

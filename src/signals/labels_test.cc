@@ -1,6 +1,8 @@
 // Label sets and their construction.
 #include "signals/labels.h"
 
+#include <random>
+
 #include <doctest/doctest.h>
 
 namespace alloy {
@@ -14,6 +16,31 @@ TEST_CASE("a label set is sorted and keeps the last of equal names") {
   CHECK(set == LabelSet({{"a", "2"}, {"b", "3"}}));
   CHECK(set != LabelSet({{"a", "2"}, {"b", "4"}}));
   CHECK(LabelSet() == LabelSet(std::vector<Label>()));
+}
+
+TEST_CASE("a changed label set shares long texts, unless it has few of them") {
+  const std::string text(500, 'x');
+  const LabelSet base({{"a", text}, {"b", "short"}});
+  const LabelSet more = base.changed_to(std::vector<Label>{{"a", text}, {"c", "new"}});
+  CHECK((more.get("a").data() == base.get("a").data()));
+  const LabelSet few = more.changed_to(std::vector<Label>{{"b", "short"}});
+  CHECK((few.get("b").data() != base.get("b").data()));
+}
+
+TEST_CASE("a label set that is changed again and again equals one that is built anew") {
+  std::seed_seq seed{1};
+  std::mt19937 random(seed);
+  LabelSet set;
+  LabelBuilder builder;
+  for (int round = 0; round < 2000; ++round) {
+    builder.reset(set.labels());
+    const std::string_view name = builder.keep(std::to_string(random() % 20));
+    builder.set(name, builder.keep(std::string(random() % 4 * 20, 'x')));
+    const LabelSet expected = builder.build();
+    set = set.changed_to(builder.labels());
+    REQUIRE(set == expected);
+    REQUIRE(set.hash() == expected.hash());
+  }
 }
 
 TEST_CASE("many labels are sorted as stably as few") {

@@ -63,7 +63,7 @@ Result<TargetList> relabel_all(const RelabelRules& rules, const TargetList& targ
     if (!is_unchanged &&
         !admit_target(long_bytes, bytes_of_labels(builder.labels()), bytes_of_labels(labels)))
       return fail(std::string(too_many_long_targets));
-    output.push_back(is_unchanged ? target : builder.build());
+    output.push_back(is_unchanged ? target : target.changed_to(builder.labels()));
   }
   return TargetList(std::move(output));
 }

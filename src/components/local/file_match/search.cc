@@ -42,7 +42,7 @@ Found search_once(const Query& query, const TargetList& former,
                                 "; further long ones are left out");
         break;
       }
-      found.targets.push_back(builder.build());
+      found.targets.push_back(target.changed_to(builder.labels()));
     }
   }
   for (const Target& target : former)
