@@ -245,8 +245,16 @@ void MetricRegistry::function(std::string_view name, std::string_view help, Metr
 }
 
 void MetricRegistry::collector(std::function<void(MetricFamilies&)> collect) {
+  writer([this, collect = std::move(collect)](MetricSink& out) {
+    MetricFamilies families;
+    collect(families);
+    out.add(families, constant_labels_);
+  });
+}
+
+void MetricRegistry::writer(std::function<void(MetricSink&)> write) {
   MutexLock lock(mutex_);
-  collectors_.push_back(std::move(collect));
+  writers_.push_back(std::move(write));
 }
 
 void MetricRegistry::remove(std::string_view name, const MetricLabels& labels) {
@@ -298,11 +306,7 @@ void MetricRegistry::collect(MetricSink& out) const {
                      .flow = series->description->flow},
                     out);
   }
-  for (const auto& collect_more : collectors_) {
-    MetricFamilies more;
-    collect_more(more);
-    out.add(more, constant_labels_);
-  }
+  for (const auto& write : writers_) write(out);
 }
 
 void MetricRegistry::collect(MetricFamilies& out) const {

@@ -160,11 +160,15 @@ class MetricRegistry {
                 std::function<double()> read, MetricLabels labels = {});
   // Registers a callback that adds whole families. The constant labels are added to its samples.
   void collector(std::function<void(MetricFamilies&)> collect);
+  // Use this one if senders decide how many series there are: it keeps no copy of them. The
+  // callback adds constant_labels() itself.
+  void writer(std::function<void(MetricSink&)> write);
   // Forgets the series of this name with these labels. Its references become invalid.
   void remove(std::string_view name, const MetricLabels& labels);
   // Forgets every series that has this label, whatever its name. Their references become invalid.
   void remove_all_with(const MetricLabel& label);
 
+  std::span<const MetricLabel> constant_labels() const { return constant_labels_; }
   void collect(MetricSink& out) const;
   void collect(MetricFamilies& out) const;
 
@@ -183,7 +187,7 @@ class MetricRegistry {
   MetricLabels constant_labels_;
   mutable Mutex mutex_;
   SeriesList series_ GUARDED_BY(mutex_);  // Sorted by name and labels.
-  std::vector<std::function<void(MetricFamilies&)>> collectors_ GUARDED_BY(mutex_);
+  std::vector<std::function<void(MetricSink&)>> writers_ GUARDED_BY(mutex_);
 };
 
 // Prometheus text exposition 0.0.4.

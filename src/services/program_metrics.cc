@@ -32,6 +32,12 @@ MetricFamilies ProgramMetrics::collect() const {
   return families;
 }
 
+MetricFamilies ProgramMetrics::collect_of_process() const {
+  MetricFamilies families;
+  registry_.collect(families);
+  return families;
+}
+
 void ProgramMetrics::write(MetricSink& sink) const {
   registry_.collect(sink);
   ScopedMetricSink scoped(sink);

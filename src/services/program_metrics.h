@@ -32,6 +32,7 @@ class ProgramMetrics final : public SelfMetrics {
   void add_source(std::function<void(MetricSink&)> collect);
 
   MetricFamilies collect() const override;
+  MetricFamilies collect_of_process() const override;
   void write(MetricSink& sink) const override;
 
  private:

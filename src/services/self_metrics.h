@@ -15,6 +15,8 @@ class SelfMetrics {
   virtual MetricFamilies collect() const = 0;
   // The same without keeping them.
   virtual void write(MetricSink& sink) const { sink.add(collect()); }
+  // Returns at least the metrics that belong to no component, such as alloy_build_info.
+  virtual MetricFamilies collect_of_process() const { return collect(); }
 };
 
 }  // namespace alloy

@@ -42,7 +42,7 @@ SteadyTime deadline_of(const net::ServerRequest& request) {
 MetricFamilies build_info(const Services& services, std::string_view program) {
   const auto* metrics = services.find<SelfMetrics>();
   if (metrics == nullptr || program.empty()) return {};
-  MetricFamilies all = metrics->collect();
+  MetricFamilies all = metrics->collect_of_process();
   const auto found = all.find("alloy_build_info");
   if (found == all.end()) return {};
   MetricFamily family = std::move(found->second);

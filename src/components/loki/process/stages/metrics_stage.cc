@@ -24,45 +24,60 @@ std::string shown_name(std::string_view name) {
   return exposition::escape_name(name, exposition::NameOf::metric);
 }
 
+// One line of a series on the page.
+struct ShownValue {
+  std::string_view suffix;
+  std::string_view bound;
+  double value = 0;
+};
+
 // Lines whose labels differ only in what isn't shown, and stages that count under one name, make
 // one series: their sum. A scraper would keep one of the values otherwise.
-void join_equal_series(MetricFamily& family) {
-  std::map<std::pair<std::string_view, const MetricLabels&>, MetricSample*> known;
-  std::vector<MetricSample> samples;
-  samples.reserve(family.samples.size());
-  for (MetricSample& sample : family.samples) {
-    const auto found = known.find({sample.name, sample.labels});
-    if (found != known.end()) {
-      found->second->value += sample.value;
-      continue;
-    }
-    MetricSample& kept = samples.emplace_back(std::move(sample));
-    known.emplace(std::pair<std::string_view, const MetricLabels&>(kept.name, kept.labels), &kept);
+void add_values(const CustomMetrics::Metric& metric, const CustomMetrics::Series& series,
+                std::vector<ShownValue>& sums) {
+  const bool is_first = sums.empty();
+  const auto add = [&](ShownValue next) {
+    const auto is_same = [&](const ShownValue& sum) {
+      return sum.suffix == next.suffix && sum.bound == next.bound;
+    };
+    const auto sum = is_first ? sums.end() : std::ranges::find_if(sums, is_same);
+    if (sum == sums.end()) return sums.push_back(next);
+    sum->value += next.value;
+  };
+  if (metric.type != MetricType::histogram) return add({"", "", series.value});
+  double count = 0;
+  for (size_t i = 0; i < series.counts.size(); ++i) {
+    count += static_cast<double>(series.counts[i]);
+    add({"_bucket", metric.bound_texts[i], count});
   }
-  family.samples = std::move(samples);
+  add({"_sum", "", series.value});
+  add({"_count", "", count});
 }
 
-void show(const CustomMetrics::Metric& metric, MetricFamily& family) {
-  const std::string& name = family.name = metric.name;
-  family.help = metric.help;
-  family.type = metric.type;
-  for (const auto& [hash, series] : metric.series) {
-    if (metric.type != MetricType::histogram) {
-      family.samples.push_back({name, series.labels, series.value});
-      continue;
+// Shows the metrics that have one name. The last one decides about the help and the type.
+void show_family(std::span<const CustomMetrics::Metric* const> metrics,
+                 std::span<const MetricLabel> constant, MetricSink& out) {
+  std::vector<std::pair<const CustomMetrics::Series*, size_t>> all;
+  for (size_t i = 0; i < metrics.size(); ++i)
+    for (const auto& [hash, series] : metrics[i]->series) all.emplace_back(&series, i);
+  std::ranges::sort(all, {},
+                    [](const auto& each) { return std::tie(each.first->labels, each.second); });
+  std::vector<ShownValue> sums;
+  for (size_t i = 0; i < all.size(); ++i) {
+    const auto [series, metric] = all[i];
+    add_values(*metrics[metric], *series, sums);
+    if (i + 1 < all.size() && all[i + 1].first->labels == series->labels) continue;
+    for (const ShownValue& sum : sums) {
+      out.add({.name = metrics.back()->name,
+               .help = metrics.back()->help,
+               .type = metrics.back()->type,
+               .suffix = sum.suffix,
+               .constant = constant,
+               .own = series->labels,
+               .bound = sum.bound,
+               .value = sum.value});
     }
-    double count = 0;
-    for (size_t i = 0; i < series.counts.size(); ++i) {
-      count += static_cast<double>(series.counts[i]);
-      MetricLabels labels;
-      labels.reserve(series.labels.size() + 1);
-      labels = series.labels;
-      labels.emplace_back("le",
-                          i < metric.bounds.size() ? format_double(metric.bounds[i]) : "+Inf");
-      family.samples.push_back({name + "_bucket", std::move(labels), count});
-    }
-    family.samples.push_back({name + "_sum", series.labels, series.value});
-    family.samples.push_back({name + "_count", series.labels, count});
+    sums.clear();
   }
 }
 
@@ -114,17 +129,20 @@ struct CustomMetrics::State {
 CustomMetrics::CustomMetrics(MetricRegistry& registry, Clock& clock, Logger logger,
                              MemoryBudget* memory)
     : registry_(registry), logger_(std::move(logger)), state_(std::make_shared<State>(memory)) {
-  registry.collector([state = state_, &clock](MetricFamilies& out) {
-    MutexLock lock(state->mutex);
+  registry.writer([state = state_, &clock, &registry](MetricSink& out) {
+    const MutexLock lock(state->mutex);
+    std::map<std::string_view, std::vector<const Metric*>> families;
     for (const Metric& metric : state->metrics)
-      if (!metric.series.empty()) show(metric, out[metric.name]);
+      if (!metric.series.empty()) families[metric.name].push_back(&metric);
+    for (const auto& [name, metrics] : families)
+      show_family(metrics, registry.constant_labels(), out);
     state->forget_idle(seconds_of(clock));
-    lock.unlock();
-    for (auto& [name, family] : out) join_equal_series(family);
   });
 }
 
 std::shared_ptr<CustomMetrics::Metric> CustomMetrics::add(Metric metric) {
+  for (const double bound : metric.bounds) metric.bound_texts.push_back(format_double(bound));
+  metric.bound_texts.emplace_back("+Inf");
   const MutexLock lock(state_->mutex);
   const auto place = state_->metrics.insert(state_->metrics.end(), std::move(metric));
   return {&*place, [state = state_, place](Metric*) {

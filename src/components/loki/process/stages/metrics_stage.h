@@ -121,7 +121,8 @@ class CustomMetrics {
     MetricType type = MetricType::counter;
     std::vector<double> bounds;
     int64_t idle_seconds_max = 0;
-    std::map<uint64_t, Series> series = {};  // The key is the hash of the labels.
+    std::vector<std::string> bound_texts = {};  // add() makes one for each bucket.
+    std::map<uint64_t, Series> series = {};     // The key is the hash of the labels.
   };
   enum class Change : unsigned char { add, set, observe };
 
