@@ -11,6 +11,7 @@ namespace {
 
 constexpr size_t remembered_max = 20'000;
 constexpr size_t remembered_bytes_max = 32 << 20;
+constexpr size_t copied_labels_max = 30'000;
 
 }  // namespace
 
@@ -68,26 +69,40 @@ const Series* SeriesCache::find(std::span<const Label> labels, uint64_t hash) {
   size_t place = hash & (places_.size() - 1);
   while (places_[place].series != nullptr) {
     Entry& entry = places_[place];
-    if (entry.hash == hash && std::ranges::equal(entry.labels, labels)) return entry.series;
+    if (entry.hash == hash && has_labels(entry, labels)) return entry.series;
     place = (place + 1) & (places_.size() - 1);
   }
   Entry& entry = places_[place];
   entry.series = store_.intern(labels).detach();
   entry.hash = hash;
-  store_.labels_of(*entry.series, entry.labels);
+  // One batch may have a stream for each line, so trim() alone wouldn't bound the copies.
+  if (labels_.size() < copied_labels_max) {
+    store_.labels_of(*entry.series, looked_up_);
+    entry.first_label = static_cast<uint32_t>(labels_.size());
+    entry.label_count = static_cast<uint32_t>(looked_up_.size());
+    labels_.insert(labels_.end(), looked_up_.begin(), looked_up_.end());
+  }
   ++used_;
   bytes_ += bytes_of(labels);
   return entry.series;
 }
 
+bool SeriesCache::has_labels(const Entry& entry, std::span<const Label> labels) {
+  if (entry.label_count > 0)
+    return std::ranges::equal(std::span(labels_).subspan(entry.first_label, entry.label_count),
+                              labels);
+  store_.labels_of(*entry.series, looked_up_);
+  return std::ranges::equal(looked_up_, labels);
+}
+
 void SeriesCache::grow() {
   std::vector<Entry> old = std::exchange(places_, {});
   places_.resize(std::max<size_t>(old.size() * 2, 64));
-  for (Entry& entry : old) {
+  for (const Entry& entry : old) {
     if (entry.series == nullptr) continue;
     size_t place = entry.hash & (places_.size() - 1);
     while (places_[place].series != nullptr) place = (place + 1) & (places_.size() - 1);
-    places_[place] = std::move(entry);
+    places_[place] = entry;
   }
 }
 
@@ -114,6 +129,7 @@ void SeriesCache::clear() {
     if (entry.series != nullptr) store_.release(*entry.series);
   }
   places_.clear();
+  labels_.clear();
   used_ = 0;
   bytes_ = 0;
   for (const auto& [series, labels] : streams_) store_.release(*series);

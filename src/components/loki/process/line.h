@@ -100,13 +100,19 @@ class SeriesCache {
   struct Entry {
     const Series* series = nullptr;  // Null: the place is free.
     uint64_t hash = 0;
-    std::vector<Label> labels;  // The texts are the store's.
+    // This is its part of `labels_`, which is empty if that had no room.
+    uint32_t first_label = 0;
+    uint32_t label_count = 0;
   };
+  bool has_labels(const Entry& entry, std::span<const Label> labels);
   void clear();
   void grow();
 
   SeriesStore& store_;
   std::vector<Entry> places_;  // A hash table with linear probing, which is at most half full.
+  // The texts of these labels are the store's.
+  std::vector<Label> labels_;
+  std::vector<Label> looked_up_;
   size_t used_ = 0;
   size_t bytes_ = 0;
   // The streams that came in; the last one is asked for again and again.

@@ -48,12 +48,23 @@ bool Outbox::is_full(Admit admit) const {
   });
 }
 
+// Streams are only forgotten, and full requests only compressed, between two slices. Nothing is
+// refused in here, so the slices of a batch can't fare differently.
 void Outbox::receive(const LogBatch& batch) {
-  const bool drops = !settings_.drops_for.empty() && is_full();
+  constexpr size_t slice_entries_max = 16'384;
+  const Fate fate = !settings_.drops_for.empty() && is_full() ? Fate::dropped : Fate::written;
+  LogBatch slice = batch;
+  for (auto rest = batch.entries; !rest.empty(); rest = rest.subspan(slice.entries.size())) {
+    slice.entries = rest.first(std::min(rest.size(), slice_entries_max));
+    receive_slice(slice, fate);
+  }
+}
+
+void Outbox::receive_slice(const LogBatch& batch, Fate fate) {
   take(batch.delivery, [&] {
     mutex_.assume_held();
     if (settings_.lanes == 0) set_lanes(lane_choice_.lanes(clock().steady()));
-    if (drops) {
+    if (fate == Fate::dropped) {
       drop(batch, "queue_is_full");
       // These have streams too, and a queue may be full for days.
       if (streams_.is_crowded()) sweep();

@@ -50,6 +50,8 @@ class Outbox final : public outgoing::Outbox {
   }
 
  private:
+  enum class Fate : unsigned char { written, dropped };
+  void receive_slice(const LogBatch& batch, Fate fate);
   std::unique_ptr<outgoing::OpenRequest> make_request(queue::OpenBatch::Options options) override;
   void sweep() override REQUIRES(mutex_);
   PushRequest& request_of(const Stream& stream) REQUIRES(mutex_);
