@@ -203,30 +203,31 @@ class Count final : public Processor<Arguments> {
         "github.com/open-telemetry/opentelemetry-collector-contrib/connector/countconnector";
     std::map<std::tuple<const void*, const void*, otlp::Digest>, Counted> counted;
     std::map<std::pair<const void*, Level>, Period> periods;  // By resource.
+    otlp::Attributes dimensions;  // Items reuse the list until a new point takes it.
     for (; !left.empty() && counted.size() < decoded_points_max(); left = left.subspan(1)) {
       const CompiledMetric& metric = left.front();
       if (metric.signal != batch.signal) continue;
-      TRY(edited.visit(
-          metric.conditions.level(), [&](ottl::Context& context) -> Result<ottl::Verdict> {
-            Period& period = periods[{context.resource, metric.conditions.level()}];
-            period.add(context, metric.conditions.level());
-            TRY(const bool holds,
-                metric.conditions.holds(context, ottl::ErrorMode::propagate, tally));
-            const auto dimensions = holds ? dimensions_of(metric, context) : std::nullopt;
-            if (!dimensions) return ottl::Verdict::keep;
-            ottl::Context target = context;
-            target.scope = &scope;
-            target.scope_schema_url = {};
-            const auto& into = made.scope_for(target);
-            Counted& each = counted[{&into, &metric, otlp::Digest().add(*dimensions)}];
-            if (each.count++ == 0) {
-              each.scope = &into;
-              each.metric = &metric;
-              each.attributes = *dimensions;
-              each.period = &period;
-            }
-            return ottl::Verdict::keep;
-          }));
+      TRY(edited.visit(metric.conditions.level(),
+                       [&](ottl::Context& context) -> Result<ottl::Verdict> {
+                         Period& period = periods[{context.resource, metric.conditions.level()}];
+                         period.add(context, metric.conditions.level());
+                         TRY(const bool holds,
+                             metric.conditions.holds(context, ottl::ErrorMode::propagate, tally));
+                         if (!holds || !find_dimensions(metric, context, dimensions))
+                           return ottl::Verdict::keep;
+                         ottl::Context target = context;
+                         target.scope = &scope;
+                         target.scope_schema_url = {};
+                         const auto& into = made.scope_for(target);
+                         Counted& each = counted[{&into, &metric, otlp::Digest().add(dimensions)}];
+                         if (each.count++ == 0) {
+                           each.scope = &into;
+                           each.metric = &metric;
+                           each.attributes = std::exchange(dimensions, {});
+                           each.period = &period;
+                         }
+                         return ottl::Verdict::keep;
+                       }));
     }
     if (counted.empty()) return otlp::Part();
     for (const auto& [key, each] : counted) add(each, made, edited.scratch());
@@ -234,24 +235,25 @@ class Count final : public Processor<Arguments> {
     return otlp::Part{.encoded = std::move(encoded), .items = counted.size()};
   }
 
-  // Nothing if the item lacks an attribute that has no default.
-  static std::optional<otlp::Attributes> dimensions_of(const CompiledMetric& metric,
-                                                       const ottl::Context& context) {
+  // Returns false if the item lacks an attribute that has no default.
+  static bool find_dimensions(const CompiledMetric& metric, const ottl::Context& context,
+                              otlp::Attributes& found) {
     const otlp::Attributes* places[] = {attributes_of(context, metric.conditions.level()),
                                         &context.scope->read().attributes,
                                         &context.resource->read().attributes};
-    otlp::Attributes found;
+    found.clear();
+    found.reserve(context.scratch, static_cast<uint32_t>(metric.arguments.attributes.size()));
     for (const DimensionArguments& dimension : metric.arguments.attributes) {
       const AnyValue* value = nullptr;
       for (const otlp::Attributes* place : places) {
         if (value == nullptr && place != nullptr) value = place->find(dimension.key);
       }
-      if (value == nullptr && dimension.default_value.is_null()) return std::nullopt;
+      if (value == nullptr && dimension.default_value.is_null()) return false;
       found.push_back(
           context.scratch,
           {dimension.key, value ? *value : any_value_of(dimension.default_value, context.scratch)});
     }
-    return found;
+    return true;
   }
 
   void add(const Counted& counted, Regrouped<Metric>& made, Scratch& scratch) const {

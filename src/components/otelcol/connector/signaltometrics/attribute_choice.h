@@ -83,9 +83,10 @@ class AttributeChoice {
     });
   }
 
-  Result<otlp::Attributes> choose(const otlp::Attributes& attributes,
-                                  ottl::Context& context) const {
-    otlp::Attributes found;
+  // Replaces what `found` has, in the same memory.
+  Result<> choose(const otlp::Attributes& attributes, ottl::Context& context,
+                  otlp::Attributes& found) const {
+    found.clear();
     const auto take = [&](std::string_view key, const otlp::AnyValue* value,
                           const Value& otherwise) {
       if (value != nullptr) {
@@ -104,7 +105,7 @@ class AttributeChoice {
       for (const auto& [each, keys] : entries_)
         take(each.key, attributes.find(each.key), each.default_value);
     }
-    return found;
+    return {};
   }
 
  private:

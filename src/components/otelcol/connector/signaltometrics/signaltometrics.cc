@@ -269,6 +269,7 @@ class SignalToMetrics final : public Processor<Arguments> {
         "github.com/open-telemetry/opentelemetry-collector-contrib/connector/"
         "signaltometricsconnector";
     std::map<std::tuple<const void*, const void*, otlp::Digest>, Series> all;
+    Attributes attributes;  // Items reuse the list until a new series takes it.
     for (; !left.empty() && all.size() < decoded_points_max(); left = left.subspan(1)) {
       const CompiledMetric& metric = left.front();
       if (metric.signal != batch.signal) continue;
@@ -282,8 +283,9 @@ class SignalToMetrics final : public Processor<Arguments> {
           TRY(tally.add(metric.arguments.name, error, mode));
           return ottl::Verdict::keep;
         };
-        const auto attributes = metric.attributes.choose(attributes_of(context), context);
-        if (!attributes) return skip(attributes.error());
+        const Result<> found =
+            metric.attributes.choose(attributes_of(context), context, attributes);
+        if (!found) return skip(found.error());
         if (seen != context.resource) {
           const auto chosen = resource_attributes(metric, context, instance);
           if (!chosen) return skip(chosen.error());
@@ -297,13 +299,13 @@ class SignalToMetrics final : public Processor<Arguments> {
         target.scope = &scope;
         target.scope_schema_url = {};
         const auto& into = made.scope_for(target);
-        Series& series = all[{&into, &metric, otlp::Digest().add(*attributes)}];
+        Series& series = all[{&into, &metric, otlp::Digest().add(attributes)}];
         const auto recorded = record(metric, context, series);
         if (!recorded) return skip(recorded.error());
         if (*recorded && series.metric == nullptr) {
           series.scope = &into;
           series.metric = &metric;
-          series.attributes = *attributes;
+          series.attributes = std::exchange(attributes, {});
         }
         return ottl::Verdict::keep;
       };
@@ -333,7 +335,7 @@ class SignalToMetrics final : public Processor<Arguments> {
     if (metric.arguments.include_resource_attributes.empty()) {
       for (const otlp::KeyValue& pair : all) result.push_back(context.scratch, pair);
     } else {
-      TRY(result, metric.resource_attributes.choose(all, context));
+      TRY(metric.resource_attributes.choose(all, context, result));
     }
     result.set(context.scratch, "signal_to_metrics.service.instance.id", AnyValue::text(instance));
     return result;

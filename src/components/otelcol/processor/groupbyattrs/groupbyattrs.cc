@@ -31,6 +31,51 @@ struct Arguments {
   }
 };
 
+// Counts the items of a batch with and without attributes to group by.
+struct Counts {
+  size_t grouped = 0;
+  size_t others = 0;
+};
+
+// Takes the keys out of items. A decoded item is many times as large as an encoded one, so only one
+// is decoded at a time.
+class KeyTaker {
+ public:
+  // Both outlive the items that take_from() returns.
+  KeyTaker(const std::vector<std::string>& keys, Scratch& of_batch)
+      : keys_(keys), of_batch_(of_batch) {}
+
+  template <class Item>
+  struct Taken {
+    otlp::Attributes moved;  // The list and those in it are valid until the next call.
+    Lazy<Item> rest;
+  };
+  template <class Item>
+  Taken<Item> take_from(const Lazy<Item>& item) {
+    of_item_.reset();
+    const Lazy<Item> decoded(item.encoded(), of_item_);
+    otlp::Attributes moved;
+    for (const std::string& key : keys_) {
+      if (const AnyValue* value = decoded.read().attributes.find(key))
+        moved.push_back(of_item_, {key, *value});
+    }
+    ++(moved.empty() ? counts_.others : counts_.grouped);
+    if (moved.empty()) return {moved, item};
+    for (const otlp::KeyValue& pair : moved) decoded.edit().attributes.remove(pair.key);
+    encoded_.clear();
+    decoded.append_to(encoded_);
+    return {moved, Lazy<Item>(of_batch_.keep(std::string_view(encoded_)), of_batch_)};
+  }
+  const Counts& counts() const { return counts_; }
+
+ private:
+  const std::vector<std::string>& keys_;
+  Scratch& of_batch_;
+  Scratch of_item_{4 << 10};
+  std::string encoded_;
+  Counts counts_;
+};
+
 class GroupByAttributes final : public Processor<Arguments> {
  public:
   using Processor::Processor;
@@ -65,12 +110,6 @@ class GroupByAttributes final : public Processor<Arguments> {
                : regroup<otlp::LogRecord>(edited, ottl::Level::log, *keys);
   }
 
-  // Counts the items of a batch with and without attributes to group by.
-  struct Counts {
-    size_t grouped = 0;
-    size_t others = 0;
-  };
-
   void count(std::string_view what, const Counts& counts, size_t groups) {
     static const std::vector<double> bounds = {0,   5,   10,   25,   50,   75,   100,  250,
                                                500, 750, 1000, 2500, 5000, 7500, 10000};
@@ -93,26 +132,11 @@ class GroupByAttributes final : public Processor<Arguments> {
     add("non_", counts.others);
   }
 
-  // Takes the keys out of the attributes.
-  static otlp::Attributes move(const std::vector<std::string>& keys, Counts& counts,
-                               const otlp::Attributes& attributes, const auto& edit,
-                               Scratch& scratch) {
-    otlp::Attributes moved;
-    for (const std::string& key : keys) {
-      if (const AnyValue* value = attributes.find(key)) {
-        moved.push_back(scratch, {scratch.keep(std::string_view(key)), *value});
-      }
-    }
-    for (const otlp::KeyValue& pair : moved) edit().remove(pair.key);
-    ++(moved.empty() ? counts.others : counts.grouped);
-    return moved;
-  }
-
   template <class Item>
   Result<std::string> regroup(EditedBatch& edited, ottl::Level level,
                               const std::vector<std::string>& keys) {
     Regrouped<Item> groups(edited.scratch(), edited.budget());
-    Counts counts;
+    KeyTaker taker(keys, edited.scratch());
     TRY(edited.visit(level, [&](ottl::Context& context) -> Result<ottl::Verdict> {
       const Lazy<Item>* item = nullptr;
       if constexpr (std::is_same_v<Item, otlp::Span>) {
@@ -120,32 +144,28 @@ class GroupByAttributes final : public Processor<Arguments> {
       } else {
         item = context.log;
       }
-      const otlp::Attributes moved = move(
-          keys, counts, item->read().attributes,
-          [&]() -> otlp::Attributes& { return item->edit().attributes; }, context.scratch);
-      groups.scope_for(context, moved).edit().items.push_back(context.scratch, *item);
+      const auto [moved, rest] = taker.take_from(*item);
+      groups.scope_for(context, moved).edit().items.push_back(context.scratch, rest);
       return ottl::Verdict::keep;
     }));
-    count(level == ottl::Level::span ? "spans" : "logs", counts, groups.resources());
+    count(level == ottl::Level::span ? "spans" : "logs", taker.counts(), groups.resources());
     return groups.encoded();
   }
 
   Result<std::string> regroup_metrics(EditedBatch& edited, const std::vector<std::string>& keys) {
     Regrouped<Metric> groups(edited.scratch(), edited.budget());
-    Counts counts;
+    KeyTaker taker(keys, edited.scratch());
     TRY(edited.visit(ottl::Level::metric, [&](ottl::Context& context) -> Result<ottl::Verdict> {
       const Metric& metric = context.metric().read();
       otlp::visit_data(metric, [&](const auto& data) {
         for (const auto& point : data.read().points) {
-          const otlp::Attributes moved = move(
-              keys, counts, point.read().attributes,
-              [&]() -> otlp::Attributes& { return point.edit().attributes; }, context.scratch);
-          groups.add_point(groups.scope_for(context, moved), metric, data, point);
+          const auto [moved, rest] = taker.take_from(point);
+          groups.add_point(groups.scope_for(context, moved), metric, data, rest);
         }
       });
       return ottl::Verdict::keep;
     }));
-    count("metrics", counts, groups.resources());
+    count("metrics", taker.counts(), groups.resources());
     return groups.encoded();
   }
 

@@ -44,7 +44,8 @@ class Regrouped {
     attributes.reserve(scratch_, resource.attributes.size() + added.size());
     for (const otlp::KeyValue& pair : resource.attributes)
       attributes.push_back(scratch_, {pair.key, pair.value.deep_copy(scratch_)});
-    for (const otlp::KeyValue& pair : added) attributes.set(scratch_, pair.key, pair.value);
+    for (const otlp::KeyValue& pair : added)
+      attributes.set(scratch_, pair.key, pair.value.deep_copy(scratch_));
     otlp::Digest key = otlp::Digest().add(attributes);
     if (schemas_ == Schemas::apart) key.add(context.resource_schema_url.read());
     const auto [found, is_new] = resources_.try_emplace(key);

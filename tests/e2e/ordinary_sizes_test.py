@@ -1,0 +1,127 @@
+"""Gives a program with little memory what large installations bring: many archives, targets, series and streams."""
+import bz2
+import gzip
+import json
+import tempfile
+import unittest
+
+from entrance_test import post
+from peers import Alloy, Story, eventually, free_port, http
+from products_test import MIB, field, peak_bytes
+from sender_shapes_test import is_listening
+
+LIMIT = 128 * MIB
+
+
+def attribute(key, value):
+    return field(6, field(1, key) + field(2, field(1, value)))
+
+
+class OrdinarySizes(Story):
+
+    def start(self, config):
+        self.alloy = self.enter(Alloy(tempfile.mkdtemp(dir=self.folder), config, ["--stability.level=experimental"],
+                                      wrap=["env", f"GOMEMLIMIT={LIMIT}"]))
+
+    def check_peak(self):
+        self.assertLess(peak_bytes(self.alloy.child.pid), LIMIT)
+
+    def write_archives(self, count, compress, lines):
+        """They only differ in their first line, so the rest is compressed once."""
+        rest = compress("".join(f"{number:08} {'ab' * 500}\n" for number in range(lines - 1)).encode())
+        for number in range(count):
+            (self.folder / f"log-{number}-x.packed").write_bytes(compress(f"archive {number}\n".encode()) + rest)
+
+    def test_loki_source_file_unpacks_few_archives_at_a_time(self):
+        self.write_archives(60, bz2.compress, 1200)
+        self.start(f'''loki.source.file "a" {{
+            targets = [{{__path__ = "{self.folder}/*.packed"}}]
+            file_match {{ enabled = true }}
+            decompression {{\nenabled = true\nformat = "bz2"\n}}
+            forward_to = []
+        }}''')
+        eventually(lambda: self.alloy.metric_sum("loki_source_file_read_lines_total") == 60 * 1200)
+        self.check_peak()
+
+    def test_filelog_unpacks_few_archives_at_a_time(self):
+        self.write_archives(400, gzip.compress, 1200)
+        self.start(f'''otelcol.receiver.filelog "a" {{
+            include = ["{self.folder}/*.packed"]
+            start_at = "beginning"
+            compression = "gzip"
+            output {{ logs = [otelcol.exporter.nop.a.input] }}
+        }}
+        otelcol.exporter.nop "a" {{ }}''')
+        eventually(lambda: self.alloy.metric_sum("otelcol_receiver_accepted_log_records_total") == 400 * 1200)
+        self.check_peak()
+
+    def test_relabelled_targets_share_their_discovered_labels(self):
+        labels = {f"__meta_kubernetes_pod_label_name_{i}": f"the-value-{i}" for i in range(25)}
+        (self.folder / "targets.json").write_text(json.dumps([{"targets": [f"pod-{i}:80" for i in range(12_000)], "labels": labels}]))
+        self.start(f'discovery.file "a" {{ files = ["{self.folder}/targets.json"] }}\n' + "".join(
+            f'discovery.relabel "r{i}" {{\ntargets = discovery.file.a.targets\nrule {{\ntarget_label = "job"\nreplacement = "job-{i}"\n}}\n}}\n'
+            f'discovery.relabel "last{i}" {{\ntargets = discovery.relabel.r{i}.output\n'
+            'rule {\nsource_labels = ["__address__"]\nregex = "pod-11999:80"\naction = "keep"\n}\n}\n'
+            f'discovery.relabel "shown{i}" {{ targets = discovery.relabel.last{i}.output }}\n' for i in range(8)))
+        for i in range(8):
+            eventually(lambda i=i: f"job-{i}" in str(self.alloy.component(f"discovery.relabel.shown{i}")))
+        self.check_peak()
+
+    def push_ids(self, count, stages, behind):
+        """Pushes lines that each get a stream of their own."""
+        port = free_port()
+        self.start(f'''loki.source.api "a" {{
+            http {{\nlisten_address = "127.0.0.1"\nlisten_port = {port}\n}}
+            forward_to = [loki.process.a.receiver]
+        }}
+        loki.process "a" {{
+            stage.logfmt {{ mapping = {{id = "", took = ""}} }}
+            stage.static_labels {{ values = {{cluster = "production", namespace = "shop"}} }}
+            stage.labels {{ values = {{id = ""}} }}
+            {stages}
+            forward_to = [{behind}]
+        }}
+        loki.write "a" {{\nendpoint {{ url = "http://127.0.0.1:{free_port()}/" }}\n}}''')
+        eventually(lambda: is_listening("tcp", port))
+        self.assertEqual(post(port, "/loki/api/v1/raw", b"".join(b"id=%d took=2\n" % i for i in range(count))), 204)
+
+    def test_a_push_may_have_a_stream_for_each_line(self):
+        self.push_ids(200_000, "", "loki.write.a.receiver")
+        self.assertEqual(self.alloy.metric_sum("alloy_writer_received_entries_total"), 200_000)
+        self.check_peak()
+
+    def test_many_histograms_of_a_stage_are_served(self):
+        self.push_ids(20_000, 'stage.metrics {\nmetric.histogram {\nname = "took"\nbuckets = [1, 2, 3, 4, 5]\n}\n}', "")
+        status, page = http(self.alloy.url("/metrics"))
+        self.assertEqual((status, page.count("\nloki_process_custom_took_count{")), (200, 20_000))
+        self.check_peak()
+
+    def push_records(self, count, name, arguments, made):
+        """The records have twelve attributes, of which the first has a hundred values."""
+        port = free_port()
+        self.start(f'''otelcol.receiver.otlp "a" {{
+            http {{ endpoint = "127.0.0.1:{port}" }}
+            output {{ logs = [{name}.a.input] }}
+        }}
+        {name} "a" {{\n{arguments}\noutput {{ {made} = [otelcol.exporter.nop.a.input] }}\n}}
+        otelcol.exporter.nop "a" {{ }}''')
+        eventually(lambda: is_listening("tcp", port))
+        others = b"".join(attribute(b"%x" % i, b"v") for i in range(11))
+        records = b"".join(field(2, attribute(b"k", b"%d" % i) + others) for i in range(100))
+        self.assertEqual(post(port, "/v1/logs", field(1, field(2, records * (count // 100)))), 200)
+        self.check_peak()
+
+    def test_groupbyattrs_decodes_one_item_at_a_time(self):
+        self.push_records(100_000, "otelcol.processor.groupbyattrs", 'keys = ["k"]', "logs")
+        self.assertEqual(self.alloy.metric_sum("otelcol_exporter_nop_discarded_log_records_total"), 100_000)
+
+    def test_connectors_take_no_memory_for_each_item_and_metric(self):
+        for name, kind in (("count", ""), ("signaltometrics", 'sum { value = "1" }')):
+            with self.subTest(name):
+                metrics = "".join(f'logs {{\nname = "m{i}"\nattributes {{ key = "k" }}\n{kind}\n}}\n' for i in range(25))
+                self.push_records(40_000, f"otelcol.connector.{name}", metrics, "metrics")
+                self.assertEqual(self.alloy.metric_sum("otelcol_exporter_nop_discarded_metric_points_total"), 25 * 100)
+
+
+if __name__ == "__main__":
+    unittest.main()
