@@ -363,6 +363,24 @@ Task<> Sender::drain(std::shared_ptr<Sender> self, Duration time) {
   }
 }
 
+bool Sender::has_unqueued() const {
+  const MutexLock lock(mutex_);
+  return unqueued_stats_.records_pending > 0;
+}
+
+Task<> Sender::retire(std::shared_ptr<Sender> self, StopSource run) {
+  const SteadyTime end = real_clock().steady() + drain_time_default;
+  {
+    const MutexLock lock(self->mutex_);
+    const SteadyTime now = self->options_.clock.steady();
+    self->attempts_until_ = now + drain_time_default - last_answers_time;
+    self->schedule_.hurry(now, SteadyTime::min());
+  }
+  while (real_clock().steady() < end && self->has_unqueued() && !self->is_drained())
+    co_await self->request_ended_.wait({}, drain_poll);
+  run.request_stop();
+}
+
 void Sender::end_run() {
   count_drops();
   MutexLock lock(mutex_);

@@ -63,6 +63,10 @@ class Sender final {
   // Waits for at most `time` while the endpoint accepts the remaining data, or throughout the grace
   // period even if it fails. It logs how much is left. Call it before asking run() to stop.
   static Task<> drain(std::shared_ptr<Sender> self, Duration time);
+  // Stops the run of a sender whose endpoint is gone. Records that are in no log first get their
+  // answer: a cancelled one may have arrived, and its source would give it to the next tenant too.
+  static Task<> retire(std::shared_ptr<Sender> self, StopSource run);
+  bool has_unqueued() const;
 
   size_t requests_allowed() const;
   // See Concurrency::answer_time().

@@ -319,7 +319,8 @@ std::vector<DurableQueue::Outlet> DurableQueue::set_outputs(const std::vector<Ou
       is_command && context_.files->is_missing(place_.component + "/" + keeps_owners_mark);
   const Heirs heirs =
       find_heirs(former, next, is_free ? Inheritance::by_command : Inheritance::same_owner);
-  leads_to_components_ = std::ranges::any_of(outputs, &Output::is_component);
+  const bool led_to_components =
+      std::exchange(leads_to_components_, std::ranges::any_of(outputs, &Output::is_component));
   const auto was_served = [&](const std::string& key) { return is_served_by(key, former); };
   if (leads_to_components_ && context_.stored != nullptr && context_.stored->is_loading() &&
       !std::ranges::all_of(keys.next, was_served))
@@ -346,8 +347,16 @@ std::vector<DurableQueue::Outlet> DurableQueue::set_outputs(const std::vector<Ou
   std::vector<RunningOutlet> gone = replace_outlets(outputs, keys, heirs);
   const bool is_running = is_running_;
   lock.unlock();
-  for (RunningOutlet& outlet : gone)
-    if (outlet.stop) outlet.stop->request_stop();
+  for (RunningOutlet& outlet : gone) {
+    if (!outlet.stop) continue;
+    // A component that was an output may lead to another tenant by now, unlike a backend.
+    if (led_to_components || !outlet.sender->has_unqueued()) {
+      outlet.stop->request_stop();
+    } else {
+      outlet.sender->hold();
+      tasks_.spawn(Sender::retire(outlet.sender, *outlet.stop));
+    }
+  }
   for (size_t i = 0; i < former.size(); ++i)
     if (heirs[i].empty() && !contains(keys_in(undecided_), former[i]))
       keep_without_owner(former[i]);
