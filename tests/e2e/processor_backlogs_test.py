@@ -1,6 +1,7 @@
 """Data that waits in a processor keeps to its tenant and to its own pipeline."""
 import collections
 import gzip
+import re
 import signal
 import threading
 import unittest
@@ -107,6 +108,56 @@ class Tenants(Processors):
             block("otelcol.exporter.loki", "l", "forward_to = [loki.process.p.receiver]")
             + block("loki.process", "p", f'stage.tenant {{ value = "{tenant}" }}\nforward_to = [loki.write.w.receiver]')
             + block("loki.write", "w", endpoint("loki.write", self.backend.url("site")))))
+
+    def check_that_a_shared_backlog_stays_with_its_tenants(self, change):
+        client, fork = Client("points"), "otelcol.processor.attributes"
+
+        def config(tenant):
+            return (client.receiver(f"{BATCH}.b") + processor(BATCH, "b", "points", [f"{fork}.f"])
+                    + processor(fork, "f", "points", [f"{EXPORTER}.stays", f"{EXPORTER}.e"])
+                    + exporter("stays", self.backend.url("stays"), SMALL_QUEUE)
+                    + for_tenant(exporter("e", self.backend.url("site"), SMALL_QUEUE), tenant))
+        self.start(config("a"))
+        client.send(ITEMS)
+        eventually(lambda: self.flow("waiting", BATCH) == 0, what="the backlog to reach the exporters")
+        change(config("b"))
+        self.backend.status = 200
+        client.send(1, team="blue")
+        eventually(lambda: self.backend.taken["site/b"] and self.flow("waiting") == 0, what="the new tenant's item")
+        change(config("a"))
+        items = client.acknowledged
+        self.check_arrivals({"stays": items, "site/a": items[:ITEMS], "site/b": items[ITEMS:]})
+
+    def test_a_shared_backlog_stays_with_its_tenants_at_a_reload(self):
+        self.check_that_a_shared_backlog_stays_with_its_tenants(self.reload)
+
+    def test_a_shared_backlog_stays_with_its_tenants_at_a_restart(self):
+        self.check_that_a_shared_backlog_stays_with_its_tenants(self.restart)
+
+    def test_held_lines_reach_only_the_former_tenant_of_an_exporter_without_a_queue(self):
+        lines, log = collections.defaultdict(list), self.folder / "app.log"
+
+        class Handler(Quiet):
+            def do_POST(self):
+                body = gzip.decompress(self.rfile.read(int(self.headers["Content-Length"])))
+                lines[self.headers["X-Scope-OrgID"]] += re.findall(rb"line \d", body)
+                self.answer(200, b"", "application/x-protobuf")
+        server = self.enter(Server(Handler))
+
+        def config(tenant):
+            return (block("loki.source.file", "f", f'targets = [{{__path__ = "{log}"}}]\nforward_to = [loki.process.p.receiver]')
+                    + block("loki.process", "p", 'stage.multiline {\nfirstline = "^line"\nmax_wait_time = "1h"\n}\n'
+                            "forward_to = [otelcol.receiver.loki.r.receiver]")
+                    + block("otelcol.receiver.loki", "r", output("logs", [f"{EXPORTER}.e.input"]))
+                    + for_tenant(exporter("e", f"http://{server.address}", "enabled = false"), tenant))
+        log.write_text("line 1\nline 2\n")
+        self.start(config("a"))
+        eventually(lambda: lines["a"], what="the first block")
+        self.reload(config("b"))
+        with open(log, "a") as appended:
+            appended.write("line 3\nline 4\n")
+        eventually(lambda: len(lines["a"] + lines["b"]) >= 3, what="three blocks")
+        self.assertEqual(lines, {"a": [b"line 1", b"line 2"], "b": [b"line 3"]})
 
     def test_the_backlog_of_failover_waits_for_its_account_although_the_standby_stays(self):
         client, failover = Client("points"), "otelcol.connector.failover"

@@ -95,7 +95,7 @@ struct Handover {
 };
 
 // Says who offers a batch again that has failed after it was taken.
-enum class Retrier : unsigned char { source, client };
+enum class Retrier : unsigned char { source, queue, client };
 
 // A batch that was refused comes again with the same delivery, one that failed later with another.
 std::shared_ptr<Handover> begin_handover(std::shared_ptr<void>* kept, Retrier retrier) {
@@ -113,7 +113,7 @@ std::shared_ptr<Handover> begin_handover(std::shared_ptr<void>* kept, Retrier re
         waiting->is_settled = true;
         waiting->settled.notify();
       });
-  if (kept != nullptr && retrier == Retrier::source) {
+  if (kept != nullptr && retrier != Retrier::client) {
     handover->delivery->follow_branches(last ? last->settlement.failed_branches
                                              : std::vector<Delivery::Branch>());
   }
@@ -127,6 +127,7 @@ Task<std::optional<Refusal>> hand_over(Next next, otlp::Batch batch, StopToken s
   std::shared_ptr<Handover> handover = begin_handover(kept, retrier);
   batch.delivery = handover->delivery;
   if (batch.is_stored) batch.delivery->mark_stored();
+  if (retrier == Retrier::queue) batch.delivery->mark_queued();
   if (admit != Admit::within_size) batch.delivery->set_admit(admit);
   if (auto received = offer_to(next, batch); !received) {
     Refusal refusal = Refusal::of(received.error());
@@ -144,7 +145,7 @@ Task<std::optional<Refusal>> hand_over(Next next, otlp::Batch batch, StopToken s
     co_return Refusal{.code = StatusCode::cancelled, .message = "context canceled"};
   }
   if (handover->settlement.outcome == Delivery::Outcome::delivered) co_return std::nullopt;
-  if (kept != nullptr && retrier == Retrier::source && !handover->settlement.refusal.is_permanent)
+  if (kept != nullptr && retrier != Retrier::client && !handover->settlement.refusal.is_permanent)
     *kept = handover;
   co_return handover->settlement.refusal;
 }
@@ -248,7 +249,7 @@ Task<std::optional<Refusal>> deliver(ConsumerPointer consumer, otlp::Batch batch
                                      std::shared_ptr<void>* kept, std::function<void()> taken,
                                      Admit admit) {
   return hand_over(std::move(consumer), std::move(batch), std::move(stop), kept, std::move(taken),
-                   admit);
+                   admit, Retrier::queue);
 }
 
 }  // namespace alloy::otelcol
