@@ -309,8 +309,18 @@ void Log::add_reader(const std::string& key, const std::string& like) {
 std::shared_ptr<Reader> Log::reader(const std::string& key, std::shared_ptr<Event> appended) {
   const Releaser releaser(*this);
   const MutexLock lock(mutex_);
-  const auto state = find_or_add(key);
-  state->progress.rewind();
+  const auto former = find_or_add(key);
+  former->progress.rewind();
+  // Earlier handles keep the former state. A sender that is still ending would otherwise move the
+  // position under the new handle, which would then take the records in between for damaged.
+  const auto state = readers_[key] =
+      std::make_shared<ReaderState>(ReaderState{.key = key,
+                                                .progress = former->progress,
+                                                .file = std::move(former->file),
+                                                .stored = former->stored,
+                                                .dropped = former->dropped,
+                                                .appended = former->appended});
+  former->removed = true;
   if (appended) state->appended = std::move(appended);
   return std::shared_ptr<Reader>(new Reader(shared_from_this(), state));
 }

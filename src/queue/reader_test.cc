@@ -31,4 +31,21 @@ TEST_CASE("a record can be read by its number until it is acknowledged, in any o
   CHECK(payload(second - 1) == "one");
 }
 
+TEST_CASE("an earlier handle of a reader doesn't move the position under its successor") {
+  MemoryFileSystem files;
+  ManualClock clock;
+  const auto log = Log::open({.folder = "q", .files = &files, .clock = &clock}).value();
+  const auto former = log->reader("a");
+  const uint64_t first = log->append({}, "one");
+  log->append({}, "two");
+  const auto next = log->reader("a");
+  CHECK(next->next().value().value().payload == "one");
+  former->close();
+  former->acknowledge(first);
+  CHECK_FALSE(former->next().value().has_value());
+  CHECK(next->next().value().value().payload == "two");
+  CHECK(next->stats().records_pending == 2);
+  CHECK(log->stats().damages == 0);
+}
+
 }  // namespace alloy::queue

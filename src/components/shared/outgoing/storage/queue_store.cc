@@ -136,8 +136,10 @@ void QueueStore::pass_on(const std::map<std::string, std::vector<std::string>>& 
         if (log->reader_stats(key).position <= log->reader_stats(slowest).position) continue;
         log->remove_reader(key);
       }
-      // A renamed reader keeps its handle, so its sender can finish what is under way.
-      heirs[slowest] == 1 ? log->rename_reader(slowest, key) : log->add_reader(key, slowest);
+      // A renamed reader keeps its handle, so its sender can finish what is under way. But what one
+      // of several former senders finishes hasn't reached the destinations of the others.
+      const bool is_renamed = heirs[slowest] == 1 && former.size() == 1;
+      is_renamed ? log->rename_reader(slowest, key) : log->add_reader(key, slowest);
     }
     for (const auto& [former, count] : heirs)
       if (!former_keys.contains(former)) log->remove_reader(former);
