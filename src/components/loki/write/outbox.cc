@@ -48,40 +48,39 @@ bool Outbox::is_full(Admit admit) const {
   });
 }
 
-// Streams are only forgotten, and full requests only compressed, between two slices. Nothing is
-// refused in here, so the slices of a batch can't fare differently.
 void Outbox::receive(const LogBatch& batch) {
-  constexpr size_t slice_entries_max = 16'384;
-  const Fate fate = !settings_.drops_for.empty() && is_full() ? Fate::dropped : Fate::written;
-  LogBatch slice = batch;
-  for (auto rest = batch.entries; !rest.empty(); rest = rest.subspan(slice.entries.size())) {
-    slice.entries = rest.first(std::min(rest.size(), slice_entries_max));
-    receive_slice(slice, fate);
-  }
-}
-
-void Outbox::receive_slice(const LogBatch& batch, Fate fate) {
+  const bool drops = !settings_.drops_for.empty() && is_full();
   take(batch.delivery, [&] {
     mutex_.assume_held();
     if (settings_.lanes == 0) set_lanes(lane_choice_.lanes(clock().steady()));
-    if (fate == Fate::dropped) {
+    if (drops) {
       drop(batch, "queue_is_full");
       // These have streams too, and a queue may be full for days.
       if (streams_.is_crowded()) sweep();
       return;
     }
-    const int64_t read_at_ns =
-        batch.read_at_ns != 0 ? batch.read_at_ns : clock().wall().time_since_epoch().count();
-    group(batch);
-    for (Stream* stream : streams_of_batch_) {
-      if (stream->refusal.empty()) {
-        write(batch, *stream, read_at_ns / 1000);
-      } else {
-        refuse(batch, *stream);
-      }
+    // A batch may have a stream for each entry, and streams are only forgotten between two slices.
+    constexpr size_t slice_entries_max = 16'384;
+    LogBatch slice{.read_at_ns = batch.read_at_ns};
+    for (auto rest = batch.entries; !rest.empty(); rest = rest.subspan(slice.entries.size())) {
+      slice.entries = rest.first(std::min(rest.size(), slice_entries_max));
+      write(slice);
     }
-    if (streams_.is_crowded()) sweep();
   });
+}
+
+void Outbox::write(const LogBatch& batch) {
+  const int64_t read_at_ns =
+      batch.read_at_ns != 0 ? batch.read_at_ns : clock().wall().time_since_epoch().count();
+  group(batch);
+  for (Stream* stream : streams_of_batch_) {
+    if (stream->refusal.empty()) {
+      write(batch, *stream, read_at_ns / 1000);
+    } else {
+      refuse(batch, *stream);
+    }
+  }
+  if (streams_.is_crowded()) sweep();
 }
 
 // That of the endpoint which is furthest behind.

@@ -50,13 +50,12 @@ class Outbox final : public outgoing::Outbox {
   }
 
  private:
-  enum class Fate : unsigned char { written, dropped };
-  void receive_slice(const LogBatch& batch, Fate fate);
   std::unique_ptr<outgoing::OpenRequest> make_request(queue::OpenBatch::Options options) override;
   void sweep() override REQUIRES(mutex_);
   PushRequest& request_of(const Stream& stream) REQUIRES(mutex_);
   LaneChoice::Backlog backlog() const REQUIRES(mutex_);
   void group(const LogBatch& batch) REQUIRES(mutex_);
+  void write(const LogBatch& batch) REQUIRES(mutex_);
   void write(const LogBatch& batch, Stream& stream, int64_t read_at_us) REQUIRES(mutex_);
   bool write(PushRequest& request, Stream& stream, const LogEntry& entry, int64_t read_at_us)
       REQUIRES(mutex_);
