@@ -22,4 +22,8 @@ struct StartPosition {
 // Returns nothing if the file must be left alone, because its position can't be understood.
 std::optional<StartPosition> find_start_position(Turn& turn, const FoundFile& found);
 
+// Tells whether the marks of a compressed target leave it open that one of its archives has text
+// that wasn't delivered.
+bool may_have_unread_archive(std::span<const ReadMark> marks);
+
 }  // namespace alloy::file_tail

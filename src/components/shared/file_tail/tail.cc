@@ -77,7 +77,7 @@ Tail::Next Tail::work(ReadBuffers& buffers) {
     }
     // The next reader may free the marks, so late acknowledgements must not update them.
     for (size_t i = 0; i < files_.size(); ++i) files_[i].ledger()->abandon();
-    turn_.environment.unpacking->give_back(this, turn_.key.path);
+    turn_.environment.unpacking->give_back(this, turn_.key.path, turn_.now());
     forget(Position::stays);
     return {.is_over = true};
   }
@@ -119,13 +119,16 @@ void Tail::begin_turn() {
 // Does the same as read_files(), but only in the target's turn to unpack.
 bool Tail::read_archives(ReadBuffers& buffers) {
   UnpackingTurns& turns = *turn_.environment.unpacking;
+  // A removed target that has nothing more to read ends without a turn.
+  if (is_retired() && !files_.empty() && files_.last().is_open() && is_current(files_.last()))
+    limit_last_read(files_.last());
   bool needs_turn = false;
   for (size_t i = 0; i < files_.size(); ++i) needs_turn |= files_[i].needs_reading();
   awaits_unpacking_ = needs_turn && !turns.take(this, turn_.key.path, turn_.now(), files_.waker());
   const bool has_more = !awaits_unpacking_ && read_files(buffers);
   if (has_more || is_refused_) return has_more;
   for (size_t i = 0; i < files_.size(); ++i) files_[i].drop_source();
-  if (!awaits_unpacking_) turns.give_back(this, turn_.key.path);
+  if (!awaits_unpacking_) turns.give_back(this, turn_.key.path, turn_.now());
   return false;
 }
 

@@ -1,39 +1,25 @@
 // This part of Tail opens and closes its file, so that files take turns when descriptors are
 // scarce.
-#include <algorithm>
-#include <sys/resource.h>
-
+#include "components/shared/file_tail/descriptor_limits.h"
 #include "components/shared/file_tail/tail.h"
 
 namespace alloy::file_tail {
-namespace {
-
-// The kernel assigns the lowest free descriptor, so a descriptor's number shows how many are left.
-struct DescriptorLimits {
-  int64_t kept = 0;    // A file with a descriptor from here on is closed once it is fully read.
-  int64_t opened = 0;  // Higher descriptors are left for connections, queues and searches.
-};
-
-DescriptorLimits descriptor_limits() {
-  rlimit limit = {.rlim_cur = RLIM_INFINITY, .rlim_max = RLIM_INFINITY};
-  ::getrlimit(RLIMIT_NOFILE, &limit);
-  const auto all = static_cast<int64_t>(std::min<rlim_t>(limit.rlim_cur, rlim_t{1} << 31));
-  const int64_t reserve = std::min(std::clamp<int64_t>(all / 16, 64, 2048), all / 4);
-  // A closed file can be deleted with unread lines, so as many files as possible are kept open. But
-  // others get the lowest free numbers too, and files must still have turns when they use the
-  // whole reserve.
-  return {.kept = all - 2 * reserve - reserve / 4, .opened = all - reserve};
-}
-
-}  // namespace
 
 void Tail::open() {
-  if (const auto next = open_file("/dev/null"); next && next->get() >= descriptor_limits().opened) {
-    set_problem("files wait for their turn, since the limit of open files is nearly reached");
+  const DescriptorLimits limits = descriptor_limits();
+  const int next = open_file("/dev/null").value_or(Descriptor()).get();
+  const auto wait = [this] {
+    set_problem(std::string(lack_of_descriptors));
     wants_open_ = true;
-    return;
-  }
+  };
+  if (next >= (files_.empty() ? limits.noted : limits.opened)) return wait();
   const bool is_started = path_.start();
+  // The file now has a mark, by which it is found or missed if it is rotated before its turn.
+  if (next >= limits.opened && files_.size() == 1 && files_.last().is_open()) {
+    files_.last().learn_beginning();
+    files_.close_last();
+    return wait();
+  }
   show_problem();
   // Setting either flag hands the target over to work(), which retries if necessary.
   (is_started ? is_open_ : wants_open_) = true;

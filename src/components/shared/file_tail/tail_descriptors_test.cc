@@ -41,6 +41,49 @@ TEST_CASE("files leave descriptors to others, and those that are read give way")
   ::setrlimit(RLIMIT_NOFILE, &before);
 }
 
+namespace {
+
+// Takes all descriptors that files may keep under a limit of 256.
+class NoDescriptorsForFiles {
+ public:
+  NoDescriptorsForFiles() {
+    while (taken_.empty() || taken_.back().get() < 192) taken_.push_back(*open_file("/dev/null"));
+    REQUIRE(::getrlimit(RLIMIT_NOFILE, &before_) == 0);
+    const rlimit few = {256, before_.rlim_max};
+    REQUIRE(::setrlimit(RLIMIT_NOFILE, &few) == 0);
+  }
+  ~NoDescriptorsForFiles() { ::setrlimit(RLIMIT_NOFILE, &before_); }
+
+ private:
+  std::vector<Descriptor> taken_;
+  rlimit before_ = {};
+};
+
+}  // namespace
+
+TEST_CASE("a log that is rotated and compressed before its first descriptor is read whole") {
+  const TestFolder folder;
+  folder.write(many("first"));
+  folder.let_time_pass();
+  std::optional<NoDescriptorsForFiles> shortage(std::in_place);
+  Run run(folder);
+  CHECK(run.read().empty());
+  run_steps(folder, {"mv a.log a.log.1", "echo second >a.log", "gzip a.log.1"});
+  shortage.reset();
+  CHECK(brief(run.read()) == "[first] second ");
+}
+
+TEST_CASE("a file that comes after its target leaves the last descriptors to others") {
+  const TestFolder folder;
+  Run run(folder);
+  std::optional<NoDescriptorsForFiles> shortage(std::in_place);
+  folder.write("one\n");
+  CHECK(run.read().empty());
+  CHECK(run.tail->problem().contains("limit of open files"));
+  shortage.reset();
+  CHECK(run.read() == "one ");
+}
+
 TEST_CASE("files take turns through a rotation, while others use their whole reserve") {
   // Under the higher limit, all files are still open when the rotation comes.
   for (const rlim_t first_limit : {256U, 1024U}) {

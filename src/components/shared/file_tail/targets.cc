@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "components/shared/file_tail/rotation/archives.h"
+#include "components/shared/file_tail/start_position.h"
 #include "text/patterns/glob.h"
 
 namespace alloy::file_tail {
@@ -336,8 +337,10 @@ void TailedTargets::begin_rotated_away(std::span<const PositionKey> keys,
       options_.logger.error("a file is gone with lines that the last run had not delivered",
                             {{"path", key.path}, {"bytes", lost}});
     }
-    if (is_gone && (pattern || search.may_find(key.path, patterns)) &&
-        compression_by_name(key.path) == Compression::none)
+    const bool may_be_unread = settings_of(key.path)->read.compression != Compression::none
+                                   ? may_have_unread_archive(marks)
+                                   : compression_by_name(key.path) == Compression::none;
+    if (is_gone && may_be_unread && (pattern || search.may_find(key.path, patterns)))
       gone.push_back(key.path);
     if (is_gone) continue;
     vanished.push_back(std::make_shared<Tail>(

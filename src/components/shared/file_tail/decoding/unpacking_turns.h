@@ -15,7 +15,8 @@ namespace alloy::file_tail {
 class UnpackingTurns {
  public:
   static constexpr size_t turns_max = 4;
-  // A holder that doesn't renew its turn for this long hangs on a mount, and loses it.
+  // A holder that doesn't renew its turn for this long may hang on a mount, so it doesn't count. It
+  // keeps its turn, because it may also be unpacking its way to a far position.
   static constexpr Duration renewal_timeout = 30s;
 
   // Begins or renews the reader's turn. Otherwise `wake` is called when one is free for it. Waiting
@@ -23,9 +24,11 @@ class UnpackingTurns {
   bool take(const void* reader, const std::string& path, SteadyTime now,
             std::function<void()> wake);
   // Ends the reader's turn or its wait.
-  void give_back(const void* reader, const std::string& path);
+  void give_back(const void* reader, const std::string& path, SteadyTime now);
 
  private:
+  bool has_free_turn(SteadyTime now) const REQUIRES(mutex_);
+
   Mutex mutex_;
   std::map<const void*, SteadyTime> renewed_at_ GUARDED_BY(mutex_);
   std::map<std::pair<std::string, const void*>, std::function<void()>> waiting_ GUARDED_BY(mutex_);

@@ -13,7 +13,7 @@ struct Fixture {
     return turns.take(&readers.at(reader - 'a'), {reader}, now,
                       [this, reader] { woken += reader; });
   }
-  void give_back(char reader) { turns.give_back(&readers.at(reader - 'a'), {reader}); }
+  void give_back(char reader) { turns.give_back(&readers.at(reader - 'a'), {reader}, now); }
 
   UnpackingTurns turns;
   std::array<char, 26> readers = {};
@@ -36,13 +36,13 @@ TEST_CASE_FIXTURE(Fixture, "a free turn to unpack wakes the waiting reader with 
   CHECK_FALSE(take('z'));
 }
 
-TEST_CASE_FIXTURE(Fixture, "a reader that hangs loses its turn to unpack") {
+TEST_CASE_FIXTURE(Fixture, "a reader that hangs keeps its turn to unpack, but holds up no other") {
   now += UnpackingTurns::renewal_timeout;
   for (const char reader : {'a', 'b', 'c'}) CHECK(take(reader));
   CHECK_FALSE(take('x'));
   now += 1s;
   CHECK(take('x'));
-  CHECK_FALSE(take('d'));
+  CHECK(take('d'));
 }
 
 }  // namespace alloy::file_tail

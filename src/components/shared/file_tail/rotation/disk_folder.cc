@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "components/shared/file_tail/descriptor_limits.h"
 #include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/rotation/rotation_evidence.h"
 #include "components/shared/file_tail/tail.h"
@@ -52,16 +53,11 @@ bool DiskFolder::is_cut_short() const {
 bool DiskFolder::prepare_search() {
   if (is_cut_short() && turn_.has_lost_folder) return false;
   constexpr size_t needed = 48;  // A search may have to open this many rotated files.
-  std::vector<Descriptor> probes;
-  while (probes.size() < needed) {
-    auto probe = open_file("/dev/null");
-    turn_.is_hindered = !probe && probe.error().kind() != ErrorKind::not_found;
-    if (!probe) {
-      if (turn_.is_hindered)
-        turn_.report_once("can't look for rotated files", probe.error().message());
-      return !turn_.is_hindered;
-    }
-    probes.push_back(*std::move(probe));
+  const Result<> free = check_free_descriptors(needed);
+  turn_.is_hindered = !free;
+  if (!free) {
+    turn_.report_once("can't look for rotated files", free.error().message());
+    return false;
   }
   if (const auto room = turn_.marks().make_room(); !room) {
     turn_.is_hindered = true;

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "components/shared/file_tail/descriptor_limits.h"
 #include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/rotation/inherited_position.h"
 #include "components/shared/file_tail/rotation/rotation_evidence.h"
@@ -86,6 +87,12 @@ void PathFollower::follow_path() {
   if (turn_.state.is_retired() && turn_.state.size_at_retirement(info->inode) < 0) return;
   auto found = open_at_path();
   if (!found) return;
+  // A target that has files checks this before its search.
+  if (last == nullptr && found->file.get() >= descriptor_limits().opened) {
+    turn_.is_hindered = true;
+    turn_.reported = lack_of_descriptors;
+    return;
+  }
   turn_.reported.clear();
   take_awaited(found->info.inode);
   last = files_.empty() ? nullptr : &files_.last();

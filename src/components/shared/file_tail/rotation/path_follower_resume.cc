@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "components/shared/file_tail/rotation/path_follower.h"
+#include "components/shared/file_tail/start_position.h"
 
 namespace alloy::file_tail {
 
@@ -69,7 +70,10 @@ void PathFollower::resume_rotated(std::vector<FoundFile>& rewritten, Copies& cop
 
 // A rotated file goes at the next rotation, and the target of its log finds its late lines.
 void PathFollower::give_up(LogFile& file, std::string_view why) {
-  if (is_known_to_its_log(file.mark(), turn_) && turn_.marks().undelivered_bytes(file.mark()) == 0)
+  const bool is_read_archive =
+      turn_.is_compressed() && !may_have_unread_archive(turn_.marks().find(turn_.key));
+  if (is_read_archive || (is_known_to_its_log(file.mark(), turn_) &&
+                          turn_.marks().undelivered_bytes(file.mark()) == 0))
     files_.finish(file);
   else
     files_.drop(file, why);

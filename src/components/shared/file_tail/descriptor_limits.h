@@ -1,0 +1,27 @@
+// Divides the limit of open files between logs and the rest of the program.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "base/error.h"
+
+namespace alloy::file_tail {
+
+inline constexpr std::string_view lack_of_descriptors =
+    "files wait for their turn, since the limit of open files is nearly reached";
+
+// The kernel assigns the lowest free descriptor, so a descriptor's number shows how many are left.
+struct DescriptorLimits {
+  int64_t kept = 0;    // A file with a descriptor from here on is closed once it is fully read.
+  int64_t opened = 0;  // Higher descriptors are left for connections, queues and searches.
+  int64_t noted = 0;   // Up to here, a new file is opened for a moment, to note which one it is.
+};
+
+DescriptorLimits descriptor_limits();
+
+// Fails unless this many files can be opened. It doesn't try that, since a search on another thread
+// would find no descriptor meanwhile, and take its files for gone.
+Result<> check_free_descriptors(size_t count);
+
+}  // namespace alloy::file_tail
