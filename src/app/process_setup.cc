@@ -1,9 +1,11 @@
 #include "app/process_setup.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <string_view>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <thread>
 
 #include "components/otelcol/shared/processing/offer.h"
 #include "signals/otlp/request_budget.h"
@@ -37,5 +39,7 @@ void set_up_process(uint64_t memory_limit) {
   set_soft_limit(RLIMIT_CORE,
                  [](const rlimit& limit) { return limit.rlim_max == 0 ? 0 : rlim_t{1}; });
 }
+
+unsigned core_count() { return std::max(1U, std::thread::hardware_concurrency()); }
 
 }  // namespace alloy::app

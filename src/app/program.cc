@@ -1,8 +1,5 @@
 #include "app/program.h"
 
-#include <algorithm>
-#include <thread>
-
 #include <fmt/format.h>
 
 #include "app/build_details.h"
@@ -43,6 +40,7 @@
 #include "components/shared/outgoing/grace_period.h"
 #include "components/shared/outgoing/sending_threads.h"
 #include "components/shared/outgoing/storage/stored_data.h"
+#include "components/shared/own_page_room.h"
 #include "components/shared/shared_http_clients.h"
 #include "runtime/controller.h"
 #include "runtime/imports/module_lock.h"
@@ -95,6 +93,7 @@ class Program {
     services_.add<file_tail::FileTable>(file_table_);
     services_.add<LoadObserver>(stored_data_);
     services_.add<LogReaders>(log_readers_);
+    services_.add<OwnPageRoom>(own_page_room_);
     services_.add<LoadStop>(load_stop_);
     services_.add<ScrapeThread>(scrape_thread_);
     services_.add<pyroscope::ProfilesThread>(profiles_thread_);
@@ -164,6 +163,7 @@ class Program {
   Logger logger_{log_sink_};
   StopWatchdog watchdog_;
   LogReaders log_readers_;
+  OwnPageRoom own_page_room_{memory_limit_.bytes};
   const std::unique_ptr<Executor> threads_;
   Executor& executor_ = *threads_;
   outgoing::SendingThreads sending_threads_{executor_};
@@ -182,12 +182,11 @@ class Program {
   otelcol::OutputLimits output_limits_ = output_limits_within(memory_limit_.bytes);
   MemoryWatch memory_watch_{memory_, real_clock(), logger_.with({{"service", "memory"}}),
                             freed_memory()};
-  ScrapeGate scrape_gate_{real_clock(), memory_, std::max(1U, std::thread::hardware_concurrency())};
+  ScrapeGate scrape_gate_{real_clock(), memory_, core_count()};
   ProgramMetrics metrics_{build_labels()};
   SeriesStore series_;
-  SharedHttpClients http_clients_{std::max(1U, std::thread::hardware_concurrency())};
-  prometheus::scrape::ScrapeBuffers scrape_buffers_{
-      std::max(1U, std::thread::hardware_concurrency()), real_clock()};
+  SharedHttpClients http_clients_{core_count()};
+  prometheus::scrape::ScrapeBuffers scrape_buffers_{core_count(), real_clock()};
   const std::shared_ptr<void> buffers_are_tidied_ =
       memory_.on_rest([this] { scrape_buffers_.tidy(); });
   Identity identity_;

@@ -2,8 +2,10 @@
 import bz2
 import gzip
 import json
+import re
 import tempfile
 import unittest
+import urllib.request
 
 from entrance_test import post
 from peers import Alloy, Story, eventually, free_port, http
@@ -94,6 +96,30 @@ class OrdinarySizes(Story):
         self.push_ids(20_000, 'stage.metrics {\nmetric.histogram {\nname = "took"\nbuckets = [1, 2, 3, 4, 5]\n}\n}', "")
         status, page = http(self.alloy.url("/metrics"))
         self.assertEqual((status, page.count("\nloki_process_custom_took_count{")), (200, 20_000))
+        self.check_peak()
+
+    def test_own_metrics_are_served_when_several_stages_have_too_many_series(self):
+        (self.folder / "a.log").write_text("".join(f"component_id={i}\n" for i in range(200_000)))
+        stages = '''stage.logfmt { mapping = {component_id = ""} }
+            stage.labels { values = {component_id = ""} }
+            stage.metrics {\nmetric.counter {\nname = "lines"\naction = "inc"\nmatch_all = true\n}\n}'''
+        self.start("".join(f'loki.process "{name}" {{\n{stages}\nforward_to = []\n}}\n' for name in "abc") + f'''loki.source.file "a" {{
+            targets = [{{__path__ = "{self.folder}/a.log"}}]
+            forward_to = [loki.process.a.receiver, loki.process.b.receiver, loki.process.c.receiver]
+        }}''')
+        eventually(lambda: self.alloy.metric_sum("loki_source_file_read_lines_total") == 200_000, step=1)
+        shown = [series for series in eventually(self.alloy.metrics) if series.startswith("loki_process_custom_lines{")]
+        left_out = eventually(lambda: self.alloy.metric_sum("alloy_loki_process_unrecorded_values_total"))
+        self.assertEqual(len(shown) + left_out, 3 * 200_000)
+        self.assertEqual(re.findall(r"(\w+)=", shown[0]), ["component_id", "component_path", "exported_component_id", "filename"])
+        self.check_peak()
+
+    def test_a_check_keeps_to_the_memory_limit(self):
+        self.start("")
+        blanks = 'string.format("%900000s", "a")'
+        text = f'local.file "a" {{ filename = string.replace({blanks}, " ", {blanks}) }}'
+        with urllib.request.urlopen(self.alloy.url("/api/v1/configuration/check"), text.encode(), 100) as answer:
+            self.assertIn(b"32 MiB", answer.read())
         self.check_peak()
 
     def push_records(self, count, name, arguments, made):

@@ -1,5 +1,6 @@
 #include "services/pages/client_evaluations.h"
 
+#include <algorithm>
 #include <atomic>
 
 #include <boost/asio/strand.hpp>
@@ -13,6 +14,14 @@
 namespace alloy::pages {
 namespace {
 
+// A text or list that grows takes twice its size for a moment, and the pipelines need the rest.
+EvaluationLimits within_memory_limit(EvaluationLimits limits) {
+  constexpr uint64_t bytes_min = 16 << 20;
+  if (const uint64_t limit = program_memory_limit(); limit > 0)
+    limits.bytes = std::min(limits.bytes, std::max(limit / 4, bytes_min));
+  return limits;
+}
+
 struct EvaluatingRoute {
   ClientEvaluations evaluations;
   ClientEvaluations::Rules rules;
@@ -20,7 +29,7 @@ struct EvaluatingRoute {
   AnyExecutor turns;
 
   net::ServerResponse run(ClientEvaluations::Text text) const {
-    EvaluationBudget budget(rules.limits, text.stop);
+    EvaluationBudget budget(within_memory_limit(rules.limits), text.stop);
     budget.limit_time(evaluations.clock, rules.time_max);
     if (!budget.look()) return error_answer(400, budget.refusal());
     const ThreadBudget charged(&budget);

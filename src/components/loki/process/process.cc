@@ -99,8 +99,8 @@ class Process final : public ComponentWith<Arguments, Exports> {
 Process::Process(Options options)
     : ComponentWith(std::move(options)),
       store_(this->options().services.get<SeriesStore>()),
-      custom_metrics_(this->options().metrics, clock(), logger(),
-                      this->options().services.find<MemoryBudget>()),
+      custom_metrics_(this->options().metrics, clock(), logger(), this->options().services,
+                      this->options().global_id()),
       processor_(std::make_shared<Processor>(store_, this->options())) {
   processor_->set_wake([wake = wake_] { wake->notify(); });
 }

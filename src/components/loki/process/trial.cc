@@ -230,7 +230,7 @@ class Trial {
   SeriesStore& store_;
   Clock& clock_;
   MetricRegistry metrics_;
-  CustomMetrics custom_metrics_{metrics_, clock_, Logger(), nullptr};
+  CustomMetrics custom_metrics_{metrics_, clock_, Logger(), Services(), ""};
   NameTable names_;
   TrialRecord record_;
   go_template::Allowance allowance_;

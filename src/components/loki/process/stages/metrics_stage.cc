@@ -9,11 +9,13 @@
 
 #include "base/formats/exposition_text.h"
 #include "base/text.h"
+#include "components/shared/own_page_room.h"
 
 namespace alloy::loki::process {
 namespace {
 
 constexpr std::string_view prefix_default = "loki_process_custom_";
+constexpr size_t unshared_bytes_max = 256 << 10;
 
 int64_t seconds_of(Clock& clock) {
   return clock.wall().time_since_epoch() / std::chrono::seconds(1);
@@ -22,6 +24,38 @@ int64_t seconds_of(Clock& clock) {
 // Shows a name as the text format does, which escapes characters that it doesn't allow.
 std::string shown_name(std::string_view name) {
   return exposition::escape_name(name, exposition::NameOf::metric);
+}
+
+// A name that a line has twice makes scrapers refuse the whole page. So a label that the page adds
+// itself gets a prefix, as in Prometheus.
+MetricLabels shown_labels(const LineLabels& labels, MetricType type,
+                          std::span<const MetricLabel> added) {
+  MetricLabels shown;
+  shown.reserve(labels.get().size());
+  for (const Label& label : labels.get()) {
+    if (!is_label_name(label.name) || label.name.starts_with("__")) continue;
+    std::string name = shown_name(label.name);
+    bool is_taken = std::ranges::count(added, name, &MetricLabel::first) > 0 ||
+                    (name == "le" && type == MetricType::histogram);
+    for (; is_taken; is_taken = labels.find(name) != nullptr) name.insert(0, "exported_");
+    shown.emplace_back(std::move(name), label.value);
+  }
+  // Escaping makes one name of `a.b` and `a_b`.
+  std::ranges::sort(shown);
+  shown.erase(std::ranges::unique(shown, {}, &MetricLabel::first).begin(), shown.end());
+  return shown;
+}
+
+size_t text_bytes(std::span<const MetricLabel> labels) {
+  size_t bytes = 0;
+  for (const auto& [name, value] : labels) bytes += name.size() + value.size() + sizeof R"(="",)";
+  return bytes;
+}
+
+// The entry in the table and the allocations take about as much as the series itself.
+size_t kept_bytes(const CustomMetrics::Series& series) {
+  return 2 * sizeof series + series.labels.capacity() * sizeof(MetricLabel) +
+         text_bytes(series.labels) + series.counts.size() * sizeof(uint64_t);
 }
 
 // One line of a series on the page.
@@ -84,28 +118,49 @@ void show_family(std::span<const CustomMetrics::Metric* const> metrics,
 }  // namespace
 
 struct CustomMetrics::State {
-  explicit State(MemoryBudget* memory) : room(memory) {}
+  State(const Services& services, const std::string& global_id)
+      : room(services.find<MemoryBudget>()),
+        own_page(services.find<OwnPageRoom>()),
+        added{{"component_id", global_id}, {"component_path", "/"}} {}
 
   // Returns null if the page has no room for it.
   Series* find_or_add(Metric& metric, const LineLabels& labels, int64_t now) REQUIRES(mutex) {
     const uint64_t key = labels.hash();
     if (const auto found = metric.series.find(key); found != metric.series.end())
       return &found->second;
-    Series series;
-    for (const Label& label : labels.get()) {
-      if (!is_label_name(label.name) || label.name.starts_with("__")) continue;
-      series.labels.emplace_back(shown_name(label.name), label.value);
-    }
+    Series series{.labels = shown_labels(labels, metric.type, added)};
     const bool is_histogram = metric.type == MetricType::histogram;
     series.counts.resize(is_histogram ? metric.bounds.size() + 1 : 0);
-    series.share =
-        PageRoom::share_of(metric.name, series.labels, is_histogram ? series.counts.size() + 2 : 1);
-    if (!room.take(series.share)) {
+    const size_t lines = is_histogram ? series.counts.size() + 2 : 1;
+    series.share = PageRoom::share_of(metric.name, series.labels, lines);
+    // A scrape keeps the lines, and asks for as much again.
+    const size_t line_bytes = metric.name.size() + text_bytes(series.labels) + text_bytes(added);
+    series.own_page_bytes = kept_bytes(series) + 2 * lines * line_bytes;
+    if (!take_room(series)) {
       if (now == swept_at) return nullptr;
       forget_idle(now);
-      if (!room.take(series.share)) return nullptr;
+      if (!take_room(series)) return nullptr;
     }
     return &metric.series.emplace(key, std::move(series)).first->second;
+  }
+
+  // A component with few series keeps working beside one that has taken all the room.
+  bool take_room(Series& series) REQUIRES(mutex) {
+    if (!room.take(series.share)) return false;
+    if (shown_bytes + series.share.bytes <= unshared_bytes_max) series.own_page_bytes = 0;
+    if (own_page != nullptr && series.own_page_bytes > 0 &&
+        !own_page->take(series.own_page_bytes)) {
+      room.give_back(series.share);
+      return false;
+    }
+    shown_bytes += series.share.bytes;
+    return true;
+  }
+
+  void give_room_back(const Series& series) REQUIRES(mutex) {
+    room.give_back(series.share);
+    shown_bytes -= series.share.bytes;
+    if (own_page != nullptr) own_page->give_back(series.own_page_bytes);
   }
 
   void forget_idle(int64_t now) REQUIRES(mutex) {
@@ -113,7 +168,7 @@ struct CustomMetrics::State {
     for (Metric& metric : metrics) {
       for (auto entry = metric.series.begin(); entry != metric.series.end();) {
         const bool is_idle = now - entry->second.changed_at >= metric.idle_seconds_max;
-        if (is_idle) room.give_back(entry->second.share);
+        if (is_idle) give_room_back(entry->second);
         entry = is_idle ? metric.series.erase(entry) : std::next(entry);
       }
     }
@@ -122,13 +177,18 @@ struct CustomMetrics::State {
   Mutex mutex;
   std::list<Metric> metrics GUARDED_BY(mutex);
   PageRoom room GUARDED_BY(mutex);
+  OwnPageRoom* const own_page;  // It is null without a program.
+  const MetricLabels added;  // The runtime adds labels of these names and this size to each line.
+  size_t shown_bytes GUARDED_BY(mutex) = 0;
   int64_t swept_at GUARDED_BY(mutex) = 0;
   int64_t warned_at GUARDED_BY(mutex) = 0;
 };
 
 CustomMetrics::CustomMetrics(MetricRegistry& registry, Clock& clock, Logger logger,
-                             MemoryBudget* memory)
-    : registry_(registry), logger_(std::move(logger)), state_(std::make_shared<State>(memory)) {
+                             const Services& services, const std::string& global_id)
+    : registry_(registry),
+      logger_(std::move(logger)),
+      state_(std::make_shared<State>(services, global_id)) {
   registry.writer([state = state_, &clock, &registry](MetricSink& out) {
     const MutexLock lock(state->mutex);
     std::map<std::string_view, std::vector<const Metric*>> families;
@@ -147,7 +207,7 @@ std::shared_ptr<CustomMetrics::Metric> CustomMetrics::add(Metric metric) {
   const auto place = state_->metrics.insert(state_->metrics.end(), std::move(metric));
   return {&*place, [state = state_, place](Metric*) {
             const MutexLock removing(state->mutex);
-            for (const auto& [hash, series] : place->series) state->room.give_back(series.share);
+            for (const auto& [hash, series] : place->series) state->give_room_back(series);
             state->metrics.erase(place);
           }};
 }

@@ -9,6 +9,7 @@
 
 #include "base/metrics.h"
 #include "base/mutex.h"
+#include "component/services.h"
 #include "components/loki/process/stage.h"
 #include "components/shared/page_room.h"
 #include "schema/fields.h"
@@ -111,7 +112,8 @@ class CustomMetrics {
   struct Series {
     MetricLabels labels;
     PageRoom::Share share;
-    double value = 0;  // The sum, for histograms.
+    size_t own_page_bytes = 0;  // This much is taken of the OwnPageRoom.
+    double value = 0;           // The sum, for histograms.
     std::vector<uint64_t> counts;
     int64_t changed_at = 0;
   };
@@ -126,8 +128,8 @@ class CustomMetrics {
   };
   enum class Change : unsigned char { add, set, observe };
 
-  // `memory` is null where there is no budget.
-  CustomMetrics(MetricRegistry& registry, Clock& clock, Logger logger, MemoryBudget* memory);
+  CustomMetrics(MetricRegistry& registry, Clock& clock, Logger logger, const Services& services,
+                const std::string& global_id);
 
   // The metric is shown for as long as the caller keeps it.
   std::shared_ptr<Metric> add(Metric metric);
