@@ -25,6 +25,18 @@ Result<> offer_to(const ConsumerPointer& next, const otlp::Batch& batch) {
 }
 Result<> offer_to(Outputs* next, const otlp::Batch& batch) { return next->receive(batch); }
 
+// A processor's queue has only one position for all destinations behind a fan-out, so it couldn't
+// keep a backlog for one that is replaced. That backlog therefore waits in their own queues.
+Result<> offer_to_branch(const ConsumerPointer& next, const otlp::Batch& batch) {
+  Result<> taken = offer_to(next, batch);
+  Delivery& delivery = *batch.delivery;
+  if (taken || taken.error().kind() != ErrorKind::full || !delivery.is_queued() ||
+      !delivery.is_shared() || delivery.admit() != Admit::within_size)
+    return taken;
+  delivery.set_admit(Admit::beyond_size);
+  return offer_to(next, batch);
+}
+
 // One of several next components. If it fails a delivery after it has taken the batch, the source
 // learns that only this one needs the batch again.
 class BranchConsumer final : public Consumer {
@@ -38,7 +50,7 @@ class BranchConsumer final : public Consumer {
     if (batch.delivery->skips(branch)) return {};
     otlp::Batch own = batch;
     own.delivery = Delivery::for_branch(batch.delivery, branch);
-    return offer_to(next(), own);
+    return offer_to_branch(next(), own);
   }
   uint64_t fanout() const { return branch_.fanout; }
   ConsumerPointer next() const {

@@ -374,10 +374,16 @@ Task<> Sender::retire(std::shared_ptr<Sender> self, StopSource run) {
     const MutexLock lock(self->mutex_);
     const SteadyTime now = self->options_.clock.steady();
     self->attempts_until_ = now + drain_time_default - last_answers_time;
-    self->schedule_.hurry(now, SteadyTime::min());
+    self->schedule_.hurry(now, self->attempts_until_);
+    self->changed_->notify();
   }
   while (real_clock().steady() < end && self->has_unqueued() && !self->is_drained())
     co_await self->request_ended_.wait({}, drain_poll);
+  if (self->has_unqueued()) {
+    self->options_.logger.warn(
+        "a replaced destination hasn't confirmed its last requests, so their sources get them back",
+        {{"url", self->transport()->shown_url}});
+  }
   run.request_stop();
 }
 

@@ -34,17 +34,6 @@ bool is_backlog(const outgoing::Sender& sender, const queue::Log& log) {
   return sender.is_failing() || sender.queued().records_pending > log.stats().records_appended;
 }
 
-// A processor in front has only one position for all destinations behind a fan-out, so it couldn't
-// keep a backlog for one that is replaced. During an outage, that backlog therefore waits here.
-bool may_exceed_size(const Delivery& delivery,
-                     std::span<const outgoing::DurableQueue::Outlet> outlets) {
-  const auto is_down = [](const auto& outlet) {
-    return outlet.sender->is_failing() || outlet.sender->is_stalled();
-  };
-  return delivery.admit() == Admit::beyond_size ||
-         (delivery.is_queued() && delivery.is_shared() && std::ranges::all_of(outlets, is_down));
-}
-
 // A source that follows the branches of a delivery does so for its next attempt.
 Waiter waiter_for(const otlp::Batch& batch) {
   if (bypasses_queues(batch)) return Waiter::failover;
@@ -133,7 +122,7 @@ Result<> SignalQueue::admit(const otlp::Batch& batch) {
 
 Result<> SignalQueue::check_room(const otlp::Batch& batch) {
   const bool is_first_in_line = blocked_.empty() || &batch == &blocked_.front().batch;
-  const bool is_beyond_size = batch.delivery && may_exceed_size(*batch.delivery, outlets_);
+  const bool is_beyond_size = batch.delivery && batch.delivery->admit() == Admit::beyond_size;
   if (!is_first_in_line && !is_beyond_size) return fail("sending queue is full", ErrorKind::full);
   TRY(check_memory(*log_, batch.encoded.size()));
   if (!is_beyond_size && !check_size(settings_.queue, measure(), batch)) {
