@@ -4,8 +4,9 @@ import unittest
 
 from peers import Alloy, eventually, http
 from simulated_graph import block
-from stores import ALL_REJECTED, EXPORTER, SILENCE, Client, StoreStory, endpoint, exporter
+from stores import ALL_REJECTED, EXPORTER, SILENCE, SMALL_QUEUE, Client, StoreStory, endpoint, exporter, processor
 
+BATCH, FORK = "otelcol.processor.batch", "otelcol.processor.attributes"
 FEEDS = {"prometheus.remote_write": "samples", "loki.write": "api", EXPORTER: "points"}
 TENANTS = {"prometheus.remote_write": 'headers = {"X-Scope-OrgID" = "a"}', "loki.write": 'tenant_id = "a"'}
 CASES = [(kind, status) for kind in FEEDS for status in (200, 400, 404, 413, 429, 503, SILENCE)] + [(EXPORTER, ALL_REJECTED)]
@@ -23,16 +24,25 @@ class Health(StoreStory):
             self.backend.own_status[site + "/a" * (kind in TENANTS)] = status
             config += client.receiver(f"{kind}.{site}")
             config += exporter(site, url) if kind == EXPORTER else block(kind, site, endpoint(kind, url, TENANTS[kind]))
+        # These exporters go on taking the processor's data, although none of it leaves.
+        self.shared = Client("logs")
+        config += (self.shared.receiver(f"{BATCH}.b") + processor(BATCH, "b", "logs", [f"{FORK}.f"])
+                   + processor(FORK, "f", "logs", [f"{EXPORTER}.left", f"{EXPORTER}.right"])
+                   + "".join(exporter(site, self.backend.url(site), SMALL_QUEUE) for site in ("left", "right")))
         self.alloy = self.enter(Alloy(self.folder, config))
 
     def check_health(self, expected):
         """Sends an item to each component first."""
-        for client in self.clients.values():
+        for client in *self.clients.values(), self.shared:
             client.offer()
         unhealthy = {(kind, status) for kind, status in CASES
                      if self.alloy.component(f"{kind}.{FEEDS[kind]}_{status}")["health"]["state"] == "unhealthy"}
         self.assertEqual(unhealthy, expected)
         return True
+
+    def health_of_batch(self):
+        self.shared.offer()
+        return self.alloy.component(f"{BATCH}.b")["health"]["state"]
 
     def probes(self):
         return [http(self.alloy.url(path))[0] for path in ("/-/healthy", "/-/healthy?all")]
@@ -44,7 +54,10 @@ class Health(StoreStory):
         rejecting = f'"{EXPORTER}.points_{ALL_REJECTED}"'
         self.assertEqual(self.flow("out_total", rejecting), 0)
         self.assertGreater(self.flow("lost_total", rejecting), 0)
+        eventually(lambda: self.health_of_batch() == "unhealthy", step=1)
 
+        self.backend.status = 200
+        eventually(lambda: self.health_of_batch() == "healthy", step=1)
         self.backend.own_status = {name: status if status == SILENCE else 200 for name, status in self.backend.own_status.items()}
         eventually(lambda: self.check_health({case for case in CASES if case[1] == SILENCE}), what="the others to recover", step=1)
 

@@ -23,7 +23,9 @@ EndpointHealth::EndpointHealth(Clock& clock, Logger logger, std::shared_ptr<Outa
 
 void EndpointHealth::note(const Answer& answer, const Transport& transport) {
   MutexLock lock(mutex_);
-  if (answer.verdict == Answer::Verdict::delivered) {
+  const bool is_taken = answer.verdict == Answer::Verdict::delivered;
+  // The next component may take data beyond its limit, although none of it leaves.
+  if (is_taken && !answer.is_limited) {
     const bool has_recovered = std::exchange(has_warned_, false);
     const bool was_in_trouble = trouble_since_.has_value();
     lock.unlock();
@@ -36,7 +38,7 @@ void EndpointHealth::note(const Answer& answer, const Transport& transport) {
   const bool is_retried = answer.verdict == Answer::Verdict::try_again;
   if (!trouble_since_) trouble_since_ = now;
   if (!is_retried) refused_at_ = now;
-  cause_ = answer.error;
+  cause_ = is_taken ? "the queues behind it are full" : answer.error;
   const bool warns = is_retried && !has_warned_ && now >= quiet_until_;
   if (warns) quiet_until_ = now + warning_interval;
   has_warned_ |= warns;

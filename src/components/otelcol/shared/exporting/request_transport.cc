@@ -108,9 +108,12 @@ Task<outgoing::Answer> RequestTransport::send(Attempt attempt, StopToken stop) c
     options_.observer.sent(options_.signal, items - lost);
     if (lost > 0) count_lost(lost, progress.left_out.why);
     const bool is_partly_refused = lost > 0 && progress.left_out.has_refused_parts;
-    co_return outgoing::Answer{.verdict = Verdict::delivered,
-                               .error = is_partly_refused ? progress.left_out.why.message : "",
-                               .was_not_sent = progress.left_out.was_not_sent};
+    co_return outgoing::Answer{
+        .verdict = Verdict::delivered,
+        .is_limited =
+            !options_.is_exporter && progress.left_out.why.code == StatusCode::resource_exhausted,
+        .error = is_partly_refused ? progress.left_out.why.message : "",
+        .was_not_sent = progress.left_out.was_not_sent};
   }
   if (stop.stop_requested()) co_return outgoing::Answer{.verdict = Verdict::stopped, .error = {}};
   judge_for(waiter, *refusal);

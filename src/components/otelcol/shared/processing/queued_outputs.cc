@@ -1,5 +1,6 @@
 #include "components/otelcol/shared/processing/queued_outputs.h"
 
+#include <atomic>
 #include <map>
 #include <utility>
 
@@ -11,13 +12,34 @@ namespace {
 // This is more than an exporter sends side by side by default. Its queue gets what is beyond.
 constexpr int64_t sends_at_once = 16;
 
+// Passes requests on, and notes if the last one only went to full queues whose backends are down.
+class WatchedOutput final : public Consumer {
+ public:
+  explicit WatchedOutput(ConsumerPointer next) : next_(std::move(next)) {}
+  Result<> receive(const otlp::Batch& batch) override {
+    TRY(next_->receive(batch));
+    is_dead_end_ =
+        batch.delivery->admit() == Admit::beyond_size && !batch.delivery->has_moving_queue();
+    return {};
+  }
+  bool is_dead_end() const { return is_dead_end_; }
+
+ private:
+  const ConsumerPointer next_;
+  std::atomic<bool> is_dead_end_ = false;
+};
+
 // Sends by passing on to one of the next components.
 class OutputSender final : public RequestSender {
  public:
-  explicit OutputSender(ConsumerPointer next) : next_(std::move(next)) {}
+  explicit OutputSender(ConsumerPointer next)
+      : next_(std::make_shared<WatchedOutput>(std::move(next))) {}
   Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
     auto refusal = co_await deliver(next_, request.as_stored_batch(), std::move(stop), request.kept,
                                     std::move(request.taken), request.admit);
+    // Queues delete data for the sake of a working output, so this one must not pass for one.
+    if (!refusal && next_->is_dead_end() && request.left_out != nullptr)
+      request.left_out->why = {.code = StatusCode::resource_exhausted};
     if (!refusal || !refusal->is_permanent || request.left_out == nullptr) co_return refusal;
     const size_t refused = refusal->refused_items;
     if (refused == 0 || refused >= request.items) co_return refusal;
@@ -28,7 +50,7 @@ class OutputSender final : public RequestSender {
   }
 
  private:
-  const ConsumerPointer next_;
+  const std::shared_ptr<WatchedOutput> next_;
 };
 
 }  // namespace
