@@ -18,11 +18,10 @@ class DeletedArchives(Story):
     def write(self, name, lines):
         (self.folder / f"{name}.gz").write_bytes(gzip.compress("".join(f"{name} {i}\n" for i in range(lines)).encode()))
 
-    def test_only_the_unread_ones_count_as_vanished(self):
-        self.write("short", 1)
+    def test_an_unread_one_counts_as_vanished_and_a_read_one_does_not(self):
         self.write("long", 1000)
         with Alloy(self.folder, self.config("0s")) as alloy:
-            eventually(lambda: alloy.metric_sum("loki_source_file_read_lines_total") == 1001)
+            eventually(lambda: alloy.metric_sum("loki_source_file_read_lines_total") == 1000)
             self.assertEqual(alloy.stop(), 0)
         self.write("unread", 1000)
         with Alloy(self.folder, self.config("1h")) as alloy:

@@ -25,8 +25,9 @@ DescriptorLimits descriptor_limits() {
   // A closed file can be deleted with unread lines, so as many files as possible are kept open. But
   // others get the lowest free numbers too, and files must still have turns when they use the
   // whole reserve.
-  return {
-      .kept = all - 2 * reserve - reserve / 4, .opened = all - reserve, .noted = all - reserve / 2};
+  return {.kept = all - 2 * reserve - reserve / 4,
+          .opened = all - reserve,
+          .free_min = static_cast<size_t>(std::min<int64_t>(reserve, 64) * 3 / 4)};
 }
 
 Result<> check_free_descriptors(size_t count) {

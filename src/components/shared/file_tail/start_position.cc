@@ -69,11 +69,10 @@ int64_t stored_position(const Turn& turn) {
   return std::max<int64_t>(offset, 0);
 }
 
-// A long text gets a mark of its own at its end, and a short one is delivered in one batch.
+// Only the mark that FileChain::mark_text() makes at the end of a text tells its size.
 bool may_have_unread_archive(std::span<const ReadMark> marks) {
   return std::ranges::any_of(marks, [&](ReadMark archive) {
     if (archive.is_finished()) return false;
-    if (archive.offset() < int64_t{Head::size_max}) return archive.offset() == 0;
     return std::ranges::none_of(marks, [&](ReadMark text) {
       return text.is_only_known() && text.inode() == archive.inode() &&
              text.print().end() <= archive.offset();

@@ -85,7 +85,9 @@ Tail::Next Tail::work(ReadBuffers& buffers) {
   begin_turn();
   if (turn_.now() < begin_at_) return next(false);
   begin_look();
+  const bool had_files = !files_.empty();
   path_.follow();
+  if (!had_files && close_unread()) return {.after = hindered_interval};
   // A stop cuts searches short. Nothing is read then, as the files they missed must come first.
   if (turn_.environment.is_stopped()) return next(false);
   if (!turn_.is_hindered && !path_.is_waiting() && (files_.empty() || !files_.last().is_doubtful()))

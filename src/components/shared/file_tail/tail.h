@@ -47,6 +47,8 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
  private:
   void begin_turn();
   bool is_deleted() const;
+  void await_descriptor();
+  bool close_unread();
   bool has_scarce_descriptor() const;
   bool give_way();
   bool stays_closed();

@@ -8,21 +8,29 @@ namespace alloy::file_tail {
 void Tail::open() {
   const DescriptorLimits limits = descriptor_limits();
   const int next = open_file("/dev/null").value_or(Descriptor()).get();
-  const auto wait = [this] {
-    set_problem(std::string(lack_of_descriptors));
-    wants_open_ = true;
-  };
-  if (next >= (files_.empty() ? limits.noted : limits.opened)) return wait();
+  if (files_.empty() ? !check_free_descriptors(limits.free_min) : next >= limits.opened)
+    return await_descriptor();
   const bool is_started = path_.start();
-  // The file now has a mark, by which it is found or missed if it is rotated before its turn.
-  if (next >= limits.opened && files_.size() == 1 && files_.last().is_open()) {
-    files_.last().learn_beginning();
-    files_.close_last();
-    return wait();
-  }
+  if (next >= limits.opened && close_unread()) return;
   show_problem();
   // Setting either flag hands the target over to work(), which retries if necessary.
   (is_started ? is_open_ : wants_open_) = true;
+}
+
+void Tail::await_descriptor() {
+  set_problem(std::string(lack_of_descriptors));
+  is_open_ = has_read_ = false;
+  wants_open_ = true;
+}
+
+// Closes a file that has just been begun with a descriptor of the reserve. It now has a mark, by
+// which it is found or missed if it is rotated before its turn.
+bool Tail::close_unread() {
+  if (files_.size() != 1 || files_.last().descriptor() < descriptor_limits().opened) return false;
+  files_.last().learn_beginning();
+  files_.close_last();
+  await_descriptor();
+  return true;
 }
 
 bool Tail::has_scarce_descriptor() const {

@@ -80,6 +80,7 @@ TEST_CASE("a file that comes after its target leaves the last descriptors to oth
   folder.write("one\n");
   CHECK(run.read().empty());
   CHECK(run.tail->problem().contains("limit of open files"));
+  run_steps(folder, {"mv a.log a.log.1"});
   shortage.reset();
   CHECK(run.read() == "one ");
 }

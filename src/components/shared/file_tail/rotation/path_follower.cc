@@ -88,7 +88,7 @@ void PathFollower::follow_path() {
   auto found = open_at_path();
   if (!found) return;
   // A target that has files checks this before its search.
-  if (last == nullptr && found->file.get() >= descriptor_limits().opened) {
+  if (last == nullptr && !check_free_descriptors(descriptor_limits().free_min)) {
     turn_.is_hindered = true;
     turn_.reported = lack_of_descriptors;
     return;
