@@ -53,15 +53,31 @@ std::filesystem::path real_folder(const std::string& path) {
   return std::filesystem::canonical(path, ignored).parent_path();
 }
 
+// A file among those with the same fingerprint. Each of them is compared with all others, so a
+// longer part of it is kept, which tells most of them apart without a system call.
+struct AlikeFile {
+  const std::string& text() {
+    constexpr size_t compared_bytes = 8 << 10;
+    if (kept.empty()) kept = read_beginning(path, compared_bytes);
+    return kept;
+  }
+
+  std::string path;
+  std::string kept = {};
+};
+
 // Tells whether one of the other files has the same bytes where this one ends.
-bool ends_within_any(const std::string& path, const std::vector<std::string>& others,
+bool ends_within_any(const std::string& path, std::vector<AlikeFile>& others,
                      bool has_rotated_name) {
   const auto file = file_tail::open_file(path);
   const auto info = inspect(path);
   if (!file || !info) return false;
   const int64_t size = file_tail::size_of_text(file->get(), info->size);
   const auto end = file_tail::Print::of_file(file->get(), size);
-  return size > 0 && std::ranges::any_of(others, [&](const std::string& name) {
+  const std::string text = AlikeFile{path}.text().substr(0, static_cast<size_t>(size));
+  return size > 0 && std::ranges::any_of(others, [&](AlikeFile& alike) {
+           if (!alike.text().starts_with(text)) return false;
+           const std::string& name = alike.path;
            // The instances of a program, each in its folder, begin with the same lines.
            if (size < file_tail::header_bytes_max && real_folder(name) != real_folder(path))
              return false;
@@ -262,7 +278,7 @@ void FileSearch::remove_doubles(std::vector<std::string>& paths,
   // Whoever asks for less than the Collector's default wants these bytes alone to decide.
   constexpr size_t usual_fingerprint_bytes = 1000;
   const bool beginning_decides = fingerprint_bytes_ < usual_fingerprint_bytes;
-  std::map<std::string, std::vector<std::string>> by_beginning;
+  std::map<std::string, std::vector<AlikeFile>> by_beginning;
   // A log that has only its header yet must not yield to its rotated files, since it knows them.
   enum class Rank : unsigned char { followed, other, rotated };
   std::map<std::string, Rank> ranks;
@@ -283,12 +299,12 @@ void FileSearch::remove_doubles(std::vector<std::string>& paths,
       if (ranks[path] != rank || hanging.concern(path)) return false;
       std::string beginning = read_beginning(path, fingerprint_bytes_);
       if (beginning.empty()) return false;
-      std::vector<std::string>& alike = by_beginning[std::move(beginning)];
+      std::vector<AlikeFile>& alike = by_beginning[std::move(beginning)];
       if (!is_followed && !alike.empty() &&
           (beginning_decides || (ends_within_any(path, alike, rank == Rank::rotated) &&
                                  !has_own_past(path, directories))))
         return true;
-      alike.push_back(path);
+      alike.push_back({path});
       return false;
     });
   }
