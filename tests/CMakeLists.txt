@@ -71,7 +71,7 @@ foreach(story ${stories})
 endforeach()
 # These judge by when something happened, or by how much memory was needed for it: they run alone.
 set_tests_properties(e2e.log_torture e2e.many_components e2e.otlp_torture e2e.outage e2e.overload
-  e2e.totals_trial PROPERTIES PROCESSORS 2)
+  e2e.totals_trial PROPERTIES PROCESSORS 3)
 # Both fetch the same packages into build/sdks.
 set_tests_properties(e2e.otlp e2e.otlp_torture PROPERTIES RESOURCE_LOCK sdks)
 # Without pages there is nothing to see.
