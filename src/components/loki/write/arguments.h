@@ -26,7 +26,7 @@ struct QueueArguments {
                                "Maximum size of the unsent data for this endpoint, compressed."),
         optional<&T::min_shards>("min_shards",
                                  "Maximum number of parallel requests. By default, there are as "
-                                 "many as a backlog needs, up to 32."),
+                                 "many as a backlog needs, up to 16."),
         optional<&T::drain_timeout>("drain_timeout",
                                     "How long to keep sending when the program stops."),
         optional<&T::block_on_overflow>("block_on_overflow",
