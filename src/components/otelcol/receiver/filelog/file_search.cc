@@ -76,7 +76,8 @@ bool ends_within_any(const std::string& path, std::vector<AlikeFile>& others,
   const auto end = file_tail::Print::of_file(file->get(), size);
   const std::string text = AlikeFile{path}.text().substr(0, static_cast<size_t>(size));
   return size > 0 && std::ranges::any_of(others, [&](AlikeFile& alike) {
-           if (!alike.text().starts_with(text)) return false;
+           // The other file may have grown since its text was kept.
+           if (!alike.text().starts_with(text) && !text.starts_with(alike.text())) return false;
            const std::string& name = alike.path;
            // The instances of a program, each in its folder, begin with the same lines.
            if (size < file_tail::header_bytes_max && real_folder(name) != real_folder(path))

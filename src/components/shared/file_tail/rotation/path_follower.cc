@@ -87,8 +87,9 @@ void PathFollower::follow_path() {
   if (turn_.state.is_retired() && turn_.state.size_at_retirement(info->inode) < 0) return;
   auto found = open_at_path();
   if (!found) return;
-  // A target that has files checks this before its search.
-  if (last == nullptr && !check_free_descriptors(descriptor_limits().free_min)) {
+  // A target that has files checks this before its search, and a removed one would end unread.
+  if (last == nullptr && !turn_.state.is_retired() &&
+      !check_free_descriptors(descriptor_limits().free_min)) {
     turn_.is_hindered = true;
     turn_.reported = lack_of_descriptors;
     return;
