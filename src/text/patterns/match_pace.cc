@@ -14,7 +14,8 @@ namespace {
 constexpr size_t paced_bytes_min = 4096;
 constexpr size_t lookahead_bytes_min = 256;
 constexpr Duration time_per_series = 10ms;
-constexpr Duration time_per_match = std::chrono::microseconds(2);
+// On a slow machine, a short match and the look at the CPU time take a few microseconds.
+constexpr Duration time_per_match = std::chrono::microseconds(20);
 constexpr Duration time_per_byte = std::chrono::microseconds(1);
 
 // The clock on the wall is cheap to read, but a busy machine must not change any result. So a
