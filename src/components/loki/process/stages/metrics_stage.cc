@@ -9,7 +9,7 @@
 
 #include "base/formats/exposition_text.h"
 #include "base/text.h"
-#include "components/shared/own_page_room.h"
+#include "components/loki/process/own_page_room.h"
 
 namespace alloy::loki::process {
 namespace {
