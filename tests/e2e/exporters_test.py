@@ -68,11 +68,11 @@ NOSUCHCOMMAND
             "redis-server", "--bind", "127.0.0.1", "--port", port, "--requirepass", "hidden", "--save", "",
             "--latency-tracking", "yes", "--dir", self.folder], self.folder, "redis"))
 
-        def load():
-            done = subprocess.run(["redis-cli", "-p", str(port), "--no-auth-warning", "-a", "hidden"],
-                                  input=self.DATA, text=True, capture_output=True)
-            return "unknown command" in done.stdout
-        eventually(load, what="redis")
+        def ask(commands):
+            return subprocess.run(["redis-cli", "-p", str(port), "--no-auth-warning", "-a", "hidden"],
+                                  input=commands, text=True, capture_output=True).stdout
+        eventually(lambda: "PONG" in ask("PING\n"), what="redis")
+        self.assertIn("unknown command", ask(self.DATA))
         self.watch(f"""
   redis_addr               = "127.0.0.1:{port}"
   redis_password           = "hidden"

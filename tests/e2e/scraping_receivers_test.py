@@ -160,9 +160,12 @@ class Redis(ReceiverStory):
         port = free_port()
         server = self.enter(Process(["redis-server", "--bind", "127.0.0.1", "--port", port, "--requirepass", "hidden",
                                      "--save", "", "--dir", self.folder], self.folder, "redis"))
-        eventually(lambda: subprocess.run(
-            ["redis-cli", "-p", str(port), "--no-auth-warning", "-a", "hidden", "-n", "3"], capture_output=True,
-            input="SET a 1\nSET b 2 EX 3000\n", text=True).stdout.count("OK") == 2, what="redis")
+
+        def ask(commands):
+            return subprocess.run(["redis-cli", "-p", str(port), "--no-auth-warning", "-a", "hidden", "-n", "3"],
+                                  capture_output=True, input=commands, text=True).stdout
+        eventually(lambda: "PONG" in ask("PING\n"), what="redis")
+        self.assertEqual(ask("SET a 1\nSET b 2 EX 3000\n").count("OK"), 2)
         self.collect("redis", {"endpoint": f"127.0.0.1:{port}", "password": "hidden",
                                "metrics": switched_on("redis.cmd.calls", "redis.role"),
                                "resource_attributes": switched_on("server.port")})
