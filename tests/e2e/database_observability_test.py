@@ -112,8 +112,10 @@ loki.write "out" {{
             return (not set(FIELDS) - set(entries.entries) and
                     entries.find("wait_event", user="shopper", wait_event_name="Timeout:PgSleep") and
                     entries.find("error_message", user="shopper", sqlstate="22012"))
-        eventually(all_told, 30, "each kind of entry", step=1)
-        self.assertEqual({op: " ".join(found[0]) for op, found in entries.entries.items()}, FIELDS)
+        # A statement that was seen computing also has cpu_time.
+        waiting = eventually(lambda: all_told() and [one for one in entries.entries["query_sample"] if "cpu_time" not in one],
+                             30, "each kind of entry", step=1)
+        self.assertEqual({op: " ".join(found[0]) for op, found in (entries.entries | {"query_sample": waiting}).items()}, FIELDS)
 
         statement = eventually(lambda: entries.find("query_association", querytext="SELECT * FROM orders"))
         parsed = eventually(lambda: entries.find("query_parsed_table_name", queryid=statement["queryid"]))

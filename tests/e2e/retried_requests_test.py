@@ -131,6 +131,7 @@ class RetriedRequests(Story):
                    "\nqueue_size = 1\nnum_consumers = 1\n")
         self.assertEqual(self.push("item 0", "item 1"), 204)
         eventually(lambda: self.backends.items("full"), what="the first block")
+        self.recover()  # Until its answer is read, that block fills the queue.
         self.fill("logs")
 
     def check_blocks(self, *blocks):
