@@ -20,8 +20,9 @@ class DeletedArchives(Story):
 
     def test_an_unread_one_counts_as_vanished_and_a_read_one_does_not(self):
         self.write("long", 1000)
+        self.write("short", 1)
         with Alloy(self.folder, self.config("0s")) as alloy:
-            eventually(lambda: alloy.metric_sum("loki_source_file_read_lines_total") == 1000)
+            eventually(lambda: alloy.metric_sum("loki_source_file_read_lines_total") == 1001)
             self.assertEqual(alloy.stop(), 0)
         self.write("unread", 1000)
         with Alloy(self.folder, self.config("1h")) as alloy:

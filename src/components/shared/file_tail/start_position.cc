@@ -69,10 +69,10 @@ int64_t stored_position(const Turn& turn) {
   return std::max<int64_t>(offset, 0);
 }
 
-// Only the mark that FileChain::mark_text() makes at the end of a text tells its size.
 bool may_have_unread_archive(std::span<const ReadMark> marks) {
   return std::ranges::any_of(marks, [&](ReadMark archive) {
-    if (archive.is_finished()) return false;
+    if (archive.is_finished() || archive.is_archive_delivered()) return false;
+    // Earlier releases only left the mark that FileChain::mark_text() makes for a long text.
     return std::ranges::none_of(marks, [&](ReadMark text) {
       return text.is_only_known() && text.inode() == archive.inode() &&
              text.print().end() <= archive.offset();

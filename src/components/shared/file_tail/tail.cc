@@ -87,6 +87,7 @@ Tail::Next Tail::work(ReadBuffers& buffers) {
   begin_look();
   const bool had_files = !files_.empty();
   path_.follow();
+  if (!had_files) watch_unopened(turn_.is_hindered ? Opening::waits : Opening::was_tried);
   if (!had_files && close_unread()) return {.after = hindered_interval};
   // A stop cuts searches short. Nothing is read then, as the files they missed must come first.
   if (turn_.environment.is_stopped()) return next(false);

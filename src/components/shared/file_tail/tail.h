@@ -48,6 +48,8 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
   void begin_turn();
   bool is_deleted() const;
   void await_descriptor();
+  enum class Opening : unsigned char { waits, was_tried };
+  void watch_unopened(Opening opening);
   bool close_unread();
   bool has_scarce_descriptor() const;
   bool give_way();
@@ -79,6 +81,7 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
   const SteadyTime begin_at_;
   std::optional<FileInfo> closed_;  // The file's state when it was closed to free its descriptor.
   std::optional<FileEvents::Watch> closed_watch_;
+  std::optional<FileInfo> unopened_;  // This file waits for a descriptor, and has no mark yet.
   bool had_marks_ = false;
   bool has_read_ = false;
   bool is_refused_ = false;

@@ -1,5 +1,8 @@
 // This part of Tail opens and closes its file, so that files take turns when descriptors are
 // scarce.
+#include <algorithm>
+#include <utility>
+
 #include "components/shared/file_tail/descriptor_limits.h"
 #include "components/shared/file_tail/tail.h"
 
@@ -8,9 +11,12 @@ namespace alloy::file_tail {
 void Tail::open() {
   const DescriptorLimits limits = descriptor_limits();
   const int next = open_file("/dev/null").value_or(Descriptor()).get();
-  if (files_.empty() ? !check_free_descriptors(limits.free_min) : next >= limits.opened)
+  if (files_.empty() ? !check_free_descriptors(limits.free_min) : next >= limits.opened) {
+    watch_unopened(Opening::waits);
     return await_descriptor();
+  }
   const bool is_started = path_.start();
+  watch_unopened(is_started ? Opening::was_tried : Opening::waits);
   if (next >= limits.opened && close_unread()) return;
   show_problem();
   // Setting either flag hands the target over to work(), which retries if necessary.
@@ -21,6 +27,31 @@ void Tail::await_descriptor() {
   set_problem(std::string(lack_of_descriptors));
   is_open_ = has_read_ = false;
   wants_open_ = true;
+}
+
+// Counts a log that has left its path while it waited for its first descriptor, unless it was
+// found elsewhere.
+void Tail::watch_unopened(Opening opening) {
+  if (opening == Opening::waits) {
+    if (unopened_ || !files_.empty()) return;
+    const auto info = inspect(turn_.key.path);
+    if (info && info->is_regular && info->size > 0) unopened_ = *info;
+    return;
+  }
+  const std::optional<FileInfo> waited = std::exchange(unopened_, std::nullopt);
+  if (!waited) return;
+  const auto is_its = [&](ReadMark mark) {
+    return !mark.is_only_known() && !is_other_file(*waited, mark.identity());
+  };
+  const auto now = inspect(turn_.key.path);
+  const bool is_there = now && now->inode == waited->inode &&
+                        (!now->is_birth_known || now->born_ns == waited->born_ns);
+  if (is_there || files_.size() > 1 ||
+      std::ranges::any_of(turn_.marks().find_inode(waited->inode), is_its))
+    return;
+  ++turn_.counters.vanished;
+  turn_.logger().error("a file is gone before a descriptor was free for it",
+                       {{"path", turn_.key.path}, {"bytes", waited->size}});
 }
 
 // Closes a file that has just been begun with a descriptor of the reserve. It now has a mark, by

@@ -46,8 +46,8 @@ namespace {
 // Takes all descriptors that files may keep under a limit of 256.
 class NoDescriptorsForFiles {
  public:
-  NoDescriptorsForFiles() {
-    while (taken_.empty() || taken_.back().get() < 192) taken_.push_back(*open_file("/dev/null"));
+  explicit NoDescriptorsForFiles(int last = 192) {
+    while (taken_.empty() || taken_.back().get() < last) taken_.push_back(*open_file("/dev/null"));
     REQUIRE(::getrlimit(RLIMIT_NOFILE, &before_) == 0);
     const rlimit few = {256, before_.rlim_max};
     REQUIRE(::setrlimit(RLIMIT_NOFILE, &few) == 0);
@@ -83,6 +83,24 @@ TEST_CASE("a file that comes after its target leaves the last descriptors to oth
   run_steps(folder, {"mv a.log a.log.1"});
   shortage.reset();
   CHECK(run.read() == "one ");
+}
+
+TEST_CASE("a log that is deleted before it can be opened at all counts as vanished") {
+  for (const bool is_deleted : {false, true}) {
+    for (const bool is_target_first : {false, true}) {
+      const TestFolder folder;
+      std::optional<Run> run;
+      if (is_target_first) run.emplace(folder);
+      std::optional<NoDescriptorsForFiles> shortage(std::in_place, 220);
+      folder.write("one\n");
+      if (!run) run.emplace(folder);
+      CHECK(run->read().empty());
+      if (is_deleted) run_steps(folder, {"rm a.log"});
+      shortage.reset();
+      CHECK(run->read() == (is_deleted ? "" : "one "));
+      CHECK(run->tail->counters().vanished == (is_deleted ? 1 : 0));
+    }
+  }
 }
 
 TEST_CASE("files take turns through a rotation, while others use their whole reserve") {

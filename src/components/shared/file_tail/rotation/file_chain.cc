@@ -297,6 +297,7 @@ void FileChain::mark_finished(const FoundFile& copy, int64_t offset, int64_t see
 
 void FileChain::mark_text(LogFile& file) {
   const Print print = file.take_text_print();
+  file.mark().set_archive_end(print.end() > 0 ? print.end() : file.position());
   // A short text isn't remembered, because a new archive may well contain the same text.
   if (print.end() < int64_t{Head::size_max}) return;
   const ArchiveReader archive(

@@ -50,8 +50,11 @@ class ReadMark {
   int64_t born_ns() const { return static_cast<int64_t>(load(record_->born_ns)); }
   // Describes the last bytes that were read, whether or not they were acknowledged.
   Print print() const {
-    return {static_cast<int64_t>(load(record_->print_end)), load(record_->print_bits)};
+    return print_end() < 0 ? Print() : Print(print_end(), load(record_->print_bits));
   }
+  // An archive has no fingerprint. The size of its text is stored there as a negative number.
+  void set_archive_end(int64_t text_size) { set_print({~text_size, 0}); }
+  bool is_archive_delivered() const { return print_end() < 0 && ~print_end() <= offset(); }
   Identity identity() const {
     return {.inode = inode(),
             .head = head(),
@@ -132,6 +135,7 @@ class ReadMark {
   static_assert(sizeof(Record) == 128);
 
   explicit ReadMark(Record* record) : record_(record) {}
+  int64_t print_end() const { return static_cast<int64_t>(load(record_->print_end)); }
   static uint64_t as_bits(int64_t value) { return static_cast<uint64_t>(value); }
   static uint64_t load(uint64_t& field) {
     return std::atomic_ref(field).load(std::memory_order_relaxed);
