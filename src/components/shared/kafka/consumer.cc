@@ -2,7 +2,6 @@
 
 #include <array>
 #include <atomic>
-#include <set>
 
 #include <fmt/format.h>
 
@@ -67,8 +66,8 @@ class LibraryConsumer final : public Consumer, private MessageDetails {
   std::optional<ConsumerEvent> poll() override;
   Result<std::vector<std::string>> topics(std::stop_token stop) override;
   Result<> subscribe(const std::vector<std::string>& topics) override;
-  Result<Partitions> find_unread(const Partitions& partitions) override;
-  Result<> accept(const Partitions& partitions, const Partitions& from_end) override;
+  Result<Offsets> find_unread(const Partitions& partitions) override;
+  Result<> accept(const Partitions& partitions, const Offsets& from_end) override;
   Result<> give_back(const Partitions& partitions) override;
   void pause(const Partitions& partitions) override;
   void resume(const Partitions& partitions) override;
@@ -255,7 +254,7 @@ bool LibraryConsumer::is_cooperative() const {
   return protocol != nullptr && std::string_view(protocol) == "COOPERATIVE";
 }
 
-Result<Partitions> LibraryConsumer::find_unread(const Partitions& partitions) {
+Result<Offsets> LibraryConsumer::find_unread(const Partitions& partitions) {
   const List list = make_list(partitions);
   TRY(check(library_.committed(client_, list.get(), offsets_timeout_ms)));
   Partitions unread;
@@ -263,15 +262,28 @@ Result<Partitions> LibraryConsumer::find_unread(const Partitions& partitions) {
     TRY(check(entry.err));
     if (entry.offset < 0) unread.push_back({.topic = entry.topic, .number = entry.partition});
   }
-  return unread;
+  if (unread.empty()) return Offsets();
+  const List asked = make_list(unread);
+  const std::span answers(asked->elems, unread.size());
+  for (auto& entry : answers) entry.offset = RD_KAFKA_OFFSET_END;
+  // An entry without an answer keeps that value, and the fetcher looks its end up later.
+  constexpr int warning_level = 4;
+  if (const auto found =
+          check(library_.offsets_for_times(client_, asked.get(), offsets_timeout_ms));
+      !found)
+    options_->log(warning_level,
+                  "can't look up the ends of partitions: " + found.error().message());
+  Offsets ends;
+  for (const auto& entry : answers)
+    ends[{entry.topic, entry.partition}] = check(entry.err) ? entry.offset : RD_KAFKA_OFFSET_END;
+  return ends;
 }
 
-Result<> LibraryConsumer::accept(const Partitions& partitions, const Partitions& from_end) {
+Result<> LibraryConsumer::accept(const Partitions& partitions, const Offsets& from_end) {
   has_been_assigned_ = true;
   const List list = make_list(partitions);
-  const std::set<Partition> skipping(from_end.begin(), from_end.end());
   for (size_t i = 0; i < partitions.size(); ++i)
-    if (skipping.contains(partitions[i])) list->elems[i].offset = RD_KAFKA_OFFSET_END;
+    if (from_end.contains(partitions[i])) list->elems[i].offset = from_end.at(partitions[i]);
   return is_cooperative() ? check(library_.incremental_assign(client_, list.get()))
                           : check(library_.assign(client_, list.get()));
 }

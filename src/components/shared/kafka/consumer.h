@@ -93,13 +93,15 @@ class Consumer {
   // Replaces the subscribed topics. With an empty list, the consumer leaves the group.
   virtual Result<> subscribe(const std::vector<std::string>& topics) = 0;
 
-  // Returns the partitions for which the group has never committed an offset. The call blocks.
-  virtual Result<Partitions> find_unread(const Partitions& partitions) = 0;
-  // Accepts assigned partitions. Those in `from_end` begin with the next new message, and the
+  // Returns the partitions for which the group has never committed an offset, with their ends. An
+  // end that can't be looked up is negative. The call blocks.
+  virtual Result<Offsets> find_unread(const Partitions& partitions) = 0;
+  // Accepts assigned partitions. Those in `from_end` begin at that end, and the
   // others at the committed offset or with the oldest message.
-  virtual Result<> accept(const Partitions& partitions, const Partitions& from_end) = 0;
+  virtual Result<> accept(const Partitions& partitions, const Offsets& from_end) = 0;
   virtual Result<> give_back(const Partitions& partitions) = 0;
   // Stops messages of these partitions. Messages that have arrived but weren't polled arrive again.
+  // A partition stays paused even if it is given back and assigned again.
   virtual void pause(const Partitions& partitions) = 0;
   virtual void resume(const Partitions& partitions) = 0;
   // Commits asynchronously. poll() later returns the result as a Committed event.

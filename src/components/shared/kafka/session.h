@@ -36,7 +36,7 @@ class Session {
   // The position in the message's partition, if the batch has messages of it.
   Reached* find_reached(const Message& message);
   Task<> take_over(Partitions partitions, StopToken stop);
-  Task<Partitions> find_unread(Partitions partitions, StopToken stop);
+  Task<Offsets> find_unread(Partitions partitions, StopToken stop);
   Task<> take_back(Partitions partitions);
   Task<> renew_token(StopToken stop);
   void take(const Failure& failure);

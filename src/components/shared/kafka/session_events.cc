@@ -32,7 +32,7 @@ Task<> Session::handle(ConsumerEvent event, StopToken stop) {
 
 // Finds the partitions without a committed offset. librdkafka's auto.offset.reset isn't used for
 // them, because it would also skip the retained messages of partitions whose offset has expired.
-Task<Partitions> Session::find_unread(Partitions partitions, StopToken stop) {
+Task<Offsets> Session::find_unread(Partitions partitions, StopToken stop) {
   for (int i = 0; i < offset_lookups_max && !stop.stop_requested(); ++i) {
     auto unread = co_await run_blocking(
         options_.executor.blocking(),
@@ -43,15 +43,19 @@ Task<Partitions> Session::find_unread(Partitions partitions, StopToken stop) {
         {{"err", unread.error()}});
     co_await options_.clock.sleep(offset_lookup_pause, stop);
   }
-  co_return Partitions();
+  co_return Offsets();
 }
 
 Task<> Session::take_over(Partitions partitions, StopToken stop) {
-  Partitions from_end;
+  Offsets from_end;
   if (settings_->skips_history && !partitions.empty())
     from_end = co_await find_unread(partitions, std::move(stop));
   ++assignments_;
-  unread_.insert(from_end.begin(), from_end.end());
+  // A full queue may keep the first message waiting, and the next reader would begin behind it.
+  for (const auto& [partition, end] : from_end) {
+    unread_.insert(partition);
+    if (end >= 0) committable_[partition] = end;
+  }
   for (const Partition& partition : partitions) {
     gatherer_->begin(partition, consumer_->member_id());
     owned_[partition] = assignments_;
@@ -59,6 +63,7 @@ Task<> Session::take_over(Partitions partitions, StopToken stop) {
   const auto accepted = consumer_->accept(partitions, from_end);
   if (!accepted) options_.logger.error("taking partitions failed", {{"err", accepted.error()}});
   if (is_paused_) consumer_->pause(partitions);
+  if (!from_end.empty()) commit();
   has_failed_ = false;
   report_(HealthState::healthy, "consumer is running");
 }
@@ -83,6 +88,7 @@ Task<> Session::take_back(Partitions partitions) {
     committable_.erase(partition);
     committing_.erase(partition);
   }
+  if (is_paused_) consumer_->resume(partitions);
   const auto given = consumer_->give_back(partitions);
   if (!given) options_.logger.warn("giving partitions back failed", {{"err", given.error()}});
 }

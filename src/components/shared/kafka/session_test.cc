@@ -66,19 +66,19 @@ class ScriptedConsumer final : public Consumer {
     return std::vector<std::string>{"t"};
   }
   Result<> subscribe(const std::vector<std::string>&) override { return {}; }
-  // The group has an offset for the partition 0 only.
-  Result<Partitions> find_unread(const Partitions& partitions) override {
-    Partitions unread = partitions;
-    std::erase_if(unread, [](const Partition& partition) { return partition.number == 0; });
+  // The group has an offset for the partition 0 only, and the end of 1 can't be looked up.
+  Result<Offsets> find_unread(const Partitions& partitions) override {
+    Offsets unread;
+    for (const Partition& partition : partitions)
+      if (partition.number > 0) unread[partition] = partition.number == 1 ? -1 : 70;
     return unread;
   }
-  Result<> accept(const Partitions&, const Partitions& from_end) override {
-    for (const Partition& partition : from_end)
+  Result<> accept(const Partitions&, const Offsets& from_end) override {
+    for (const auto& [partition, end] : from_end)
       deeds_->note(std::to_string(partition.number) + " from its end");
     return {};
   }
   Result<> give_back(const Partitions&) override {
-    set_paused(false);  // A new assignment starts unpaused.
     deeds_->note("given back");
     return {};
   }
@@ -238,6 +238,12 @@ TEST_CASE("only partitions without a committed offset begin at their end") {
   // Its delivery doesn't end, and the next reader must not begin at the end again.
   group.consumer->put(Message{.topic = "t", .partition = 1, .offset = 40, .key = "", .value = "x"});
   CHECK(group.consumer->commits.next() == "1 at 40");
+}
+
+TEST_CASE("the end of an unread partition is committed before any message") {
+  const RunningGroup group;
+  group.consumer->put(Assigned{{{.topic = "t", .number = 2}}});
+  CHECK(group.consumer->commits.next() == "2 at 70");
 }
 
 }  // namespace alloy::kafka
