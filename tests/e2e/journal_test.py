@@ -6,6 +6,7 @@ import unittest
 
 from log_sink import LogSink
 from peers import Alloy, Story, eventually
+from slow_value import SlowValue
 
 REMOTE = pathlib.Path("/lib/systemd/systemd-journal-remote")
 CONFIG = """
@@ -133,6 +134,23 @@ class Journal(Story):
         eventually(lambda: "one" in sink.lines, what="the entry")
         self.assertEqual(sink.labels, {'{job="systemd-journal", unit="a.service/warning"}'})
         self.assertEqual(alloy.stop(), 0)
+
+    @unittest.skipUnless(REMOTE.exists(), "needs systemd-journal-remote")
+    def test_a_reload_gives_no_entry_of_the_former_unit_to_the_next_tenant(self):
+        sinks = {team: self.enter(LogSink()) for team in "ab"}
+        slow = self.enter(SlowValue(lambda: self.write("during the reload")))
+
+        def config(team):
+            text = CONFIG.format(folder=self.folder, url=sinks[team].url).replace("batch_wait", f'tenant_id = "{team}"\nbatch_wait')
+            return (text.replace('a.service"', f'" + {slow.CONTENT}')
+                    + slow.config(f"{team}.service", after="loki.write.sink.receiver"))
+        self.write("of a")
+        alloy = self.enter(Alloy(self.folder, config("a")))
+        eventually(lambda: "of a" in sinks["a"].lines, what="the first entry")
+        self.assertEqual(alloy.reload(config("b"))[0], 200)
+        self.write("of b", unit="b.service")
+        eventually(lambda: "of b" in sinks["b"].lines, what="the entry of the next unit")
+        self.assertEqual(set(sinks["b"].lines), {"of b"})
 
 
 if __name__ == "__main__":

@@ -8,6 +8,7 @@ import urllib.request
 from kafka_peers import KafkaCluster
 from log_sink import LogSink
 from peers import Alloy, Story, eventually, free_port
+from slow_value import SlowValue
 
 CONFIG = """
 otelcol.receiver.kafka "in" {{
@@ -117,6 +118,31 @@ class KafkaReceiver(Story):
         alloy.start()
         self.arrived(lines + more)
         self.assertEqual(self.sink.repeated(), {})
+
+    def test_a_new_group_goes_on_from_where_it_began_even_without_a_message(self):
+        self.cluster.produce("logs", "history", 10)
+        alloy = self.enter(Alloy(self.folder, self.config("text").replace("earliest", "latest")))
+        eventually(lambda: [self.cluster.committed("g", "logs", p) for p in range(2)] == [10, 0], 60, "the starting points")
+        self.assertEqual(alloy.stop(), 0)
+        lines = self.cluster.produce("logs", "during the stop", 10)
+        alloy.start()
+        self.arrived(lines)
+        self.assertEqual(set(self.sink.lines), set(lines))
+
+    def test_a_reload_gives_no_message_of_the_former_topic_to_the_next_tenant(self):
+        self.cluster.topic("next")
+        slow, former = self.enter(SlowValue(lambda: self.cluster.produce("logs", "during the reload", 10))), self.enter(LogSink())
+
+        def config(topic, sink):
+            text = self.config("text").replace(self.sink.url, sink.url).replace("batch_wait", f'tenant_id = "{topic}"\nbatch_wait')
+            return text.replace('["logs"]', f"[{slow.CONTENT}]") + slow.config(topic, after="loki.write.out.receiver")
+        self.cluster.produce("logs", "first", 1)
+        alloy = self.enter(Alloy(self.folder, config("logs", former)))
+        eventually(lambda: former.lines, 60, "the first line")
+        self.assertEqual(alloy.reload(config("next", self.sink))[0], 200)
+        lines = self.cluster.produce("next", "next", 1)
+        self.arrived(lines)
+        self.assertEqual(set(self.sink.lines), set(lines))
 
     def test_a_cooperative_consumer_can_be_replaced_while_it_joins_its_group(self):
         lines = self.cluster.produce("logs", "first", 10)

@@ -234,6 +234,11 @@ Task<bool> SourceJournal::follow(std::shared_ptr<JournalReader> reader,
       co_await clock().sleep(poll_interval, stop);
       continue;
     }
+    // A reload that brings another tenant may also bring other matches.
+    const outgoing::ReaderRoute route(forwarder_->route());
+    if (!co_await route.await_owner(stop) ||
+        selection_key(*arguments) != selection_key(*arguments_))
+      co_return true;
     const auto batch = make_batch(*entries, *arguments);
     const auto delivered = co_await Forwarder::deliver(forwarder_, batch->builder.entries(), batch,
                                                        Duration::max(), stop);

@@ -257,6 +257,8 @@ class PubSubReceiver final : public FetchingReceiver<Arguments, ConsumerExports>
   Task<std::vector<std::string>> take_all(const std::string* answer, const Arguments* arguments,
                                           StopToken stop) {
     std::vector<std::string> done;
+    for (const otlp::Signal signal : otlp::all_signals)
+      if (!co_await forwarder().await_reload(signal, stop)) co_return done;
     TaskGroup messages(options().strand, TaskGroup::Strands::shared);
     for (ProtobufReader fields(*answer); fields.next();) {
       if (fields.field() != 1) continue;
@@ -269,6 +271,7 @@ class PubSubReceiver final : public FetchingReceiver<Arguments, ConsumerExports>
   // Pub/Sub repeats unacknowledged messages after the deadline.
   Task<> take(Message message, const Arguments* arguments, std::vector<std::string>* done,
               StopToken stop) {
+    if (stop.stop_requested()) co_return;
     const auto signal = signal_of(message, *arguments);
     if (!signal) {
       co_return note_unreadable(message, std::nullopt, "unknown encoding", *arguments, *done);

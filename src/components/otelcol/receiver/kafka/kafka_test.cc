@@ -112,6 +112,25 @@ class LineGatherer {
     });
   }
 
+  // The first message makes a reload remove the output and ask for a stop.
+  void deliver_into_reload() {
+    struct Reloading final : Consumer {
+      Result<> receive(const otlp::Batch&) override {
+        reload();
+        return {};
+      }
+      std::function<void()> reload;
+    };
+    StopSource stop;
+    const auto reloading = std::make_shared<Reloading>();
+    reloading->reload = [&] {
+      forwarder_.set_output({});
+      stop.request_stop();
+    };
+    forwarder_.set_output({.logs = {reloading}});
+    CHECK_FALSE(executor_.run(gatherer_->deliver(stop.get_token())));
+  }
+
   // Adds an output that is full at first. Tells whether it gets everything once it has room.
   bool is_delivered_to_both() {
     const auto full = std::make_shared<TestConsumer>();
@@ -291,6 +310,13 @@ TEST_CASE("a component that answers late gets all messages, and may answer while
   constexpr int lines = 30;
   for (int i = 0; i < lines; ++i) gatherer.add("line");
   CHECK(gatherer.is_delivered_late(lines));
+}
+
+TEST_CASE("the messages that a reload interrupts are not committed") {
+  LineGatherer gatherer({}, "text");
+  for (int64_t i = 0; i < 30; ++i) gatherer.add({.topic = "t", .offset = i, .value = "line"});
+  gatherer.deliver_into_reload();
+  CHECK(gatherer.finished_until(30) == 1);
 }
 
 TEST_CASE("an output gets each message once while another one is full") {

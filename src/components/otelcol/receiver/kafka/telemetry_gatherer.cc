@@ -293,7 +293,7 @@ Task<> TelemetryGatherer::offer_due(TaskGroup* passing, StopToken stop, StopToke
     if (!is_due()) continue;
     item.state = Item::State::under_way;
     ++under_way_;
-    passing->spawn(pass_on(&item, abandon));
+    passing->spawn(pass_on(&item, stop, abandon));
   }
 }
 
@@ -350,13 +350,17 @@ bool TelemetryGatherer::is_behind_pause(const Item& item) const {
 
 // Makes one attempt, and waits for its answer and the pause after it until `abandon`. No item is
 // offered while an earlier one of its partition pauses. The end of a partition finishes its items.
-Task<> TelemetryGatherer::pass_on(Item* item, StopToken abandon) {
+Task<> TelemetryGatherer::pass_on(Item* item, StopToken stop, StopToken abandon) {
   using enum Item::State;
-  if (item->state == under_way && is_behind_pause(*item)) item->state = due;
+  // After a stop, the outputs may be those of another configuration.
+  if (item->state == under_way && (stop.stop_requested() || is_behind_pause(*item)))
+    item->state = due;
   if (item->state != under_way) co_return note_answer();
   std::optional<Duration> pause;
   if (item->is_unreadable) {
     if (settings_.holds_invalid) pause = hold(*item, "it can't be read");
+  } else if (forwarder_.awaits_reload(settings_.signal)) {
+    pause = Forwarder::reload_poll;
   } else if (const auto refusal = co_await offer(item, abandon)) {
     if (abandon.stop_requested() || item->state == finished) co_return note_answer();
     pause = pause_after(*item, *refusal);

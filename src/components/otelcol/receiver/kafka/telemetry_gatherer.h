@@ -81,7 +81,7 @@ class TelemetryGatherer final : public kafka::Gatherer {
                               std::string& encoded) const;
   void show_offsets(const kafka::Message& message, uint64_t now_ns, Source& source);
   Task<> offer_due(TaskGroup* passing, StopToken stop, StopToken abandon);
-  Task<> pass_on(Item* item, StopToken abandon);
+  Task<> pass_on(Item* item, StopToken stop, StopToken abandon);
   std::optional<Duration> pause_after(Item& item, const Refusal& refusal);
   Task<bool> wait_for_room(StopToken stop);
   Task<> wait_for_last_answers();

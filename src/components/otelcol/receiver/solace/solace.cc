@@ -231,7 +231,7 @@ class SolaceReceiver final : public FetchingReceiver<Arguments> {
   // False if it was asked to stop before anybody took them.
   Task<bool> pass_spans(const otlp::Part* spans, const Arguments* arguments, StopToken stop) {
     std::shared_ptr<void> kept;
-    while (!stop.stop_requested()) {
+    while (co_await forwarder().await_reload(otlp::Signal::traces, stop)) {
       const auto refusal = co_await forwarder().take(otlp::Signal::traces, spans->encoded,
                                                      spans->items, nullptr, "", stop, &kept);
       if (!refusal || refusal->is_permanent) co_return true;

@@ -26,8 +26,11 @@ class FetchingReceiver : public ComponentWith<Arguments, Exports> {
 
   Result<> update(Arguments arguments) final {
     TRY(check(arguments));
+    const auto signals = wanted_signals();
     forwarder_.set_output(arguments.output);
     arguments.output = {};  // The previous receivers must not be kept alive.
+    // What was fetched for the former arguments must not reach the new outputs.
+    if (arguments != arguments_ || wanted_signals() != signals) session_.request_stop();
     arguments_ = std::move(arguments);
     changed_.notify();
     return {};
@@ -37,15 +40,11 @@ class FetchingReceiver : public ComponentWith<Arguments, Exports> {
   Task<> run(StopToken stop) final {
     while (!stop.stop_requested()) {
       const Arguments current = arguments_;
-      const auto signals = wanted_signals();
-      StopSource source;
+      session_ = StopSource();
       TaskGroup receiving(this->options().strand, TaskGroup::Strands::shared);
-      receiving.spawn(receive(&current, source.get_token()));
-      for (bool is_same = true; is_same && !stop.stop_requested();) {
-        co_await changed_.wait(stop);
-        is_same = arguments_ == current && wanted_signals() == signals;
-      }
-      source.request_stop();
+      receiving.spawn(receive(&current, session_.get_token()));
+      while (!session_.stop_requested() && !stop.stop_requested()) co_await changed_.wait(stop);
+      session_.request_stop();
       co_await receiving.join();
     }
     forwarder_.set_output({});
@@ -68,7 +67,7 @@ class FetchingReceiver : public ComponentWith<Arguments, Exports> {
                      std::string_view transport, StopToken stop) {
     Backoff backoff(1s, 30s);
     std::shared_ptr<void> kept;
-    while (!stop.stop_requested()) {
+    while (co_await forwarder_.await_reload(signal, stop)) {
       const auto refusal =
           co_await forwarder_.take(signal, encoded, items, nullptr, transport, stop, &kept);
       if (!refusal) co_return true;
@@ -89,6 +88,7 @@ class FetchingReceiver : public ComponentWith<Arguments, Exports> {
 
   Forwarder forwarder_;
   Arguments arguments_;
+  StopSource session_;  // It stops the present call of receive().
   Event changed_;
 };
 

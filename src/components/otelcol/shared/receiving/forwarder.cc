@@ -19,6 +19,41 @@ Forwarder::Forwarder(const Options& options, std::string_view type)
       outputs_(options),
       sweeps_(sweep_when_tight(options, [this] { retried_.forget_abandoned(); })) {}
 
+void Forwarder::set_output(const OutputArguments& output) {
+  outputs_.set(output);
+  for (const otlp::Signal signal : otlp::all_signals) {
+    Route route{has(signal) ? destinations(signal) : outgoing::OutputIdentity()};
+    const MutexLock lock(mutex_);
+    routes_[static_cast<size_t>(signal)] = std::move(route);
+  }
+}
+
+bool Forwarder::awaits_reload(otlp::Signal signal) {
+  // Loads of modules may follow each other without a pause.
+  constexpr Duration wait_max = 30s;
+  if (stored_ == nullptr) return false;
+  std::optional<uint64_t> version;
+  if (!stored_->is_loading()) version = stored_->destinations_version();
+  MutexLock lock(mutex_);
+  Route& route = routes_[static_cast<size_t>(signal)];
+  if (version && version == route.version) return false;
+  lock.unlock();
+  outgoing::OutputIdentity present = destinations(signal);
+  lock.lock();
+  if (stored_->is_loading() && outgoing::changes_owner(route.destinations, present)) {
+    const SteadyTime now = real_clock().steady();
+    if (!route.waiting_since) route.waiting_since = now;
+    if (now - *route.waiting_since < wait_max) return true;
+  }
+  route = {std::move(present), version};
+  return false;
+}
+
+Task<bool> Forwarder::await_reload(otlp::Signal signal, StopToken stop) {
+  while (!stop.stop_requested() && awaits_reload(signal)) co_await sleep_for(reload_poll, stop);
+  co_return !stop.stop_requested();
+}
+
 Forwarder::Counters& Forwarder::counters(otlp::Signal signal, std::string_view transport) {
   const MutexLock lock(mutex_);
   const auto key = std::pair(signal, std::string(transport));

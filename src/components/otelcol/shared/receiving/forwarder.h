@@ -2,6 +2,7 @@
 // durable or sent.
 #pragma once
 
+#include <array>
 #include <map>
 #include <memory>
 #include <optional>
@@ -20,7 +21,13 @@ class Forwarder {
   // `type` is what Grafana Alloy calls this kind of receiver in its metrics: "otlp", "zipkin".
   Forwarder(const Options& options, std::string_view type);
 
-  void set_output(const OutputArguments& output) { outputs_.set(output); }
+  void set_output(const OutputArguments& output);
+  // A reload changes an exporter before the receiver in front of it. This tells whether another
+  // tenant has come in a load that may still change what the receiver fetches.
+  bool awaits_reload(otlp::Signal signal);
+  static constexpr Duration reload_poll = 50ms;
+  // Waits while that is so. Returns false at a stop.
+  Task<bool> await_reload(otlp::Signal signal, StopToken stop);
   bool has(otlp::Signal signal) const { return outputs_.has(signal); }
   outgoing::OutputIdentity destinations(otlp::Signal signal) const {
     return outputs_.destinations(signal);
@@ -92,6 +99,12 @@ class Forwarder {
   incoming::RetriedRequests retried_;
   const std::shared_ptr<void> sweeps_;
   Mutex mutex_;
+  struct Route {
+    outgoing::OutputIdentity destinations;
+    std::optional<uint64_t> version = {};  // See StoredData::destinations_version().
+    std::optional<SteadyTime> waiting_since = {};
+  };
+  std::array<Route, otlp::signal_count> routes_ GUARDED_BY(mutex_);
   std::map<std::pair<otlp::Signal, std::string>, Counters, std::less<>> counters_
       GUARDED_BY(mutex_);
 };
