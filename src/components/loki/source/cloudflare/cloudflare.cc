@@ -244,6 +244,12 @@ Task<> Cloudflare::pull_windows(TargetPointer target, StopToken stop) {
     const WallTime wanted = next.value_or(clock().wall() - (clock().steady() - began));
     const WallTime end = parts.empty() ? std::min(wanted, latest) : parts.back().range.end;
     const Range window{end - length, end};
+    // A reload or restart before the first success must not begin at a later time.
+    if (!next && parts.empty()) {
+      positions_->put(key_of_pulled(target->arguments),
+                      fmt::format("{} {}", window.start.time_since_epoch().count(),
+                                  end.time_since_epoch().count()));
+    }
     if (parts.empty()) {
       for (const Range& range : split(window, target->arguments.workers)) {
         parts.push_back({.range = range});

@@ -139,6 +139,21 @@ TEST_CASE("windows are pulled in parts, and what fails is pulled again") {
   CHECK(source.metric("loki_source_cloudflare_target_entries_total") >= 4);
 }
 
+TEST_CASE("a restart before the first success asks for the same window again") {
+  FakeApi api;
+  SeriesStore store;
+  ComponentHarness source(loki_source_cloudflare);
+  source.services().add(store);
+  REQUIRE(source.update("api_token = \"t\"\nzone_id = \"z\"\nworkers = 1\nforward_to = []"));
+  source.start();
+  REQUIRE(source.wait_until([&] { return api.requests().size() == 1; }));
+  source.stop();
+  source.clock().advance(60min);
+  source.start();
+  REQUIRE(source.wait_until([&] { return api.requests().size() >= 2; }));
+  CHECK(api.requests()[1] == api.requests()[0]);
+}
+
 TEST_CASE("after a restart no time is pulled twice or skipped") {
   FakeApi api;
   SeriesStore store;

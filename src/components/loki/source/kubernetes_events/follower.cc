@@ -154,10 +154,11 @@ std::vector<std::shared_ptr<const ClusterEvent>> Follower::unseen(
 
 std::shared_ptr<Follower::Batch> Follower::make_batch(kubernetes::ObjectChanges changes) {
   auto batch = std::make_shared<Batch>();
+  const bool is_first_list = !std::exchange(has_listed_, has_listed_ || changes.is_complete);
   for (const auto& event : unseen(std::move(changes))) {
     // The server keeps events for an hour. After a restart, most of its list has therefore been
-    // sent before.
-    const int64_t begin_ns = begin_us_ * nanoseconds_a_microsecond;
+    // sent before. Later changes are new, although a recurring event keeps its first time.
+    const int64_t begin_ns = is_first_list ? begin_us_ * nanoseconds_a_microsecond : 0;
     if (event->timestamp_ns < begin_ns ||
         (event->timestamp_ns == begin_ns &&
          (!begin_events_ || begin_events_->contains(mark_of(*event)))))

@@ -70,6 +70,7 @@ class Follower {
   int64_t last_us_ = 0;  // The latest that is durable.
   std::string last_events_;
   std::atomic<int64_t> newest_us_ = 0;
+  bool has_listed_ = false;
   std::map<std::string, std::string> known_;  // The version of each event that there is.
 
   Mutex mutex_;

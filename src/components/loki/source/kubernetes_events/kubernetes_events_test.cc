@@ -76,14 +76,16 @@ TEST_CASE("loki.source.kubernetes_events goes on after the last event that it ha
   REQUIRE(f.update());
   f.source.start();
   REQUIRE(f.has_lines(1));
+  REQUIRE(f.source.wait_until([&] { return f.server.count("/events?") == 3; }));  // It watches.
   // Another format makes it begin anew, as a restart does.
   const size_t before = f.server.count("/events?");
   REQUIRE(f.update("log_format = \"json\""));
   REQUIRE(f.source.wait_until([&] {
     f.source.clock().advance(1s);
-    return f.server.count("/events?") > before + 1;
+    return f.server.count("/events?") > before + 2;
   }));
-  f.server.put(path, "e2", event("b", "2029-01-01T00:00:01Z"));
+  SUBCASE("a newer event") { f.server.put(path, "e2", event("b", "2029-01-01T00:00:01Z")); }
+  SUBCASE("a late event") { f.server.put(path, "e2", event("b", "2028-01-01T00:00:00Z")); }
   REQUIRE(f.has_lines(2));
   f.source.stop();
   REQUIRE(f.collector->lines().size() == 2);

@@ -66,14 +66,16 @@ class CloudWatchReceiver final : public FetchingReceiver<Arguments> {
       co_return;
     }
     const std::string folder = arguments->storage
-                                   ? arguments->storage->folder() + "/" + options().id
+                                   ? arguments->storage->claim_folder(options().id, options())
                                    : options().data_path;
     progress_ = co_await run_blocking(options().executor.blocking(),
                                       [folder] { return Progress::load(folder); });
+    recent_ = co_await run_blocking(options().executor.blocking(),
+                                    [folder] { return RecentEvents::take(folder); });
     account_ = co_await (*service)->account(stop);
     do {
       const auto polled = co_await poll(*service, arguments, stop);
-      if (stop.stop_requested()) co_return;
+      if (stop.stop_requested()) break;
       if (polled) {
         report_healthy("reading");
       } else {
@@ -81,6 +83,10 @@ class CloudWatchReceiver final : public FetchingReceiver<Arguments> {
         report_outage(polled.error().message());
       }
     } while (co_await clock().sleep(arguments->logs.poll_interval, stop) != Wake::stopped);
+    const auto left = co_await run_blocking(options().executor.blocking(),
+                                            [&] { return RecentEvents::leave(folder, recent_); });
+    if (!left)
+      logger().warn("late events may be missed at the next start", {{"err", left.error()}});
   }
 
   Task<Result<std::vector<Selection>>> select(std::shared_ptr<LogService> service,
@@ -208,8 +214,8 @@ class CloudWatchReceiver final : public FetchingReceiver<Arguments> {
   }
 
   Progress progress_;
-  std::map<std::string, RecentEvents> recent_;  // By the key of the selection.
-  bool has_passed_on_ = false;                  // Since progress_ was saved.
+  RecentEvents::BySelection recent_;
+  bool has_passed_on_ = false;  // Since progress_ was saved.
   std::string account_;
 };
 

@@ -1,4 +1,7 @@
+#include <filesystem>
+
 #include <doctest/doctest.h>
+#include <fmt/format.h>
 
 #include "base/testing/test_variable.h"
 #include "components/otelcol/shared/testing/test_fetcher.h"
@@ -91,6 +94,33 @@ TEST_CASE("an event that is stored after newer ones isn't missed") {
   CHECK(receiver.take().contains("new"));
   CHECK(receiver.take().contains("late"));
   CHECK(receiver.consumer().items() == 2);
+}
+
+TEST_CASE("after a restart, the last seconds are asked for again, and only late events go on") {
+  TestFetcher first(otelcol_receiver_awscloudwatch);
+  TestFetcher second(otelcol_receiver_awscloudwatch);
+  const int64_t now = to_unix_milliseconds(first.harness().clock().wall());
+  const auto event = [&](std::string_view id, int64_t age) {
+    return fmt::format(R"({{"eventId":"{0}","message":"{0}","timestamp":{1}}})", id, now - age);
+  };
+  // The clock stands still, so there is one poll. Returns the time from which it has asked.
+  const auto poll = [](TestFetcher& receiver, const std::string& events) {
+    TestVendor aws(receiver.executor());
+    const CloudWatchKeys keys(aws);
+    aws.answer("GetCallerIdentity", "<GetCallerIdentityResponse/>");
+    aws.answer("logGroupName", R"({"events":[)" + events + "]}");
+    receiver.start("region = \"r\"\nlogs {\n groups {\n named { group_name = \"g\" }\n }\n }",
+                   "logs");
+    REQUIRE(receiver.harness().wait_until([&] { return receiver.consumer().items() > 0; }));
+    receiver.harness().stop();
+    return JsonDocument::parse(aws.taken().back().body)->root()["startTime"].integer();
+  };
+  poll(first, event("known", 1000));
+  const std::string folder = second.harness().make_options().data_path;
+  std::filesystem::create_directories(folder);
+  std::filesystem::copy(first.harness().make_options().data_path, folder);
+  CHECK(poll(second, event("late", 3000) + "," + event("known", 1000)) <= now - 3000);
+  CHECK(second.consumer().items() == 1);
 }
 
 TEST_CASE("a position from a clock that was ahead doesn't stop the reading") {
