@@ -63,6 +63,10 @@ struct Shared {
   Meters meters;
 };
 
+// The wait for memory is limited, because the connections that wait may hold all of it.
+constexpr Duration memory_timeout = 1min;
+constexpr Duration memory_pause = 1s;
+
 // The events of one connection.
 class EventSink final : public incoming::LineSink {
  public:
@@ -101,6 +105,9 @@ class EventSink final : public incoming::LineSink {
   }
   void drop(std::string_view, const Error& error) override {
     shared_->logger.warn("closing a connection", {{"remote", remote_}, {"err", error}});
+    // The number of its records is unknown.
+    if (!is_broken_ && !is_acknowledged_ && memory_.has_refused())
+      shared_->forwarder->count_dropped_records("memory", 1);
     is_broken_ = true;
   }
 
@@ -113,14 +120,23 @@ class EventSink final : public incoming::LineSink {
   // for records that are refused for good: they are acknowledged, or they would come again for
   // ever.
   Task<Result<>> take(std::string_view message, StopToken stop) {
-    const auto event = read_event(message, &memory_);
+    auto event = read_event(message, &memory_);
+    // Only the event tells whether its client would send it again.
+    for (Duration waited = 0s; waited < memory_timeout; waited += memory_pause) {
+      if (event || !memory_.has_refused() || event.error().kind() == ErrorKind::full ||
+          stop.stop_requested())
+        break;
+      co_await sleep_for(memory_pause, stop);
+      event = read_event(message, &memory_);
+    }
     if (!event) {
       if (!memory_.has_refused()) shared_->meters.failures.add(1);
       co_return std::unexpected(event.error());
     }
     shared_->meters.events.add(1);
     shared_->meters.records.add(static_cast<double>(event->logs.items));
-    if (event->chunk.empty()) {
+    is_acknowledged_ = !event->chunk.empty();
+    if (!is_acknowledged_) {
       co_await take_unanswered(&event->logs, std::move(stop));
       co_return Result<>();
     }
@@ -158,6 +174,7 @@ class EventSink final : public incoming::LineSink {
   std::string buffer_;  // It begins with the event that the scanner is in.
   MessagePackScanner scanner_;
   std::string answer_;
+  bool is_acknowledged_ = false;  // The client repeats what gets no answer.
   bool is_broken_ = false;
 };
 

@@ -4,6 +4,7 @@
 #include "components/otelcol/receiver/fluentforward/events.h"
 #include "components/otelcol/receiver/fluentforward/testing/test_payloads.h"
 #include "components/otelcol/shared/testing/test_receiver.h"
+#include "components/shared/incoming/testing/admission_fixture.h"
 #include "signals/otlp/request_budget.h"
 #include "text/base64.h"
 
@@ -123,6 +124,21 @@ TEST_CASE("events that want no acknowledgement wait for room") {
     receiver.harness.clock().advance(1s);
     return receiver.consumer->items() == 2;
   }));
+}
+
+TEST_CASE("a compressed event waits while memory is short") {
+  incoming::AdmissionFixture budget;
+  TestReceiver receiver(otelcol_receiver_fluentforward,
+                        "endpoint = \"ADDRESS\"\noutput { logs = [test] }", &budget.memory);
+  for (uint64_t mib = 50; !budget.memory.is_at_least(MemoryLevel::high); ++mib)
+    budget.use(mib << 20);
+  std::string unacknowledged = event_bytes(packed_event);
+  unacknowledged.replace(unacknowledged.find("chunk"), 5, "other");
+  receiver.send(SOCK_STREAM, unacknowledged);
+  REQUIRE(receiver.harness.wait_until(
+      [&] { return receiver.harness.metric("alloy_requests_shed_total") > 0; }));
+  budget.use(0);
+  CHECK(receiver.harness.wait_until([&] { return receiver.consumer->items() == 2; }));
 }
 
 TEST_CASE("records that are refused for good are acknowledged, so that they don't come again") {

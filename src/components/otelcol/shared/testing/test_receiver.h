@@ -15,6 +15,7 @@
 
 #include <doctest/doctest.h>
 
+#include "base/memory/memory_budget.h"
 #include "component/testing/component_harness.h"
 #include "components/otelcol/shared/testing/test_consumer.h"
 #include "net/grpc/client.h"
@@ -41,7 +42,9 @@ struct TestDirectory {
 class TestReceiver {
  public:
   // ADDRESS in the text becomes a port that was free a moment ago; `test` is the consumer.
-  TestReceiver(const ComponentType& type, std::string_view text) : harness(type) {
+  TestReceiver(const ComponentType& type, std::string_view text, MemoryBudget* memory = nullptr)
+      : harness(type) {
+    if (memory != nullptr) harness.services().add(*memory);
     harness.services().add(series);
     use_as_output(harness.variables(), consumer);
     {
