@@ -82,6 +82,7 @@ class Passage final : public Receiver<Batch> {
 
 // Without it, a server's guard would count as empty.
 struct PlayedAuthenticator final : otelcol::AuthHandler {
+  void identify(outgoing::DestinationIdentity&) const override {}
   bool serves_clients() const override { return true; }
   bool serves_servers() const override { return true; }
 };

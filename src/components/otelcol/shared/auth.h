@@ -40,7 +40,7 @@ class AuthHandler {
   virtual bool needs_transport_security() const { return false; }
 
   // Adds the tenant and the account for which a client's data is sent.
-  virtual void identify(outgoing::DestinationIdentity&) const {}
+  virtual void identify(outgoing::DestinationIdentity& destination) const = 0;
   // Adds credentials to the headers of a request.
   virtual Task<Result<>> authorize(net::Headers&, OutgoingRequest, StopToken) {
     co_return fail("not a client authenticator");

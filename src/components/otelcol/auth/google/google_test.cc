@@ -55,6 +55,12 @@ TEST_CASE("otelcol.auth.google adds a token and the projects of the credentials"
   CHECK(told.headers.get("X-Goog-User-Project") == "you");
 }
 
+TEST_CASE("a backlog belongs to the project that otelcol.auth.google names") {
+  outgoing::DestinationIdentity destination;
+  make_handler(with_service_account(), {.projects = {.project = "yours"}})->identify(destination);
+  CHECK(destination.account == "yours");
+}
+
 TEST_CASE("otelcol.auth.google can tell who asks instead: an ID token for an audience") {
   const auto around = with_service_account();
   around->answers[issuer] = {{.body = R"({"id_token":"identity"})"}};

@@ -19,10 +19,14 @@ class Handler final : public AuthHandler {
                     ? cloud_tokens::google_tokens(cloud_context_, "",
                                                   fmt::format("{}", fmt::join(options.scopes, " ")))
                     : cloud_tokens::google_identity_tokens(cloud_context_, options.audience)),
+        named_project_(options.projects.project),
         projects_(options.projects) {}
 
   bool serves_clients() const override { return true; }
   bool needs_transport_security() const override { return true; }
+  void identify(outgoing::DestinationIdentity& destination) const override {
+    destination.add_account(named_project_);
+  }
 
   Task<Result<>> authorize(net::Headers& headers, OutgoingRequest, StopToken stop) override {
     CO_TRY(const GoogleProjects projects, co_await find_projects(stop));
@@ -56,6 +60,7 @@ class Handler final : public AuthHandler {
 
   const std::shared_ptr<clouds::CloudContext> cloud_context_;
   const std::shared_ptr<TokenSource> tokens_;
+  const std::string named_project_;
   Mutex mutex_;
   GoogleProjects projects_ GUARDED_BY(mutex_);
   bool knows_projects_ GUARDED_BY(mutex_) = false;

@@ -78,12 +78,18 @@ Place place_of(std::string_view host) {
 
 class Handler final : public AuthHandler {
  public:
-  Handler(std::shared_ptr<aws::RequestSigner> signer, Place place, Logger logger)
-      : signer_(std::move(signer)), place_(std::move(place)), logger_(std::move(logger)) {}
+  Handler(std::shared_ptr<aws::RequestSigner> signer, Place place, Logger logger, std::string role)
+      : signer_(std::move(signer)),
+        place_(std::move(place)),
+        logger_(std::move(logger)),
+        role_(std::move(role)) {}
 
   bool serves_clients() const override { return true; }
   // A signature covers a body; a gRPC call has none yet when its metadata leaves.
   bool serves_grpc() const override { return false; }
+  void identify(outgoing::DestinationIdentity& destination) const override {
+    destination.add_account(role_);
+  }
 
   Task<Result<>> authorize(net::Headers& headers, OutgoingRequest request,
                            StopToken stop) override {
@@ -114,6 +120,7 @@ class Handler final : public AuthHandler {
   const std::shared_ptr<aws::RequestSigner> signer_;
   const Place place_;
   const Logger logger_;
+  const std::string role_;
   std::atomic<bool> has_warned_ = false;
 };
 
@@ -136,9 +143,9 @@ class SigV4 final : public AwaitingComponentWith<Arguments, AuthExports> {
     if (const auto found = co_await signer->check(LoadStop::of(options().services)); !found) {
       co_return fail("could not retrieve credential provider: " + found.error().message());
     }
-    set_exports(
-        {.handler = std::make_shared<Handler>(
-             std::move(signer), Place{std::move(a.service), std::move(a.region)}, logger())});
+    set_exports({.handler = std::make_shared<Handler>(
+                     std::move(signer), Place{std::move(a.service), std::move(a.region)}, logger(),
+                     role.arn)});
     co_return Result<>();
   }
 };

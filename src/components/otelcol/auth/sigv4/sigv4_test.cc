@@ -3,6 +3,7 @@
 #include "base/testing/test_variable.h"
 #include "component/testing/component_harness.h"
 #include "components/otelcol/shared/auth.h"
+#include "components/otelcol/shared/testing/test_vendor.h"
 #include "components/shared/testing/test_cloud_context.h"
 
 namespace alloy {
@@ -45,6 +46,23 @@ TEST_CASE("otelcol.auth.sigv4 signs for what it is told, or for what the host's 
   REQUIRE(auth.update("service = \"xray\""));
   CHECK(signature_of(auth, auth.exports<AuthExports>()->handler, "https://example.com/x")
             .contains("/sa-east-1/xray/aws4_request"));
+}
+
+TEST_CASE("a backlog belongs to the role that otelcol.auth.sigv4 assumes") {
+  ComponentHarness auth(otelcol_auth_sigv4);
+  TestVendor sts(auth.executor());
+  sts.answer("AssumeRole",
+             "<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId>A</AccessKeyId>"
+             "<SecretAccessKey>S</SecretAccessKey><SessionToken>T</SessionToken>"
+             "<Expiration>2100-01-01T00:00:00Z</Expiration></Credentials></AssumeRoleResult>"
+             "</AssumeRoleResponse>");
+  const TestVariable key("AWS_ACCESS_KEY_ID", "AKID");
+  const TestVariable secret("AWS_SECRET_ACCESS_KEY", "secret");
+  const TestVariable url("AWS_ENDPOINT_URL", sts.url());
+  REQUIRE(auth.update("region = \"eu-west-1\"\nassume_role { arn = \"arn:aws:iam::1:role/r\" }"));
+  outgoing::DestinationIdentity destination;
+  auth.exports<AuthExports>()->handler->identify(destination);
+  CHECK(destination.account == "arn:aws:iam::1:role/r");
 }
 
 }  // namespace otelcol

@@ -85,6 +85,10 @@ class ClickHouseExporter final : public ExporterComponent<Arguments> {
     destination.add_url(arguments.database);
     destination.add_account(arguments.username);
     destination.add_secret(arguments.password.value);
+    // The user can also be a parameter of the connection.
+    const auto address = address_of(arguments);
+    if (address && destination.account.empty() && address->login.user != Address().login.user)
+      destination.add_account(address->login.user);
   }
 
   Result<BoundedSender> make_sender(const Arguments& arguments) override {

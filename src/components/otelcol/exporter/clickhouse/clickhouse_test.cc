@@ -49,6 +49,15 @@ TEST_CASE("the endpoint of ClickHouse has the login, the database and settings")
     CHECK_FALSE(address_of({.endpoint = wrong}));
 }
 
+TEST_CASE("a backlog for ClickHouse belongs to a user that is only a parameter") {
+  TestExporter exporter(otelcol_exporter_clickhouse);
+  TestVendor server(exporter.executor());
+  exporter.start(
+      fmt::format("endpoint = \"{}\"\nconnection_params = {{username = \"ann\"}}", server.url()));
+  const auto input = exporter.harness().exports<ConsumerExports>()->input;
+  CHECK(destinations_of(*input, otlp::Signal::logs).front().account == "ann");
+}
+
 TEST_CASE("a table that has its rows doesn't get them again, and a missing one is created again") {
   TestExporter exporter(otelcol_exporter_clickhouse);
   TestVendor server(exporter.executor());

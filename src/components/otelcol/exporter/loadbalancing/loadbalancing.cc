@@ -2,6 +2,7 @@
 // together comes to the same one.
 #include "components/otelcol/exporter/loadbalancing/balancer.h"
 #include "components/otelcol/exporter/loadbalancing/resolver.h"
+#include "components/shared/outgoing/storage/served_by.h"
 
 namespace alloy::otelcol::loadbalancing {
 namespace {
@@ -26,15 +27,22 @@ class LoadBalancingExporter final : public ExporterComponent<Arguments> {
   Result<BoundedSender> make_sender(const Arguments& arguments) override {
     outgoing::DestinationIdentity destination;
     identify(arguments, destination);
-    TRY(balancer_->configure(arguments, std::move(destination)));
+    TRY(balancer_->configure(arguments, destination));
     if (!resolver_ || resolver_arguments_ != arguments.resolver) {
-      const auto found = [this](std::vector<std::string> names, std::string_view resolver) {
-        balancer_->set_backends(std::move(names), resolver);
+      const auto found = [this, number = resolvers_made_ + 1](std::vector<std::string> names,
+                                                              std::string_view resolver) {
+        if (number >= resolvers_made_) balancer_->set_backends(std::move(names), resolver);
       };
       TRY(next_resolver_, make_resolver(arguments.resolver, options(), found));
+      ++resolvers_made_;
+      // The former backends go on until the new ones are found, but not for another tenant.
+      if (resolver_ && !arguments.resolver.fixed && destination.address != destination_.address &&
+          outgoing::changes_owner({destination_}, {destination}))
+        balancer_->set_backends({}, resolver_->name());
       resolver_arguments_ = arguments.resolver;
       if (resolver_) has_new_resolver_.notify();
     }
+    destination_ = std::move(destination);
     take_supported_signals(*routing_key_by_name(arguments.routing_key));
     return BoundedSender::passing_otlp(balancer_);
   }
@@ -91,8 +99,10 @@ class LoadBalancingExporter final : public ExporterComponent<Arguments> {
   }
 
   const std::shared_ptr<Balancer> balancer_;
+  outgoing::DestinationIdentity destination_;
   ResolverArguments resolver_arguments_;
-  std::unique_ptr<Resolver> resolver_;  // The one that runs.
+  std::atomic<uint64_t> resolvers_made_ = 0;  // A replaced resolver may still get its answer.
+  std::unique_ptr<Resolver> resolver_;        // The one that runs.
   std::unique_ptr<Resolver> next_resolver_;
   Event has_new_resolver_;
 };

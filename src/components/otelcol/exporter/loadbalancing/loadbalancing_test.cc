@@ -58,6 +58,25 @@ TEST_CASE("otelcol.exporter.loadbalancing spreads traces over all backends") {
   CHECK(exporter.harness().metric("otelcol_loadbalancer_num_backends") == 2);
 }
 
+TEST_CASE("the former backends get nothing of a tenant whose own backends aren't found yet") {
+  TestExporter exporter(otelcol_exporter_loadbalancing);
+  TestGrpcService former(exporter.executor(), otlp_methods);
+  exporter.start(balanced_over({former.address()}));
+  REQUIRE(exporter.send(otlp::Signal::traces, spans_of_traces(1)));
+  REQUIRE(exporter.wait_until([&] { return former.calls() == 1; }));
+  // The system refuses this name without asking a server.
+  REQUIRE(exporter.harness().update(R"(
+      resolver {
+        dns { hostname = "no..name" }
+      }
+      protocol {
+        otlp {
+          client { headers = {"X-Scope-OrgID" = "next"} }
+        }
+      })"));
+  CHECK(exporter.harness().metric("otelcol_loadbalancer_num_backends") == 0);
+}
+
 TEST_CASE("what a backend that leaves has not taken goes to the others") {
   TestExporter exporter(otelcol_exporter_loadbalancing);
   TestGrpcService stays(exporter.executor(), otlp_methods);

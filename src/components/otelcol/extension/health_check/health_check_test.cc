@@ -51,6 +51,7 @@ TEST_CASE("otelcol.extension.health_check answers at its path, with the bodies t
 
 TEST_CASE("a page with `auth` only answers known clients, and nobody if its handler is missing") {
   struct Door final : AuthHandler {
+    void identify(outgoing::DestinationIdentity&) const override {}
     Result<Attributes> authenticate(const net::Headers& headers) const override {
       if (headers.get("Authorization") == "friend") return Attributes();
       return fail("a stranger");

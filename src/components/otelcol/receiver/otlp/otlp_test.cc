@@ -79,7 +79,10 @@ TEST_CASE("an OTLP endpoint with a final slash works") {
 TEST_CASE("a null handler, or one that only serves clients, refuses every OTLP request") {
   AuthHandlerPointer handler;
   SUBCASE("null") {}
-  SUBCASE("for clients") { handler = std::make_shared<AuthHandler>(); }
+  struct ForClients final : AuthHandler {
+    void identify(outgoing::DestinationIdentity&) const override {}
+  };
+  SUBCASE("for clients") { handler = std::make_shared<ForClients>(); }
   ComponentHarness harness(otelcol_receiver_otlp);
   if (handler) {
     use_as_output(harness.variables(), std::make_shared<TestConsumer>());
