@@ -57,6 +57,15 @@ TEST_CASE("only the documents that the server has postponed are sent again") {
   CHECK(std::ranges::count(again, '\n') == 2);
 }
 
+TEST_CASE("documents wait while all of them are denied, but not a few among others") {
+  TestBulkServer server(otelcol_exporter_opensearch, "");
+  server.answer_items({403, 404, 403});
+  server.answer_items({201, 404, 201});
+  REQUIRE(server.exporter.send(otlp::Signal::logs, logs_json(three_bodies)));
+  REQUIRE(server.wait_for("otelcol_exporter_sent_log_records_total", 2));
+  REQUIRE(server.wait_for("otelcol_exporter_send_failed_log_records_total", 1));
+}
+
 TEST_CASE("a response that doesn't account for each document loses none") {
   TestBulkServer server(otelcol_exporter_opensearch, "");
   server.vendor.answer_next({.status = 200, .body = "{}"});

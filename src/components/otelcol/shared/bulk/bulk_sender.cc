@@ -116,12 +116,13 @@ class BulkSender final : public PieceWriter {
       size_t count = 0;
       while (count < rest.size() && (count == 0 || body.size() < bytes_max))
         append(attempt[rest[count++]], body);
-      const auto results = co_await post(body, count, request.client, stop);
+      auto results = co_await post(body, count, request.client, stop);
       if (!results && results.error().is_too_large && count > 1) {
         bytes_max = std::min(bytes_max, body.size()) / 2;
         continue;
       }
       if (!results && !results.error().is_permanent) co_return results.error();
+      if (results) postpone_if_locked_out(*results);
       for (size_t i = 0; i < count; ++i) {
         if (!results) {
           attempt.refuse(rest[i], results.error().message);
@@ -132,6 +133,17 @@ class BulkSender final : public PieceWriter {
       rest = rest.subspan(count);
     }
     co_return postponed;
+  }
+
+  // While the server stores nothing, a denial is about the login or the index. Otherwise it is
+  // about documents with an index of their own, which must not hold up the others.
+  void postpone_if_locked_out(std::vector<BulkResult>& results) {
+    if (std::ranges::count(results, BulkResult::Fate::stored, &BulkResult::fate) > 0)
+      accepting_until_ = clock_.steady() + 1min;
+    if (clock_.steady() < accepting_until_.load()) return;
+    for (BulkResult& each : results)
+      if (each.status == 401 || each.status == 403 || each.status == 404)
+        each.fate = BulkResult::Fate::try_again;
   }
 
   void add_url(std::string_view endpoint) {
@@ -196,6 +208,7 @@ class BulkSender final : public PieceWriter {
   const Logger logger_;
   std::vector<std::string> urls_;
   std::atomic<size_t> turn_ = 0;
+  std::atomic<SteadyTime> accepting_until_ = SteadyTime::min();
 };
 
 }  // namespace
