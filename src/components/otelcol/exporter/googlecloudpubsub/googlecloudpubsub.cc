@@ -252,6 +252,16 @@ class GoogleCloudPubSubExporter final : public ExporterComponent<Arguments> {
     destination.add_tenant(arguments.project);
   }
 
+  // Requests that are sent side by side can overtake each other.
+  SignalQueue::Settings queue_settings(const Arguments& arguments,
+                                       std::shared_ptr<RequestSender> sender) override {
+    SignalQueue::Settings settings =
+        ExporterComponent::queue_settings(arguments, std::move(sender));
+    if (arguments.ordering && arguments.ordering->enabled && !settings.queue.num_consumers)
+      settings.queue.num_consumers = 1;
+    return settings;
+  }
+
   Result<BoundedSender> make_sender(const Arguments& arguments) override {
     const std::string domain =
         arguments.universe_domain.empty() ? "googleapis.com" : arguments.universe_domain;

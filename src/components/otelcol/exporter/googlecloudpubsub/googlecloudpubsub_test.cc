@@ -81,6 +81,24 @@ TEST_CASE("ordering keys part a batch") {
   CHECK_FALSE(field_of(field_of(taken[0].second, 2), 1).contains("one"));
 }
 
+TEST_CASE("with ordering, no request overtakes one that has failed") {
+  TestExporter exporter(otelcol_exporter_googlecloudpubsub);
+  TestGrpcService google(exporter.executor(), {publish_method});
+  google.answer({.code = net::grpc::Code::unavailable, .message = "down"});
+  exporter.start(to_topic(
+      google,
+      "timeout = \"1000h\"\nordering {\n enabled = true\n from_resource_attribute = \"k\"\n }\n"));
+  constexpr size_t requests = 20;
+  for (size_t i = 0; i < requests; ++i)
+    REQUIRE(exporter.send(otlp::Signal::logs,
+                          logs_json(fmt::format(R"({{"body":{{"stringValue":"line {}."}}}})", i))));
+  REQUIRE(exporter.harness().wait_until([&] { return google.calls() >= 1; }));
+  google.answer({});
+  REQUIRE(exporter.wait_until([&] { return google.taken().size() == requests; }));
+  for (size_t i = 0; i < requests; ++i)
+    CHECK(google.taken()[i].second.contains(fmt::format("line {}.", i)));
+}
+
 TEST_CASE("a topic needs its project") {
   TestExporter exporter(otelcol_exporter_googlecloudpubsub);
   const auto updated = exporter.harness().update("topic = \"t\"");
