@@ -54,37 +54,66 @@ Result<std::string> read_key(File& file) {
   return key;
 }
 
+// The file has the elements and then their checksum.
+template <class T>
+Result<std::unique_ptr<File>> store_list(FileSystem& files, const std::string& path,
+                                         std::span<const T> all) {
+  const std::string_view bytes(reinterpret_cast<const char*>(all.data()), all.size_bytes());
+  const uint64_t sum = checksum(bytes);
+  const std::string_view parts[] = {bytes, {reinterpret_cast<const char*>(&sum), sizeof sum}};
+  TRY(files.remove(path));
+  TRY(auto file, files.open(path, OpenMode::create));
+  TRY(file->write_at(0, parts));
+  return file;
+}
+
+template <class T>
+std::vector<T> load_list(FileSystem& files, const std::string& path) {
+  constexpr uint64_t bytes_max = 64 << 20;
+  uint64_t sum = 0;
+  const auto file = files.open(path, OpenMode::read_only);
+  const uint64_t size = file ? (*file)->size().value_or(0) : 0;
+  if (size <= sizeof sum || size > bytes_max || size % sizeof(T) != sizeof sum) return {};
+  std::string bytes(size, '\0');
+  if ((*file)->read_at(0, bytes).value_or(0) != size) return {};
+  std::memcpy(&sum, bytes.data() + size - sizeof sum, sizeof sum);
+  bytes.resize(size - sizeof sum);
+  if (checksum(bytes) != sum) return {};
+  std::vector<T> all(bytes.size() / sizeof(T));
+  std::memcpy(all.data(), bytes.data(), bytes.size());
+  return all;
+}
+
 }  // namespace
 
 std::string finished_file_name(std::string_view key) {
   return fmt::format("{:016x}.finished", checksum(key));
 }
 
-// The file has the ranges and then their checksum.
 Result<> store_finished(FileSystem& files, const std::string& path,
                         std::span<const RecordRange> all) {
-  const std::string_view bytes(reinterpret_cast<const char*>(all.data()), all.size_bytes());
-  const uint64_t sum = checksum(bytes);
-  const std::string_view parts[] = {bytes, {reinterpret_cast<const char*>(&sum), sizeof sum}};
-  TRY(files.remove(path));
-  TRY(const auto file, files.open(path, OpenMode::create));
-  return file->write_at(0, parts);
+  TRY(store_list(files, path, all));
+  return {};
 }
 
 std::vector<RecordRange> load_finished(FileSystem& files, const std::string& path) {
-  constexpr uint64_t bytes_max = 64 << 20;
-  uint64_t sum = 0;
-  const auto file = files.open(path, OpenMode::read_only);
-  const uint64_t size = file ? (*file)->size().value_or(0) : 0;
-  if (size <= sizeof sum || size > bytes_max || size % sizeof(RecordRange) != sizeof sum) return {};
-  std::string bytes(size, '\0');
-  if ((*file)->read_at(0, bytes).value_or(0) != size) return {};
-  std::memcpy(&sum, bytes.data() + size - sizeof sum, sizeof sum);
-  bytes.resize(size - sizeof sum);
-  if (checksum(bytes) != sum) return {};
-  std::vector<RecordRange> all(bytes.size() / sizeof(RecordRange));
-  std::memcpy(all.data(), bytes.data(), bytes.size());
-  return all;
+  return load_list<RecordRange>(files, path);
+}
+
+std::string withheld_file_name(std::string_view key) {
+  return fmt::format("{:016x}.withheld", checksum(key));
+}
+
+// Unlike the finished ranges, this is no hint, so the former file stays until the new one is whole.
+Result<> store_withheld(FileSystem& files, const std::string& path, std::span<const Withheld> all) {
+  const std::string next = path.substr(0, path.rfind('/')) + "/next.withheld";
+  TRY(const auto file, store_list(files, next, all));
+  TRY(file->sync());
+  return files.rename(next, path);
+}
+
+std::vector<Withheld> load_withheld(FileSystem& files, const std::string& path) {
+  return load_list<Withheld>(files, path);
 }
 
 std::string CursorFile::file_name(std::string_view key) {

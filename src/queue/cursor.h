@@ -35,6 +35,15 @@ Result<> store_finished(FileSystem& files, const std::string& path,
 // Returns nothing if the file is missing or damaged.
 std::vector<RecordRange> load_finished(FileSystem& files, const std::string& path);
 
+// A reader that leads to several destinations keeps the records before `until` from one of them.
+struct Withheld {
+  uint64_t destination = 0;
+  Cursor until;
+};
+std::string withheld_file_name(std::string_view key);
+Result<> store_withheld(FileSystem& files, const std::string& path, std::span<const Withheld> all);
+std::vector<Withheld> load_withheld(FileSystem& files, const std::string& path);
+
 class CursorFile {
  public:
   // The result of load(). A missing `cursor` means that both slots of the file are damaged.

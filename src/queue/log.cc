@@ -261,8 +261,10 @@ void Log::store_cursor(ReaderState& reader) {
   if (reader.removed || folder_problem_) return;
   const Cursor& cursor = reader.progress.cursor();
   const auto store = [&] -> Result<> {
+    mutex_.assume_held();
     const bool is_new = !reader.file;
     if (is_new) {
+      TRY(write_withheld(reader.key, options_.folder));
       TRY(reader.file,
           CursorFile::create(*options_.files, path_of(CursorFile::file_name(reader.key)),
                              reader.key, cursor));
@@ -330,6 +332,11 @@ bool Log::has_reader(const std::string& key) const {
   return readers_.contains(key);
 }
 
+bool Log::has_lost_reader(const std::string& key) const {
+  const MutexLock lock(mutex_);
+  return lost_cursors_.contains(CursorFile::file_name(key));
+}
+
 std::vector<std::string> Log::reader_keys() const {
   const MutexLock lock(mutex_);
   std::vector<std::string> keys;
@@ -348,6 +355,8 @@ void Log::rename_reader(const std::string& from, const std::string& to) {
   state->file.reset();
   store_cursor(*state);
   (void)options_.files->remove(path_of(CursorFile::file_name(from)));
+  replace_withheld(from, {});
+  if (!state->stored) store_cursor(*state);  // On a full disk, there is room only now.
 }
 
 void Log::remove_reader(const std::string& key) {
@@ -359,6 +368,7 @@ void Log::remove_reader(const std::string& key) {
   readers_.erase(found);
   (void)options_.files->remove(path_of(CursorFile::file_name(key)));
   (void)options_.files->remove(path_of(finished_file_name(key)));
+  replace_withheld(key, {});
   remove_passed();
 }
 

@@ -149,11 +149,25 @@ class Log : public std::enable_shared_from_this<Log> {
   // there is one.
   void add_reader(const std::string& key, const std::string& like = {});
   bool has_reader(const std::string& key) const;
+  // Tells whether the reader's cursor was damaged. When it is added, it gets all records again.
+  bool has_lost_reader(const std::string& key) const;
   std::vector<std::string> reader_keys() const;
   // Moves a reader's cursor to another name, which must be unused.
   void rename_reader(const std::string& from, const std::string& to);
   // Removes a reader, so that it no longer keeps segments from being deleted.
   void remove_reader(const std::string& key);
+
+  // Returns the position of the next record.
+  Cursor end() const;
+  // Returns the oldest record that a reader hasn't finished, or the end if there is no such reader.
+  Cursor position_of(const std::string& key) const;
+  // Moves a reader that has no handle yet past records that aren't meant for it.
+  void pass_over(const std::string& key, const Cursor& until);
+  // Replaces what a reader withholds. Call it before the reader gets this name, so that no crash
+  // leaves the reader without it.
+  void withhold(const std::string& key, std::vector<Withheld> withheld);
+  // Leaves out the entries that the reader has passed.
+  std::vector<Withheld> withheld_by(const std::string& key) const;
 
   // Makes a log in another folder that has what this reader hasn't finished. The two logs share
   // their files if the disk allows it. After a crash, it can be called again for the same folder.
@@ -237,6 +251,9 @@ class Log : public std::enable_shared_from_this<Log> {
   void recover_cursor(const std::string& name) REQUIRES(mutex_);
   void recover_end() REQUIRES(mutex_);
   void align_cursors() REQUIRES(mutex_);
+  Result<> write_withheld(const std::string& key, const std::string& folder) REQUIRES(mutex_);
+  void recover_withheld(const std::string& key) REQUIRES(mutex_);
+  void replace_withheld(const std::string& key, std::vector<Withheld> withheld) REQUIRES(mutex_);
   std::string path_of(std::string_view name) const {
     return options_.folder + "/" + std::string(name);
   }
@@ -318,6 +335,7 @@ class Log : public std::enable_shared_from_this<Log> {
   // The sequence number after the last record that was dropped because the memory buffer was full.
   uint64_t disk_hole_end_ GUARDED_BY(mutex_) = 0;
   std::map<std::string, std::shared_ptr<ReaderState>> readers_ GUARDED_BY(mutex_);
+  std::map<std::string, std::vector<Withheld>> withheld_ GUARDED_BY(mutex_);  // For each reader.
   bool has_spare_ GUARDED_BY(mutex_) = false;  // A file that a later segment may use again.
   // The names of the cursor files that could not be read.
   std::set<std::string> lost_cursors_ GUARDED_BY(mutex_);

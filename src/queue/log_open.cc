@@ -75,6 +75,7 @@ void Log::align_cursors() {
                           : std::ranges::max_element(readers_, {}, sequence_of))
                    ->second->progress.cursor());
   for (const auto& [key, reader] : readers_) {
+    recover_withheld(key);
     const std::string path = path_of(finished_file_name(key));
     const std::vector<RecordRange> finished = load_finished(*options_.files, path);
     (void)options_.files->remove(path);

@@ -201,6 +201,7 @@ Result<> Log::copy_for_reader(const std::string& key, const std::string& folder)
   Progress progress = readers_.at(key)->progress;
   progress.rewind();
   TRY(files.create_folder(folder));
+  TRY(write_withheld(key, folder));
   // The cursor comes first: segments without one would be given to any reader.
   const std::string cursor_path = folder + "/" + CursorFile::file_name(key);
   TRY(const auto cursor, CursorFile::create(files, cursor_path, key, progress.cursor()));

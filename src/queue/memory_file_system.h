@@ -7,6 +7,7 @@
 #include <iterator>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include <fmt/format.h>
@@ -26,10 +27,13 @@ class MemoryFileSystem final : public FileSystem {
   bool fail_writes = false;  // Makes writes fail without storing anything.
   bool fail_opens = false;   // Makes creating files fail.
   bool fail_truncates = false;
+  std::optional<std::string> denied_suffix;  // Existing files with such a name can't be opened.
 
   Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override {
     const MutexLock lock(*mutex_);
     auto found = contents.find(path);
+    if (found != contents.end() && denied_suffix && path.ends_with(*denied_suffix))
+      return fail("permission denied: " + path);
     if (found == contents.end()) {
       if (mode != OpenMode::create) return fail("no such file: " + path, ErrorKind::not_found);
       if (fail_opens) return fail("permission denied: " + path);

@@ -30,6 +30,8 @@ class Reader {
   // Tells whether the log has forgotten this reader. It gets no more records then.
   bool is_removed() const;
   bool is_of_earlier_process(uint64_t sequence) const;
+  // Returns the destinations that must not get a record, or nothing if the reader is removed.
+  std::optional<std::vector<uint64_t>> withheld_from(uint64_t sequence) const;
 
   // Marks a record as finished, in any order. The cursor moves to the oldest unfinished record.
   void acknowledge(uint64_t sequence);

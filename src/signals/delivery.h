@@ -101,9 +101,6 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
   // A fan-out says this of stored entries. No output may make their source wait for its backend.
   void mark_shared() { whole().is_shared_.store(true, std::memory_order_relaxed); }
   bool is_shared() const { return whole().is_shared_.load(std::memory_order_relaxed); }
-  // A processor says this of entries in its queue, which has one position for each of its outputs.
-  void mark_queued() { whole().is_queued_.store(true, std::memory_order_relaxed); }
-  bool is_queued() const { return whole().is_queued_.load(std::memory_order_relaxed); }
   void set_admit(Admit admit) { whole().admit_.store(admit, std::memory_order_relaxed); }
   Admit admit() const { return whole().admit_.load(std::memory_order_relaxed); }
   // A queue that has taken the entries leaves a flag that tells whether its backend is down.
@@ -170,7 +167,6 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
   std::atomic<bool> is_awaited_ = false;
   std::atomic<bool> is_stored_ = false;
   std::atomic<bool> is_shared_ = false;
-  std::atomic<bool> is_queued_ = false;
   std::atomic<Admit> admit_ = Admit::within_size;
   std::atomic<bool> is_partly_taken_ = false;  // Tells whether the list below has any elements.
   mutable Mutex mutex_;

@@ -21,7 +21,7 @@ struct Label {
 inline constexpr std::string_view metric_name_label = "__name__";
 
 // An immutable label set, sorted by name, without empty values' special meaning: what was put in
-// stays. One allocation, shared by copies.
+// stays. Copies share its memory.
 class LabelSet {
  public:
   LabelSet() = default;

@@ -3,10 +3,10 @@ and that no probe restarts the program for it."""
 import unittest
 
 from peers import Alloy, eventually, http
-from simulated_graph import block
-from stores import ALL_REJECTED, EXPORTER, SILENCE, SMALL_QUEUE, Client, StoreStory, endpoint, exporter, processor
+from simulated_graph import block, output
+from stores import ALL_REJECTED, EXPORTER, FLAGS, SILENCE, SMALL_QUEUE, Client, StoreStory, endpoint, exporter, processor
 
-BATCH, FORK = "otelcol.processor.batch", "otelcol.processor.attributes"
+BATCH, FORK = "otelcol.processor.batch", "otelcol.connector.routing"
 FEEDS = {"prometheus.remote_write": "samples", "loki.write": "api", EXPORTER: "points"}
 TENANTS = {"prometheus.remote_write": 'headers = {"X-Scope-OrgID" = "a"}', "loki.write": 'tenant_id = "a"'}
 CASES = [(kind, status) for kind in FEEDS for status in (200, 400, 404, 413, 429, 503, SILENCE)] + [(EXPORTER, ALL_REJECTED)]
@@ -27,9 +27,10 @@ class Health(StoreStory):
         # These exporters go on taking the processor's data, although none of it leaves.
         self.shared = Client("logs")
         config += (self.shared.receiver(f"{BATCH}.b") + processor(BATCH, "b", "logs", [f"{FORK}.f"])
-                   + processor(FORK, "f", "logs", [f"{EXPORTER}.left", f"{EXPORTER}.right"])
+                   + block(FORK, "f", f'route {{\ncontext = "log"\ncondition = "true"\n{output("logs", [f"{EXPORTER}.left.input"])}\n}}\n'
+                           + output("logs", [f"{EXPORTER}.right.input"]))
                    + "".join(exporter(site, self.backend.url(site), SMALL_QUEUE) for site in ("left", "right")))
-        self.alloy = self.enter(Alloy(self.folder, config))
+        self.alloy = self.enter(Alloy(self.folder, config, FLAGS))
 
     def check_health(self, expected):
         """Sends an item to each component first."""

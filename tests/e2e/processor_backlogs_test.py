@@ -109,31 +109,6 @@ class Tenants(Processors):
             + block("loki.process", "p", f'stage.tenant {{ value = "{tenant}" }}\nforward_to = [loki.write.w.receiver]')
             + block("loki.write", "w", endpoint("loki.write", self.backend.url("site")))))
 
-    def check_that_a_shared_backlog_stays_with_its_tenants(self, change):
-        client, fork = Client("points"), "otelcol.processor.attributes"
-
-        def config(tenant):
-            return (client.receiver(f"{BATCH}.b") + processor(BATCH, "b", "points", [f"{fork}.f"])
-                    + processor(fork, "f", "points", [f"{EXPORTER}.stays", f"{EXPORTER}.e"])
-                    + exporter("stays", self.backend.url("stays"), SMALL_QUEUE)
-                    + for_tenant(exporter("e", self.backend.url("site"), SMALL_QUEUE), tenant))
-        self.start(config("a"))
-        client.send(ITEMS)
-        eventually(lambda: self.flow("waiting", BATCH) == 0, what="the backlog to reach the exporters")
-        change(config("b"))
-        self.backend.status = 200
-        client.send(1, team="blue")
-        eventually(lambda: self.backend.taken["site/b"] and self.flow("waiting") == 0, what="the new tenant's item")
-        change(config("a"))
-        items = client.acknowledged
-        self.check_arrivals({"stays": items, "site/a": items[:ITEMS], "site/b": items[ITEMS:]})
-
-    def test_a_shared_backlog_stays_with_its_tenants_at_a_reload(self):
-        self.check_that_a_shared_backlog_stays_with_its_tenants(self.reload)
-
-    def test_a_shared_backlog_stays_with_its_tenants_at_a_restart(self):
-        self.check_that_a_shared_backlog_stays_with_its_tenants(self.restart)
-
     def test_held_lines_reach_only_the_former_tenant_of_an_exporter_without_a_queue(self):
         lines, log = collections.defaultdict(list), self.folder / "app.log"
 

@@ -33,6 +33,8 @@ struct ClientContext {
   std::string peer_address;
   // The attributes of the authenticated client, such as "subject" and "raw".
   std::vector<std::pair<std::string, std::string>> authenticated;
+  // A queue names the destinations that must not get the batch (see outgoing::SharedBacklogs).
+  std::vector<uint64_t> withheld_from = {};
 
   const std::vector<std::string>* find(std::string_view name) const {
     for (const auto& [known, values] : metadata)

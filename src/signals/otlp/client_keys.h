@@ -38,6 +38,9 @@ ClientKeys client_keys_of(const std::shared_ptr<T>& user) {
 // Returns what the keys select of a context, which may be null. Senders that can't be told apart by
 // these keys get equal bytes, and the bytes are empty if nothing is selected. They are stored.
 std::string encode_client(const ClientContext* client, const ClientKeys& keys);
+// Adds ClientContext::withheld_from to such bytes, for whoever passes the same items on later.
+std::string with_withheld(std::string encoded, const ClientContext* client);
+std::string_view without_withheld(std::string_view encoded);
 // Returns null for empty bytes.
 std::shared_ptr<const ClientContext> decode_client(std::string_view encoded);
 

@@ -6,9 +6,11 @@
 
 #include <fmt/format.h>
 
+#include "base/contains.h"
 #include "components/otelcol/shared/branch_number.h"
 #include "components/otelcol/shared/processing/batch_parts.h"
 #include "components/shared/outgoing/storage/served_by.h"
+#include "components/shared/outgoing/storage/shared_backlogs.h"
 #include "components/shared/outgoing/storage/stored_data.h"
 #include "wire/otlp_json.h"
 
@@ -20,22 +22,19 @@ Result<> offer_whole(auto& next, const otlp::Batch& batch) {
   return next.receive(batch);
 }
 
+// Tells whether a queue keeps the batch from every destination that `find` returns.
+bool is_withheld(const otlp::Batch& batch, const auto& find) {
+  if (!batch.client || batch.client->withheld_from.empty()) return false;
+  return std::ranges::all_of(outgoing::without_owners_on_the_way(find()), [&](const auto& each) {
+    return contains(batch.client->withheld_from, outgoing::number_of(each));
+  });
+}
+
 Result<> offer_to(const ConsumerPointer& next, const otlp::Batch& batch) {
+  if (is_withheld(batch, [&] { return destinations_of(*next, batch.signal); })) return {};
   return halve_if_too_large(offer_whole(*next, batch), *next, batch);
 }
 Result<> offer_to(Outputs* next, const otlp::Batch& batch) { return next->receive(batch); }
-
-// A processor's queue has only one position for all destinations behind a fan-out, so it couldn't
-// keep a backlog for one that is replaced. That backlog therefore waits in their own queues.
-Result<> offer_to_branch(const ConsumerPointer& next, const otlp::Batch& batch) {
-  Result<> taken = offer_to(next, batch);
-  Delivery& delivery = *batch.delivery;
-  if (taken || taken.error().kind() != ErrorKind::full || !delivery.is_queued() ||
-      !delivery.is_shared() || delivery.admit() != Admit::within_size)
-    return taken;
-  delivery.set_admit(Admit::beyond_size);
-  return offer_to(next, batch);
-}
 
 // One of several next components. If it fails a delivery after it has taken the batch, the source
 // learns that only this one needs the batch again.
@@ -50,7 +49,7 @@ class BranchConsumer final : public Consumer {
     if (batch.delivery->skips(branch)) return {};
     otlp::Batch own = batch;
     own.delivery = Delivery::for_branch(batch.delivery, branch);
-    return offer_to_branch(next(), own);
+    return offer_to(next(), own);
   }
   uint64_t fanout() const { return branch_.fanout; }
   ConsumerPointer next() const {
@@ -107,7 +106,7 @@ struct Handover {
 };
 
 // Says who offers a batch again that has failed after it was taken.
-enum class Retrier : unsigned char { source, queue, client };
+enum class Retrier : unsigned char { source, client };
 
 // A batch that was refused comes again with the same delivery, one that failed later with another.
 std::shared_ptr<Handover> begin_handover(std::shared_ptr<void>* kept, Retrier retrier) {
@@ -139,7 +138,6 @@ Task<std::optional<Refusal>> hand_over(Next next, otlp::Batch batch, StopToken s
   std::shared_ptr<Handover> handover = begin_handover(kept, retrier);
   batch.delivery = handover->delivery;
   if (batch.is_stored) batch.delivery->mark_stored();
-  if (retrier == Retrier::queue) batch.delivery->mark_queued();
   if (admit != Admit::within_size) batch.delivery->set_admit(admit);
   if (auto received = offer_to(next, batch); !received) {
     Refusal refusal = Refusal::of(received.error());
@@ -191,6 +189,7 @@ void Outputs::set(const OutputArguments& arguments) {
 }
 
 Result<> Outputs::receive(const otlp::Batch& batch) {
+  if (is_withheld(batch, [&] { return destinations(batch.signal); })) return {};
   show(batch);
   const auto signal = static_cast<size_t>(batch.signal);
   Result<> taken = offer_whole(fanouts_[signal], batch);
@@ -261,7 +260,7 @@ Task<std::optional<Refusal>> deliver(ConsumerPointer consumer, otlp::Batch batch
                                      std::shared_ptr<void>* kept, std::function<void()> taken,
                                      Admit admit) {
   return hand_over(std::move(consumer), std::move(batch), std::move(stop), kept, std::move(taken),
-                   admit, Retrier::queue);
+                   admit);
 }
 
 }  // namespace alloy::otelcol

@@ -24,8 +24,7 @@ EndpointHealth::EndpointHealth(Clock& clock, Logger logger, std::shared_ptr<Outa
 void EndpointHealth::note(const Answer& answer, const Transport& transport) {
   MutexLock lock(mutex_);
   const bool is_taken = answer.verdict == Answer::Verdict::delivered;
-  // The next component may take data beyond its limit, although none of it leaves.
-  if (is_taken && !answer.is_limited) {
+  if (is_taken && !answer.is_dead_end) {
     const bool has_recovered = std::exchange(has_warned_, false);
     const bool was_in_trouble = trouble_since_.has_value();
     lock.unlock();

@@ -258,6 +258,12 @@ Task<Answer> Sender::attempt(Request* request, const Transport* transport, StopT
                           .number = request->attempts++,
                           .clock = &options_.clock,
                           .progress = &request->progress};
+  if (request->reader) {
+    next.withheld_from = [this, request] {
+      return is_held_ ? std::nullopt
+                      : request->reader->withheld_from(request->record.header.sequence);
+    };
+  }
   if (request->later_parts.empty()) {
     next.taken = [this, request] {
       const MutexLock lock(mutex_);

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -43,6 +44,8 @@ struct Answer {
   bool is_harmful = false;
   // The record is finished without a request, which says nothing about the endpoint.
   bool was_not_sent = false;
+  // The next component took the record, but only into full queues whose backends are down.
+  bool is_dead_end = false;
 };
 
 // Judges an HTTP status that is no success. Statuses that are about the endpoint, its credentials
@@ -130,6 +133,9 @@ class Transport : public RetryPolicy {
     std::function<void()> taken = nullptr;
     // If true, a transport that keeps order sends a request without data for the record's tenant.
     bool is_empty = false;
+    // Returns the destinations that must not get the record, or nothing while a load decides that.
+    // It is null for a record that is in no queue.
+    std::function<std::optional<std::vector<uint64_t>>()> withheld_from = nullptr;
   };
 
   virtual ~Transport() = default;

@@ -74,7 +74,7 @@ class Interval final : public FlushingProcessor<Arguments> {
 
   // Points for which there is no room pass at once.
   Result<> hold(const otlp::Batch& batch) override {
-    const std::string sender = sender_of(batch);
+    const std::string sender = otlp::with_withheld(sender_of(batch), batch.client.get());
     EditedBatch edited(batch, options().clock);
     MutexLock lock(mutex_);
     TRY(edited.visit(

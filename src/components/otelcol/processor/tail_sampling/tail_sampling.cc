@@ -132,7 +132,8 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     TraceSplitter splitter(batch);
     TRY(splitter.check());
     std::shared_ptr<const std::string> sender;
-    if (std::string known = sender_of(batch); !known.empty()) {
+    if (std::string known = otlp::with_withheld(sender_of(batch), batch.client.get());
+        !known.empty()) {
       sender = std::make_shared<const std::string>(std::move(known));
     }
     SpansByTrace traces = splitter.next_piece();  // The first piece is made without the lock.

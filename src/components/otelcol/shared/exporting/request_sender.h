@@ -27,6 +27,7 @@ struct LeftOut {
   bool has_refused_parts = false;
   bool has_taken_parts = false;
   bool was_not_sent = false;  // Nothing was left for the backend.
+  bool is_dead_end = false;   // See outgoing::Answer.
   // For backends that answer for all parts at once: the parts that they are done with. Others count
   // them by `parts_sent`.
   std::vector<bool> done_parts;

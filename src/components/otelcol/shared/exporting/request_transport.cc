@@ -48,6 +48,16 @@ std::string without_tokens(std::string_view json) {
   return shown.append(json);
 }
 
+// A record may already be withheld from some destinations by a queue further up.
+std::shared_ptr<const otlp::ClientContext> client_of_record(
+    std::string_view encoded, const std::vector<uint64_t>& withheld_from) {
+  auto stored = otlp::decode_client(encoded);
+  if (withheld_from.empty()) return stored;
+  auto client = std::make_shared<otlp::ClientContext>(stored ? *stored : otlp::ClientContext());
+  std::ranges::copy(withheld_from, std::back_inserter(client->withheld_from));
+  return client;
+}
+
 // Calls `take` with the content of each field that has this number.
 void for_each_field(std::string_view message, uint32_t field, const auto& take) {
   for (ProtobufReader fields(message); fields.next();)
@@ -75,7 +85,11 @@ RequestTransport::RequestTransport(Options options) : options_(std::move(options
 
 Task<outgoing::Answer> RequestTransport::send(Attempt attempt, StopToken stop) const {
   using Verdict = outgoing::Answer::Verdict;
-  if (!options_.results.follow_destinations()) {
+  std::optional<std::vector<uint64_t>> withheld_from;
+  if (options_.results.follow_destinations())
+    withheld_from = options_.withholds && attempt.withheld_from ? attempt.withheld_from()
+                                                                : std::vector<uint64_t>();
+  if (!withheld_from) {
     co_await sleep_for(load_poll, stop);
     co_return outgoing::Answer{.verdict = Verdict::again_at_once};
   }
@@ -87,7 +101,8 @@ Task<outgoing::Answer> RequestTransport::send(Attempt attempt, StopToken stop) c
   if (progress.sender.lock() != options_.sender && !progress.has_finished_parts()) progress = {};
   progress.sender = options_.sender;
   const QueueRecord content = decode_queue_record(*attempt.record);
-  const auto client = otlp::decode_client(content.client);
+  const auto client = client_of_record(
+      options_.withholds ? content.client : otlp::without_withheld(content.client), *withheld_from);
   const size_t items =
       attempt.is_empty ? 0 : attempt.record->header.info.counts[record_items_count];
   auto refusal = co_await options_.sender->send(
@@ -108,12 +123,10 @@ Task<outgoing::Answer> RequestTransport::send(Attempt attempt, StopToken stop) c
     options_.observer.sent(options_.signal, items - lost);
     if (lost > 0) count_lost(lost, progress.left_out.why);
     const bool is_partly_refused = lost > 0 && progress.left_out.has_refused_parts;
-    co_return outgoing::Answer{
-        .verdict = Verdict::delivered,
-        .is_limited =
-            !options_.is_exporter && progress.left_out.why.code == StatusCode::resource_exhausted,
-        .error = is_partly_refused ? progress.left_out.why.message : "",
-        .was_not_sent = progress.left_out.was_not_sent};
+    co_return outgoing::Answer{.verdict = Verdict::delivered,
+                               .error = is_partly_refused ? progress.left_out.why.message : "",
+                               .was_not_sent = progress.left_out.was_not_sent,
+                               .is_dead_end = progress.left_out.is_dead_end};
   }
   if (stop.stop_requested()) co_return outgoing::Answer{.verdict = Verdict::stopped, .error = {}};
   judge_for(waiter, *refusal);
@@ -146,6 +159,7 @@ outgoing::RetryPolicy RequestTransport::policy_for(const queue::Record& record) 
 
 // The identity of a client may have its credentials.
 std::string tenant_of(std::string_view client) {
+  client = otlp::without_withheld(client);
   return client.empty() ? "" : fmt::format("{:016x}", queue::checksum(client));
 }
 

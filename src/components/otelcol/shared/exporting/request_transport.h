@@ -45,6 +45,7 @@ class RequestTransport final : public outgoing::Transport, private outgoing::Sen
     bool is_exporter = true;  // Otherwise, the next component gets all records in order.
     // The user wants sources to wait for the backend, so the limits of retries are meant for them.
     bool has_waiting_sources = false;
+    bool withholds = false;  // The next components learn which destinations must not get a record.
   };
   explicit RequestTransport(Options options);
 

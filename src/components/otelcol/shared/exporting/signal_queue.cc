@@ -195,7 +195,8 @@ std::vector<outgoing::DurableQueue::Output> SignalQueue::outputs_of(
     outputs.push_back({.identity = identity,
                        .released_keys = {output.name, outgoing::released_exporter_key},
                        .logger = context_.logger,
-                       .is_component = !settings.sender || settings.destinations});
+                       .is_component = !settings.sender || settings.destinations,
+                       .copies_to_all = !settings.sender});
     released.push_back(identity);
   }
   // Each step goes back to the identities that an earlier release has stored.
@@ -216,7 +217,9 @@ void SignalQueue::set_outputs(const std::vector<outgoing::DurableQueue::Output>&
   for (size_t i = 0; i < outlets_.size(); ++i) {
     auto transport = std::make_shared<RequestTransport>(RequestTransport::Options{
         options_.signal, settings_.outputs[i].sender, options_.observer, *this, context_.logger,
-        settings_.sender != nullptr, !queue.enabled || queue.wait_for_result});
+        settings_.sender != nullptr, !queue.enabled || queue.wait_for_result,
+        outputs[i].copies_to_all &&
+            !(context_.stored != nullptr && context_.stored->sends_by_command())});
     static_cast<outgoing::RetryPolicy&>(*transport) = settings_.retry.policy();
     transport->concurrency = queue.concurrency();
     // Backends refuse a point that is older than the last one of its series. Whoever asks for one
@@ -381,7 +384,8 @@ Task<> SignalQueue::serve(StopToken stop) {
 
 bool SignalQueue::is_empty() const {
   const MutexLock lock(mutex_);
-  return queue_.is_settled() && blocked_.empty() && !(batcher_ && batcher_->has_open()) &&
+  return queue_.is_settled() && queue_.store()->check_complete() && blocked_.empty() &&
+         !(batcher_ && batcher_->has_open()) &&
          std::ranges::all_of(outlets_, [](const auto& outlet) {
            return outlet.sender->records_pending() + outlet.sender->requests_under_way() == 0;
          });

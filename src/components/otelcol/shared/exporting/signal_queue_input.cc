@@ -147,7 +147,7 @@ Result<> SignalQueue::hold(std::shared_ptr<std::string> encoded, size_t items,
   const MutexLock lock(mutex_);
   if (outlets_.empty()) return {};
   if (!log_) open_log();
-  holds_tenants_ = holds_tenants_ || !client.empty();
+  holds_tenants_ = holds_tenants_ || !tenant_of(client).empty();
   has_new_input_ = false;
   TRY(queue_.admit(nullptr, Source::cannot_wait));
   if (parts.empty())
@@ -188,7 +188,8 @@ Result<> SignalQueue::check_disk(Delivery& input) {
 }
 
 std::string SignalQueue::client_of(const otlp::Batch& batch) const {
-  return otlp::encode_client(batch.client.get(), settings_.client_keys);
+  return otlp::with_withheld(otlp::encode_client(batch.client.get(), settings_.client_keys),
+                             settings_.sender ? nullptr : batch.client.get());
 }
 
 // No client waits behind stored data. If its source kept it too, a stop would repeat it.
@@ -214,10 +215,13 @@ void SignalQueue::add(const otlp::Batch& batch, std::string_view client, Share s
   const QueueRecord content{client, batch.encoded};
   const bool is_awaited = waits_for_result(batch);
   if (settings_.queue.batch) {
+    // Such data joins no other of its sender, and must keep its place in the order.
+    const bool is_withheld = otlp::without_withheld(client) != client;
+    if (is_withheld) batcher_->close_all();
     const bool had_open = batcher_->has_open();
     batcher_->add(content, batch.items, batch.delivery,
                   is_awaited ? Batcher::Waits::until_sent : Batcher::Waits::until_safe);
-    if (is_stopping_) batcher_->close_all();
+    if (is_stopping_ || is_withheld) batcher_->close_all();
     if (!had_open && batcher_->has_open()) batch_opened_.notify();
     return;
   }

@@ -13,7 +13,7 @@ namespace {
 constexpr int64_t sends_at_once = 16;
 
 // Passes requests on, and notes if the last one only went to full queues whose backends are down.
-class WatchedOutput final : public Consumer {
+class WatchedOutput final : public Consumer, public LeadsToDestinations {
  public:
   explicit WatchedOutput(ConsumerPointer next) : next_(std::move(next)) {}
   Result<> receive(const otlp::Batch& batch) override {
@@ -21,6 +21,9 @@ class WatchedOutput final : public Consumer {
     is_dead_end_ =
         batch.delivery->admit() == Admit::beyond_size && !batch.delivery->has_moving_queue();
     return {};
+  }
+  outgoing::OutputIdentity destinations(otlp::Signal signal) const override {
+    return destinations_of(*next_, signal);
   }
   bool is_dead_end() const { return is_dead_end_; }
 
@@ -38,8 +41,7 @@ class OutputSender final : public RequestSender {
     auto refusal = co_await deliver(next_, request.as_stored_batch(), std::move(stop), request.kept,
                                     std::move(request.taken), request.admit);
     // Queues delete data for the sake of a working output, so this one must not pass for one.
-    if (!refusal && next_->is_dead_end() && request.left_out != nullptr)
-      request.left_out->why = {.code = StatusCode::resource_exhausted};
+    if (request.left_out != nullptr) request.left_out->is_dead_end = next_->is_dead_end();
     if (!refusal || !refusal->is_permanent || request.left_out == nullptr) co_return refusal;
     const size_t refused = refusal->refused_items;
     if (refused == 0 || refused >= request.items) co_return refusal;

@@ -25,8 +25,6 @@ namespace {
 // A key is this mark with the number of the copy, and then a line for each destination.
 constexpr std::string_view key_mark = "destinations ";
 constexpr std::string_view released_digest_mark = " sha256:";  // No URL contains a space.
-// This character separates the digest of a token file from the digest of the other secrets.
-constexpr char token_file_mark = '/';
 // It sorts behind the names of destinations.
 constexpr const char* owner_on_the_way_name = "~owner";
 constexpr std::string_view unknown_token = "?";
@@ -120,6 +118,7 @@ std::set<std::string_view> names_in_path(std::string_view address) {
       ' ');
   constexpr size_t parts_before_path = 3;
   const std::vector<std::string_view> parts = split(address, '/');
+  if (address.starts_with("projects/")) return {parts[1]};  // This is a topic of Pub/Sub.
   std::set<std::string_view> names;
   for (size_t i = parts_before_path + 1; i < parts.size(); ++i) {
     // The last path segment is only a name if it follows a word such as "push".
@@ -134,7 +133,7 @@ std::set<std::string_view> names_in_path(std::string_view address) {
 bool has_same_owner(const KnownDestination& former, const KnownDestination& next) {
   if (former.is_released) return true;
   if (former.tenant != next.tenant || former.account != next.account) return false;
-  if (!former.tenant.empty()) return true;
+  if (!former.tenant.empty() && !former.address.starts_with("projects/")) return true;
   // A name that is only added to or removed from the path is a prefix or a corrected typo.
   const auto before = names_in_path(former.address);
   const auto after = names_in_path(next.address);
@@ -445,6 +444,15 @@ bool changes_owner(const OutputIdentity& former, const OutputIdentity& next) {
 
 std::string reader_key_of(const OutputIdentity& output) {
   return reader_keys_of({&output, 1}).front();
+}
+
+OutputIdentity destinations_of_reader(std::string_view key) {
+  OutputIdentity all;
+  for (KnownDestination& each : parse_reader_key(key)) {
+    if (!each.token_in_file.empty()) each.secret += token_file_mark + each.token_in_file;
+    if (!each.is_released) all.push_back(static_cast<const DestinationIdentity&>(each));
+  }
+  return all;
 }
 
 DestinationIdentity destination_of_reader(std::string_view key) {

@@ -134,6 +134,9 @@ TEST_CASE("a name among the words of a path is a tenant, unless it is a typing e
   CHECK(moved("/loki/apii/v1/push", "/loki/api/v1/push") == "0");
   CHECK(moved("/api/v1/push/team-a", "/api/v1/push/team-b") == "-");
   CHECK(moved("/api/prom/push", "/api/v1/push") == "0");
+  const DestinationIdentity topic = destination_at("projects/a/topics/t");
+  CHECK(heirs_of({{topic}}, {{destination_at("projects/b/topics/t")}}) == "-");
+  CHECK(heirs_of({{topic}}, {{destination_at("projects/a/topics/u")}}) == "0");
 }
 
 TEST_CASE("a backlog stays with an output whose address or secret is corrected") {

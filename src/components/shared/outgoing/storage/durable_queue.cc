@@ -172,6 +172,7 @@ bool DurableQueue::move_out(const std::string& key) {
 
 void DurableQueue::keep_without_owner(const std::string& key) {
   const queue::ReaderStats left = store_->waiting_for(key);
+  for (const auto& log : store_->queues_of(key)) shared_.withhold_from_others(*log, key);
   if (!move_out(key) || left.records_pending == 0) return;
   options_.count_removed(left.pending);
   context_.logger.warn(
@@ -180,6 +181,17 @@ void DurableQueue::keep_without_owner(const std::string& key) {
       {{"destination", shown_reader(context_.stored, key)},
        {"items", left.pending[0]},
        {"folder", place_.for_removed(key).component}});
+}
+
+void DurableQueue::keep_split_off_without_owner() {
+  for (const std::string& key : std::exchange(split_off_, {})) keep_without_owner(key);
+}
+
+// Only the outputs of a processor share backlogs, and a command sends all of one.
+SharedBacklogs DurableQueue::shared_backlogs(const StoredData::Keys& keys) const {
+  const bool is_command = context_.stored != nullptr && context_.stored->sends_by_command();
+  return divides_backlogs_ && !is_command ? SharedBacklogs(keys.former, keys.next)
+                                          : SharedBacklogs();
 }
 
 void DurableQueue::decide_backlogs() {
@@ -194,6 +206,7 @@ void DurableQueue::decide_backlogs() {
       for (const auto& log : logs)
         for (const std::string& newcomer : newcomers) store_->finish(log, newcomer);
     } else if (!heirs.empty()) {
+      if (!has_records) shared_.leave_undivided(key);
       for (const std::string& heir : heirs) former_keys[heir].push_back(key);
     } else if (has_records) {
       keep_without_owner(key);
@@ -201,7 +214,8 @@ void DurableQueue::decide_backlogs() {
       for (const auto& log : logs) store_->finish(log, key);
     }
   }
-  store_->pass_on(former_keys);
+  split_off_.merge(store_->pass_on(former_keys, shared_));
+  keep_split_off_without_owner();
 }
 
 void DurableQueue::settle(Settling step) {
@@ -303,6 +317,19 @@ std::vector<DurableQueue::RunningOutlet> DurableQueue::replace_outlets(
   return gone;
 }
 
+void DurableQueue::stop_senders(std::vector<RunningOutlet> gone, bool led_to_components) {
+  for (RunningOutlet& outlet : gone) {
+    if (!outlet.stop) continue;
+    // A component that was an output may lead to another tenant by now, unlike a backend.
+    if (led_to_components || !outlet.sender->has_unqueued()) {
+      outlet.stop->request_stop();
+    } else {
+      outlet.sender->hold();
+      tasks_.spawn(Sender::retire(outlet.sender, *outlet.stop));
+    }
+  }
+}
+
 std::vector<DurableQueue::Outlet> DurableQueue::set_outputs(const std::vector<Output>& outputs,
                                                             Gathering gathering) {
   const std::vector<NextOutput> next = with_known_owners(next_outputs_of(outputs), *store_);
@@ -321,6 +348,8 @@ std::vector<DurableQueue::Outlet> DurableQueue::set_outputs(const std::vector<Ou
       find_heirs(former, next, is_free ? Inheritance::by_command : Inheritance::same_owner);
   const bool led_to_components =
       std::exchange(leads_to_components_, std::ranges::any_of(outputs, &Output::is_component));
+  divides_backlogs_ = std::ranges::any_of(outputs, &Output::copies_to_all);
+  if (undecided_.empty()) shared_ = shared_backlogs(keys);
   const auto was_served = [&](const std::string& key) { return is_served_by(key, former); };
   if (leads_to_components_ && context_.stored != nullptr && context_.stored->is_loading() &&
       !std::ranges::all_of(keys.next, was_served))
@@ -343,20 +372,12 @@ std::vector<DurableQueue::Outlet> DurableQueue::set_outputs(const std::vector<Ou
   for (Undecided& each : std::span(undecided_).subspan(known))
     for (const std::string& key : keys.next)
       if (!former_keys.contains(key)) each.newcomers.push_back(key);
-  store_->pass_on(former_keys);
+  split_off_.merge(store_->pass_on(former_keys, shared_));
   std::vector<RunningOutlet> gone = replace_outlets(outputs, keys, heirs);
   const bool is_running = is_running_;
   lock.unlock();
-  for (RunningOutlet& outlet : gone) {
-    if (!outlet.stop) continue;
-    // A component that was an output may lead to another tenant by now, unlike a backend.
-    if (led_to_components || !outlet.sender->has_unqueued()) {
-      outlet.stop->request_stop();
-    } else {
-      outlet.sender->hold();
-      tasks_.spawn(Sender::retire(outlet.sender, *outlet.stop));
-    }
-  }
+  stop_senders(std::move(gone), led_to_components);
+  keep_split_off_without_owner();
   for (size_t i = 0; i < former.size(); ++i)
     if (heirs[i].empty() && !contains(keys_in(undecided_), former[i]))
       keep_without_owner(former[i]);

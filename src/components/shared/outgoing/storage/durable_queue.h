@@ -14,6 +14,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -70,7 +71,8 @@ class DurableQueue {
     std::vector<std::string> released_keys = {};  // See NextOutput.
     uint64_t encoding = 0;                        // Outputs with the same encoding share a log.
     Logger logger = {};
-    bool is_component = false;  // It may still change the data, unlike a backend.
+    bool is_component = false;   // It may still change the data, unlike a backend.
+    bool copies_to_all = false;  // Each of its destinations is owed the data, unlike in `failover`.
   };
   struct Outlet {
     std::string key;
@@ -162,7 +164,10 @@ class DurableQueue {
   void note_if_new();
   bool move_out(const std::string& key);
   void keep_without_owner(const std::string& key);
+  void keep_split_off_without_owner();
+  SharedBacklogs shared_backlogs(const StoredData::Keys& keys) const;
   void decide_backlogs();
+  void stop_senders(std::vector<RunningOutlet> gone, bool led_to_components);
   std::vector<RunningOutlet> replace_outlets(const std::vector<Output>& outputs,
                                              const StoredData::Keys& keys, const Heirs& heirs)
       REQUIRES(mutex_);
@@ -182,10 +187,14 @@ class DurableQueue {
   // Only open() sets place_ and store_.
   QueuePlace place_;
   std::shared_ptr<QueueStore> store_;
-  // Only the thread that changes the outputs uses the next seven members.
+  // Only the thread that changes the outputs uses the next ten members.
   bool leads_to_components_ = false;
+  bool divides_backlogs_ = false;
   bool is_new_ = false;  // See StoredData::Claim::Age.
   std::vector<Undecided> undecided_;
+  SharedBacklogs shared_;  // It describes the last change of the outputs.
+  // These readers were split off for destinations that are gone, and have yet to be moved out.
+  std::set<std::string> split_off_;
   bool awaits_end_of_load_ = false;
   bool is_settled_ = false;
   // No output inherits these backlogs, and a full disk has kept them from being moved out.

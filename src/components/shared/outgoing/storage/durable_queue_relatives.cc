@@ -73,6 +73,7 @@ void DurableQueue::take_over_from_relatives() {
         take_over(folder, next);
     });
   }
+  keep_split_off_without_owner();
   if (!is_new_ || !orphans_seen_) return;
   (void)context_.files->remove(store_->folder() + new_queue_mark);
   set_age(StoredData::Claim::Age::has_looked);
@@ -111,7 +112,9 @@ void DurableQueue::take_over(const std::string& folder, const std::vector<NextOu
                           {"destination", shown_reader(context_.stored, former[i])},
                           {"items", items}});
   }
-  store_->pass_on(former_keys_of(former, next, heirs));
+  StoredData::Keys keys{.former = former, .next = {}};
+  for (const NextOutput& output : next) keys.next.push_back(output.key);
+  split_off_.merge(store_->pass_on(former_keys_of(former, next, heirs), shared_backlogs(keys)));
   if (!moved) {
     if (is_disk_full()) orphans_seen_.reset();
     context_.logger.warn("can't take over the data that waits for the same destination",

@@ -131,7 +131,7 @@ void DurableQueue::tidy() {
   // A forward jump of the wall clock must not make data expire.
   const WallTime now =
       std::min(context_.clock.wall(), opened_wall_ + (context_.clock.steady() - opened_at_));
-  Result<> usable;
+  Result<> usable = store_->check_complete();
   for (const auto& log : store_->logs()) {
     for (const Outlet& outlet : age_max ? outlets() : std::vector<Outlet>())
       if (outlet.sender->is_stalled()) log->expire(outlet.key, now - *age_max);

@@ -39,6 +39,21 @@ std::vector<LogName> find_logs(const std::string& folder, const std::vector<std:
   return logs;
 }
 
+// Recovery takes a file that it can't open for a damaged one, and gives its data up.
+Result<> check_access(queue::FileSystem& files, const std::string& folder) {
+  std::vector<std::unique_ptr<queue::File>> open_files;
+  for (const std::string& name : files.list(folder).value_or(std::vector<std::string>())) {
+    const std::string path = fmt::format("{}/{}", folder, name);
+    if (queue::parse_segment_file_name(name)) {
+      TRY(files.open(path, queue::OpenMode::read_only));
+    } else if (queue::CursorFile::is_file_name(name) || queue::OpenBatch::is_file_name(name) ||
+               name.ends_with(".withheld")) {
+      TRY(open_files.emplace_back(), files.open(path, queue::OpenMode::read_write));
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<> QueueStore::open() {
@@ -48,6 +63,12 @@ Result<> QueueStore::open() {
   (void)files.remove(options_.folder + "/endpoints");  // Format 3 kept the endpoints' order here.
   const MutexLock lock(mutex_);
   for (const LogName& name : find_logs(options_.folder, names)) {
+    if (const auto usable = check_access(files, name.folder); !usable) {
+      options_.logger.error("can't open a part of the queue; it is kept for the next start",
+                            {{"err", usable.error()}});
+      unopened_ = usable;
+      continue;
+    }
     queue::Log::Options place = options_of(name.number, name.encoding);
     place.folder = name.folder;
     TRY(auto log, queue::Log::open(std::move(place)));
@@ -122,7 +143,10 @@ queue::ReaderStats QueueStore::waiting_for(const std::string& key) const {
   return sum;
 }
 
-void QueueStore::pass_on(const std::map<std::string, std::vector<std::string>>& former_keys) {
+std::set<std::string> QueueStore::pass_on(
+    const std::map<std::string, std::vector<std::string>>& former_keys,
+    const SharedBacklogs& shared) {
+  std::set<std::string> split_off;
   std::map<std::string, size_t> heirs;
   for (const auto& [key, former] : former_keys)
     for (const std::string& each : former) ++heirs[each];
@@ -132,10 +156,12 @@ void QueueStore::pass_on(const std::map<std::string, std::vector<std::string>>& 
       if (former.empty() || contains(former, key)) continue;
       const std::string slowest = std::ranges::min(
           former, {}, [&](const std::string& each) { return log->reader_stats(each).position; });
-      if (log->has_reader(key)) {
-        if (log->reader_stats(key).position <= log->reader_stats(slowest).position) continue;
+      for (const std::string& each : former) split_off.insert(shared.split_off(*log, each));
+      std::vector<queue::Withheld> withheld = shared.withheld_by(*log, key, former);
+      if (log->position_of(key).sequence > log->position_of(slowest).sequence)
         log->remove_reader(key);
-      }
+      log->withhold(key, std::move(withheld));
+      if (log->has_reader(key)) continue;
       // A renamed reader keeps its handle, so its sender can finish what is under way. But what one
       // of several former senders finishes hasn't reached the destinations of the others.
       const bool is_renamed = heirs[slowest] == 1 && former.size() == 1;
@@ -144,6 +170,8 @@ void QueueStore::pass_on(const std::map<std::string, std::vector<std::string>>& 
     for (const auto& [former, count] : heirs)
       if (!former_keys.contains(former)) log->remove_reader(former);
   }
+  split_off.erase("");
+  return split_off;
 }
 
 Result<> QueueStore::move_reader(const std::string& key, QueueStore& target) {
@@ -195,6 +223,10 @@ bool QueueStore::suits(const Entry& entry, const std::vector<std::string>& keys)
 
 QueueStore::LogPointer QueueStore::assign(uint64_t encoding, const std::vector<std::string>& keys) {
   const MutexLock lock(mutex_);
+  // An older log would otherwise be deleted for having no reader.
+  for (const Entry& entry : entries_)
+    for (const std::string& key : keys)
+      if (entry.log->has_lost_reader(key)) entry.log->add_reader(key);
   LogPointer chosen;
   for (const Entry& entry : entries_) {
     if (entry.encoding != encoding) continue;

@@ -7,10 +7,12 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "base/mutex.h"
+#include "components/shared/outgoing/storage/shared_backlogs.h"
 #include "queue/log.h"
 #include "queue/open_batch.h"
 
@@ -36,6 +38,8 @@ class QueueStore {
 
   // Opens the logs that are there, and seals what was left open in them.
   Result<> open();
+  // Fails if open() has left out a log whose files it can't open.
+  const Result<>& check_complete() const { return unopened_; }
   // The peek functions tell what open() would find, without changing any file.
   static uint64_t peek_items(queue::FileSystem& files, const std::string& folder);
   static std::vector<std::string> peek_reader_keys(queue::FileSystem& files,
@@ -44,7 +48,9 @@ class QueueStore {
   std::vector<std::string> reader_keys() const;
   queue::ReaderStats waiting_for(const std::string& key) const;
   // Gives each new key the position of the slowest of its former keys, which are then forgotten.
-  void pass_on(const std::map<std::string, std::vector<std::string>>& former_keys);
+  // Returns the readers that `shared` has split off for destinations that are gone.
+  std::set<std::string> pass_on(const std::map<std::string, std::vector<std::string>>& former_keys,
+                                const SharedBacklogs& shared = {});
   // Moves a reader's unsent records to another store, and removes the reader here.
   Result<> move_reader(const std::string& key, QueueStore& target);
 
@@ -83,6 +89,7 @@ class QueueStore {
   bool suits(const Entry& entry, const std::vector<std::string>& keys) const REQUIRES(mutex_);
 
   const Options options_;
+  Result<> unopened_;  // Only open() sets it.
   mutable Mutex mutex_;
   std::vector<Entry> entries_ GUARDED_BY(mutex_);  // The entries are sorted by number.
   std::vector<LogPointer> current_ GUARDED_BY(mutex_);

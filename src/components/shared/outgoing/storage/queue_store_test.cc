@@ -39,6 +39,30 @@ TEST_CASE("a reader whose name has a password goes on under one without") {
   for (const auto& [path, content] : f.files.contents) CHECK_FALSE(content->contains("secret"));
 }
 
+TEST_CASE("an older log isn't deleted because its only cursor is damaged") {
+  StoreFixture f;
+  StoreFixture::append(*f.assign(1, {"a"}));
+  f.files.contents.at(f.store->logs().front()->folder() + "/" + queue::CursorFile::file_name("a"))
+      ->clear();
+  f.open();
+  f.store->set_current({f.assign(2, {"a"})});
+  CHECK(f.store->waiting_for("a").records_pending == 1);
+}
+
+TEST_CASE("a log whose files can't be opened is left as it is for the next start") {
+  StoreFixture f;
+  StoreFixture::append(*f.assign(1, {"a"}));
+  f.files.denied_suffix = ".cursor";
+  SUBCASE("a cursor") {}
+  SUBCASE("a segment") { f.files.denied_suffix = ".segment"; }
+  f.open();
+  CHECK_FALSE(f.store->check_complete());
+  f.store->set_current({f.assign(2, {"a"})});
+  f.files.denied_suffix.reset();
+  f.open();
+  CHECK(f.store->waiting_for("a").records_pending == 1);
+}
+
 TEST_CASE("endpoints of equal settings share a queue, also after a restart") {
   StoreFixture f;
   const std::string folder = f.assign(1, {"a", "b"})->folder();

@@ -39,6 +39,8 @@ std::string owner_to_come_in(std::string_view missing_file);
 std::string owner_to_come_in_empty(std::string_view file);
 // Tells whether `key` could become `known_key` once its missing files name their tenant or account.
 bool may_turn_into(std::string_view key, std::string_view known_key);
+// This character separates the digest of a token file from the digest of the other secrets.
+inline constexpr char token_file_mark = '/';
 // Adds the digest of a token file's current content. Tokens are renewed without a reload, so the
 // digest is only compared when the address changes.
 void add_token_file(DestinationIdentity& destination, const std::string& path);
@@ -48,6 +50,8 @@ inline constexpr const char* keeps_owners_mark = "keeps_owners";
 
 // Returns the name of the only reader for these destinations.
 std::string reader_key_of(const OutputIdentity& output);
+// Returns the destinations of a reader, or none for the names that earlier releases gave.
+OutputIdentity destinations_of_reader(std::string_view key);
 // Returns the first destination of a reader. Writers and exporters have only one per reader.
 DestinationIdentity destination_of_reader(std::string_view key);
 

@@ -1,0 +1,155 @@
+#include "components/shared/outgoing/storage/shared_backlogs.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/contains.h"
+#include "components/shared/outgoing/storage/served_by.h"
+
+namespace alloy::outgoing {
+namespace {
+
+using queue::Cursor;
+
+// A copy is withheld from this number, which stands for all destinations that are added later.
+constexpr uint64_t any_newcomer = 0;
+
+Cursor earlier_of(const Cursor& one, const Cursor& other) {
+  return one.sequence < other.sequence ? one : other;
+}
+
+// Returns the first record of a reader that a destination has yet to get.
+Cursor first_owed(const queue::Log& log, const std::string& key, uint64_t destination) {
+  for (const queue::Withheld& each : log.withheld_by(key))
+    if (each.destination == destination) return each.until;
+  return log.position_of(key);
+}
+
+std::set<uint64_t> numbers_in(const std::string& key) {
+  std::set<uint64_t> numbers;
+  for (const DestinationIdentity& each : destinations_of_reader(key))
+    numbers.insert(number_of(each));
+  return numbers;
+}
+
+// Returns the destinations of the readers that aren't among the `unchanged` ones.
+OutputIdentity changed_destinations(const std::vector<std::string>& keys,
+                                    const std::vector<std::string>& unchanged) {
+  std::set<DestinationIdentity> all;
+  for (const std::string& key : keys)
+    if (!contains(unchanged, key))
+      std::ranges::move(destinations_of_reader(key), std::inserter(all, all.end()));
+  return {all.begin(), all.end()};
+}
+
+// The writers behind otelcol.exporter.loki or .prometheus end in its name.
+std::string_view exporter_of(const DestinationIdentity& destination) {
+  return std::string_view(destination.name).substr(destination.name.rfind(' ') + 1);
+}
+
+}  // namespace
+
+uint64_t number_of(const DestinationIdentity& destination) {
+  const auto& [name, address, tenant, account, secret] = destination;
+  // A password says nothing beside an account, and a token in a file is renewed at any time.
+  const std::string token = account.empty() ? secret.substr(0, secret.find(token_file_mark)) : "";
+  return queue::checksum(
+      fmt::format("{}\n{}\n{}\n{}", address.empty() ? name : address, tenant, account, token));
+}
+
+SharedBacklogs::SharedBacklogs(const std::vector<std::string>& former,
+                               const std::vector<std::string>& next) {
+  for (const std::string& key : next) next_.merge(numbers_in(key));
+  const OutputIdentity before = changed_destinations(former, next);
+  const OutputIdentity after = changed_destinations(next, former);
+  std::vector<std::string> keys;
+  std::vector<NextOutput> outputs;
+  for (const DestinationIdentity& each : before) keys.push_back(reader_key_of({each}));
+  for (const DestinationIdentity& each : after) outputs.push_back({reader_key_of({each}), {}});
+  const auto heirs = find_heirs(keys, outputs, Inheritance::same_owner);
+  OutputIdentity left;
+  std::set<std::string_view> staying_exporters;
+  for (size_t i = 0; i < before.size(); ++i) {
+    const uint64_t number = number_of(before[i]);
+    for (const size_t heir : heirs[i]) predecessors_.emplace(number_of(after[heir]), number);
+    if (next_.contains(number)) predecessors_.emplace(number, number);
+    if (!heirs[i].empty() || next_.contains(number) || before[i].address.empty()) {
+      staying_exporters.insert(exporter_of(before[i]));
+    } else {
+      left.push_back(before[i]);
+    }
+  }
+  // An exporter gives a record to all of its writers or to none.
+  for (const DestinationIdentity& each : left)
+    if (!staying_exporters.contains(exporter_of(each))) gone_.insert(number_of(each));
+  for (const DestinationIdentity& each : gone_.empty() ? OutputIdentity() : after) {
+    const bool was_only_named =
+        contains(before, DestinationIdentity{.name = std::string(exporter_of(each))});
+    if (!each.address.empty() && !was_only_named && !predecessors_.contains(number_of(each)))
+      replacements_.insert(number_of(each));
+  }
+}
+
+std::vector<queue::Withheld> SharedBacklogs::withheld_by(
+    const queue::Log& log, const std::string& heir, const std::vector<std::string>& former) const {
+  if (next_.empty()) return {};
+  std::map<uint64_t, Cursor> until;
+  std::map<std::string, std::set<uint64_t>> former_numbers;
+  Cursor slowest = log.position_of(heir);
+  for (const queue::Withheld& each : log.withheld_by(heir)) until[each.destination] = each.until;
+  for (const std::string& key : former) {
+    former_numbers[key] = numbers_in(key);
+    slowest = earlier_of(slowest, log.position_of(key));
+    for (const queue::Withheld& each : log.withheld_by(key)) until[each.destination] = each.until;
+  }
+  // If such a destination returns, it gets these records from its own reader.
+  for (const uint64_t number : gone_) until[number] = log.end();
+  for (const uint64_t number : numbers_in(heir)) {
+    if (!predecessors_.contains(number) && !replacements_.contains(number) &&
+        !until.contains(any_newcomer))
+      continue;
+    Cursor first = first_owed(log, heir, number);
+    for (auto [each, end] = predecessors_.equal_range(number); each != end; ++each)
+      for (const auto& [key, numbers] : former_numbers)
+        if (numbers.contains(each->second))
+          first = earlier_of(first, first_owed(log, key, each->second));
+    until[number] = first;
+  }
+  std::vector<queue::Withheld> withheld;
+  for (const auto& [number, cursor] : until)
+    if (cursor.sequence > slowest.sequence) withheld.push_back({number, cursor});
+  return withheld;
+}
+
+std::string SharedBacklogs::split_off(queue::Log& log, const std::string& former) const {
+  if (gone_.empty() || undivided_.contains(former)) return {};
+  OutputIdentity gone = destinations_of_reader(former);
+  std::erase_if(gone, [&](const auto& each) { return !gone_.contains(number_of(each)); });
+  const std::string key = reader_key_of(gone);
+  Cursor first = log.end();
+  for (const DestinationIdentity& each : gone)
+    first = earlier_of(first, first_owed(log, former, number_of(each)));
+  if (key == former || first.sequence >= log.position_of(key).sequence) return {};
+  log.remove_reader(key);
+  std::vector<queue::Withheld> withheld = log.withheld_by(former);
+  withheld.push_back({any_newcomer, log.end()});
+  log.withhold(key, std::move(withheld));
+  log.add_reader(key, former);
+  log.pass_over(key, first);
+  return key;
+}
+
+void SharedBacklogs::withhold_from_others(queue::Log& log, const std::string& key) const {
+  const std::set<uint64_t> own = numbers_in(key);
+  if (own.empty() || log.position_of(key) == log.end()) return;
+  std::vector<queue::Withheld> withheld = log.withheld_by(key);
+  for (const uint64_t number : next_) {
+    if (own.contains(number)) continue;
+    std::erase_if(withheld, [&](const auto& each) { return each.destination == number; });
+    withheld.push_back({number, log.end()});
+  }
+  log.withhold(key, std::move(withheld));
+}
+
+}  // namespace alloy::outgoing

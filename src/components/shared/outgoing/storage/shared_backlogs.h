@@ -1,0 +1,49 @@
+// Divides the backlog of an output that leads to several destinations, when these change.
+//
+// Such an output has one position. So its reader notes from which destinations its older records
+// are withheld: from one that has had them, and from a tenant that has replaced another. A
+// destination that is gone gets a reader of its own, which the queue keeps without an owner.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "components/shared/outgoing/storage/destination.h"
+#include "queue/log.h"
+
+namespace alloy::outgoing {
+
+// Returns the number under which records are withheld from a destination. A new label keeps it.
+uint64_t number_of(const DestinationIdentity& destination);
+
+class SharedBacklogs {
+ public:
+  // Without a change, nothing is withheld.
+  SharedBacklogs() = default;
+  // Takes the names of all readers before and after the change.
+  SharedBacklogs(const std::vector<std::string>& former, const std::vector<std::string>& next);
+
+  // Returns what `heir` withholds once it has taken over from the `former` readers of this log.
+  std::vector<queue::Withheld> withheld_by(const queue::Log& log, const std::string& heir,
+                                           const std::vector<std::string>& former) const;
+  // Adds a reader for the destinations that a former reader loses, and returns its name. The name
+  // is empty if nothing waits for such a destination.
+  std::string split_off(queue::Log& log, const std::string& former) const;
+  // Nothing is split off a reader that only has the batch that was being gathered.
+  void leave_undivided(const std::string& former) { undivided_.insert(former); }
+  // Keeps a backlog that loses its owner from the remaining destinations, since it may return to
+  // an output that leads to them too.
+  void withhold_from_others(queue::Log& log, const std::string& key) const;
+
+ private:
+  std::set<std::string> undivided_;
+  // These hold the results of number_of().
+  std::multimap<uint64_t, uint64_t> predecessors_;
+  std::set<uint64_t> next_;
+  std::set<uint64_t> gone_;
+  std::set<uint64_t> replacements_;
+};
+
+}  // namespace alloy::outgoing
