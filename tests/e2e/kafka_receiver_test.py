@@ -9,6 +9,7 @@ from kafka_peers import KafkaCluster
 from log_sink import LogSink
 from peers import Alloy, Story, eventually, free_port
 from slow_value import SlowValue
+from stores import EXPORTER, exporter
 
 CONFIG = """
 otelcol.receiver.kafka "in" {{
@@ -143,6 +144,12 @@ class KafkaReceiver(Story):
         lines = self.cluster.produce("next", "next", 1)
         self.arrived(lines)
         self.assertEqual(set(self.sink.lines), set(lines))
+
+    def test_what_a_full_queue_has_stored_is_committed_during_the_outage(self):
+        self.cluster.produce("logs", "line", 100)
+        config = self.config("text").replace("otelcol.processor.attributes.raw.input", f"{EXPORTER}.down.input", 1)
+        self.enter(Alloy(self.folder, config + exporter("down", f"http://127.0.0.1:{free_port()}", "queue_size = 5")))
+        eventually(lambda: self.cluster.committed("g", "logs") == 5, 60, "the offset")
 
     def test_a_cooperative_consumer_can_be_replaced_while_it_joins_its_group(self):
         lines = self.cluster.produce("logs", "first", 10)

@@ -161,23 +161,28 @@ Task<> Session::deliver(StopToken stop) {
 
 // The finished part of a batch is committed too, or whoever reads next would repeat it.
 void Session::note_progress(bool is_complete) {
-  for (const Reached& each : delivering_) {
+  for (Reached& each : delivering_) {
     const auto owned = owned_.find(each.partition);
     if (owned == owned_.end() || owned->second != each.assignment) continue;
     const std::optional<int64_t> offset =
         is_complete ? each.next_offset
                     : gatherer_->finished_until(each.partition, each.next_offset);
-    if (offset) committable_[each.partition] = *offset;
+    if (offset && std::exchange(each.noted_offset, offset) != offset)
+      committable_[each.partition] = *offset;
   }
 }
 
 // The remaining offsets are committed when the partitions are given back.
 Task<> Session::commit_at_intervals(StopToken stop) {
-  while (co_await options_.clock.sleep(settings_->commit_interval, stop) == Wake::elapsed) commit();
+  while (co_await options_.clock.sleep(settings_->commit_interval, stop) == Wake::elapsed) {
+    if (is_delivering_) note_progress(false);
+    commit();
+  }
 }
 
 void Session::commit() {
   if (is_committing_ || committable_.empty()) return;
+  if (assignments_ < rejoined_with_ && options_.clock.steady() < rejoins_until_) return;
   is_committing_ = true;
   committing_ = std::exchange(committable_, {});
   consumer_->commit(committing_);

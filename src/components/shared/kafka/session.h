@@ -24,6 +24,7 @@ class Session {
     Partition partition;
     uint64_t assignment = 0;
     int64_t next_offset = 0;
+    std::optional<int64_t> noted_offset = {};  // This part of the batch is committable already.
   };
 
   Task<> poll(StopToken stop);
@@ -58,6 +59,9 @@ class Session {
   // Maps each owned partition to the number of the assignment that added it.
   std::map<Partition, uint64_t> owned_;
   uint64_t assignments_ = 0;
+  // Commits wait for this assignment, but not beyond that time.
+  uint64_t rejoined_with_ = 0;
+  SteadyTime rejoins_until_;
   std::set<Partition> unread_;  // These begin at their end, and have had no message yet.
   // Describes the current batch.
   std::vector<Reached> reached_;

@@ -11,6 +11,7 @@ namespace {
 
 // A rebalance waits this long for the batch that is being delivered.
 constexpr Duration handover_timeout = 5s;
+constexpr Duration rejoin_timeout = 30s;
 constexpr int offset_lookups_max = 10;
 constexpr Duration offset_lookup_pause = 200ms;
 
@@ -63,7 +64,7 @@ Task<> Session::take_over(Partitions partitions, StopToken stop) {
   const auto accepted = consumer_->accept(partitions, from_end);
   if (!accepted) options_.logger.error("taking partitions failed", {{"err", accepted.error()}});
   if (is_paused_) consumer_->pause(partitions);
-  if (!from_end.empty()) commit();
+  commit();
   has_failed_ = false;
   report_(HealthState::healthy, "consumer is running");
 }
@@ -88,6 +89,11 @@ Task<> Session::take_back(Partitions partitions) {
     committable_.erase(partition);
     committing_.erase(partition);
   }
+  // A cooperative member gets one assignment at once, and another when it has joined again. The
+  // broker refuses a commit in between, and librdkafka then gives up all partitions uncommitted
+  // (its issue 4059).
+  rejoined_with_ = owned_.empty() ? 0 : assignments_ + 2;
+  rejoins_until_ = options_.clock.steady() + rejoin_timeout;
   if (is_paused_) consumer_->resume(partitions);
   const auto given = consumer_->give_back(partitions);
   if (!given) options_.logger.warn("giving partitions back failed", {{"err", given.error()}});

@@ -240,6 +240,20 @@ TEST_CASE("only partitions without a committed offset begin at their end") {
   CHECK(group.consumer->commits.next() == "1 at 40");
 }
 
+TEST_CASE("a cooperative member commits nothing until it has joined its group again") {
+  const RunningGroup group;
+  group.consumer->put(Assigned{{{.topic = "t", .number = 0}, {.topic = "u", .number = 0}}});
+  group.consumer->put(Revoked{{{.topic = "u", .number = 0}}});
+  REQUIRE(group.deeds->next() == "given back");
+  group.consumer->put(Assigned{});
+  for (int64_t offset = 0; offset < 3; ++offset) {
+    group.consumer->put(Message{.topic = "t", .offset = offset, .key = "", .value = "x"});
+    REQUIRE(group.deeds->next() == "delivering");
+  }
+  group.consumer->put(Assigned{});
+  CHECK(group.consumer->commits.next() == "0 at 3");
+}
+
 TEST_CASE("the end of an unread partition is committed before any message") {
   const RunningGroup group;
   group.consumer->put(Assigned{{{.topic = "t", .number = 2}}});
