@@ -91,7 +91,7 @@ class Tenants(Processors):
         self.start(config("a", "1h"))
         client.send(ITEMS)
         self.reload(config("b", "10ms"))
-        client.send(1, team="blue")
+        client.send(1)  # It is a newer item of the same series.
         eventually(lambda: self.backend.taken["site/b"], what="the new tenant's item")
         self.reload(config("a", "10ms"))
         self.check_arrivals({"site/a": client.acknowledged[:ITEMS], "site/b": client.acknowledged[ITEMS:]})
@@ -108,6 +108,20 @@ class Tenants(Processors):
             block("otelcol.exporter.loki", "l", "forward_to = [loki.process.p.receiver]")
             + block("loki.process", "p", f'stage.tenant {{ value = "{tenant}" }}\nforward_to = [loki.write.w.receiver]')
             + block("loki.write", "w", endpoint("loki.write", self.backend.url("site")))))
+
+    def test_the_open_batch_of_a_writer_reaches_a_tenant_that_returns_once(self):
+        client, self.backend.status = Client("api"), 200
+
+        def config(tenant):
+            return client.receiver("loki.write.w") + block(
+                "loki.write", "w", endpoint("loki.write", self.backend.url("site"), f'tenant_id = "{tenant}"').replace('"20ms"', '"1h"'))
+        self.start(config("a"))
+        for _ in range(20):
+            client.send(1)
+            self.reload(config("b"))
+            self.reload(config("a"))
+            eventually(lambda: client.acknowledged[-1] in self.backend.taken["site/a"] and self.flow("waiting") == 0, what="the line")
+        self.check_arrivals({"site/a": client.acknowledged})
 
     def test_held_lines_reach_only_the_former_tenant_of_an_exporter_without_a_queue(self):
         lines, log = collections.defaultdict(list), self.folder / "app.log"

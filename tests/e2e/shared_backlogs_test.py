@@ -110,6 +110,25 @@ class SharedBacklogs(StoreStory):
         self.reload(self.config([BATCH, FORK], "a"))
         self.check_arrivals({"stays": self.client.acknowledged, "site/a": self.client.acknowledged[:ITEMS]})
 
+    def test_a_destination_that_returns_during_the_outage_gets_its_share_first(self):
+        self.client = Client("points")
+        self.store_backlog(self.config([BATCH, FORK], "a"))
+        self.restart(self.config([BATCH, FORK], None))
+        self.client.send(1)
+        self.reload(self.config([BATCH, FORK], "a"))
+        self.check_arrivals(dict.fromkeys(("stays", "site/a"), self.client.acknowledged))
+
+    def test_the_command_sends_a_share_only_to_its_destination(self):
+        self.client = Client("points")
+        self.store_backlog(self.config([BATCH, FORK], "a"))
+        self.restart(self.config([BATCH, FORK], "b"))
+        self.end_outage()
+        self.alloy.config_path.write_text(self.config([BATCH, FORK], "a"))
+        for folder in sorted(self.listed()):
+            status, text = self.send_folder(folder, folder.partition("-removed-")[0])
+            self.assertEqual(status, 0, text)
+        self.check_tenants()
+
     def test_a_processor_joins_two_outputs_of_which_one_is_behind(self):
         self.client, self.backend.own_status = Client("points"), {"stays": 200}
         self.store_backlog(self.config([BATCH], "a"))

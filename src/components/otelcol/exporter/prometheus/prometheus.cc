@@ -11,6 +11,7 @@
 #include "components/otelcol/shared/exporting/output_budget.h"
 #include "components/otelcol/shared/processing/converter_component.h"
 #include "components/otelcol/shared/processing/item_counts.h"
+#include "components/otelcol/shared/processing/series_owners.h"
 #include "components/shared/cache_sweeps.h"
 #include "components/shared/outgoing/storage/sample_route.h"
 #include "signals/batch_target.h"
@@ -42,6 +43,7 @@ class Input final : public ExportedReceiver<otlp::Batch>,
         stability_min_(options.stability_min),
         limits_(OutputLimits::of(options.services)),
         times_(store_, to_unix_milliseconds(clock_.wall())),
+        owners_(options),
         fanout_(options.metrics),
         route_(options),
         dropped_(options.metrics.counter("otelcol_exporter_prometheus_dropped_points_total",
@@ -135,6 +137,9 @@ class Input final : public ExportedReceiver<otlp::Batch>,
                            Duration gc_frequency) {
     const MutexLock lock(mutex_);
     times_.tidy(clock_.steady(), to_unix_milliseconds(clock_.wall()), gc_frequency);
+    // The backlog of a tenant that returns is older than what the other one has got meanwhile.
+    if (const uint64_t former = owners_.present().number; owners_.follow(*this).number != former)
+      times_.forget_all(to_unix_milliseconds(clock_.wall()));
     OrderedSamples news(times_, to_unix_milliseconds(clock_.wall()));
     for (const OfferedSample& sample : converter.samples()) news.offer(sample);
     MetricBatch made = news.batch();
@@ -159,6 +164,7 @@ class Input final : public ExportedReceiver<otlp::Batch>,
   const OutputLimits limits_;
   Mutex mutex_;
   SeriesTimes times_ GUARDED_BY(mutex_);
+  SeriesOwners owners_ GUARDED_BY(mutex_);
   MetricsFanout fanout_;
   outgoing::SampleRoute route_;
   Counter& dropped_;

@@ -38,6 +38,11 @@ class SeriesTimes {
     }
   }
 
+  void forget_all(int64_t now_ms) {
+    known_.clear();
+    unknown_until_ms_ = now_ms;
+  }
+
   // Forgets series without recent samples, at most once per interval.
   void tidy(SteadyTime now, int64_t now_ms, Duration interval) {
     if (now - tidied_at_ < interval) return;

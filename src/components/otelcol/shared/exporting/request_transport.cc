@@ -87,8 +87,8 @@ Task<outgoing::Answer> RequestTransport::send(Attempt attempt, StopToken stop) c
   using Verdict = outgoing::Answer::Verdict;
   std::optional<std::vector<uint64_t>> withheld_from;
   if (options_.results.follow_destinations())
-    withheld_from = options_.withholds && attempt.withheld_from ? attempt.withheld_from()
-                                                                : std::vector<uint64_t>();
+    withheld_from = !options_.is_exporter && attempt.withheld_from ? attempt.withheld_from()
+                                                                   : std::vector<uint64_t>();
   if (!withheld_from) {
     co_await sleep_for(load_poll, stop);
     co_return outgoing::Answer{.verdict = Verdict::again_at_once};

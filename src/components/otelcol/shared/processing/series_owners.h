@@ -28,8 +28,8 @@ class SeriesOwners {
   explicit SeriesOwners(const Options& options)
       : stored_(options.services.find<outgoing::StoredData>()), clock_(options.clock) {}
 
-  // Is called before each batch.
-  const Owner& follow(const Outputs& outputs) {
+  // Is called before each batch, with whatever knows the destinations().
+  const Owner& follow(const auto& outputs) {
     constexpr size_t owners_max = 16;
     if (stored_ == nullptr) return present();
     // During a load, the version may be ahead of the destinations.

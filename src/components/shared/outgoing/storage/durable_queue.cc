@@ -187,11 +187,13 @@ void DurableQueue::keep_split_off_without_owner() {
   for (const std::string& key : std::exchange(split_off_, {})) keep_without_owner(key);
 }
 
-// Only the outputs of a processor share backlogs, and a command sends all of one.
+// A command that names other destinations than those of a backlog gives it to all of them.
 SharedBacklogs DurableQueue::shared_backlogs(const StoredData::Keys& keys) const {
-  const bool is_command = context_.stored != nullptr && context_.stored->sends_by_command();
-  return divides_backlogs_ && !is_command ? SharedBacklogs(keys.former, keys.next)
-                                          : SharedBacklogs();
+  const auto is_served = [&](const std::string& key) { return is_served_by(key, keys.next); };
+  const bool is_redirected = context_.stored != nullptr && context_.stored->sends_by_command() &&
+                             !std::ranges::all_of(keys.former, is_served);
+  if (!divides_backlogs_ || is_redirected) return {};
+  return {keys.former, keys.next};
 }
 
 void DurableQueue::decide_backlogs() {
@@ -246,9 +248,12 @@ void DurableQueue::finish_moves() {
 }
 
 void DurableQueue::announce_outputs(const std::vector<Output>& outputs) const {
-  if (context_.stored != nullptr && options_.flush &&
-      has_replacement(keys_in(outlets()), keys_in(next_outputs_of(outputs))))
-    context_.stored->send_held_lines();
+  const std::vector<std::string> next = keys_in(next_outputs_of(outputs));
+  if (!has_replacement(keys_in(outlets()), next)) return;
+  // A request that began now would be cancelled, and would both arrive and stay in the backlog.
+  for (const Outlet& outlet : outlets())
+    if (!is_served_by(outlet.key, next)) outlet.sender->hold();
+  if (context_.stored != nullptr && options_.flush) context_.stored->send_held_lines();
 }
 
 bool DurableQueue::keeps_destinations(const std::vector<Output>& outputs) const {
@@ -306,8 +311,10 @@ std::vector<DurableQueue::RunningOutlet> DurableQueue::replace_outlets(
       outlet.sender = make_sender(outputs[i], key);
     }
     const auto goes_on = [&](size_t each) { return is_served_by(keys.former[each], keys.next); };
-    outlet.is_held |=
-        awaits_end_of_load_ && (former.empty() || !std::ranges::all_of(former, goes_on));
+    // A further destination may bring back a backlog, which has to go first.
+    const bool has_grown = divides_backlogs_ && !is_served_by(key, keys.former);
+    outlet.is_held |= awaits_end_of_load_ &&
+                      (former.empty() || has_grown || !std::ranges::all_of(former, goes_on));
     if (outlet.is_held) outlet.sender->hold();
     is_settled_ &= outlet.key == key;
     outlet.key = key;

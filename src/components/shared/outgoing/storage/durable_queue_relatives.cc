@@ -20,6 +20,14 @@ void make_room_for_move(const QueueContext& context) {
   (void)make_room_from_reserve(in_storage.parent_path(), cursors_bytes);
 }
 
+// A failing sender has read ahead, and those records would overtake a backlog that has returned.
+// New handles make it begin with the oldest log, once it gets its logs again.
+void rewind_if_failing(const DurableQueue::Outlet& outlet, const QueueStore& store) {
+  if (!outlet.sender->is_failing()) return;
+  outlet.sender->hold();
+  for (const auto& log : store.queues_of(outlet.key)) (void)log->reader(outlet.key);
+}
+
 }  // namespace
 
 void DurableQueue::set_age(StoredData::Claim::Age age) {
@@ -64,6 +72,9 @@ void DurableQueue::take_over_from_relatives() {
   for (const NextOutput& output : next)
     if (std::string own = place_.for_removed(output.key).component; !contains(relatives, own))
       relatives.push_back(std::move(own));
+  std::map<std::string, size_t> logs_before;
+  for (const NextOutput& output : next)
+    logs_before[output.key] = store_->queues_of(output.key).size();
   for (std::string& relative : relatives) {
     const QueuePlace sibling{std::move(relative), place_.inner};
     if (leads_to_components_ && !succeeds(sibling)) continue;
@@ -74,6 +85,9 @@ void DurableQueue::take_over_from_relatives() {
     });
   }
   keep_split_off_without_owner();
+  for (const Outlet& outlet : outlets())
+    if (divides_backlogs_ && store_->queues_of(outlet.key).size() > logs_before[outlet.key])
+      rewind_if_failing(outlet, *store_);
   if (!is_new_ || !orphans_seen_) return;
   (void)context_.files->remove(store_->folder() + new_queue_mark);
   set_age(StoredData::Claim::Age::has_looked);

@@ -106,6 +106,7 @@ std::vector<queue::Withheld> SharedBacklogs::withheld_by(
   // If such a destination returns, it gets these records from its own reader.
   for (const uint64_t number : gone_) until[number] = log.end();
   for (const uint64_t number : numbers_in(heir)) {
+    // A destination that is only added gets what waits, since routes may now lead it there.
     if (!predecessors_.contains(number) && !replacements_.contains(number) &&
         !until.contains(any_newcomer))
       continue;
