@@ -133,13 +133,13 @@ Result<bool> has_container_ended(std::string_view pod_json, std::string_view con
   const auto status = find_status(pod, container);
   const auto policy = pod["spec"]["restartPolicy"].text();
   const auto phase = pod["status"]["phase"].text();
-  const bool may_run_again =
-      is_sidecar(pod, container) && phase != "Succeeded" && phase != "Failed";
+  const bool is_over = phase == "Succeeded" || phase == "Failed";
+  const bool may_run_again = is_sidecar(pod, container) && !is_over;
   const bool is_ended_job = is_job && status && has_job_ended(pod, *status, now);
   TRY(document.check());
   if (!status)
     return fail(fmt::format("could not find container {} in pod status", quote(container)));
-  if (is_job) return is_ended_job;
+  if (is_job && (is_over || !is_ended_job)) return is_ended_job;
   if (status->state == ContainerState::waiting || status->state == ContainerState::running)
     return false;
   return !may_run_again && !will_restart(*status, policy);

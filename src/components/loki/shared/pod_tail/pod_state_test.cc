@@ -59,6 +59,8 @@ TEST_CASE("a sidecar runs again until its pod ends") {
 TEST_CASE("the log of a job's container is read on for a minute after its end") {
   const std::string owner = R"(,"ownerReferences":[{"kind":"Job","name":"j","controller":true}])";
   const std::string list = "containerStatuses";
+  CHECK_FALSE(has_ended(R"({"terminated":{"exitCode":1,"finishedAt":"2023-12-31T23:58:00Z"}})",
+                        "OnFailure", list, owner));
   CHECK_FALSE(has_ended(R"({"terminated":{"exitCode":0,"finishedAt":"2023-12-31T23:59:30Z"}})",
                         "Never", list, owner));
   CHECK(has_ended(R"({"terminated":{"exitCode":0,"finishedAt":"2023-12-31T23:58:00Z"}})", "Never",

@@ -179,8 +179,8 @@ Task<> PodTailer::follow(StopToken stop) {
     is_last = finishing_.stop_requested();
     if (name == Name::free || is_overdue()) co_await let_go(stop);
     if (name == Name::ours && restarts_ > 0) co_await catch_up(stop);
-    const auto result = name == Name::ours ? co_await tail(Run::current, stop)
-                                           : Result<>(fail("the pod doesn't exist"));
+    Result<> result = fail(name == Name::free ? "the pod doesn't exist" : "can't look the pod up");
+    if (name == Name::ours) result = co_await tail(Run::current, stop);
     if (stop.stop_requested()) break;
     if (!result) {
       const bool is_repeated = status().last_error == result.error().message();
@@ -195,6 +195,8 @@ Task<> PodTailer::follow(StopToken stop) {
     co_await environment_.clock.sleep(limit_pause(backoff.next()), pausing.token());
     if (!is_last && !stop.stop_requested()) name = co_await look_up_name(stop);
     if (name == Name::free) environment_.health.recover(this);
+    // The last read can't wait for an answer, and a repeated line is better than a lost one.
+    if (name == Name::unknown && finishing_.stop_requested()) name = Name::ours;
   }
 }
 
@@ -229,10 +231,16 @@ Task<> PodTailer::catch_up(StopToken stop) {
   logger_.warn("could not read the log of the previous run", {{"err", read.error()}});
 }
 
-// Where the pod can't be read, its log is tried anyway.
+// Where the pod could never be read, its log is tried anyway. Otherwise the log may be that of
+// another pod with this name.
 Task<PodTailer::Name> PodTailer::look_up_name(StopToken stop) {
   const auto pod = co_await settings_.client->get(
       kubernetes::core_path(target_.name_space, "pods", target_.pod), pod_timeout, std::move(stop));
+  if (!pod && runs_ && pod.error().kind() != ErrorKind::not_found &&
+      pod.error().kind() != ErrorKind::invalid) {
+    environment_.health.fail(this, pod.error().message());
+    co_return Name::unknown;
+  }
   if (!pod) co_return pod.error().kind() == ErrorKind::not_found ? Name::free : Name::ours;
   if (is_another_pod(*pod, target_.uid)) co_return Name::taken;
   if (const auto runs = read_container_runs(*pod, target_.container)) {
@@ -424,6 +432,10 @@ Task<bool> PodTailer::has_ended(StopToken stop) {
     logger_.warn("could not get pod info; will retry tailing", {{"err", pod.error()}});
     co_return false;
   }
+  // The answer may have been cut off, or been about an earlier run.
+  const auto runs = read_container_runs(*pod, target_.container);
+  const bool has_rest = is_cut_ || (runs && runs_ && runs->restart_count != runs_->restart_count);
+  if (has_rest && !is_another_pod(*pod, target_.uid)) co_return false;
   const auto ended =
       has_container_ended(*pod, target_.container, target_.uid, environment_.clock.wall());
   if (!ended)

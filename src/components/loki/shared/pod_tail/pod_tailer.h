@@ -85,7 +85,7 @@ class PodTailer {
     PodLogPosition behind;
   };
   // Logs are asked for by the name of the pod, which the next pod of a StatefulSet takes over.
-  enum class Name : unsigned char { ours, free, taken };
+  enum class Name : unsigned char { ours, free, taken, unknown };
 
   enum class Run : unsigned char { current, previous };
 

@@ -209,6 +209,7 @@ Task<> ContainerTail::run(std::shared_ptr<ContainerTail> self, StopToken stop) {
   Clock& clock = self->environment_.clock;
   const std::stop_callback pass_on(stop, [&self] { self->reading_.request_stop(); });
   const StopToken reading = self->reading_.get_token();
+  int last_attempts = 12;  // They outlast a restart of the engine.
   for (bool is_last = false; !is_last && !reading.stop_requested();) {
     is_last = self->is_leaving_;
     if (clock.steady() >= self->due_) co_await self->let_go(stop);
@@ -229,6 +230,11 @@ Task<> ContainerTail::run(std::shared_ptr<ContainerTail> self, StopToken stop) {
       if (self->status().last_error != followed.error().message())
         self->logger_.error("could not fetch logs for container", {{"err", followed.error()}});
       self->set_error(followed.error().message());
+      if (is_last && self->is_cut_) {
+        is_last = --last_attempts == 0;
+        if (is_last) count_gap(self->environment_.metrics, "removed");
+        if (!is_last) co_await clock.sleep(restart_interval, reading);
+      }
     }
     if (!self->is_leaving_) co_await clock.sleep(restart_interval, reading);
   }

@@ -236,11 +236,14 @@ Task<> Docker::reconcile() {
       continue;
     }
     const Arguments& old = *followed->arguments;
+    // discovery.relabel exports its rules anew with each change of its targets.
+    const bool has_same_rules = old.relabel_rules && arguments->relabel_rules
+                                    ? *old.relabel_rules == *arguments->relabel_rules
+                                    : old.relabel_rules == arguments->relabel_rules;
     const bool is_same = found != wanted.end() && found->second == followed->tail->labels() &&
                          !followed->is_over && !followed->tail->is_leaving() &&
                          old.host == arguments->host && old.client == arguments->client &&
-                         old.refresh_interval == arguments->refresh_interval &&
-                         old.relabel_rules == arguments->relabel_rules;
+                         old.refresh_interval == arguments->refresh_interval && has_same_rules;
     if (!is_same) ending.push_back(id);
   }
   for (const std::string& id : ending) find_followed(id)->stop.request_stop();

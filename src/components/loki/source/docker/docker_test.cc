@@ -388,6 +388,37 @@ TEST_CASE_FIXTURE(Fixture, "an error of the engine doesn't get into a terminal's
   CHECK(collector->lines().back().ends_with("} " + dots + "end"));
 }
 
+TEST_CASE_FIXTURE(Fixture, "equal rules that come with a new container restart no other one") {
+  for (const char* id : {"a", "b"}) engine.set_logs(id, "1970-01-01T00:00:01Z one\n");
+  engine.keep_open();
+  REQUIRE(update(target_a));
+  docker.start();
+  REQUIRE(docker.wait_until([&] { return collector->lines().size() == 1; }));
+  const RelabelRule rule{.source_labels = {"__meta_docker_container_log_stream"},
+                         .target_label = "stream"};
+  docker.variables().set("rules", encapsulate<const RelabelRules>(
+                                      std::make_shared<const RelabelRules>(std::vector{rule})));
+  REQUIRE(update(
+      R"([{__meta_docker_container_id = "a", job = "j"}, {__meta_docker_container_id = "b"}])"));
+  REQUIRE(docker.wait_until([&] { return collector->lines().size() == 2; }));
+  CHECK(engine.sinces().size() == 2);
+}
+
+TEST_CASE_FIXTURE(Fixture, "the rest of an ended container is asked for again, and then counted") {
+  engine.set_framed();
+  engine.set_logs("a", frame_of(1, 1, "one\n") + frame_of(3, 1, "broken"));
+  REQUIRE(update(target_a));
+  docker.start();
+  REQUIRE(wait_for(1));
+  engine.set_finished("1970-01-01T00:00:03Z");
+  REQUIRE(update("[]"));
+  CHECK(docker.wait_until([&] {
+    docker.clock().advance(5s);
+    return docker.metric("loki_source_docker_log_gaps_total") == 1;
+  }));
+  CHECK(engine.sinces().size() >= 12);
+}
+
 TEST_CASE_FIXTURE(Fixture, "an open line is passed on when the engine has rotated it away") {
   const std::string dots(16 << 10, '.');
   const std::string out = R"({job="j", stream="stdout"} )";

@@ -420,6 +420,34 @@ TEST_CASE("loki.source.kubernetes doesn't hold an open line for ever") {
   CHECK(f.collector->lines()[1].ends_with("} half"));
 }
 
+TEST_CASE("a last run that ends while the one before it is read isn't missed") {
+  Fixture f;
+  f.server.add_log_line(log_path, "2024-01-01T00:00:01Z one");
+  f.start();
+  REQUIRE(f.has_lines(1));
+  f.server.answer_with(pod_path, R"({"status":{"containerStatuses":[{"name":"c",)"
+                                 R"("restartCount":1,"state":{"terminated":{"exitCode":0}}}]}})");
+  f.server.answer_with(log_path, "2024-01-01T00:00:09Z two\n");
+  f.server.disconnect();
+  CHECK(f.has_lines(2));
+}
+
+TEST_CASE("a log isn't asked for again while it may be that of another pod") {
+  Fixture f;
+  f.server.add_log_line(log_path, "2024-01-01T00:00:01Z one");
+  f.start();
+  REQUIRE(f.has_lines(1));
+  f.server.refuse(500);
+  const size_t asked = f.server.count("/pods/p");
+  const size_t followed = f.server.count("/log?");
+  f.server.disconnect(kubernetes::FakeApiServer::End::abrupt);
+  REQUIRE(f.source.wait_until([&] {
+    f.source.clock().advance(1s);
+    return f.server.count("/pods/p") >= asked + 4;
+  }));
+  CHECK(f.server.count("/log?") == followed);
+}
+
 TEST_CASE("loki.source.kubernetes counts a run whose end is out of reach, and only once") {
   // With one restart, only the missing line shows it, as after a start of this program.
   for (const std::string restarts : {"1", "2"}) {
