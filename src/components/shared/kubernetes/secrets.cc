@@ -23,7 +23,7 @@ Result<std::string> Secrets::secret_or_config_map(const std::string& name_space,
 
 Result<std::string> Secrets::value(Name name, std::string_view key) {
   const auto known = known_.find(name);
-  if (known == known_.end()) {
+  if (known == known_.end() || !fetched_.contains(name)) {
     missing_.insert(std::move(name));
     return fail("not asked for yet", ErrorKind::not_found);
   }
@@ -50,8 +50,14 @@ Result<Secrets::Data> Secrets::read(std::string_view body, bool is_secret) {
 }
 
 void Secrets::forget() {
-  former_ = std::exchange(known_, {});
-  has_failed_ = false;
+  if (!known_.empty()) former_ = std::exchange(known_, {});
+  has_failed_ = is_incomplete_ = false;
+  expire();
+}
+
+void Secrets::inherit(Secrets earlier) {
+  former_ = std::move(earlier.known_);
+  former_.merge(earlier.former_);
 }
 
 Task<> Secrets::fetch(Secrets* self, StopToken stop) {
@@ -60,16 +66,20 @@ Task<> Secrets::fetch(Secrets* self, StopToken stop) {
         core_path(name.name_space, name.is_secret ? "secrets" : "configmaps", name.name),
         fetch_timeout, stop);
     if (stop.stop_requested()) co_return;
+    self->fetched_.insert(name);
     if (body) {
       self->known_.insert_or_assign(name, read(*body, name.is_secret));
       continue;
     }
     const bool is_gone = body.error().kind() == ErrorKind::not_found;
     if (!is_gone) self->has_failed_ = true;
+    if (const auto expired = self->known_.find(name); expired != self->known_.end())
+      self->former_.insert_or_assign(name, expired->second);
     const auto former = self->former_.find(name);
     if (!is_gone && former != self->former_.end() && former->second) {
       self->known_.insert_or_assign(name, former->second);
     } else {
+      self->is_incomplete_ |= !is_gone && body.error().kind() != ErrorKind::invalid;
       self->known_.insert_or_assign(name, fail(body.error().message()));
     }
   }

@@ -27,6 +27,12 @@ class Secrets {
   // Invalidates the cache, so that changes are seen. The old values stay in use if the server
   // doesn't answer.
   void forget();
+  // Makes only the next lookups fetch their values again.
+  void expire() { fetched_.clear(); }
+  // Takes the values of an earlier cache, for the case that the server doesn't answer.
+  void inherit(Secrets earlier);
+  // Tells whether a value is unknown for a reason that will pass.
+  bool is_incomplete() const { return is_incomplete_; }
   // Whether the server failed to answer since the last forget(), so that asking again soon helps.
   bool has_failed() const { return has_failed_; }
 
@@ -46,6 +52,8 @@ class Secrets {
   std::map<Name, Result<Data>> known_;
   std::map<Name, Result<Data>> former_;  // The values from before the last call of forget().
   bool has_failed_ = false;
+  bool is_incomplete_ = false;
+  std::set<Name> fetched_;
   std::set<Name> missing_;
 };
 

@@ -180,13 +180,16 @@ Task<Result<>> Alerts::reconcile(std::shared_ptr<const Setup> setup, std::shared
         "global AlertmangerConfig: " +
             setup->base.error().message(),
         ErrorKind::invalid);
-  if (reason == Reconciler::Reason::interval) state->secrets.forget();
+  if (reason == Reconciler::Reason::interval || state->secrets.is_incomplete())
+    state->secrets.forget();
   while (true) {
     read_resources(*setup, *state, *cluster);
     if (!state->secrets.has_missing()) break;
     co_await kubernetes::Secrets::fetch(&state->secrets, stop);
     if (stop.stop_requested()) co_return Result<>();
   }
+  // Mimir would delete the routes of a resource that is left out.
+  if (state->secrets.is_incomplete()) co_return fail("the API server didn't answer for a secret");
   const std::string payload =
       make_payload(setup->templates, merge(**setup->base, state->additions));
   if (reason == Reconciler::Reason::change && payload == state->sent) co_return Result<>();

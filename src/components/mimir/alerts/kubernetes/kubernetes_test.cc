@@ -59,8 +59,19 @@ TEST_CASE("mimir.alerts.kubernetes sends the user's configuration with the resou
         "  templates: []\n");
   CHECK(alerts.metric("mimir_alerts_events_retried_total") >= 1);
 
-  cluster.remove(configs_path, "a");
-  CHECK(alerts.wait_until([&] { return !mimir.last_body().contains("d/a/r"); }));
+  SUBCASE("a reload while secrets can't be read removes nothing") {
+    cluster.refuse(503, "/secrets/");
+    REQUIRE(alerts.update(arguments(mimir)));
+    CHECK(alerts.wait_until([&] {
+      alerts.clock().advance(1s);
+      return alerts.health().state == HealthState::unhealthy;
+    }));
+    CHECK(mimir.last_body().contains("d/a/r"));
+  }
+  SUBCASE("the resource is removed") {
+    cluster.remove(configs_path, "a");
+    CHECK(alerts.wait_until([&] { return !mimir.last_body().contains("d/a/r"); }));
+  }
   alerts.stop();
   CHECK(mimir.was_asked("POST /api/v1/alerts"));
 }

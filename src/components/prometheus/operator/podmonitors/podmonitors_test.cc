@@ -11,6 +11,10 @@ constexpr const char* pods_path = "/api/v1/namespaces/d/pods";
 
 struct Fixture : prometheus::operators::OperatorFixture {
   Fixture() : OperatorFixture(prometheus_operator_podmonitors) {}
+  void reload(std::string_view arguments) {
+    REQUIRE(harness.update(
+        fmt::format("client {{ api_server = \"{}\" }}\n{}", server.url(), arguments)));
+  }
   void add_monitor(const std::string& more) {
     server.put(podmonitors_path, "m",
                fmt::format(R"(,"spec":{{"selector":{{}},"podMetricsEndpoints":[{{"port":"web",)"
@@ -54,7 +58,10 @@ TEST_CASE("prometheus.operator.podmonitors reads the secrets that a monitor refe
                 R"("password":{"name":"s","key":"pass"}})");
   f.start();
   CHECK(f.wait([&] { return f.collector->count("__name__=\"good\"") > 0; }));
-  CHECK(f.server.count("/secrets/s") >= 1);
+  const size_t asked = f.server.count("/secrets/s");
+  CHECK(asked >= 1);
+  f.add_monitor(R"(,"authorization":{"credentials":{"name":"s","key":"pass"}})");
+  CHECK(f.harness.wait_until([&] { return f.server.count("/secrets/s") > asked; }));
 }
 
 TEST_CASE("prometheus.operator.podmonitors keeps the secrets it knows while the server fails") {
@@ -74,9 +81,39 @@ TEST_CASE("prometheus.operator.podmonitors keeps the secrets it knows while the 
     f.server.put(podmonitors_path, "other", R"(,"spec":{"podMetricsEndpoints":[]})");
     REQUIRE(f.harness.wait_until([&] { return f.server.count(path) > asked; }));
   }
+  const size_t before = f.server.count(path);
+  f.reload("forward_to = [next]\ninformer_sync_timeout = \"2m\"");
+  REQUIRE(f.harness.wait_until([&] { return f.server.count(path) > before; }));
   const size_t scraped = f.collector->count("__name__=\"good\"");
   CHECK(f.wait([&] { return f.collector->count("__name__=\"good\"") > scraped + 1; }));
   CHECK(f.collector->count("nan") == 0);
+}
+
+TEST_CASE("a forbidden namespace doesn't keep a monitor from its others") {
+  Fixture f;
+  f.add_pod("p");
+  f.server.refuse(403, "/namespaces/no/");
+  f.server.put(podmonitors_path, "m",
+               R"(,"spec":{"selector":{},"namespaceSelector":{"matchNames":["d","no"]},)"
+               R"("podMetricsEndpoints":[{"port":"web"}]})");
+  f.start();
+  CHECK(f.wait([&] { return f.collector->count("good") > 0; }));
+}
+
+TEST_CASE("the receivers of other namespaces get nothing of the former jobs") {
+  Fixture f;
+  f.add_pod("p");
+  f.add_monitor("");
+  f.start();
+  REQUIRE(f.wait([&] { return f.collector->count("good") > 0; }));
+  const auto other = std::make_shared<prometheus::operators::SampleCollector>(f.store);
+  f.harness.variables().set("other", encapsulate<MetricsReceiver>(other));
+  f.server.refuse(403, "/namespaces/b/");
+  f.reload("forward_to = [other]\nnamespaces = [\"b\"]");
+  REQUIRE(f.wait([&] { return f.server.count("/namespaces/b/") > 16; }));
+  CHECK(other->count("good") == 0);
+  f.reload("forward_to = [other]");
+  CHECK(f.wait([&] { return other->count("good") > 0; }));
 }
 
 TEST_CASE("prometheus.operator.podmonitors stops what a monitor asked for that is gone") {

@@ -38,6 +38,13 @@ constinit const auto service_monitor_type =
 constinit const auto probe_type = monitor_type("probe", stable, "probes");
 constinit const auto scrape_config_type = monitor_type("scrapeconfig", alpha, "scrapeconfigs");
 
+// The former jobs go on until the new monitors are listed, but not for the receivers of others.
+bool is_other_pipeline(const OperatorArguments& former, const OperatorArguments& next) {
+  return former.forward_to != next.forward_to &&
+         (former.namespaces != next.namespaces || former.selector != next.selector ||
+          former.client != next.client);
+}
+
 ClusterLoad::Measure costs_of(const ScrapePools& pools) {
   return [&pools](const ClusterView& view, auto& costs) { pools.add_costs(view, costs); };
 }
@@ -96,8 +103,10 @@ Task<> Operator::run(StopToken stop) {
   ComponentHttp::Registration registration;
   if (auto* http = options_.services.find<ComponentHttp>())
     registration = http->serve(options_.global_id(), make_handler());
-  while (co_await changed_.wait(stop) == Wake::notified) {
-    const auto setup = setup_;
+  for (auto setup = setup_; co_await changed_.wait(stop) == Wake::notified;) {
+    if (is_other_pipeline(setup->arguments, setup_->arguments)) co_await pools_.close();
+    if (setup->arguments.client != setup_->arguments.client) last_secrets_.reset();
+    setup = setup_;
     pools_.set_receivers(setup->arguments.forward_to);
     StopSource other;
     const std::stop_callback pass_on(stop, [&other] { other.request_stop(); });
@@ -117,6 +126,14 @@ struct Access {
   std::shared_ptr<kubernetes::ApiClient> client;
   kubernetes::LabelSelector selector;
 };
+
+std::string describe_timeout(const kubernetes::ObjectWatch& watch) {
+  return fmt::format(
+      "failed to configure informers: timeout exceeded while configuring informers. Check the "
+      "connection to the Kubernetes API is stable and that Alloy has appropriate RBAC "
+      "permissions for {}",
+      watch.missing());
+}
 
 Result<Access> make_access(const OperatorArguments& arguments, const Options& options) {
   auto client = kubernetes::ApiClient::create(arguments.client, options);
@@ -157,6 +174,7 @@ Task<> Operator::follow(std::shared_ptr<const Setup> setup, StopToken stop) {
                   .sources = nullptr,
                   .known = {},
                   .secrets_read = options_.clock.steady()};
+  if (last_secrets_) session.secrets.inherit(*last_secrets_);
   session.sources = std::make_unique<TargetSources>(options_, client, health_, [this, &session] {
     discovery_metrics_.count_received();
     session.news.notify();
@@ -185,11 +203,7 @@ Task<> Operator::follow(std::shared_ptr<const Setup> setup, StopToken stop) {
       if (has_told || options_.clock.steady() < deadline) continue;
       // It goes on, and gets well when the server answers.
       has_told = true;
-      const std::string message = fmt::format(
-          "failed to configure informers: timeout exceeded while configuring informers. Check the "
-          "connection to the Kubernetes API is stable and that Alloy has appropriate RBAC "
-          "permissions for {}",
-          session.watch.missing());
+      const std::string message = describe_timeout(session.watch);
       logger_.error("error running crd manager", {{"err", message}});
       health_.set_own(message);
       continue;
@@ -203,6 +217,7 @@ Task<> Operator::follow(std::shared_ptr<const Setup> setup, StopToken stop) {
   }
   co_await tasks.join();
   co_await session.sources->close();
+  last_secrets_.emplace(session.secrets);
 }
 
 // Passes on news of targets.
@@ -240,6 +255,7 @@ Task<> Operator::reconcile(Session* session, StopToken stop) {
     has_changed = true;
   }
   if (!has_changed) co_return;
+  session->secrets.expire();
   for (auto& [key, known] : session->known) {
     while (known.waits_for_secrets && !stop.stop_requested()) {
       make_jobs(*session, known);

@@ -100,6 +100,7 @@ class Operator {
   ScrapePools pools_;
   DiscoveryMetrics discovery_metrics_;
   std::shared_ptr<const Setup> setup_;
+  std::optional<kubernetes::Secrets> last_secrets_;  // They are those of the session before.
   Event changed_;
   const std::shared_ptr<Shown> shown_;
 };

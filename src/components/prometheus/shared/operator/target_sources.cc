@@ -14,6 +14,7 @@ struct TargetSources::Source {
   StopSource stop;
   bool has_ended = false;
   bool is_known = false;
+  std::atomic<bool> is_forbidden = false;
   std::map<std::string, std::vector<Target>> groups;
   size_t target_count = 0;
   std::set<std::string> changed;  // The groups that the jobs haven't seen yet.
@@ -112,7 +113,10 @@ std::vector<TargetSources::JobNews> TargetSources::take_news(Wanted wanted) {
 
 std::optional<TargetSources::JobNews> TargetSources::news_of(KnownJob& known, Wanted wanted) {
   const auto is_read = [this](const SourceKey& key) { return sources_.at(key)->is_known; };
-  if (!std::ranges::all_of(known.sources, is_read)) return std::nullopt;
+  // A namespace that may not be read holds up no other.
+  const bool has_any = std::ranges::any_of(known.sources, is_read);
+  for (const SourceKey& key : known.sources)
+    if (!is_read(key) && !(has_any && sources_.at(key)->is_forbidden)) return std::nullopt;
   JobNews news{.job = known.job.name, .discovered = known.targets.static_count()};
   const bool is_new = !std::exchange(known.has_seen_all, true);
   bool has_changed = is_new || wanted == Wanted::all;
@@ -151,7 +155,9 @@ Task<> TargetSources::watch(Source* source, SourceKey key) {
            },
        .on_changes = nullptr,
        .on_failure =
-           [this](const kubernetes::ObjectType& type, const Error& error) {
+           [this, source](const kubernetes::ObjectType& type, const Error& error) {
+             if (error.kind() == ErrorKind::invalid && !source->is_forbidden.exchange(true))
+               on_change_();
              options_.logger.warn("failed to list or watch objects",
                                   {{"resource", type.plural}, {"err", error}});
            },

@@ -66,7 +66,11 @@ Task<Result<std::string>> ApiClient::get(std::string path, Duration timeout, Sto
   if (!response) co_return std::unexpected(std::move(response).error());
   if (response->status == 200) co_return std::move(response->body);
   const Error error = status_error(response->status, response->status_line, response->body);
+  constexpr int bad_request = 400;
+  constexpr int forbidden = 403;
   constexpr int not_found = 404;
+  if (response->status == bad_request || response->status == forbidden)
+    co_return fail(error.message(), ErrorKind::invalid);
   co_return fail(error.message(),
                  response->status == not_found ? ErrorKind::not_found : ErrorKind::failed);
 }
