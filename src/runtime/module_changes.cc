@@ -141,8 +141,9 @@ bool Module::finish_evaluation(const StructurePointer& structure, uint32_t index
     NodeSchedule& schedule = node->schedule;
     again = std::exchange(schedule.is_pending, false);
     if (!again) schedule.is_busy = false;
-    may_start = outcome.has_value() && is_running_ && !is_stopping_ && !is_evaluation_of_all_due_ &&
-                schedule.task == nullptr;
+    // As in a load, a module runs although some of its nodes have failed.
+    may_start = (outcome || outcome.error().is_of_inner_nodes) && is_running_ && !is_stopping_ &&
+                !is_evaluation_of_all_due_ && schedule.task == nullptr;
     may_retry = !outcome && outcome.error().may_pass;
     if (outcome) schedule.retry_delay = Duration::zero();
   }

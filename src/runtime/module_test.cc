@@ -189,6 +189,23 @@ TEST_CASE("an import inside an import that fails at first is tried again") {
   std::filesystem::remove_all(folder);
 }
 
+TEST_CASE("a module that arrives late starts although one of its nodes fails") {
+  std::string folder = (std::filesystem::temp_directory_path() / "module.XXXXXX").string();
+  REQUIRE(mkdtemp(folder.data()) != nullptr);
+  Program program;
+  REQUIRE(program.load("") == "");
+  CHECK(program.load(fmt::format("import.file \"m\" {{ filename = \"{}/m\" }}\nm.t \"a\" {{ }}",
+                                 folder)) != "");
+  std::ofstream(folder + "/m")
+      << "declare \"t\" {\ntest.value \"ok\" { }\ntest.value \"bad\" { fail = true }\n}";
+  CHECK(program.eventually([&] {
+    program.clock.advance(1s);
+    return program.journal.count("start m.t.a/test.value.ok") == 1;
+  }));
+  program.shutdown();
+  std::filesystem::remove_all(folder);
+}
+
 TEST_CASE("the path of a module from a folder is as the user wrote it") {
   std::string folder = (std::filesystem::temp_directory_path() / "module.XXXXXX").string();
   REQUIRE(mkdtemp(folder.data()) != nullptr);

@@ -169,6 +169,21 @@ class ImportGit(Story):
         self.enter(self.alloy)
         self.assertEqual(self.value(), 1)
 
+    def test_a_poll_during_a_reload_does_not_bring_the_former_revision_back(self):
+        self.git("tag", "v1")
+        self.module.write_text(MODULE.format(2))
+        self.commit()
+        self.git("tag", "v2")
+
+        def config(revision, frequency):
+            return self.config().replace('"300ms"', f'"{frequency}"\nrevision = "{revision}"')
+        self.alloy = self.enter(Alloy(self.folder, config("v1", "1ms")))
+        for _ in range(10):
+            self.assertEqual(self.alloy.reload(config("v1", "1ms"))[0], 200)
+            self.assertEqual(self.alloy.reload(config("v2", "0s"))[0], 200)
+            self.assertEqual(self.value(), 2)
+            self.assertEqual((self.alloy.storage / "import.git.m/repo/module.alloy").read_text(), MODULE.format(2))
+
     def test_an_error_hides_a_token_in_the_address(self):
         address = self.enter(Elsewhere()).url() + "/r?token=hunter2"
         alloy = self.enter(Alloy(self.folder, CONFIG.format(repository=address, path=".")).start_only())

@@ -184,7 +184,13 @@ Task<> Service::begin(std::shared_ptr<Connection> connection, StopToken stop) {
     note_failure(*connection, answer.error());
     options_.logger.error("failed to fetch remote config, falling back to cache",
                           {{"err", answer.error()}});
+    const std::string former = loaded_;
     co_await use_cache(connection);
+    // The cache of other arguments may be older than what the server takes for applied.
+    if (loaded_ != former) {
+      connection->conversation->hash.clear();
+      connection->conversation->received.clear();
+    }
   }
   co_await report(connection, stop);
   // Grafana Alloy does so at its start, after it has asked.
@@ -342,8 +348,8 @@ void Service::confirm(Connection& connection) {
   connection.conversation->status = {Status::applied, ""};
   metrics_.successful.set(1);
   // Other arguments have another place for it.
-  std::error_code ignored;
-  if (!std::filesystem::exists(connection.cache_path, ignored)) keep(connection);
+  if (const auto cached = read_file(connection.cache_path); !cached || *cached != loaded_)
+    keep(connection);
 }
 
 void Service::keep(const Connection& connection) {

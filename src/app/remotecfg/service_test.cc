@@ -65,12 +65,20 @@ class Fixture {
   }
 
   void start() {
+    configure_as("");
+    tasks_.spawn(service_->run(stop_.get_token()));
+  }
+  void await_polls() const {
+    const size_t before = server.bodies().size();
+    REQUIRE(wait_until([&] { return server.bodies().size() > before + 5; }));
+  }
+  void configure_as(const std::string& name) {
     const auto arguments = std::make_shared<Arguments>();
     arguments->url = server.url();
     arguments->id = "one";
+    arguments->name = name;
     arguments->poll_frequency = std::chrono::milliseconds(1);
     executor_.run(configure(&*service_, arguments));
-    tasks_.spawn(service_->run(stop_.get_token()));
   }
   bool runs(std::string_view id) const {
     return controller->has_component(fmt::format("remotecfg/{}", id));
@@ -119,6 +127,25 @@ TEST_CASE("a configuration that fails for a passing reason is tried again while 
   CHECK(wait_until([&] { return fixture.runs("local.file.a"); }));
   std::ofstream(late) << "x";
   CHECK(wait_until([&] { return fixture.runs("local.file.b") && !fixture.runs("local.file.a"); }));
+}
+
+TEST_CASE("the cache of former arguments gives way once the server answers again") {
+  Fixture fixture;
+  const auto serve = [&](const std::string& version) {
+    fixture.server.set(std::string(get_config),
+                       configuration(file_component(version, "/dev/null"), version));
+    REQUIRE(wait_until([&] { return fixture.runs("local.file." + version); }));
+    fixture.await_polls();
+  };
+  fixture.start();
+  serve("v1");
+  fixture.configure_as("other");
+  fixture.await_polls();
+  serve("v2");
+  fixture.server.set(std::string(get_config), "", 503);
+  fixture.configure_as("");
+  REQUIRE(wait_until([&] { return fixture.runs("local.file.v1"); }));
+  serve("v2");
 }
 
 TEST_CASE("a configuration that was taken away doesn't come back with the next start") {

@@ -131,6 +131,7 @@ class GitSource final : public ImportSource {
     if (!arguments) co_return std::unexpected(std::move(arguments).error());
     // The other changes of a reload mustn't wait long for a module that is there already.
     const Duration silence_max = has_pulled(*arguments) ? 5s : git_silence_max;
+    const auto hold = co_await pulling_.lock(AsyncLock::Mode::exclusive);
     auto content = co_await pull(*arguments, environment_.options.stop, silence_max);
     if (!content) {
       Failure failure = Failure::whole("updating component: " + content.error().message());
@@ -156,7 +157,7 @@ class GitSource final : public ImportSource {
       const Wake wake = co_await changed_.wait(stop, pause);
       if (wake == Wake::stopped) break;
       if (wake == Wake::notified) continue;
-      auto content = co_await pull(arguments, stop, git_silence_max);
+      auto content = co_await poll(arguments, stop);
       // If the arguments changed during the pull, their evaluation has already fetched newer
       // content.
       if (stop.stop_requested() || is_changed()) continue;
@@ -170,10 +171,16 @@ class GitSource final : public ImportSource {
   bool is_remote() const override { return true; }
 
  private:
-  // Returns the newest available content. If the fetch fails but a clone exists, the error is
-  // stored in `trouble_` and the clone is used.
-  Task<Result<ConfigSource>> pull(GitImport arguments, StopToken stop, Duration silence_max) {
+  // A poll that has waited for an evaluation must not check the former revision out again.
+  Task<Result<ConfigSource>> poll(GitImport arguments, StopToken stop) {
     const auto hold = co_await pulling_.lock(AsyncLock::Mode::exclusive);
+    if (is_changed()) co_return fail("the arguments have changed");
+    co_return co_await pull(std::move(arguments), std::move(stop), git_silence_max);
+  }
+
+  // Returns the newest available content. If the fetch fails but a clone exists, the error is
+  // stored in `trouble_` and the clone is used. The caller holds `pulling_`.
+  Task<Result<ConfigSource>> pull(GitImport arguments, StopToken stop, Duration silence_max) {
     ModuleLock* const module_lock = environment_.options.module_lock;
     const ModuleOrigin origin{hide_url_credentials(arguments.repository), arguments.revision,
                               arguments.path};
