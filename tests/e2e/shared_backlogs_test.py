@@ -115,6 +115,7 @@ class SharedBacklogs(StoreStory):
         self.store_backlog(self.config([BATCH, FORK], "a"))
         self.restart(self.config([BATCH, FORK], None))
         self.client.send(1)
+        eventually(lambda: self.flow("refused_total", f"{EXPORTER}.stays") > 3, what="the processor's further attempts")
         self.reload(self.config([BATCH, FORK], "a"))
         self.check_arrivals(dict.fromkeys(("stays", "site/a"), self.client.acknowledged))
 

@@ -52,6 +52,7 @@ void Sender::set_queues(const std::vector<std::shared_ptr<queue::Log>>& queues) 
     const bool is_valid =
         known != queues_.end() && !((*known)->reader && (*known)->reader->is_removed());
     next.push_back(is_valid ? *known : std::make_shared<SentQueue>(log));
+    if (known != queues_.end()) next.back()->counted_drops = (*known)->counted_drops;
   }
   queues_.swap(next);
   is_held_ = false;

@@ -249,11 +249,11 @@ void DurableQueue::finish_moves() {
 
 void DurableQueue::announce_outputs(const std::vector<Output>& outputs) const {
   const std::vector<std::string> next = keys_in(next_outputs_of(outputs));
-  if (!has_replacement(keys_in(outlets()), next)) return;
   // A request that began now would be cancelled, and would both arrive and stay in the backlog.
   for (const Outlet& outlet : outlets())
     if (!is_served_by(outlet.key, next)) outlet.sender->hold();
-  if (context_.stored != nullptr && options_.flush) context_.stored->send_held_lines();
+  if (context_.stored != nullptr && options_.flush && has_replacement(keys_in(outlets()), next))
+    context_.stored->send_held_lines();
 }
 
 bool DurableQueue::keeps_destinations(const std::vector<Output>& outputs) const {

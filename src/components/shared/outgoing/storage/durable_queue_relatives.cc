@@ -50,6 +50,7 @@ void DurableQueue::take_over_former_folders() {
     Result<> moved = former->open();
     for (const std::string& key : former->reader_keys())
       if (moved) moved = former->move_reader(key, *store_);
+    if (moved) moved = former->check_complete();
     if (!moved) {
       // The note about the former storage stays, so the next start tries again.
       return context_.logger.warn("can't send all that waits in the former folder of the queue",
