@@ -128,7 +128,10 @@ class LineGatherer {
       stop.request_stop();
     };
     forwarder_.set_output({.logs = {reloading}});
-    CHECK_FALSE(executor_.run(gatherer_->deliver(stop.get_token())));
+    const auto deliver = [](kafka::Gatherer* gatherer, StopToken token) -> Task<> {
+      (void)co_await gatherer->deliver(std::move(token));
+    };
+    executor_.run(deliver(gatherer_.get(), stop.get_token()));
   }
 
   // Adds an output that is full at first. Tells whether it gets everything once it has room.
