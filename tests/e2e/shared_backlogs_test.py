@@ -11,11 +11,11 @@ BATCH, FORK, SAMPLING = (f"otelcol.processor.{name}" for name in ("batch", "attr
 
 class SharedBacklogs(StoreStory):
 
-    def config(self, chain, tenant, label="p", queue=SMALL_QUEUE):
+    def config(self, chain, tenant, label="p"):
         """The last processor of the chain feeds "stays" and, unless the tenant is None, "site"."""
-        text, outputs = exporter("stays", self.backend.url("stays"), queue), [f"{EXPORTER}.stays"]
+        text, outputs = exporter("stays", self.backend.url("stays"), SMALL_QUEUE), [f"{EXPORTER}.stays"]
         if tenant:
-            text += for_tenant(exporter("e", self.backend.url("site"), queue), tenant)
+            text += for_tenant(exporter("e", self.backend.url("site"), SMALL_QUEUE), tenant)
             outputs.append(f"{EXPORTER}.e")
         for kind in reversed(chain):
             text += processor(kind, label, self.client.feed, outputs)
@@ -144,6 +144,22 @@ class SharedBacklogs(StoreStory):
         self.reload(self.config([BATCH, FORK], "b"))
         self.end_outage()
         self.reload(self.config([BATCH, FORK], "a"))
+        self.check_tenants()
+
+    def test_a_backlog_returns_beside_a_tenant_that_has_come_meanwhile(self):
+        self.client = Client("points")
+        self.store_backlog(self.config([BATCH], "a"))
+        self.restart(self.config([BATCH], "b"))
+        self.end_outage()
+        self.restart(for_tenant(self.config([BATCH, FORK], "a"), "newcomer"))
+        self.check_tenants()
+
+    def test_a_renamed_processor_takes_the_shares_of_two_outputs_one_after_the_other(self):
+        self.client = Client("points")
+        self.store_backlog(self.config([BATCH], "a"))
+        self.restart(self.config([BATCH, FORK], "b", "other"))
+        self.end_outage()
+        self.restart(self.config([BATCH, FORK], "a", "other"))
         self.check_tenants()
 
 

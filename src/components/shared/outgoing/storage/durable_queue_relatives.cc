@@ -129,7 +129,10 @@ void DurableQueue::take_over(const std::string& folder, const std::vector<NextOu
   }
   StoredData::Keys keys{.former = former, .next = {}};
   for (const NextOutput& output : next) keys.next.push_back(output.key);
-  split_off_.merge(store_->pass_on(former_keys_of(former, next, heirs), shared_backlogs(keys)));
+  const SharedBacklogs shared = shared_backlogs(keys);
+  split_off_.merge(store_->pass_on(former_keys_of(former, next, heirs), shared));
+  for (const std::string& left : moved ? other->reader_keys() : std::vector<std::string>())
+    for (const auto& log : other->queues_of(left)) shared.withhold_from_others(*log, left);
   if (!moved) {
     if (is_disk_full()) orphans_seen_.reset();
     context_.logger.warn("can't take over the data that waits for the same destination",

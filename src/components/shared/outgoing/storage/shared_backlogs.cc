@@ -12,7 +12,7 @@ namespace {
 
 using queue::Cursor;
 
-// A copy is withheld from this number, which stands for all destinations that are added later.
+// This number stands for all destinations that are added later.
 constexpr uint64_t any_newcomer = 0;
 
 Cursor earlier_of(const Cursor& one, const Cursor& other) {
@@ -143,9 +143,12 @@ std::string SharedBacklogs::split_off(queue::Log& log, const std::string& former
 
 void SharedBacklogs::withhold_from_others(queue::Log& log, const std::string& key) const {
   const std::set<uint64_t> own = numbers_in(key);
-  if (own.empty() || log.position_of(key) == log.end()) return;
+  if (own.empty() || next_.empty() || log.position_of(key) == log.end()) return;
   std::vector<queue::Withheld> withheld = log.withheld_by(key);
-  for (const uint64_t number : next_) {
+  std::set<uint64_t> others = next_;
+  // Among several destinations, a new route may be the only way for a part of the backlog.
+  if (own.size() == 1) others.insert(any_newcomer);
+  for (const uint64_t number : others) {
     if (own.contains(number)) continue;
     std::erase_if(withheld, [&](const auto& each) { return each.destination == number; });
     withheld.push_back({number, log.end()});
