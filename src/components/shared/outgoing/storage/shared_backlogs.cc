@@ -146,8 +146,10 @@ void SharedBacklogs::withhold_from_others(queue::Log& log, const std::string& ke
   if (own.empty() || next_.empty() || log.position_of(key) == log.end()) return;
   std::vector<queue::Withheld> withheld = log.withheld_by(key);
   std::set<uint64_t> others = next_;
-  // Among several destinations, a new route may be the only way for a part of the backlog.
-  if (own.size() == 1) others.insert(any_newcomer);
+  // Among several destinations, a new route may be the only way for a part of the backlog. And the
+  // successor of a writer behind an exporter's input may look like a newcomer.
+  if (own.size() == 1 && !destination_of_reader(key).name.ends_with(".input"))
+    others.insert(any_newcomer);
   for (const uint64_t number : others) {
     if (own.contains(number)) continue;
     std::erase_if(withheld, [&](const auto& each) { return each.destination == number; });
