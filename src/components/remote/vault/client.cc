@@ -102,6 +102,7 @@ Task<Result<std::string>> Client::ask(std::string method, Write write, StopToken
     const auto pause = retries.next_pause(response, may_pass(response));
     if (pause && co_await clock_.sleep(*pause, stop) == Wake::elapsed) continue;
     if (!response) co_return std::unexpected(std::move(response).error());
+    if (response->status == 403) is_denied_ = true;
     const std::string place = name_space.empty() ? "" : fmt::format("Namespace: {}\n", name_space);
     const std::string about = fmt::format("Error making API request.\n\n{}URL: {} {}\nCode: {}",
                                           place, method, url, response->status);

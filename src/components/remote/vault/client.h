@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/clock.h"
@@ -35,8 +36,13 @@ class Client {
   static Result<std::unique_ptr<Client>> create(const Arguments& arguments, Executor& executor,
                                                 Clock& clock);
 
-  void set_token(std::string token) { token_ = std::move(token); }
+  void set_token(std::string token) {
+    token_ = std::move(token);
+    is_denied_ = false;
+  }
   const std::string& token() const { return token_; }
+  // Tells whether a request with the present token has got a 403 since the last call.
+  bool take_denial() { return std::exchange(is_denied_, false); }
 
   // Returns the path of a secret without the common prefix: "secret/data/app".
   static Result<std::string> secret_path(const Arguments& arguments);
@@ -65,6 +71,7 @@ class Client {
   Clock& clock_;
   std::unique_ptr<net::HttpClient> client_;
   std::string token_;
+  bool is_denied_ = false;
 };
 
 }  // namespace alloy::remote::vault

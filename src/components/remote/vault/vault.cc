@@ -2,6 +2,7 @@
 // keeps the token and the secret alive.
 #include <random>
 
+#include "base/backoff.h"
 #include "base/mutex.h"
 #include "component/dry_run.h"
 #include "component/load_stop.h"
@@ -31,6 +32,8 @@ class Vault final : public AwaitingComponentWith<Arguments, Exports> {
     Arguments arguments;
     std::string path;
     std::unique_ptr<Client> client;
+    Backoff login_pauses{1min, 30min};
+    SteadyTime login_at{};  // No 403 leads to a login before this time.
   };
   struct Kept {
     Lease lease;
@@ -39,11 +42,13 @@ class Vault final : public AwaitingComponentWith<Arguments, Exports> {
     Counter* renewals = nullptr;
   };
 
+  Task<Result<std::optional<Answer>>> ask_for_token(const Setup& setup, StopToken stop);
   Task<Result<>> get_token(std::shared_ptr<Setup> setup, StopToken stop);
   Task<Result<>> get_secret(std::shared_ptr<Setup> setup, StopToken stop);
   Result<> keep(Kept& kept, std::optional<Answer> answer, const Result<>& result) REQUIRES(mutex_);
   Task<> look_after_token(std::shared_ptr<Setup> setup, StopToken stop);
   Task<> look_after_secret(std::shared_ptr<Setup> setup, StopToken stop);
+  Task<> replace_denied_token(std::shared_ptr<Setup> setup, StopToken stop);
   Task<> renew(Kept* kept, Client::Write write, std::shared_ptr<Setup> setup, StopToken stop);
   void publish(const Answer& answer);
   void report();
@@ -97,13 +102,17 @@ Task<Result<>> Vault::update(Arguments arguments) {
   co_return Result<>();
 }
 
+Task<Result<std::optional<Answer>>> Vault::ask_for_token(const Setup& setup, StopToken stop) {
+  return log_in(setup.arguments.auth.front(),
+                {.client = setup.client.get(),
+                 .executor = &options().executor,
+                 .clock = &clock(),
+                 .nonce = nonce_},
+                std::move(stop));
+}
+
 Task<Result<>> Vault::get_token(std::shared_ptr<Setup> setup, StopToken stop) {
-  auto answer = co_await log_in(setup->arguments.auth.front(),
-                                {.client = setup->client.get(),
-                                 .executor = &options().executor,
-                                 .clock = &clock(),
-                                 .nonce = nonce_},
-                                std::move(stop));
+  auto answer = co_await ask_for_token(*setup, std::move(stop));
   if (setup != setup_) co_return Result<>();  // A new update has begun meanwhile.
   const MutexLock lock(mutex_);
   if (!answer) co_return keep(token_, std::nullopt, std::unexpected(answer.error()));
@@ -117,6 +126,7 @@ Task<Result<>> Vault::get_secret(std::shared_ptr<Setup> setup, StopToken stop) {
   if (answer) publish(*answer);
   const MutexLock lock(mutex_);
   if (!answer) co_return keep(secret_, std::nullopt, std::unexpected(answer.error()));
+  setup->login_pauses.reset();
   co_return keep(secret_, *std::move(answer), {});
 }
 
@@ -156,6 +166,7 @@ Task<> Vault::run(StopToken stop) {
     const auto setup = setup_;
     co_await look_after_token(setup, stop);
     co_await look_after_secret(setup, stop);
+    co_await replace_denied_token(setup, stop);
     if (stop.stop_requested()) co_return;
     report();
     if (setup != setup_) continue;
@@ -221,6 +232,28 @@ Task<> Vault::look_after_secret(std::shared_ptr<Setup> setup, StopToken stop) {
     case Lease::Duty::get_anew:
       co_await get_secret(std::move(setup), std::move(stop));
   }
+}
+
+// Vault answers 403 both to a revoked token and to a valid one that lacks a permission. So these
+// logins become rarer while they don't help, and one that fails leaves the former token in use.
+Task<> Vault::replace_denied_token(std::shared_ptr<Setup> setup, StopToken stop) {
+  const SteadyTime now = clock().steady();
+  if (!setup->client->take_denial() || setup->arguments.auth.front().token || now < setup->login_at)
+    co_return;
+  setup->login_at = now + setup->login_pauses.next();
+  std::string former = setup->client->token();
+  auto answer = co_await ask_for_token(*setup, stop);
+  if (setup != setup_) co_return;
+  if (!answer) {
+    logger().warn("failed to log in again", {{"err", answer.error()}});
+    setup->client->set_token(std::move(former));
+    co_return;
+  }
+  {
+    const MutexLock lock(mutex_);
+    (void)keep(token_, *std::move(answer), {});
+  }
+  co_await get_secret(std::move(setup), std::move(stop));
 }
 
 // A failure isn't critical yet: the renewal is retried, and if it keeps failing, the secret is

@@ -80,6 +80,36 @@ std::string password_of(const ComponentHarness& harness) {
   return data->as_object()->find("p")->secret()->text();
 }
 
+// A component that has the token "t", rereads every 150 s and renews after 200 s.
+struct LoggedIn {
+  const std::string login = "PUT /v1/auth/userpass/login/u";
+  const std::string reading = "GET /v1/secret/data/a";
+  Server server;
+  ComponentHarness harness{remote_vault};
+
+  LoggedIn() {
+    server.set(login, 200,
+               R"({"auth": {"client_token": "t", "renewable": true, "lease_duration": 300}})");
+    server.set(reading, 200, secret_with("one"));
+    REQUIRE(harness.update(fmt::format(R"(server = "{}"
+path             = "secret/a"
+reread_frequency = "150s"
+auth.userpass {{
+  username = "u"
+  password = "w"
+}})",
+                                       server.url())));
+    server.set(login, 200, R"({"auth": {"client_token": "new"}})");
+    harness.start();
+    pass(0s);
+  }
+  void pass(Duration time) {
+    harness.clock().advance(time);
+    REQUIRE(harness.wait_until([&] { return harness.clock().sleepers() == 1; }));
+  }
+  size_t logins() const { return server.count(login + R"(  {"password":"w"})"); }
+};
+
 }  // namespace
 
 TEST_CASE("remote.vault logs in, renews its token, and logs in again when that fails") {
@@ -117,6 +147,36 @@ client_options {{
   CHECK(harness.wait_until([&] { return server.count(renewal) == 2; }));
   pass(70s);
   CHECK(harness.wait_until([&] { return server.count(login) == 2; }));
+  CHECK(harness.health().state == HealthState::healthy);
+}
+
+TEST_CASE_FIXTURE(LoggedIn, "remote.vault replaces a revoked token at once") {
+  SUBCASE("at a read") {
+    server.refuse_once(reading, 403, {});
+    pass(150s);
+  }
+  SUBCASE("at a renewal") {
+    server.refuse_once("PUT /v1/auth/token/renew-self", 403, {});
+    pass(200s);
+  }
+  CHECK(harness.wait_until([&] { return server.count(reading + " new ") == 1; }));
+  CHECK(harness.health().state == HealthState::healthy);
+}
+
+TEST_CASE_FIXTURE(LoggedIn, "remote.vault logs in ever more rarely while it lacks a permission") {
+  server.set(reading, 403, "");
+  pass(150s);
+  for (int i = 0; i < 12; ++i) pass(30s);
+  CHECK(logins() == 4);  // They are at the start, at the first 403, and 1 and 3 minutes after it.
+}
+
+TEST_CASE_FIXTURE(LoggedIn, "remote.vault keeps a denied token if it gets no other one") {
+  server.set(login, 400, "");
+  server.refuse_once(reading, 403, {});
+  pass(150s);
+  pass(5s);
+  CHECK(harness.wait_until([&] { return logins() == 2; }));
+  CHECK(harness.wait_until([&] { return server.count(reading + " t ") == 3; }));
   CHECK(harness.health().state == HealthState::healthy);
 }
 
