@@ -1,5 +1,6 @@
 #include "app/remotecfg/service.h"
 
+#include <bit>
 #include <fcntl.h>
 #include <filesystem>
 #include <random>
@@ -36,6 +37,10 @@ std::string short_hash(std::string_view bytes) {
 Result<> write_cache(const std::string& path, std::string_view content) {
   TRY(make_private_folder(std::filesystem::path(path).parent_path()));
   return replace_private_file(path, content);
+}
+
+int64_t pause_polls_max(Duration poll_frequency) {
+  return std::max<int64_t>(1, retry_pause_max / poll_frequency);
 }
 
 Duration with_jitter(Duration duration) {
@@ -280,6 +285,13 @@ Task<> Service::use_answer(std::shared_ptr<Connection> connection, ConfigAnswer 
 
 // The server has nothing new.
 Task<> Service::go_on(std::shared_ptr<Connection> connection) {
+  // The server's configuration is of no use, but the cached one may only have lacked a file.
+  if (std::error_code ignored;
+      !is_loaded_ && std::filesystem::exists(connection->cache_path, ignored)) {
+    const uint64_t polls = ++connection->idle_polls;
+    if (std::has_single_bit(polls) || polls % pause_polls_max(connection->poll_frequency) == 0)
+      co_await use_cache(connection);
+  }
   std::optional<Postponed>& postponed = connection->conversation->postponed;
   if (!postponed || --postponed->polls_left > 0) co_return confirm(*connection);
   co_await use(connection, postponed->content);
@@ -293,7 +305,7 @@ Task<> Service::use(std::shared_ptr<Connection> connection, std::string content)
     metrics_.successful.set(0);
     if (options_.keeps_on_failure && is_loaded_ &&
         options_.controller.hash() == runtime::config_from_text("", loaded_).sha256())
-      co_return refuse(conversation, short_hash(content), loaded.error());
+      co_return refuse(*connection, std::move(content), loaded.error());
     conversation.status = {Status::failed, loaded.error().message()};
     options_.logger.error("failed to parse and load new remote configuration",
                           {{"err", loaded.error()}});
@@ -320,13 +332,18 @@ Task<> Service::use(std::shared_ptr<Connection> connection, std::string content)
   keep(*connection);
 }
 
-// The controller has kept the former configuration. This one is only tried again after the server
-// has offered another one.
-void Service::refuse(Conversation& conversation, std::string hash, const Error& why) {
-  conversation.postponed.reset();
+// The controller has kept the former configuration. Further attempts don't disturb that either.
+void Service::refuse(Connection& connection, std::string content, const Error& why) {
+  Conversation& conversation = *connection.conversation;
+  std::string hash = short_hash(content);
+  if (why.kind() == ErrorKind::invalid)
+    conversation.postponed.reset();
+  else
+    postpone(connection, std::move(content));
   conversation.status = {Status::failed,
                          fmt::format("configuration {} was refused and {} goes on: {}", hash,
                                      short_hash(loaded_), why.message())};
+  if (hash == metrics_.refused_hash) return;
   options_.logger.error("refused the new remote configuration, the former one goes on",
                         {{"config_hash", hash}, {"err", why}});
   metrics_.set_refused(std::move(hash));
@@ -336,7 +353,7 @@ void Service::refuse(Conversation& conversation, std::string hash, const Error& 
 void Service::postpone(Connection& connection, std::string content) {
   std::optional<Postponed>& postponed = connection.conversation->postponed;
   const int64_t last = postponed ? postponed->pause : 0;
-  const int64_t pause_max = std::max<int64_t>(1, retry_pause_max / connection.poll_frequency);
+  const int64_t pause_max = pause_polls_max(connection.poll_frequency);
   const int64_t pause = std::clamp<int64_t>(2 * last, 1, pause_max);
   postponed = Postponed{.content = std::move(content), .polls_left = pause, .pause = pause};
 }

@@ -108,6 +108,7 @@ class Service final : public runtime::ConfiguredService {
     // Goes on when only other arguments change.
     std::shared_ptr<Conversation> conversation;
     bool is_registered = false;
+    uint64_t idle_polls = 0;  // These polls brought nothing new while no configuration ran.
   };
 
   Result<std::shared_ptr<Connection>> connect(const Arguments& arguments);
@@ -120,7 +121,7 @@ class Service final : public runtime::ConfiguredService {
   Task<> use_answer(std::shared_ptr<Connection> connection, ConfigAnswer answer);
   Task<> go_on(std::shared_ptr<Connection> connection);
   Task<> use(std::shared_ptr<Connection> connection, std::string content);
-  void refuse(Conversation& conversation, std::string hash, const Error& why);
+  void refuse(Connection& connection, std::string content, const Error& why);
   static void postpone(Connection& connection, std::string content);
   void confirm(Connection& connection);
   Task<> restore(std::shared_ptr<Connection> connection);

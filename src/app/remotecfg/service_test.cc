@@ -1,8 +1,10 @@
 #include "app/remotecfg/service.h"
 
+#include <atomic>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <ranges>
 
 #include "base/protobuf.h"
 #include "base/testing/wait_until.h"
@@ -39,34 +41,41 @@ class Fixture {
     REQUIRE(::mkdtemp(name.data()) != nullptr);
     folder = name;
     services_.add(identity_);
+    log_sink_->configure(LogLevel::error, LogFormat::logfmt);
+    server.set("/collector.v1.CollectorService/RegisterCollector", "");
+    server.set("/collector.v1.CollectorService/UnregisterCollector", "");
+  }
+  ~Fixture() {
+    if (service_) stop();
+    std::filesystem::remove_all(folder);
+  }
+
+  void start() {
     controller = runtime::Controller::create({.id = "remotecfg",
                                               .components = built_in_components(),
                                               .executor = executor_,
                                               .log_sink = log_sink_,
                                               .services = services_,
-                                              .storage_path = folder / "data"});
+                                              .storage_path = folder / "data",
+                                              .keeps_on_failure = keeps_on_failure});
     service_.emplace(ServiceOptions{.executor = executor_,
                                     .logger = Logger(log_sink_),
                                     .metrics = metrics_,
                                     .controller = *controller,
                                     .services = services_,
                                     .storage_path = folder / "data",
-                                    .module_path = folder});
-    server.set("/collector.v1.CollectorService/RegisterCollector", "");
-    server.set("/collector.v1.CollectorService/UnregisterCollector", "");
+                                    .module_path = folder,
+                                    .keeps_on_failure = keeps_on_failure});
+    requests_before_ = std::ssize(server.bodies());
+    configure_as("");
+    tasks_.spawn(service_->run(stop_.get_token()));
   }
-  ~Fixture() {
-    stop_.request_stop();
+  void stop() {
+    std::exchange(stop_, StopSource()).request_stop();
     executor_.run(tasks_.join());
     executor_.run(controller->shutdown());
     service_.reset();
     controller.reset();  // Before the executor.
-    std::filesystem::remove_all(folder);
-  }
-
-  void start() {
-    configure_as("");
-    tasks_.spawn(service_->run(stop_.get_token()));
   }
   void await_polls() const {
     const size_t before = server.bodies().size();
@@ -83,12 +92,14 @@ class Fixture {
   bool runs(std::string_view id) const {
     return controller->has_component(fmt::format("remotecfg/{}", id));
   }
-  // Tells whether a request to the server contained this text.
+  // Tells whether a request since the last start contained this text.
   bool has_reported(std::string_view text) const {
-    return std::ranges::any_of(server.bodies(),
+    return std::ranges::any_of(server.bodies() | std::views::drop(requests_before_),
                                [&](const std::string& body) { return body.contains(text); });
   }
 
+  bool keeps_on_failure = false;
+  std::atomic<int> logged_refusals = 0;
   discovery::FakeServer server;
   std::filesystem::path folder;
   std::unique_ptr<runtime::Controller> controller;
@@ -99,11 +110,14 @@ class Fixture {
   }
 
   Executor executor_{2};
-  std::shared_ptr<LogSink> log_sink_ = std::make_shared<LogSink>([](std::string_view) {});
+  std::shared_ptr<LogSink> log_sink_ = std::make_shared<LogSink>([this](std::string_view line) {
+    if (line.contains("refused the new remote configuration")) ++logged_refusals;
+  });
   Services services_;
   MetricRegistry metrics_;
   Identity identity_{.uid = "one", .version = "v1", .user_agent = "Alloy"};
   std::optional<Service> service_;
+  std::ptrdiff_t requests_before_ = 0;
   StopSource stop_;
   TaskGroup tasks_{executor_.any()};
 };
@@ -127,6 +141,44 @@ TEST_CASE("a configuration that fails for a passing reason is tried again while 
   CHECK(wait_until([&] { return fixture.runs("local.file.a"); }));
   std::ofstream(late) << "x";
   CHECK(wait_until([&] { return fixture.runs("local.file.b") && !fixture.runs("local.file.a"); }));
+}
+
+TEST_CASE("a configuration that was refused for a late file is tried again, and logged once") {
+  Fixture fixture;
+  fixture.keeps_on_failure = true;
+  const std::string late = fixture.folder / "late";
+  fixture.server.set(std::string(get_config),
+                     configuration(file_component("a", "/dev/null"), "h1"));
+  fixture.start();
+  REQUIRE(wait_until([&] { return fixture.has_reported("/dev/null"); }));
+  fixture.stop();
+
+  fixture.server.set(std::string(get_config), configuration(file_component("b", late), "h2"));
+  fixture.start();
+  REQUIRE(wait_until([&] { return fixture.has_reported("was refused"); }));
+  fixture.await_polls();
+  CHECK(fixture.runs("local.file.a"));
+  std::ofstream(late) << "x";
+  CHECK(wait_until([&] { return fixture.runs("local.file.b"); }));
+  CHECK(wait_until([&] { return fixture.logged_refusals == 1; }));
+}
+
+TEST_CASE("a cache that lacked a file is tried again while the server's configuration is invalid") {
+  Fixture fixture;
+  const std::string late = fixture.folder / "late";
+  const std::string cached = file_component("a", late);
+  std::ofstream(late) << "x";
+  fixture.server.set(std::string(get_config), configuration(cached, "h1"));
+  fixture.start();
+  REQUIRE(wait_until([&] { return fixture.has_reported(cached); }));
+  fixture.stop();
+
+  std::filesystem::remove(late);
+  fixture.server.set(std::string(get_config), configuration("broken {", "h2"));
+  fixture.start();
+  fixture.await_polls();
+  std::ofstream(late) << "x";
+  CHECK(wait_until([&] { return fixture.has_reported(cached); }));
 }
 
 TEST_CASE("the cache of former arguments gives way once the server answers again") {
