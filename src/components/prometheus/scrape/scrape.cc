@@ -59,7 +59,6 @@ class Scrape final : public TakingArguments<Arguments, NoExports> {
   void distribute();
   Task<> run_targets(StopToken stop);
   SteadyTime look();
-  SteadyTime report_shed();
 
   std::shared_ptr<const Arguments> applied_;  // The runtime keeps them anyway.
   MetricsFanout fanout_;
@@ -79,7 +78,6 @@ class Scrape final : public TakingArguments<Arguments, NoExports> {
   std::atomic<bool> is_clustered_ = false;
   std::atomic<bool> has_last_scrape_ = false;
   std::atomic<bool> cluster_has_changed_ = false;
-  std::string complaint_;  // The part of the health message about skipped scrapes.
   std::shared_ptr<const HttpClientArguments> client_arguments_;  // The arguments of the client.
   std::shared_ptr<net::HttpClient> client_;
   RelabelRulesPointer series_rules_;
@@ -217,18 +215,7 @@ Task<> Scrape::run_targets(StopToken stop) {
 
 SteadyTime Scrape::look() {
   if (cluster_has_changed_.exchange(false) && shared_ != nullptr) distribute();
-  return report_shed();
-}
-
-// Says in the health whether scrapes are left out; returns when to look again.
-SteadyTime Scrape::report_shed() {
-  const std::string complaint = targets_.shed().complaint();
-  if (complaint != complaint_) {
-    if (complaint.empty()) report_healthy("all targets are scraped again");
-    if (!complaint.empty()) report_unhealthy(complaint);
-    complaint_ = complaint;
-  }
-  return complaint.empty() ? SteadyTime::max() : clock().steady() + ShedScrapes::look_again;
+  return targets_.shed().report(options().host);
 }
 
 std::optional<Described> Scrape::debug_info() const {

@@ -15,10 +15,6 @@ MetricLabels job_labels(const std::string& job) { return {{"scrape_job", job}}; 
 
 }  // namespace
 
-std::string_view name_of(ShedReason reason) {
-  return reason == ShedReason::memory ? "memory" : "overload";
-}
-
 struct ScrapeMetrics::Numbers {
   Gauge targets;
   Counter targets_moved;

@@ -9,12 +9,9 @@
 #include "base/duration.h"
 #include "base/metrics.h"
 #include "components/prometheus/scrape/ingest.h"
+#include "components/shared/scraping/shed_scrapes.h"
 
 namespace alloy::prometheus::scrape {
-
-// The reason why a scrape is skipped although its target exists.
-enum class ShedReason : unsigned char { overload, memory };
-std::string_view name_of(ShedReason reason);
 
 class ScrapeMetrics {
  public:

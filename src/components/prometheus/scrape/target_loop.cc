@@ -247,7 +247,10 @@ StopToken TargetLoop::begin_waiting() {
   return wait_stop_.get_token();
 }
 
-void TargetLoop::shed(ShedReason reason) { environment_.shed.count(reason, interval_); }
+void TargetLoop::shed(ShedReason reason) {
+  environment_.metrics.count_shed(reason);
+  environment_.shed.count(reason, interval_);
+}
 
 // The time of the samples: now, or when the scrape was due if that is nearly the same.
 int64_t TargetLoop::next_timestamp(Duration interval) {

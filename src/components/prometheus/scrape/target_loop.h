@@ -12,7 +12,7 @@
 #include "components/prometheus/scrape/scrape_buffers.h"
 #include "components/prometheus/scrape/scrape_metrics.h"
 #include "components/prometheus/scrape/scrape_target.h"
-#include "components/prometheus/scrape/shed_scrapes.h"
+#include "components/shared/scraping/shed_scrapes.h"
 #include "net/http/client/http_client.h"
 #include "services/scrape_gate.h"
 #include "services/scraped_targets.h"

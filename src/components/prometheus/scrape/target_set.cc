@@ -47,7 +47,7 @@ std::shared_ptr<void> show(const Options& options, const ScrapeSource& source) {
 
 TargetSet::TargetSet(SeriesStore& store, MetricsFanout& receivers, ScrapeMetrics& metrics,
                      const Options& options)
-    : shed_(metrics, options.logger, options.clock, wake_),
+    : shed_(options.logger, options.clock, wake_),
       own_buffers_(make_buffers(options)),
       environment_{
           .store = store,

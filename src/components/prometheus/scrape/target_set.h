@@ -54,7 +54,7 @@ class TargetSet final : private ScrapeSource {
   bool take_last_turns(LastTurns& turns);
 
   // Its complaint belongs into the component's health.
-  const ShedScrapes& shed() const { return shed_; }
+  ShedScrapes& shed() { return shed_; }
 
   // Returns the state of all targets, sorted by URL. Thread-safe.
   std::vector<TargetStatus> statuses() const;

@@ -69,7 +69,9 @@ class Scrape final : public ComponentWith<Arguments> {
   const AnyExecutor executor_;
   Arguments arguments_;
   std::shared_ptr<const LoopSettings> settings_;
-  Event cluster_changed_;
+  WakeSignal wake_;
+  ShedScrapes shed_{logger(), clock(), wake_};
+  std::atomic<bool> cluster_has_changed_ = false;
   ProfilingLoops<std::string, TargetLoop> loops_;  // The key is the key of the target.
   std::atomic<bool> is_clustered_ = false;
   // Both exist while it runs. They come last, so that they go before what they call.
@@ -140,6 +142,7 @@ void Scrape::distribute() {
           .receivers = fanout_,
           .dropped = dropped_,
           .metrics = options().metrics,
+          .shed = shed_,
           .memory = options().services.find<MemoryBudget>(),
           .clock = clock(),
           .logger = logger(),
@@ -151,14 +154,20 @@ void Scrape::distribute() {
 
 Task<> Scrape::run(StopToken stop) {
   if (auto* cluster = options().services.find<Cluster>())
-    subscription_ = cluster->subscribe([this] { cluster_changed_.notify(); });
+    subscription_ = cluster->subscribe([this] {
+      cluster_has_changed_ = true;
+      wake_.notify();
+    });
   measuring_ = measure_load(options(), is_clustered_, [this](const ClusterView& view, auto& costs) {
     loops_.for_each(
         [&](const std::string&, const TargetLoop& loop) { costs.push_back(loop.cost(view)); });
   });
   loops_.start();
-  while (co_await cluster_changed_.wait(stop) != Wake::stopped)
-    if (arguments_.clustering.enabled) distribute();
+  const std::stop_callback on_stop(stop, [this] { wake_.notify(); });
+  for (StopToken woken = wake_.listen(); !stop.stop_requested(); woken = wake_.listen()) {
+    if (cluster_has_changed_.exchange(false) && arguments_.clustering.enabled) distribute();
+    co_await clock().sleep_until(shed_.report(options().host), woken);
+  }
   co_await loops_.stop();
 }
 

@@ -105,6 +105,16 @@ TEST_CASE_FIXTURE(Fixture, "a target whose totals must be kept waits while memor
   CHECK(eventually([&] { return !collector->taken().empty(); }));
 }
 
+TEST_CASE_FIXTURE(Fixture, "pyroscope.scrape is unhealthy while it skips scrapes for memory") {
+  used_bytes = 200;
+  REQUIRE(update("10s", "mine"));
+  harness.start();
+  REQUIRE(eventually([&] { return harness.health().state == HealthState::unhealthy; }));
+  CHECK(harness.health().message == "scrapes are left out: memory is short");
+  used_bytes = 0;
+  CHECK(eventually([&] { return harness.health().state == HealthState::healthy; }));
+}
+
 TEST_CASE_FIXTURE(Fixture, "a difference that the target has measured is not subtracted again") {
   REQUIRE(harness.update(fmt::format(R"(
     targets    = [{{"__address__" = "{}"}}]

@@ -132,6 +132,7 @@ Result<> TargetLoop::skip_from(MemoryLevel level) {
                "Scrapes left out as a whole because the program was overloaded or short of memory.",
                flow::lost(flow::profiles), {{"reason", "memory"}})
       .add();
+  environment_.shed.count(ShedReason::memory, settings()->interval);
   return fail("the scrape is skipped, because memory is short");
 }
 

@@ -11,6 +11,7 @@
 #include "base/mutex.h"
 #include "components/pyroscope/scrape/profile_difference.h"
 #include "components/pyroscope/scrape/profile_target.h"
+#include "components/shared/scraping/shed_scrapes.h"
 #include "net/http/client/http_client.h"
 #include "services/cluster/cluster_load.h"
 
@@ -40,6 +41,7 @@ class TargetLoop {
     ProfilesFanout& receivers;
     Counter& dropped;
     MetricRegistry& metrics;
+    ShedScrapes& shed;
     MemoryBudget* memory;  // It may be null.
     Clock& clock;
     const Logger& logger;

@@ -4,7 +4,7 @@
 #include "base/mutex.h"
 #include "base/task.h"
 
-namespace alloy::prometheus::scrape {
+namespace alloy {
 
 class WakeSignal {
  public:
@@ -26,4 +26,4 @@ class WakeSignal {
   StopSource notified_ GUARDED_BY(mutex_){std::nostopstate};
 };
 
-}  // namespace alloy::prometheus::scrape
+}  // namespace alloy

@@ -1,4 +1,4 @@
-// Scrapes that are left out as a whole because there is no time or no memory for them: counted,
+// Scrapes that are left out as a whole because there is no time or no memory for them:
 // said in the log now and then, and part of the component's health while it lasts.
 #pragma once
 
@@ -8,29 +8,38 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mutex.h"
-#include "components/prometheus/scrape/scrape_metrics.h"
-#include "components/prometheus/scrape/wake_signal.h"
+#include "components/shared/scraping/wake_signal.h"
 
-namespace alloy::prometheus::scrape {
+namespace alloy {
+
+class ComponentHost;
+
+// The reason why a scrape is skipped although its target exists.
+enum class ShedReason : unsigned char { overload, memory };
+std::string_view name_of(ShedReason reason);
 
 class ShedScrapes {
  public:
   // `wake` is notified when there is a warning to log. All outlive it.
-  ShedScrapes(ScrapeMetrics& metrics, const Logger& logger, Clock& clock, WakeSignal& wake);
+  ShedScrapes(const Logger& logger, Clock& clock, WakeSignal& wake);
 
   // One scrape of a target with this interval is left out. From any thread.
   void count(ShedReason reason, Duration interval);
+  // Says in the health whether scrapes are left out, and returns when to call it again at the
+  // latest.
+  SteadyTime report(ComponentHost& host);
+
+ private:
   // Returns the current problem until nothing has been skipped for a while, or an empty text.
   std::string complaint() const;
 
   // A component with skipped scrapes checks this often whether the problem is over.
   static constexpr Duration look_again = 5s;
 
- private:
-  ScrapeMetrics& metrics_;
   const Logger& logger_;
   Clock& clock_;
   WakeSignal& wake_;
+  std::string reported_;  // Only the component's strand uses it.
   mutable Mutex mutex_;
   SteadyTime over_at_ GUARDED_BY(mutex_);  // When the last one that was left out is forgotten.
   SteadyTime said_at_ GUARDED_BY(mutex_);
@@ -38,4 +47,4 @@ class ShedScrapes {
   ShedReason reason_ GUARDED_BY(mutex_) = ShedReason::overload;
 };
 
-}  // namespace alloy::prometheus::scrape
+}  // namespace alloy

@@ -1,8 +1,10 @@
-#include "components/prometheus/scrape/shed_scrapes.h"
+#include "components/shared/scraping/shed_scrapes.h"
 
 #include <algorithm>
 
-namespace alloy::prometheus::scrape {
+#include "component/component.h"
+
+namespace alloy {
 namespace {
 
 // One that was left out is forgotten after so many intervals of its target, and no sooner than
@@ -17,12 +19,14 @@ std::string_view because(ShedReason reason) {
 
 }  // namespace
 
-ShedScrapes::ShedScrapes(ScrapeMetrics& metrics, const Logger& logger, Clock& clock,
-                         WakeSignal& wake)
-    : metrics_(metrics), logger_(logger), clock_(clock), wake_(wake) {}
+std::string_view name_of(ShedReason reason) {
+  return reason == ShedReason::memory ? "memory" : "overload";
+}
+
+ShedScrapes::ShedScrapes(const Logger& logger, Clock& clock, WakeSignal& wake)
+    : logger_(logger), clock_(clock), wake_(wake) {}
 
 void ShedScrapes::count(ShedReason reason, Duration interval) {
-  metrics_.count_shed(reason);
   const SteadyTime now = clock_.steady();
   uint64_t to_say = 0;
   bool is_news = false;
@@ -42,10 +46,20 @@ void ShedScrapes::count(ShedReason reason, Duration interval) {
   logger_.warn("Scrapes are left out", {{"reason", name_of(reason)}, {"count", to_say}});
 }
 
+SteadyTime ShedScrapes::report(ComponentHost& host) {
+  const std::string problem = complaint();
+  if (problem != reported_) {
+    if (problem.empty()) host.set_health(HealthState::healthy, "all targets are scraped again");
+    if (!problem.empty()) host.set_health(HealthState::unhealthy, problem);
+    reported_ = problem;
+  }
+  return problem.empty() ? SteadyTime::max() : clock_.steady() + look_again;
+}
+
 std::string ShedScrapes::complaint() const {
   const MutexLock lock(mutex_);
   if (over_at_ <= clock_.steady()) return {};
   return "scrapes are left out: " + std::string(because(reason_));
 }
 
-}  // namespace alloy::prometheus::scrape
+}  // namespace alloy
