@@ -1,5 +1,7 @@
 #include "net/socket/client_connection.h"
 
+#include <sys/socket.h>
+
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
@@ -77,6 +79,13 @@ class Connection final : public ClientConnection {
     return fail(line_->stream->alert());
   }
   std::optional<TlsState> tls_state() const override { return line_->stream->tls_state(); }
+  Result<> check_reset() override {
+    int error = 0;
+    socklen_t size = sizeof error;
+    ::getsockopt(line_->stream->socket().native_handle(), SOL_SOCKET, SO_ERROR, &error, &size);
+    if (error == 0) return {};
+    return fail("write: connection reset by peer");
+  }
 
  private:
   struct StopHandler {

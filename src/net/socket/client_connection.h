@@ -44,6 +44,8 @@ class ClientConnection {
   virtual Result<> check_alert() const = 0;
   // None without TLS.
   virtual std::optional<TlsState> tls_state() const = 0;
+  // Fails once for a reset that no transfer has reported: reads show none after the peer's end.
+  virtual Result<> check_reset() = 0;
 };
 
 }  // namespace alloy::net

@@ -158,14 +158,14 @@ class SyslogSender final : public PieceWriter {
     }
     CO_TRY(co_await finish(connection.get(),
                            std::min(deadline, real_clock().steady() + closing_timeout)));
-    *sent = taken;
+    // A write that has met the reset leaves none for finish() to find.
+    if (written || !closes_in_order_ || written.error().kind() != ErrorKind::failed) *sent = taken;
     co_return written;
   }
 
   // Waits for the server to close. With TLS 1.3, it only refuses our certificate after we have
   // begun to write. Its session tickets must be read too, or closing would discard unsent messages.
   Task<Result<>> finish(net::ClientConnection* connection, SteadyTime deadline) {
-    if (!connection->tls_state()) co_return Result<>();
     connection->end_sending();
     connection->set_deadline(deadline);
     std::array<char, 256> ignored;
@@ -174,12 +174,19 @@ class SyslogSender final : public PieceWriter {
       got = co_await connection->read(ignored.data(), ignored.size());
     } while (got && *got > 0);
     stays_open_ = !got && got.error().kind() == ErrorKind::timeout;
-    co_return connection->check_alert();
+    if (connection->tls_state()) co_return connection->check_alert();
+    // No handshake has shown that anybody reads. A peer that leaves messages unread sends a reset.
+    Result<> ended = connection->check_reset();
+    if (!got && got.error().kind() == ErrorKind::failed) ended = std::unexpected(got.error());
+    if (got && ended) closes_in_order_ = true;
+    co_return closes_in_order_ ? ended : Result<>();
   }
 
   const Server server_;
   const AnyExecutor blocking_;
   std::atomic<bool> stays_open_ = false;
+  // Some proxies end every connection with a reset, which then says nothing about the messages.
+  std::atomic<bool> closes_in_order_ = false;
 };
 
 class SyslogExporter final : public ExporterComponent<Arguments> {

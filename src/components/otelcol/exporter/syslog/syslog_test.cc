@@ -1,7 +1,10 @@
+#include <atomic>
+
 #include <doctest/doctest.h>
 
 #include "components/otelcol/exporter/syslog/message.h"
 #include "components/otelcol/shared/testing/test_exporter.h"
+#include "net/socket/stream_server.h"
 #include "net/socket/udp_socket.h"
 
 namespace alloy {
@@ -26,6 +29,19 @@ constexpr std::string_view full_record =
     R"({"key":"priority","value":{"intValue":"13"}},)"
     R"({"key":"structured_data","value":{"kvlistValue":{"values":[{"key":"x@1","value":)"
     R"({"kvlistValue":{"values":[{"key":"k","value":{"stringValue":"a]\"b"}}]}}}]}}}]})";
+
+// Closes the second connection with unread bytes, which resets it, and reads the others.
+Task<> reset_second(std::shared_ptr<net::Transport> connection, std::atomic<int>* connections,
+                    std::atomic<int>* lines) {
+  const bool is_second = ++*connections == 2;
+  char byte = 0;
+  while (true) {
+    const auto got = co_await connection->read(&byte, 1, 0s);
+    if (!got || *got == 0 || is_second) break;
+    if (byte == '\n') ++*lines;
+  }
+  connection->close();
+}
 
 }  // namespace
 
@@ -63,6 +79,32 @@ TEST_CASE("each record is a datagram of its own") {
   CHECK(exporter.wait_until([&] {
     return exporter.harness().metric("otelcol_exporter_send_failed_log_records_total") == 1;
   }));
+}
+
+TEST_CASE("messages that a syslog server has left unread are sent again") {
+  TestExporter exporter(otelcol_exporter_syslog);
+  std::atomic<int> connections = 0;
+  std::atomic<int> lines = 0;
+  const auto server = net::StreamServer::create(
+      exporter.executor().any(), {}, [&](std::shared_ptr<net::Transport> connection, StopToken) {
+        return reset_second(std::move(connection), &connections, &lines);
+      });
+  REQUIRE(server.has_value());
+  const std::string address = (*server)->address();
+  exporter.start(fmt::format("endpoint = \"127.0.0.1\"\nport = {}\ntls {{ insecure = true }}\n",
+                             address.substr(address.rfind(':') + 1)));
+  StopSource stop;
+  TaskGroup tasks(exporter.executor().any());
+  tasks.spawn((*server)->run(stop.get_token()));
+  for (const int count : {1, 2}) {
+    CHECK(exporter.send(otlp::Signal::logs, logs_json(full_record)));
+    CHECK(exporter.wait_until([&] {
+      return exporter.harness().metric("otelcol_exporter_sent_log_records_total") == count;
+    }));
+    CHECK(lines == count);
+  }
+  stop.request_stop();
+  exporter.executor().run(tasks.join());
 }
 
 TEST_CASE("settings that no syslog server can have end the exporter with what is wrong") {
