@@ -112,8 +112,11 @@ Result<> store_withheld(FileSystem& files, const std::string& path, std::span<co
   return files.rename(next, path);
 }
 
-std::vector<Withheld> load_withheld(FileSystem& files, const std::string& path) {
-  return load_list<Withheld>(files, path);
+Result<std::vector<Withheld>> load_withheld(FileSystem& files, const std::string& path) {
+  std::vector<Withheld> all = load_list<Withheld>(files, path);
+  if (all.empty() && !files.is_missing(path))
+    return fail(path + " is damaged, so it is unknown which destinations may get the backlog");
+  return all;
 }
 
 std::string CursorFile::file_name(std::string_view key) {

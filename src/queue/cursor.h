@@ -42,7 +42,8 @@ struct Withheld {
 };
 std::string withheld_file_name(std::string_view key);
 Result<> store_withheld(FileSystem& files, const std::string& path, std::span<const Withheld> all);
-std::vector<Withheld> load_withheld(FileSystem& files, const std::string& path);
+// A missing file withholds nothing. A damaged one is an error.
+Result<std::vector<Withheld>> load_withheld(FileSystem& files, const std::string& path);
 
 class CursorFile {
  public:

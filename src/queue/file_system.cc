@@ -26,7 +26,8 @@ std::unexpected<Error> fail_errno(std::string_view doing, std::string_view path)
 Result<> sync_one_folder(const std::string& folder) {
   const int descriptor = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (descriptor < 0) return fail_errno("opening", folder);
-  const bool is_synced = ::fsync(descriptor) == 0;
+  // Some shared file systems have no way to sync a folder.
+  const bool is_synced = ::fsync(descriptor) == 0 || errno == EINVAL || errno == ENOTSUP;
   const int code = errno;
   ::close(descriptor);
   errno = code;

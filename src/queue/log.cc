@@ -425,9 +425,6 @@ LogStats Log::stats() const {
   const MutexLock lock(mutex_);
   LogStats stats = stats_;
   stats.bytes = bytes_;
-  stats.bytes_in_memory = memory_bytes_;
-  stats.segments = segments_.size();
-  stats.first_segment = segments_.empty() ? next_sequence_ : segments_.front().first_sequence;
   stats.current_segment = segments_.empty() ? next_sequence_ : segments_.back().first_sequence;
   return stats;
 }

@@ -52,10 +52,7 @@ struct ReaderStats {
 
 struct LogStats {
   uint64_t bytes = 0;
-  uint64_t bytes_in_memory = 0;
-  uint64_t segments = 0;
-  uint64_t first_segment = 0;  // A segment's number is the sequence of its first record.
-  uint64_t current_segment = 0;
+  uint64_t current_segment = 0;   // A segment's number is the sequence of its first record.
   uint64_t records_appended = 0;  // This and the following fields count since the log was opened.
   uint64_t bytes_appended = 0;
   uint64_t write_failures = 0;
@@ -92,7 +89,7 @@ class Log : public std::enable_shared_from_this<Log> {
   };
 
   // Creates the folder or recovers the log in it. Fails if the folder cannot be used at all, but
-  // not because of damaged files.
+  // not because of damaged files, except one that says who must not get the records.
   static Result<std::shared_ptr<Log>> open(Options options);
 
   // Works like open(), but if the folder can't be used, records wait in memory as on a full disk.
@@ -103,7 +100,7 @@ class Log : public std::enable_shared_from_this<Log> {
   void set_synced(bool is_synced);
   bool is_synced() const { return is_synced_; }
 
-  // Returns when the unfinished records survive a loss of power.
+  // Returns when the unfinished records survive a loss of power. Fails if the disk refuses one.
   Result<> sync();
 
   // Appends a record; any thread may call it. `announced` gets the sequence number before the first
@@ -250,9 +247,9 @@ class Log : public std::enable_shared_from_this<Log> {
   void recover_segment(const std::string& name, uint64_t named_sequence) REQUIRES(mutex_);
   void recover_cursor(const std::string& name) REQUIRES(mutex_);
   void recover_end() REQUIRES(mutex_);
-  void align_cursors() REQUIRES(mutex_);
+  Result<> align_cursors() REQUIRES(mutex_);
   Result<> write_withheld(const std::string& key, const std::string& folder) REQUIRES(mutex_);
-  void recover_withheld(const std::string& key) REQUIRES(mutex_);
+  Result<> recover_withheld(const std::string& key) REQUIRES(mutex_);
   void replace_withheld(const std::string& key, std::vector<Withheld> withheld) REQUIRES(mutex_);
   std::string path_of(std::string_view name) const {
     return options_.folder + "/" + std::string(name);

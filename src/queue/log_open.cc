@@ -52,7 +52,7 @@ Result<> Log::recover() {
     if (CursorFile::is_file_name(name)) recover_cursor(name);
   }
   has_no_cursors_ = readers_.empty() && lost_cursors_.empty() && !segments_.empty();
-  align_cursors();
+  TRY(align_cursors());
   first_own_sequence_ = next_sequence_;
   if (lost_cursors_.empty()) remove_passed();
   return {};
@@ -60,14 +60,14 @@ Result<> Log::recover() {
 
 // A cursor may be ahead of the segments: their records were never written, or went with a loss of
 // power.
-void Log::align_cursors() {
+Result<> Log::align_cursors() {
   const auto raise_end_to = [this](const Cursor& cursor) {
     mutex_.assume_held();
     if (cursor.sequence <= next_sequence_) return;
     next_sequence_ = cursor.sequence;
     for (size_t i = 0; i < count_kinds; ++i) counted_[i] = std::max(counted_[i], cursor.counted[i]);
   };
-  if (readers_.empty()) return;
+  if (readers_.empty()) return {};
   const auto sequence_of = [](const auto& each) { return each.second->progress.cursor().sequence; };
   // Records that only some readers finished come back from their open batch with new numbers.
   // Without the end file they may be lost instead, and the other readers have to count them.
@@ -75,7 +75,7 @@ void Log::align_cursors() {
                           : std::ranges::max_element(readers_, {}, sequence_of))
                    ->second->progress.cursor());
   for (const auto& [key, reader] : readers_) {
-    recover_withheld(key);
+    TRY(recover_withheld(key));
     const std::string path = path_of(finished_file_name(key));
     const std::vector<RecordRange> finished = load_finished(*options_.files, path);
     (void)options_.files->remove(path);
@@ -86,6 +86,7 @@ void Log::align_cursors() {
       reader->progress.set_finished(finished);
     }
   }
+  return {};
 }
 
 // Restores the records that the last segment should have contained but were cut off or deleted.

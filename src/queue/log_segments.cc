@@ -63,9 +63,12 @@ void Log::set_synced(bool is_synced) {
 
 // Syncing may take long, so it happens without the lock.
 Result<> Log::sync() {
+  const uint64_t wanted_end = next_sequence();
   write_borrowed();
   MutexLock lock(mutex_);
   const uint64_t first = slowest().sequence;
+  if (std::max(first, written_end()) < wanted_end)
+    return fail("the disk refuses records of " + options_.folder);
   if (is_synced_ || first == next_sequence_) return {};
   std::vector<std::string> paths = {path_of(end_file_name)};
   for (const auto& [key, reader] : readers_) paths.push_back(path_of(CursorFile::file_name(key)));
@@ -77,7 +80,8 @@ Result<> Log::sync() {
     // A file that is gone had nothing unfinished.
     if (const auto file = options_.files->open(path, OpenMode::read_write)) TRY((*file)->sync());
   }
-  TRY(options_.files->sync_folder(options_.folder));
+  auto synced = options_.files->sync_folder(options_.folder);
+  if (!synced && synced.error().kind() != ErrorKind::not_found) return synced;
   lock.lock();
   synced_end_ = end;
   return {};

@@ -161,12 +161,12 @@ TEST_CASE("a full disk moves records into memory, and they return to disk when t
   f.files.bytes_max = f.files.used() + 150;  // A header fits, half a payload does not.
   f.append(std::string(100, 'a'));
   f.append(std::string(100, 'b'));
-  CHECK(f.log->stats().bytes_in_memory == 200);
+  CHECK(f.log->bytes_in_memory() == 200);
   CHECK(read(*reader) == "on disk");
   CHECK(read(*reader) == std::string(100, 'a'));
   f.files.bytes_max = UINT64_MAX;
   f.append("after");
-  CHECK(f.log->stats().bytes_in_memory == 0);
+  CHECK(f.log->bytes_in_memory() == 0);
   f.open();
   const auto again = f.log->reader("a");
   CHECK(read_all(*again) ==
@@ -179,7 +179,7 @@ TEST_CASE("memory for a failing disk is bounded, and the overflow is counted") {
   f.append("on disk");
   f.files.fail_writes = true;
   for (int i = 0; i < 30; ++i) f.append(std::string(100, 'x'));
-  CHECK(f.log->stats().bytes_in_memory <= 1000);
+  CHECK(f.log->bytes_in_memory() <= 1000);
   f.files.fail_writes = false;
   f.append("after");
   const auto got = read_all(*reader);

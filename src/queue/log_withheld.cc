@@ -53,12 +53,8 @@ Result<> Log::write_withheld(const std::string& key, const std::string& folder) 
                                   : Result<>();
 }
 
-void Log::recover_withheld(const std::string& key) {
-  const std::string path = path_of(withheld_file_name(key));
-  std::vector<Withheld> withheld = load_withheld(*options_.files, path);
-  if (withheld.empty() && !options_.files->is_missing(path))
-    options_.logger.error("a file is damaged, so a backlog goes to all destinations of its output",
-                          {{"file", path}});
+Result<> Log::recover_withheld(const std::string& key) {
+  TRY(auto withheld, load_withheld(*options_.files, path_of(withheld_file_name(key))));
   // New records get the numbers of those that went with a loss of power, and are for everybody.
   bool is_changed = false;
   for (Withheld& each : withheld) {
@@ -68,6 +64,7 @@ void Log::recover_withheld(const std::string& key) {
   }
   if (!withheld.empty()) withheld_[key] = withheld;
   if (is_changed) replace_withheld(key, std::move(withheld));
+  return {};
 }
 
 std::vector<Withheld> Log::withheld_by(const std::string& key) const {

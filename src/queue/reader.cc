@@ -252,9 +252,4 @@ std::array<Counts, drop_reasons> Reader::dropped() const {
   return state_->dropped;
 }
 
-Task<Wake> Reader::wait(StopToken stop, Duration timeout) {
-  const auto appended = state_->appended;
-  co_return co_await appended->wait(std::move(stop), timeout);
-}
-
 }  // namespace alloy::queue

@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "base/task.h"
 #include "queue/log.h"
 #include "queue/segment.h"
 
@@ -40,13 +39,8 @@ class Reader {
   // that weren't acknowledged.
   void close();
 
-  // Waits until records may have been appended since next() last came back empty.
-  Task<Wake> wait(StopToken stop, Duration timeout = Duration::max());
-
   std::array<Counts, drop_reasons> dropped() const;
   ReaderStats stats() const { return log_->reader_stats(key_); }
-  Log& log() { return *log_; }
-  const std::string& key() const { return key_; }
 
  private:
   friend class Log;

@@ -14,36 +14,15 @@ static_assert(sizeof(RecordInfo) == 48);
 constexpr std::string_view record_magic = "\xA1rec";
 constexpr std::string_view segment_magic = "ALLOYLG1";
 
-// Writes plain values one after another.
-class Writer {
- public:
-  explicit Writer(char* out) : out_(out) {}
-  void bytes(std::string_view text) {
-    std::memcpy(out_, text.data(), text.size());
-    out_ += text.size();
-  }
-  template <class T>
-  void value(const T& v) {
-    std::memcpy(out_, &v, sizeof v);
-    out_ += sizeof v;
-  }
+// Writes the magic, and then plain values one after another.
+void write_fields(char* out, std::string_view magic, const auto&... fields) {
+  out += magic.copy(out, magic.size());
+  ((std::memcpy(out, &fields, sizeof fields), out += sizeof fields), ...);
+}
 
- private:
-  char* out_;
-};
-
-class Parser {
- public:
-  explicit Parser(const char* in) : in_(in) {}
-  template <class T>
-  void value(T& v) {
-    std::memcpy(&v, in_, sizeof v);
-    in_ += sizeof v;
-  }
-
- private:
-  const char* in_;
-};
+void read_fields(const char* in, auto&... fields) {
+  ((std::memcpy(&fields, in, sizeof fields), in += sizeof fields), ...);
+}
 
 bool ends_with_own_checksum(std::string_view bytes) {
   uint64_t stored;
@@ -86,14 +65,8 @@ uint64_t checksum(std::span<const std::string_view> parts) {
 
 std::array<char, record_header_bytes> encode_record_header(const RecordHeader& header) {
   std::array<char, record_header_bytes> bytes = {};
-  Writer out(bytes.data());
-  out.bytes(record_magic);
-  out.value(header.payload_bytes);
-  out.value(header.sequence);
-  out.value(header.appended_at);
-  out.value(header.counted_before);
-  out.value(header.info);
-  out.value(header.payload_checksum);
+  write_fields(bytes.data(), record_magic, header.payload_bytes, header.sequence,
+               header.appended_at, header.counted_before, header.info, header.payload_checksum);
   append_own_checksum(bytes);
   return bytes;
 }
@@ -103,13 +76,8 @@ std::optional<RecordHeader> decode_record_header(std::string_view bytes) {
   bytes = bytes.substr(0, record_header_bytes);
   if (!ends_with_own_checksum(bytes)) return std::nullopt;
   RecordHeader header;
-  Parser in(bytes.data() + record_magic.size());
-  in.value(header.payload_bytes);
-  in.value(header.sequence);
-  in.value(header.appended_at);
-  in.value(header.counted_before);
-  in.value(header.info);
-  in.value(header.payload_checksum);
+  read_fields(bytes.data() + record_magic.size(), header.payload_bytes, header.sequence,
+              header.appended_at, header.counted_before, header.info, header.payload_checksum);
   if (header.payload_bytes > record_payload_bytes_max) return std::nullopt;
   return header;
 }
@@ -118,11 +86,8 @@ size_t find_record_magic(std::string_view bytes) { return bytes.find(record_magi
 
 std::array<char, segment_header_bytes> encode_segment_header(const SegmentHeader& header) {
   std::array<char, segment_header_bytes> bytes = {};
-  Writer out(bytes.data());
-  out.bytes(segment_magic);
-  out.value(header.first_sequence);
-  out.value(header.created_at);
-  out.value(header.counted_before);
+  write_fields(bytes.data(), segment_magic, header.first_sequence, header.created_at,
+               header.counted_before);
   append_own_checksum(bytes);
   return bytes;
 }
@@ -132,10 +97,8 @@ std::optional<SegmentHeader> decode_segment_header(std::string_view bytes) {
   bytes = bytes.substr(0, segment_header_bytes);
   if (!ends_with_own_checksum(bytes)) return std::nullopt;
   SegmentHeader header;
-  Parser in(bytes.data() + segment_magic.size());
-  in.value(header.first_sequence);
-  in.value(header.created_at);
-  in.value(header.counted_before);
+  read_fields(bytes.data() + segment_magic.size(), header.first_sequence, header.created_at,
+              header.counted_before);
   return header;
 }
 

@@ -153,7 +153,7 @@ Result<std::unique_ptr<PositionsFile>> PositionsFile::open(std::string path,
     file->positions_ = *std::move(parsed);
     file->is_changed_ = true;
     lock.unlock();
-    TRY(file->save());
+    TRY(file->save({}, Origin::taken_over));
     // The modification time is kept, because it tells which log files the positions belong to.
     const auto written = std::filesystem::last_write_time(legacy, ignored);
     if (!ignored) std::filesystem::last_write_time(path, written, ignored);
@@ -203,7 +203,7 @@ void PositionsFile::forget_missing_files() {
   }
 }
 
-Result<> PositionsFile::save(const std::function<void(uint64_t)>& announce) {
+Result<> PositionsFile::save(const std::function<void(uint64_t)>& announce, Origin origin) {
   const SerialLock saving(saving_);
   std::string text;
   {
@@ -214,10 +214,10 @@ Result<> PositionsFile::save(const std::function<void(uint64_t)>& announce) {
     is_changed_ = false;
     text = write_positions(positions_);
   }
-  if (stored_ != nullptr) stored_->sync();
+  Result<> result = stored_ != nullptr && origin == Origin::read ? stored_->sync() : Result<>();
   const uint64_t hash = XXH3_64bits(text.data(), text.size());
-  if (announce) announce(hash);
-  auto result = replace_private_file(path_, text);
+  if (result && announce) announce(hash);
+  if (result) result = replace_private_file(path_, text);
   const MutexLock lock(mutex_);
   if (result)
     text_hash_ = hash;

@@ -59,9 +59,11 @@ class PositionsFile {
 
   // Forgets positions of files that are gone, except cursors. Blocks.
   void forget_missing_files();
+  // Positions that were taken over have been saved before, so they don't depend on the queues.
+  enum class Origin : unsigned char { read, taken_over };
   // Writes the file if anything has changed. `announce` gets the hash of the new text first.
   // Blocks.
-  Result<> save(const std::function<void(uint64_t)>& announce = {});
+  Result<> save(const std::function<void(uint64_t)>& announce = {}, Origin origin = Origin::read);
   // Returns the hash of the file's content; 0 if there is none.
   uint64_t text_hash() const;
 

@@ -5,7 +5,10 @@
 
 #include <doctest/doctest.h>
 
+#include "base/executor.h"
 #include "base/file.h"
+#include "components/shared/outgoing/storage/durable_queue.h"
+#include "queue/memory_file_system.h"
 
 namespace alloy {
 namespace {
@@ -95,6 +98,43 @@ TEST_CASE("a positions file that can't be understood is refused once, a missing 
             "; it is renamed to .damaged, so the next start has none");
   CHECK((*PositionsFile::open(path, nullptr))->all().empty());
   CHECK(std::filesystem::exists(path + ".damaged"));
+}
+
+TEST_CASE("a position isn't saved until the queues have synced its lines") {
+  bool is_synced = false;
+  bool is_written = false;
+  SUBCASE("the sync before the save fails") { is_written = true; }
+  SUBCASE("the write fails") {}
+  SUBCASE("the write fails with --storage.fsync") { is_synced = true; }
+  const TestFolder folder;
+  queue::MemoryFileSystem files;
+  Executor executor(1);
+  outgoing::StoredData stored({.path = folder.path, .is_synced = is_synced}, real_clock());
+  outgoing::DurableQueue lines({.context = {.component_id = "loki.write.a",
+                                            .clock = real_clock(),
+                                            .logger = {},
+                                            .executor = executor.any(),
+                                            .stored = &stored,
+                                            .files = &files},
+                                .finish = {},
+                                .flush = [] {},
+                                .count_removed = {},
+                                .settle = {}});
+  REQUIRE(lines.open({.component = folder.path + "/loki.write.a", .inner = "queue"}));
+  REQUIRE(lines.admit(nullptr, outgoing::DurableQueue::Source::can_wait));
+  const auto log = lines.store()->assign(1, {"a"});
+  files.fail_writes = !is_written;
+  log->append({.counts = {1, 0, 0, 0}}, "line");
+  files.fail_writes = true;
+
+  const std::string path = folder.path + "/positions.yml";
+  const auto positions = PositionsFile::open(path, &stored).value();
+  positions->put({"/a.log", "{}"}, "5");
+  CHECK_FALSE(positions->save());
+  CHECK_FALSE(std::filesystem::exists(path));
+  files.fail_writes = false;
+  CHECK(positions->save());
+  CHECK(std::filesystem::exists(path));
 }
 
 }  // namespace alloy

@@ -67,7 +67,7 @@ PositionsOwner::PositionsOwner(const Options& component)
 
 void PositionsOwner::claim() {
   if (stored_ == nullptr || claim_ != nullptr) return;
-  auto claim = std::make_shared<outgoing::StoredData::Claim>([] {});
+  auto claim = std::make_shared<outgoing::StoredData::Claim>([] { return Result<>(); });
   claim->note_settled();
   stored_->claim(folder_ + positions_name, claim);
   claim_ = std::shared_ptr<void>(claim.get(), [claim](void*) { claim->end(); });
@@ -158,7 +158,7 @@ Result<> PositionsOwner::take(const std::vector<File>& files,
       });
       for (const auto& [key, position] : taken) own->put(key, position);
     }
-    TRY(own->save());
+    TRY(own->save({}, PositionsFile::Origin::taken_over));
   }
   ::unlink((folder_ + handed_on_name).c_str());
   for (const std::string& folder : folders) {

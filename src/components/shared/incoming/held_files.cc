@@ -25,7 +25,7 @@ HeldFiles::HeldFiles(std::string folder, uint64_t bytes_max, outgoing::StoredDat
     : folder_(std::move(folder)),
       bytes_max_(bytes_max),
       stored_(stored),
-      claim_(std::make_shared<outgoing::StoredData::Claim>([this] { (void)sync(); })) {
+      claim_(std::make_shared<outgoing::StoredData::Claim>([this] { return sync(); })) {
   claim_->note_settled();
   if (stored_ != nullptr) stored_->claim(folder_, claim_);
 }

@@ -33,8 +33,8 @@ Result<StoredPositions> StoredPositions::open(const std::string& folder,
   return opened;
 }
 
-Result<> StoredPositions::save() const {
-  TRY(positions->save([&](uint64_t text) { marks->set_publishing(text); }));
+Result<> StoredPositions::save(PositionsFile::Origin origin) const {
+  TRY(positions->save([&](uint64_t text) { marks->set_publishing(text); }, origin));
   marks->set_published(positions->text_hash());
   return {};
 }
@@ -45,7 +45,7 @@ Result<> StoredPositions::absorb(const std::string& folder) const {
   TRY(const StoredPositions other, open(folder, nullptr));
   TRY(marks->absorb(*other.marks));
   for (const auto& [key, position] : other.positions->all()) positions->put(key, position);
-  TRY(save());
+  TRY(save(PositionsFile::Origin::taken_over));
   std::error_code error;
   std::filesystem::remove_all(folder, error);
   if (error) return fail("remove " + folder + ": " + error.message());

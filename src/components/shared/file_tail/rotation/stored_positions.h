@@ -13,7 +13,7 @@ struct StoredPositions {
   static Result<StoredPositions> open(const std::string& folder, outgoing::StoredData* stored,
                                       const std::string& legacy = {});
   // Writes positions.yml, and lets the marks recognise its text. The call blocks.
-  Result<> save() const;
+  Result<> save(PositionsFile::Origin origin = PositionsFile::Origin::read) const;
   // Merges the positions and marks of another folder, if it exists, and removes it. The call
   // blocks.
   Result<> absorb(const std::string& folder) const;

@@ -124,7 +124,7 @@ void DurableQueue::claim_folder() {
   MutexLock lock(mutex_);
   if (context_.stored == nullptr || claim_) return;
   const auto claim = claim_ = std::make_shared<StoredData::Claim>(
-      [this] { sync(); }, options_.settle, options_.is_outdated);
+      [this] { return sync(); }, options_.settle, options_.is_outdated);
   lock.unlock();
   context_.stored->claim(place_.own(), claim);
 }

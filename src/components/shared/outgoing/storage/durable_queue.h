@@ -173,7 +173,7 @@ class DurableQueue {
       REQUIRES(mutex_);
   void give_logs_to_senders();
   void follow_sync_setting();
-  void sync();
+  Result<> sync();
   Result<> make_room(const Delivery* delivery, Source source);
   bool is_disk_full() const;
   bool is_beyond_share(uint64_t bytes) REQUIRES(mutex_);

@@ -157,13 +157,17 @@ void DurableQueue::follow_sync_setting() {
   is_synced_ = is_wanted;
 }
 
-void DurableQueue::sync() {
-  if (is_synced_ || !options_.flush) return;
-  options_.flush();
+Result<> DurableQueue::sync() {
+  if (!options_.flush) return {};
+  if (!is_synced_) options_.flush();
   for (const auto& log : store_->logs()) {
-    if (const auto synced = log->sync(); !synced && log->check_folder())
+    // Without a folder, sources wait for the backend, so no position covers what is in the log.
+    if (auto synced = log->sync(); !synced && log->check_folder()) {
       context_.logger.warn("can't sync a queue", {{"err", synced.error()}});
+      return synced;
+    }
   }
+  return {};
 }
 
 }  // namespace alloy::outgoing

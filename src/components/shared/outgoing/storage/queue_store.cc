@@ -50,6 +50,9 @@ Result<> check_access(queue::FileSystem& files, const std::string& folder) {
                name.ends_with(".withheld")) {
       TRY(open_files.emplace_back(), files.open(path, queue::OpenMode::read_write));
     }
+    // A crash may leave next.withheld unfinished, and nobody reads that file.
+    if (name.ends_with(".withheld") && name != "next.withheld")
+      TRY(queue::load_withheld(files, path));
   }
   return {};
 }

@@ -63,6 +63,27 @@ TEST_CASE("a log whose files can't be opened is left as it is for the next start
   CHECK(f.store->waiting_for("a").records_pending == 1);
 }
 
+TEST_CASE("a backlog is kept and goes to nobody while its list of withheld records is damaged") {
+  StoreFixture f;
+  auto log = f.assign(1, {"a"});
+  StoreFixture::append(*log);
+  log->withhold("a", {{.destination = 7, .until = log->end()}});
+  const std::string folder = log->folder();
+  log.reset();
+  const auto content = f.files.contents.at(folder + "/" + queue::withheld_file_name("a"));
+  content->front() ^= 1;
+  f.open();
+  CHECK_FALSE(f.store->check_complete());
+  f.store->set_current({f.assign(2, {"a"})});
+  CHECK(f.store->waiting_for("a").records_pending == 0);
+  CHECK_FALSE(queue::Log::open({.folder = folder, .files = &f.files}).has_value());
+
+  content->front() ^= 1;
+  f.files.contents[folder + "/next.withheld"] = std::make_shared<std::string>("unfinished");
+  f.open();
+  CHECK(f.store->waiting_for("a").records_pending == 1);
+}
+
 TEST_CASE("endpoints of equal settings share a queue, also after a restart") {
   StoreFixture f;
   const std::string folder = f.assign(1, {"a", "b"})->folder();

@@ -48,14 +48,15 @@ void StoredData::forget_ended_claims() const {
     folders_.clear();
 }
 
-void StoredData::sync() {
+Result<> StoredData::sync() {
   // The second round finds what has moved from a processor's queue to a writer's during the first.
   for (int round = 0; round < 2; ++round) {
     for (const std::shared_ptr<Claim>& claim : live_claims()) {
       const SerialLock lock(claim->mutex_);
-      if (!claim->has_ended_) claim->sync_();
+      if (!claim->has_ended_) TRY(claim->sync_());
     }
   }
+  return {};
 }
 
 void StoredData::claim(const std::string& folder, const std::shared_ptr<Claim>& claim) {

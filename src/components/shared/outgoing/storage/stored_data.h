@@ -40,12 +40,12 @@ class StoredData final : public LoadObserver {
   void add_sync_demand() { ++sync_demands_; }
   void remove_sync_demand() { --sync_demands_; }
   // Blocks until all data that the queues have accepted is synced to disk.
-  void sync();
+  Result<> sync();
 
   // A queue holds a Claim for as long as it owns its folder.
   class Claim {
    public:
-    explicit Claim(std::function<void()> sync, std::function<void(Settling)> settle = nullptr,
+    explicit Claim(std::function<Result<>()> sync, std::function<void(Settling)> settle = nullptr,
                    std::function<bool()> is_outdated = nullptr)
         : sync_(std::move(sync)),
           settle_(std::move(settle)),
@@ -64,7 +64,7 @@ class StoredData final : public LoadObserver {
     std::atomic<bool> has_ended_ = false;
     std::atomic<bool> is_settled_ = false;
     SerialMutex mutex_;  // It is held while one of the callbacks runs.
-    const std::function<void()> sync_;
+    const std::function<Result<>()> sync_;
     const std::function<void(Settling)> settle_;
     const std::function<bool()> is_outdated_;
     // The mutex of StoredData guards the following.
