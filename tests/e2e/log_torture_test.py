@@ -178,6 +178,10 @@ class LogTorture(Story):
                 if isinstance(writer, KubeletWriter):
                     labels = labels.replace(f'"{writer.path}"', f'"{writer.target}"')
                 self.assertIn(f'filename="{name}', labels)
+                if source != FILELOG:
+                    top, *below = writer.target.relative_to(paths.root).parts
+                    job = {"all": "all", "containers": "pods"}.get(top, "torture" if len(below) == 1 else "logrotate")
+                    self.assertIn(f'job="{job}"', labels)
         self.assertEqual(repeated["without a reason"], 0)
 
     def inherit(self, paths, writers):
@@ -231,6 +235,10 @@ class LogTorture(Story):
         kinds = collections.Counter({"without a reason": 0})
         for writer in writers:
             for number, requests in writer.arrivals.items():
+                # One kill lets a line be read once more at most.
+                kills = sum(writer.written_at[number] <= begin <= sink.requests[requests[-1]].time
+                            for begin, _, _ in tormentor.kills)
+                kinds["without a reason"] += len({sink.requests[n].body for n in requests}) > 1 + kills
                 for first, second in zip(requests, requests[1:]):
                     why = self.why(writer.written_at[number], sink.requests[first],
                                    sink.requests[second], tormentor)

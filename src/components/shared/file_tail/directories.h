@@ -38,8 +38,9 @@ std::span<const DirectoryEntry> with_prefix(const Listing& listing, std::string_
 // The class is thread-safe.
 class Directories {
  public:
+  virtual ~Directories() = default;
   // Returns the current contents, or an empty list if the folder can't be read. Blocks.
-  std::shared_ptr<const Listing> list(const std::string& directory);
+  virtual std::shared_ptr<const Listing> list(const std::string& directory);
 
  private:
   struct Known {

@@ -15,10 +15,6 @@ constexpr size_t chunk_bytes = size_t{256} << 10;
 constexpr size_t batch_lines_max = 8192;
 // A longer line is handed on in pieces.
 constexpr int64_t line_bytes_max = int64_t{16} << 20;
-// A file that is being overwritten is read once it has been quiet for the timeout, or else after
-// the maximum time, because the writing may never pause.
-constexpr Duration rewrite_timeout = 100ms;
-constexpr Duration rewrite_time_max = 1s;
 
 }  // namespace
 
@@ -50,18 +46,21 @@ LogFile::~LogFile() {
   if (refused_) refused_->delivery->fail();
 }
 
-Result<> LogFile::open(Descriptor file, const ReadSettings& settings) {
+Result<> LogFile::open(FoundFile found, const ReadSettings& settings) {
   watch_.reset();
-  file_ = std::move(file);
+  file_ = std::move(found.file);
   is_let_go_ = false;
   compression_ = settings.compression;
   piece_bytes_ = settings.piece_bytes;
   source_.reset();
   TRY(const FileInfo info, inspect(file_.get()));
   open_inode_ = info.inode;
+  is_unpacked_ = found.info.links == 0;
   real_path_hash_ = std::hash<std::string>()(real_path_of(file_.get()));
   size_ = info.size;
   modified_ns_ = info.modified_ns;
+  if (compression_ == Compression::none) checked_ = Checked{found.info.modified_ns};
+  is_doubtful_ |= checked_ && checked_->modified_ns != modified_ns_;
   watch_present_lines();
   TRY(const int64_t begin, skip_byte_order_mark(settings));
   drop_source();  // An archive may wait long for its turn.
@@ -133,10 +132,12 @@ void LogFile::watch_changes() {
 void LogFile::continue_in(Descriptor copy) {
   watch_.reset();
   file_ = std::move(copy);
+  forget_check();
   is_let_go_ = false;
   source_.reset();
   watch_changes();
   look();
+  is_unpacked_ = links_ == 0;
   watch_present_lines();
 }
 
@@ -184,56 +185,6 @@ Result<> LogFile::skip_lines() {
   return {};
 }
 
-LogFile::Check LogFile::check() {
-  const int64_t size_before = size_;
-  const int64_t text_size_before = text_size();
-  const int64_t modified_before = modified_ns_;
-  const bool is_plain = compression_ == Compression::none;
-  const bool is_uncertain = is_plain && (is_fresh_ || is_doubtful_);
-  look();
-  if (size_ == size_before && modified_ns_ == modified_before && !is_uncertain) return Check::same;
-  is_doubtful_ = false;
-  bool is_same = head_.empty() || is_content_of(file_.get());
-  if (char byte; !is_same && ::pread(file_.get(), &byte, 1, 0) < 0) {
-    // A read error says nothing about the content, so the check is repeated later.
-    doubt();
-    return Check::same;
-  }
-  if (!is_plain) {
-    source_.reset();
-    has_ended_ = false;
-  } else {
-    // A shorter file has lost the end of the read part, and may have been written again.
-    is_same = is_same && size_ >= position_;
-    if (is_same) {
-      other_since_.reset();
-      // The time isn't stored for an unread file, which may have lost earlier content.
-      if (!is_untouched()) mark_.set_modified_ns(modified_ns_);
-    } else if (!other_since_) {
-      other_since_ = environment_.clock.steady();
-      unread_before_ = std::max<int64_t>(text_size_before - position_, 0);
-    }
-  }
-  return is_same ? Check::same : Check::other;
-}
-
-bool LogFile::is_being_rewritten() const {
-  const SteadyTime now = environment_.clock.steady();
-  if (!other_since_ || now - grown_at_ >= rewrite_timeout) return false;
-  // A shortened file is only expected to regain its content if enough of it was read.
-  if (size_ < position_)
-    return is_distinctive() && (size_ < head_.size() || head_.matches(file_.get())) &&
-           now - *other_since_ < rewrite_time_max;
-  const bool has_old_end = print_.bits() != 0 && print_.agrees(file_.get());
-  return has_old_end || now - *other_since_ < rewrite_time_max;
-}
-
-bool LogFile::is_whole(const FileInfo& now) const {
-  return !is_untouched() && now.size >= position_ && is_content_of(file_.get());
-}
-
-bool LogFile::is_content_of(int descriptor) const { return content().describes(descriptor); }
-
 KnownFile LogFile::known() const {
   return {.identity = mark_.identity(),
           .seen_ns = mark_.seen_ns(),
@@ -243,15 +194,11 @@ KnownFile LogFile::known() const {
           .first_read_ns = begun_ns_,
           .has_ended = has_ended_,
           .is_handed_over = is_handed_over_,
+          .is_unpacked = is_unpacked_,
           .open_inode = open_inode_,
           .size = size_,
           .links = links_,
           .bytes = is_open() ? std::optional(Bytes(file_.get())) : std::nullopt};
-}
-
-bool LogFile::has_changed() const {
-  const auto info = inspect(file_.get());
-  return info && info->modified_ns != modified_ns_;
 }
 
 void LogFile::set_head(Head head) {
@@ -265,30 +212,6 @@ void LogFile::set_head(Head head) {
 void LogFile::set_print(Print print) {
   print_ = print;
   mark_.set_print(print_);
-}
-
-// Tells whether the data that was just read belongs to the known file, which may have been
-// truncated and written to at any moment. Also extends the known beginning.
-bool LogFile::is_confirmed(Range range, std::string_view text) {
-  if (compression_ != Compression::none) {
-    text_print_ = Print::of(text, range.end);
-    return true;
-  }
-  // The time is taken before the comparison, which proves that the file was intact then.
-  const auto info = inspect(file_.get());
-  if (range.begin == 0 && head_.empty()) {
-    set_head(Head::of(text));
-  } else {
-    auto grown = head_.grown(file_.get(), range.end);
-    // A hole has been punched into the beginning of the file.
-    if (!grown && is_content_of(file_.get())) grown = Head::of_file(file_.get(), range.end);
-    is_doubtful_ = !grown || !print_.agrees(file_.get());
-    if (is_doubtful_) return false;
-    set_head(*grown);
-  }
-  if (delivered_.empty()) set_print(Print::of(text, range.end));
-  if (info) mark_.set_modified_ns(info->modified_ns);
-  return true;
 }
 
 bool LogFile::is_settled() const { return !refused_ && ledger_->is_settled(); }
@@ -319,10 +242,10 @@ LogFile::Progress LogFile::read_some(ReadBuffers& buffers, const Series& labels,
   if (!*range) return zeros_at_ ? pass_zeros(buffers, labels, counters) : Progress::at_end;
   if (!delivered_.empty()) (*range)->end = std::min((*range)->end, delivered_.back().begin);
   std::string_view text(buffers.bytes.data(), static_cast<size_t>((*range)->end - (*range)->begin));
+  text = checked_part(text);
+  if (text.empty()) return Progress::at_end;
   text.remove_suffix(split(text, find_suspect_region() ? 1 : batch_lines_max, buffers, labels));
   (*range)->end = (*range)->begin + std::ssize(text);
-  // An unread file that has changed may have been rotated, so its copies are searched first.
-  if (is_untouched() && compression_ == Compression::none && has_changed()) return Progress::at_end;
   if (const auto progress = set_aside_if_deadly(**range, text, counters)) return *progress;
   if (!is_confirmed(**range, text)) return Progress::at_end;
   DeliveryPointer delivery = ledger_->begin(**range);
@@ -386,7 +309,8 @@ LogFile::Progress LogFile::read_rest(ReadBuffers& buffers, const Series& labels,
   const auto size = read_text(position_, buffers.bytes);
   if (!size) return fail_with(size.error());
   const std::string_view text(buffers.bytes.data(), *size);
-  if (text.empty() || encoding_.find_newline(text) != std::string_view::npos)
+  if (text.empty() || encoding_.find_newline(text) != std::string_view::npos ||
+      checked_part(text) != text)
     return Progress::at_end;
   const Range range{position_, position_ + static_cast<int64_t>(text.size())};
   find_suspect_region();

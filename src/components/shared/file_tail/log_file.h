@@ -98,8 +98,9 @@ class LogFile {
   LogFile(const LogFile&) = delete;
   LogFile& operator=(const LogFile&) = delete;
 
-  // Fails if the encoding is unknown or the file can't be decompressed.
-  Result<> open(Descriptor file, const ReadSettings& settings);
+  // Fails if the encoding is unknown or the file can't be decompressed. `found.info` must be from
+  // before the search for the file's copies.
+  Result<> open(FoundFile found, const ReadSettings& settings);
   bool is_open() const { return static_cast<bool>(file_); }
   // Skips to the end of the last complete line. Call it only right after open().
   Result<> skip_lines();
@@ -113,6 +114,15 @@ class LogFile {
   // The result of checking whether the open file is still the one that was read.
   enum class Check : unsigned char { same, other };
   Check check();
+  // Lifts the limit that check() sets, for a file that has left its path and isn't checked any
+  // more.
+  void forget_check() { checked_.reset(); }
+  // Makes further text wait for the next check(), since it may be that of a later generation.
+  void revoke_check() { checked_ = Checked{.modified_ns = -1}; }
+  // Tells whether the file is known to have lost no text since check().
+  bool is_as_checked() const { return !is_modified_since_check() || has_checked_end(); }
+  // Tells whether the last read has left text, because the file has changed since the check.
+  bool awaits_check() const { return checked_ && checked_->is_outdated; }
   // Makes the next check() compare the content even if the size and time are unchanged.
   void doubt() { is_doubtful_ = true; }
   bool is_doubtful() const { return is_doubtful_; }
@@ -201,6 +211,14 @@ class LogFile {
     DeliveryPointer delivery;
   };
 
+  // The state of a file before the last search for its copies. While only a header may have been
+  // read, nothing else shows that the file wasn't copied and truncated during that search.
+  struct Checked {
+    int64_t modified_ns = 0;
+    Print end = {};
+    bool is_outdated = false;
+  };
+
   // Describes a run of zeros with text behind it, when it was first seen, and the file's size then.
   struct Gap {
     int64_t begin = 0;
@@ -241,7 +259,11 @@ class LogFile {
   static void remove_padding(LogBatchBuilder& batch);
   Progress fail_with(const Error& error);
   bool is_content_of(int descriptor) const;
-  bool has_changed() const;
+  bool may_be_in_header() const { return position_ < header_bytes_max || is_untouched(); }
+  void look_before_search();
+  bool is_modified_since_check() const;
+  bool has_checked_end() const;
+  std::string_view checked_part(std::string_view text);
   bool is_confirmed(Range range, std::string_view text);
   void set_head(Head head);
   void set_print(Print print);
@@ -271,6 +293,7 @@ class LogFile {
   int64_t modified_ns_ = 0;
   bool is_fresh_ = false;     // The mtime is so recent that another write may not change it.
   bool is_doubtful_ = false;  // Set if the last data that was read didn't match.
+  std::optional<Checked> checked_;
   std::optional<SteadyTime> other_since_;  // The content has differed since this time.
   int64_t unread_before_ = 0;
   SteadyTime grown_at_;
@@ -289,6 +312,7 @@ class LogFile {
   bool has_ended_ = false;
   bool is_let_go_ = false;
   bool is_handed_over_ = false;
+  bool is_unpacked_ = false;
   std::string error_;
   std::optional<SteadyTime> failed_since_;
 };

@@ -37,12 +37,8 @@ constexpr Duration continuation_timeout = 10s;
 constexpr Duration closed_interval = 1s;
 
 // Tells whether reading has stopped before the end, for a reason that will pass.
-bool is_interrupted(LogFile& file) {
-  if (file.awaits_text()) return file.text_size() == file.size();
-  if (!file.is_untouched()) return false;
-  const int64_t modified_before = file.modified_ns();
-  file.look();
-  return file.modified_ns() != modified_before;
+bool is_interrupted(const LogFile& file) {
+  return file.awaits_check() || (file.awaits_text() && file.text_size() == file.size());
 }
 
 }  // namespace
@@ -142,7 +138,10 @@ bool Tail::read_files(ReadBuffers& buffers) {
   for (size_t i = 0; i < files_.size(); ++i) {
     LogFile& file = files_[i];
     if (!file.is_open()) continue;
-    if (!is_current(file)) file.look();
+    if (!is_current(file)) {
+      file.look();
+      file.forget_check();
+    }
     if (is_last_read && is_current(file)) limit_last_read(file);
     if (!read_file(file, buffers, budget)) return !is_refused_;
     read_rest(file, i + 1 < files_.size() ? &files_[i + 1] : nullptr, buffers);

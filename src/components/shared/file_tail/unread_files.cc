@@ -56,8 +56,7 @@ void insert_by_time(std::vector<Unread>& files, Unread added) {
 
 Window window_after(const KnownFile& last, int64_t before_ns, Folder& folder) {
   const int64_t changed = folder.changed_ns().value_or(no_time_limit / 2);
-  // Marks of earlier releases have no seen time, so the file's start time is used instead.
-  const int64_t noted = last.seen_ns != 0 ? last.seen_ns : last.begun_ns();
+  const int64_t noted = last.searched_until_ns();
   const bool is_valid =
       !is_of_other_clock(noted, last.seen_ns != 0 ? changed : noted, folder.now_ns());
   const int64_t begun = std::min(last.begun_ns(), noted);

@@ -95,6 +95,15 @@ inline void run_steps(const TestFolder& folder, std::initializer_list<std::strin
   folder.let_time_pass();
 }
 
+// Lets a test change the folder in the middle of a search.
+struct WatchedDirectories final : Directories {
+  std::shared_ptr<const Listing> list(const std::string& directory) override {
+    before_listing();
+    return Directories::list(directory);
+  }
+  std::function<void()> before_listing = [] {};
+};
+
 // State that lives as long as the program. Destroying it is like killing the program.
 struct Run {
   // `on_search` is called when a rotated file is found that may be unread.
@@ -145,7 +154,7 @@ struct Run {
   ManualClock clock;
   std::unique_ptr<PositionsFile> positions;
   OpenFiles open_files;
-  Directories directories;
+  WatchedDirectories directories;
   TailEnvironment environment{.read = {.route = route, .clock = clock},
                               .positions = *positions,
                               .open_files = open_files,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/contains.h"
+#include "base/duration.h"
 #include "components/shared/file_tail/rotation/rotated_files.h"
 
 namespace alloy::file_tail {
@@ -33,6 +34,17 @@ std::vector<PossibleOriginal> possible_originals(const std::string& path) {
     }
   }
   return originals;
+}
+
+// rsync writes .NAME.XXXXXX, and savelog makes an empty NAME.new.
+std::string final_path_of(const std::string& path, const FileInfo& file) {
+  const std::string_view name = name_in(path);
+  const size_t dot = name.rfind('.');
+  // A log may have such a name too, so a file that stays is read after all.
+  if (Duration(file_time_now() - file.born_ns) > 5min) return "";
+  if (name.starts_with('.') && dot > 1 && name.size() - dot == std::string_view(".XXXXXX").size())
+    return folder_of(path) += name.substr(1, dot - 1);
+  return name.ends_with(".new") && file.size == 0 ? path.substr(0, path.rfind('.')) : "";
 }
 
 bool is_made_by_copying(const FileInfo& copy, const FileInfo& log) {

@@ -18,6 +18,9 @@ struct PossibleOriginal {
 // Returns the logs to whose name something was added to get this one, longest first.
 std::vector<PossibleOriginal> possible_originals(const std::string& path);
 
+// Returns the path that a tool is about to give this file, or "" if its name doesn't say so.
+std::string final_path_of(const std::string& path, const FileInfo& file);
+
 // Tells whether a file that has the beginning of a log was copied from it. Another log may have the
 // same header, or get the same lines at the same time.
 bool is_made_by_copying(const FileInfo& copy, const FileInfo& log);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "components/shared/file_tail/descriptor_limits.h"
 #include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/rotation/rotation_evidence.h"
 #include "components/shared/file_tail/tail.h"
@@ -43,31 +42,8 @@ std::vector<Archive> archives_since(const KnownFile& file, const RotationContext
 
 }  // namespace
 
-// A search is invalid while the folder is missing: it may only have moved, so the marks must stay.
-bool DiskFolder::is_cut_short() const {
-  const auto folder = inspect(folder_of(behind_links(turn_.key.path)));
-  turn_.has_lost_folder = !folder && folder.error().kind() == ErrorKind::not_found;
-  return turn_.is_hindered |= turn_.has_lost_folder;
-}
-
-bool DiskFolder::prepare_search() {
-  if (is_cut_short() && turn_.has_lost_folder) return false;
-  constexpr size_t needed = 48;  // A search may have to open this many rotated files.
-  const Result<> free = check_free_descriptors(needed);
-  turn_.is_hindered = !free;
-  if (!free) {
-    turn_.report_once("can't look for rotated files", free.error().message());
-    return false;
-  }
-  if (const auto room = turn_.marks().make_room(); !room) {
-    turn_.is_hindered = true;
-    turn_.report_once("can't look for rotated files", room.error().message());
-  }
-  find_paths();
-  return !turn_.is_hindered;
-}
-
 void DiskFolder::find_paths() {
+  names_at_start_.reset();
   paths_ = find_context(turn_.environment.directories, turn_.key.path).paths;
   if (turn_.is_compressed()) return;
   const std::vector<ReadMark> marks = turn_.marks().find(turn_.key);

@@ -19,7 +19,7 @@ class DiskFolder final : public Folder {
   explicit DiskFolder(Turn& turn) : turn_(turn), paths_{turn.key.path} {}
 
   // Tells whether files can be opened and marked for a search. Otherwise, missing files would count
-  // as gone, so the search has to wait.
+  // as gone, so the search has to wait. Until the next find_paths(), a rotation cuts it short.
   bool prepare_search();
   // Updates the folders and names of rotated files, which only become known through a rotation.
   void find_paths();
@@ -60,9 +60,17 @@ class DiskFolder final : public Folder {
   std::vector<Unread> unpack_unread(const Window& window, const UnreadPart& part) override;
   std::optional<int64_t> changed_ns() override;
   int64_t now_ns() override { return file_time_now(); }
-  bool is_cut_short() const override;
+  bool is_cut_short() override;
 
  private:
+  // These are the entries of the log and its rotated files, and the time of their folders.
+  struct Names {
+    std::optional<int64_t> changed_ns;
+    std::vector<DirectoryEntry> entries = {};
+  };
+
+  bool has_rotated_meanwhile();
+  Names list_names();
   void count_lost(const FoundFile& file, int64_t bytes, std::string_view why);
   void learn_proven_name(const std::vector<ReadMark>& marks);
   bool has_content_of_log(const FoundFile& found, const std::vector<ReadMark>& marks);
@@ -81,6 +89,9 @@ class DiskFolder final : public Folder {
   Turn& turn_;
   std::vector<std::string> paths_;  // See RotationContext::paths.
   std::unique_ptr<Neighbours> neighbours_;
+  std::optional<Names> names_at_start_;
+  bool was_overtaken_ = false;  // A rotation has cut the last search short.
+  int repeats_ = 0;
   std::string reported_neighbour_;
   std::set<std::pair<int64_t, std::string>> other_logs_;  // Each has a birth time and a path.
   std::map<uint64_t, Window> unreadable_;                 // The key is the inode.

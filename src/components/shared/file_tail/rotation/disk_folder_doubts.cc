@@ -25,6 +25,14 @@ bool is_copy_of(const std::string& path, const FileInfo& info, ReadMark mark) {
          has_content_of({path, *std::move(file), info}, mark.identity());
 }
 
+// log4j rotates into a folder for each month or day, such as 2024-01.
+bool is_of_earlier_period(std::string_view path, std::string_view other) {
+  const std::string_view earlier = name_in(path.substr(0, path.rfind('/')));
+  const std::string_view later = name_in(other.substr(0, other.rfind('/')));
+  return earlier < later && have_same_scheme(earlier, later) && begins_with_date(earlier) &&
+         begins_with_date(later) && later.starts_with("20") && later.size() <= sizeof "2024-01-31";
+}
+
 // `rotatelogs -n` writes to NAME, NAME.1, NAME.2 and so on.
 std::string_view ring_of(std::string_view name) {
   const size_t last = name.find_last_not_of("0123456789");
@@ -107,8 +115,11 @@ bool DiskFolder::is_in_foreign_folder(const std::string& path) const {
   if (!is_in_unproven_folder(path, context) &&
       std::ranges::none_of(list_rotated(), is_rotated_beside))
     return false;
-  const RotationContext inner{
+  RotationContext inner{
       context.directories, {folder_of(path) + std::string(name_in(paths_.back()))}, proven_name()};
+  for (const std::string& other : paths_)
+    if (is_of_earlier_period(other, path) && is_in_inner_folder(other, context))
+      inner.paths.push_back(other);
   // An empty file leaves no trace, so the one before it counts too.
   for (const ReadMark mark : marks | std::views::reverse) {
     if (mark.is_only_known() && mark != marks.back()) continue;

@@ -114,7 +114,9 @@ void FileChain::move_to(const PositionKey& key) {
 }
 
 bool FileChain::open(LogFile& file, FoundFile found) {
-  if (const auto opened = file.open(std::move(found.file), turn_.settings->read); !opened) {
+  if (const auto opened =
+          file.open({found.path, std::move(found.file), found.info}, turn_.settings->read);
+      !opened) {
     turn_.report_once("failed to run tailer", opened.error().message());
     turn_.failed = found.info;
     return false;
@@ -180,7 +182,10 @@ void FileChain::add_all(std::vector<Unread> unread) {
     const int64_t born = file.info.born_ns;
     // The file has to be recognised later, whatever happens to it.
     const Head head = Head::of_file(file.bytes(), file.text_size());
-    add(std::move(file), offset, born, {.inode = {}, .head = head});
+    // An archive may be younger than the files that follow it, so it doesn't move the next search.
+    const int64_t seen = file.info.links > 0 || empty() ? 0 : last().known().searched_until_ns();
+    if (add(std::move(file), offset, born, {.inode = {}, .head = head}))
+      last().mark().set_seen_ns(seen);
   }
 }
 

@@ -78,7 +78,7 @@ class Folder {
   virtual std::optional<int64_t> changed_ns() = 0;
   virtual int64_t now_ns() = 0;
   // Tells whether a search couldn't be completed. Its results must then be ignored.
-  virtual bool is_cut_short() const = 0;
+  virtual bool is_cut_short() = 0;
 };
 
 }  // namespace alloy::file_tail

@@ -68,7 +68,7 @@ void PathFollower::follow_path() {
   if (turn_.is_missing && !files_.empty() && files_.last().is_open())
     files_.last().learn_beginning();
   if (turn_.is_missing) take_awaited(Inode());
-  if (turn_.is_missing && !turn_.state.is_retired()) add_passed(nullptr);
+  if (turn_.is_missing && !turn_.state.is_retired() && !awaited_) add_passed(nullptr);
   if (!info) {
     is_waiting_ = false;
     return;
@@ -252,11 +252,12 @@ bool PathFollower::go_back_to(FoundFile& found) {
 // Adds the files that have come and gone since the path was found without a file.
 void PathFollower::add_passed(const FoundFile* at_path) {
   const std::optional<ReadMark> mark = turn_.state.current();
-  const auto changed = folder_.changed_ns();
+  auto changed = folder_.changed_ns();
   if (!mark || turn_.is_compressed() || !changed ||
       (at_path == nullptr && *changed == passed_until_ns_) || !folder_.prepare_search())
     return;
-  if (*changed < folder_.now_ns()) passed_until_ns_ = *changed;
+  changed = folder_.changed_ns().value_or(*changed);
+  const bool is_past = *changed < folder_.now_ns();
   // Deleted files switch to their copies first, or the search would take a short copy for new text.
   for (size_t i = 0; i < files_.size(); ++i) {
     LogFile& file = files_[i];
@@ -279,7 +280,9 @@ void PathFollower::add_passed(const FoundFile* at_path) {
   const auto is_moved = [](const Unread& each) {
     return each.file.info.changed_ns > each.file.info.modified_ns;
   };
-  if (!folder_.is_cut_short() && (at_path != nullptr || std::ranges::all_of(unread, is_moved)))
+  if (folder_.is_cut_short()) return;
+  if (is_past) passed_until_ns_ = *changed;
+  if (at_path != nullptr || std::ranges::all_of(unread, is_moved))
     files_.add_all(std::move(unread));
 }
 
@@ -300,6 +303,7 @@ void PathFollower::add_unseen(const Window& window) {
     std::erase_if(unread,
                   [&](const Unread& each) { return each.file.info.born_ns > window.before_ns; });
   if (folder_.is_cut_short() || unread.empty()) return;
+  at_path->info.modified_ns = window.before_ns;
   files_.insert_before_last(std::move(unread), *std::move(at_path));
 }
 
@@ -317,7 +321,7 @@ void PathFollower::check_content(WaitMode wait_mode) {
   if (turn_.is_compressed()) return;
   if (last.is_untouched()) {
     // An unread file may have been copied and truncated unnoticed.
-    if (last.size() > last.position() || is_modified) add_unseen();
+    if (last.size() > last.position() || is_modified || was_doubtful) add_unseen();
   } else if ((is_modified || was_doubtful) && last.position() < header_bytes_max) {
     // The first rotation into a subfolder doesn't change this folder's time.
     if (last.position() >= usual_header_bytes &&
@@ -329,7 +333,8 @@ void PathFollower::check_content(WaitMode wait_mode) {
     const auto now = reopen_last();
     folder_.find_paths();
     const bool is_new = now && has_begun_alike(history, *now, folder_);
-    if ((!is_new && !turn_.is_hindered) || !turn_.state.is_at_path(last.open_inode()))
+    if ((!is_new && !turn_.is_hindered && last.is_as_checked()) ||
+        !turn_.state.is_at_path(last.open_inode()))
       return last.mark().set_modified_ns(history.last().modified_ns);
     if (is_new)
       begin_content_anew(wait_mode);
@@ -342,6 +347,7 @@ void PathFollower::check_content(WaitMode wait_mode) {
 void PathFollower::begin_content_anew(WaitMode wait_mode) {
   LogFile& last = files_.last();
   last.doubt();  // The check is repeated unless all of the following succeeds.
+  if (!turn_.is_compressed()) last.revoke_check();
   if (!folder_.prepare_search()) return;
   auto found = reopen_last();
   if (!found) return;
@@ -367,23 +373,20 @@ void PathFollower::begin_content_anew(WaitMode wait_mode) {
   else
     end_without_copy(last, finding);
   files_.add_all(std::move(finding.unread));
-  const int64_t modified = found->info.modified_ns;
   const bool is_begun = files_.add(*std::move(found), 0, finding.begun_ns);
   // After a kill before this, the mark still leads to the truncated file and to the copy.
   if (copy) files_.set_inode(last, *copy);
   if (is_begun) files_.last().mark().set_seen_ns(finding.seen_ns.value_or(0));
-  // If the file was modified since the check, it may have been copied and truncated again.
-  if (is_begun && files_.last().modified_ns() != modified) add_unseen();
 }
 
 // Handles a new file that has replaced the last one under the path.
 void PathFollower::rotate(FoundFile found) {
   if (go_back_to(found)) return;
   is_waiting_ = awaits_its_log(found, turn_, growth_);
-  if (is_waiting_ || !folder_.prepare_search()) return;
+  if (is_waiting_) return;
   // The old file may have been truncated and written to just before it left the path.
   check_content(WaitMode::none);
-  if (turn_.is_hindered || files_.empty()) return;
+  if (turn_.is_hindered || files_.empty() || !folder_.prepare_search()) return;
   LogFile& last = files_.last();
   if (last.is_open()) last.look();
   ReadHistory history = files_.history();
@@ -415,8 +418,9 @@ void PathFollower::take_awaited(Inode at_path) {
   std::optional<FoundFile> awaited = std::exchange(awaited_, std::nullopt);
   if (!awaited || awaited->info.inode == at_path || files_.empty()) return;
   awaited->info = inspect(awaited->file.get()).value_or(FileInfo());
-  if (awaited->info.size > 0) rotate(*std::move(awaited));
-  awaited_.reset();
+  if (awaited->info.size > 0)
+    rotate({awaited->path, Descriptor(::dup(awaited->file.get())), awaited->info});
+  awaited_ = turn_.is_hindered ? std::move(awaited) : std::nullopt;
 }
 
 // Continues in the copy where the last file stopped. The last file stays open in case it is still

@@ -40,6 +40,8 @@ void PathFollower::note_outgrown_copies() {
   folder_.find_paths();
   for (const FoundFile& copy : folder_.find_similar(last.mark().born_ns(), no_time_limit)) {
     if (copy.info.inode == last.open_inode() || !is_beginning_of(copy, last.descriptor())) continue;
+    // After a truncation, the copy has been compared with lines that nobody has read.
+    if (!last.is_whole(inspect(last.descriptor()).value_or(FileInfo()))) return;
     const int64_t size = copy.text_size();
     const bool may_grow =
         copy.info.changed_ns + 10 * second_ns > folder_.now_ns() || folder_.is_being_written(copy);

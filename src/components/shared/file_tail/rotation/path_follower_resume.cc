@@ -121,6 +121,7 @@ void PathFollower::add_readable() {
   const std::optional<FoundFile> at_path = reopen_last();
   const std::optional<Window> window = at_path ? folder_.take_readable() : std::nullopt;
   if (!window) return;
+  folder_.find_paths();
   const size_t last = files_.size() - 1;
   files_.add_all(find_all_unread(files_.history(), *window, &*at_path, {}, folder_));
   files_.make_last(last);

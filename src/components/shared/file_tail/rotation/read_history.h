@@ -21,6 +21,7 @@ struct KnownFile {
   int64_t first_read_ns = 0;    // 0 means that an earlier run began it.
   bool has_ended = false;
   bool is_handed_over = false;
+  bool is_unpacked = false;  // It is read from a nameless file with the text of an archive.
   // The following fields describe the file as last seen open, perhaps in a copy without a mark.
   Inode open_inode = {};
   int64_t size = 0;
@@ -29,6 +30,8 @@ struct KnownFile {
 
   // Returns the earliest time at which the file's content can have been written.
   int64_t begun_ns() const { return identity.born_max_ns; }
+  // Files that were created before this time can't follow this one. Some marks have no seen time.
+  int64_t searched_until_ns() const { return seen_ns != 0 ? seen_ns : begun_ns(); }
   // Returns the earliest timestamp that a copy may have. logrotate gives an archive the mtime from
   // before the rotation, although lines may have been added since.
   int64_t first_change_ns() const {

@@ -27,16 +27,6 @@ size_t skip_digits(std::string_view& text) {
   return count;
 }
 
-// Tells whether the text begins with a date, or with a time in seconds since 1970.
-bool begins_with_date(std::string_view text) {
-  const bool has_century = text.starts_with("19") || text.starts_with("20");
-  const size_t digits = skip_digits(text);
-  if (digits >= 10 || (has_century && digits >= 8)) return true;
-  if (!has_century || digits != 4 || text.empty()) return false;
-  text.remove_prefix(1);
-  return skip_digits(text) == 2;
-}
-
 // Returns the word behind a date, as in 2024-01-31-size.
 std::string_view word_behind_date(std::string_view text) {
   const size_t begin = text.find_last_not_of("abcdefghijklmnopqrstuvwxyz") + 1;
@@ -156,6 +146,15 @@ Listing RotationContext::pick(const Listing& listing, std::string_view original,
   for (const DirectoryEntry* entry : std::ranges::equal_range(listing.dated, word, {}, beginning))
     if (is_wanted(entry->name)) picked.push_back(*entry);
   return picked;
+}
+
+bool begins_with_date(std::string_view text) {
+  const bool has_century = text.starts_with("19") || text.starts_with("20");
+  const size_t digits = skip_digits(text);
+  if (digits >= 10 || (has_century && digits >= 8)) return true;
+  if (!has_century || digits != 4 || text.empty()) return false;
+  text.remove_prefix(1);
+  return skip_digits(text) == 2;
 }
 
 std::string folder_of(const std::string& path) {

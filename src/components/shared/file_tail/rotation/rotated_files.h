@@ -73,6 +73,8 @@ struct Counter {
 std::optional<Counter> counter_in(std::string_view original, std::string_view name);
 // Tells whether two names differ only as those of one rotation do: in their digits.
 bool have_same_scheme(std::string_view left, std::string_view right);
+// Tells whether the text begins with a date, or with a time in seconds since 1970.
+bool begins_with_date(std::string_view text);
 // Returns the names that a file may have had before its rotation.
 std::vector<std::string> original_names(std::string_view rotated);
 // Returns original_names(), and then the parts of the name to which it is similar, longest first.

@@ -253,18 +253,18 @@ std::optional<FoundFile> find_continuation(const ReadHistory& history, const Kno
                                            Inode at_path, Folder& folder) {
   if (file.has_ended || file.is_handed_over || file.links > 0 || history.is_compressed)
     return std::nullopt;
-  auto plain =
-      folder.find_copy({.size_min = file.position, .except = at_path}, [&](const FoundFile& copy) {
-        // The copy must also contain the unread part of the deleted file.
-        return !history.knows(copy) && is_continued_by(file, copy) &&
-               (!file.bytes ||
-                begin_alike(*file.bytes, copy.bytes(), size_of_text(*file.bytes, file.size)));
-      });
+  // The copy must also contain the unread part, since the part that was read may be a header.
+  const auto is_its_copy = [&](const FoundFile& copy) {
+    return !history.knows(copy) && is_continued_by(file, copy) &&
+           (!file.bytes ||
+            begin_alike(*file.bytes, copy.bytes(), size_of_text(*file.bytes, file.size)));
+  };
+  auto plain = folder.find_copy({.size_min = file.position, .except = at_path}, is_its_copy);
   // A mirror's file is older than its inode, and the archive of the original may have more lines.
   const bool is_mirrored = file.modified_ns != 0 && file.modified_ns < file.identity.born_ns;
-  if (plain || !is_mirrored || !file.is_distinctive()) return plain;
+  if (plain || !is_mirrored || file.is_unpacked || !file.is_distinctive()) return plain;
   return folder.unpack_rest(file, [&](const FoundFile& text) {
-    return text.info.size > std::max(file.size, file.position) && !history.knows(text);
+    return text.info.size > std::max(file.size, file.position) && is_its_copy(text);
   });
 }
 

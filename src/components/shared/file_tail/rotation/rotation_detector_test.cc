@@ -108,7 +108,7 @@ class MemoryFolder final : public Folder {
   std::vector<Unread> unpack_unread(const Window&, const UnreadPart&) override { return {}; }
   std::optional<int64_t> changed_ns() override { return changed_; }
   int64_t now_ns() override { return now_; }
-  bool is_cut_short() const override { return is_hindered; }
+  bool is_cut_short() override { return is_hindered; }
 
   bool is_hindered = false;
 

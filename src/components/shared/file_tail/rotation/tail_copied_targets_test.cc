@@ -27,6 +27,25 @@ class Truncater final : public LogsReceiver {
 
 }  // namespace
 
+TEST_CASE("a file that is about to replace a log is left to the log's target") {
+  for (const auto& [name, making] : {std::pair("/.a.log.Xa0bC9", "cp a.log"),
+                                     std::pair("/a.log.new", "ln a.log a.log.0; touch")}) {
+    CAPTURE(name);
+    const TestFolder folder;
+    folder.write(many("old"));
+    Run run(folder);
+    run.environment.find_target = [&](const PositionKey& key) {
+      return key.path == folder.log ? run.tail : nullptr;
+    };
+    run.read();
+    run_steps(folder, {fmt::format("{} .{}", making, name)});
+    const auto draft = run.make_tail(PositionKey{folder.path + name, "{}"});
+    run_steps(folder, {fmt::format("mv .{} a.log; echo new >> a.log", name)});
+    CHECK(brief(run.read_with(*draft)) == "[old] ");
+    CHECK(brief(run.read()) == "[old] new ");
+  }
+}
+
 TEST_CASE("a copy that is a target itself is not read again") {
   for (const std::string& before : {many("old"), std::string("one\ntwo\n")}) {
     const TestFolder folder;

@@ -435,4 +435,14 @@ TEST_CASE("a file that is moved far away while it might still become a copy is r
   CHECK(brief(run.read()) == "[a] [b] [c] ");
 }
 
+TEST_CASE("a rotation into dated folders goes on in the next one, but not in another host's") {
+  const TestFolder folder;
+  folder.write("one\n");
+  Run(folder).read();
+  run_steps(folder, {"mkdir 2024-11 2024-12 host; mv a.log 2024-11/a-2024-11-30-1.log",
+                     "echo two > a.log; echo foreign > host/a-2024-12-01-1.log",
+                     "mv a.log 2024-12/a-2024-12-01-1.log; gzip */*.log", "echo three > a.log"});
+  CHECK(Run(folder).read() == "two three ");
+}
+
 }  // namespace alloy::file_tail

@@ -328,7 +328,10 @@ bool awaits_its_log(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
 
 Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, GrowthWatch& growth) {
   const Inode inode = found.info.inode;
-  if (awaits_its_log(found, turn, growth)) return {.has_to_wait = true};
+  const std::string final_path = final_path_of(turn.key.path, found.info);
+  const bool is_draft =
+      !final_path.empty() && turn.environment.find_target({final_path, turn.key.labels});
+  if (is_draft || awaits_its_log(found, turn, growth)) return {.has_to_wait = true};
   if (const auto other = turn.environment.open_files.find_other(found, turn.tail)) {
     // Each link to a file is read separately. Both paths are checked, to rule out a recent rename.
     if (other->is_at_path(inode) && turn.state.is_at_path(inode)) return {};
