@@ -68,6 +68,10 @@ Result<DockerEngine> DockerEngine::create(const std::string& host, net::HttpClie
   return DockerEngine(host, std::move(base), timeout, std::move(client));
 }
 
+bool DockerEngine::has_api_before(std::string_view version) const {
+  return version_ && is_newer(version, *version_);
+}
+
 Task<Result<>> DockerEngine::agree_on_version(StopToken stop) {
   if (version_) co_return Result<>();
   net::Request request{.method = "HEAD", .url = url_ + "/_ping", .timeout = timeout_};

@@ -1,6 +1,5 @@
 #include "components/loki/source/docker/container_tail.h"
 
-#include <charconv>
 #include <tuple>
 
 #include <boost/asio/this_coro.hpp>
@@ -13,26 +12,13 @@ namespace alloy::loki::source_docker {
 namespace {
 
 constexpr Duration restart_interval = 5s;
+constexpr Duration poll_interval = 1s;
+constexpr Duration stall_max = 5s;
+constexpr int last_attempts_max = 12;  // They outlast a restart of the engine.
 // The engine is expected to send what it has of an open line within this time.
 constexpr Duration backlog_time_max = 30s;
 constexpr Duration open_line_wait = 60s;
-constexpr int64_t second_ns = 1'000'000'000;
 constexpr size_t error_size_max = 64 << 10;
-constexpr std::string_view cursor_prefix = "cursor-";
-// A position that doesn't count its followers takes all older lines for known.
-constexpr uint64_t all_followers = uint64_t{1} << 62;
-
-PositionKey key_of(const std::string& container_id, const std::string& labels) {
-  return {std::string(cursor_prefix) + container_id, labels};
-}
-
-int64_t to_integer(std::string_view text) {
-  int64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
-}
-
-std::string seconds_text(int64_t timestamp_ns) { return std::to_string(timestamp_ns / second_ns); }
 
 // Removes what is known of a line with the time of the place. Returns false if that is all of it.
 bool remove_counted(LogLine& line, OutputPlace& known) {
@@ -85,99 +71,11 @@ bool ContainerTail::Answer::remove_known(LogLine& line) {
   return is_new;
 }
 
-Result<std::shared_ptr<Places>> Places::open(const std::string& folder,
-                                             outgoing::StoredData* stored) {
-  TRY(auto seconds, PositionsFile::open(folder + "/positions.yml", stored));
-  TRY(auto exact, PositionsFile::open(folder + "/positions_exact.yml", stored));
-  return std::shared_ptr<Places>(new Places(std::move(seconds), std::move(exact)));
-}
-
-Place Places::get(const std::string& container_id) const {
-  Place furthest;
-  for (const auto& [key, seconds] : seconds_->all_of(key_of(container_id, "").path)) {
-    const Place place = get(key, seconds);
-    if (std::pair(place.latest(), place.followers) >
-        std::pair(furthest.latest(), furthest.followers))
-      furthest = place;
-  }
-  return furthest;
-}
-
-Place Places::get(const PositionKey& key, const std::string& seconds) const {
-  // It is a time and a count for each of: where to go on, stdout and stderr. The open bytes of both
-  // come next, then their followers. Earlier releases wrote only the first pair. It is ignored if
-  // another program has changed the other file.
-  const std::string exact = exact_->get(key).value_or("");
-  const std::vector<std::string_view> words = split(exact, ' ');
-  const auto count_at = [&](size_t index, uint64_t otherwise) {
-    return index < words.size() ? static_cast<uint64_t>(to_integer(words[index])) : otherwise;
-  };
-  const auto pair_at = [&](size_t index) {
-    if (index + 1 >= words.size()) index = 0;
-    return OutputPlace{to_integer(words[index]), count_at(index + 1, 0)};
-  };
-  if (words.size() >= 2 && seconds_text(pair_at(0).timestamp_ns) == seconds) {
-    Place place{pair_at(0).timestamp_ns, {pair_at(2), pair_at(4)}};
-    for (size_t i = 0; i < place.outputs.size(); ++i) {
-      place.outputs[i].open_bytes = count_at(6 + i, 0);
-      place.followers[i] = count_at(8 + i, all_followers);
-    }
-    return place;
-  }
-  const OutputPlace both{.timestamp_ns = to_integer(seconds) * second_ns};
-  return {both.timestamp_ns, {both, both}, {all_followers, all_followers}};
-}
-
-void Places::put(const std::string& container_id, const std::string& labels, Place place) {
-  const PositionKey key = key_of(container_id, labels);
-  const auto& [out, error] = place.outputs;
-  uint64_t count = 0;
-  for (const OutputPlace& output : place.outputs)
-    count += output.timestamp_ns == place.since_ns ? output.count : 0;
-  exact_->put(
-      key, fmt::format("{} {} {} {} {} {} {} {} {} {}", place.since_ns, count, out.timestamp_ns,
-                       out.count, error.timestamp_ns, error.count, out.open_bytes, error.open_bytes,
-                       place.followers[0], place.followers[1]));
-  seconds_->put(key, seconds_text(place.since_ns));
-}
-
-void Places::forget(const std::string& container_id) {
-  for (PositionsFile* file : {seconds_.get(), exact_.get()})
-    for (const auto& [key, position] : file->all_of(key_of(container_id, "").path))
-      file->remove(key);
-}
-
-std::set<std::string> Places::containers() const {
-  std::set<std::string> ids;
-  for (const auto& [key, position] : seconds_->all())
-    if (key.path.starts_with(cursor_prefix)) ids.insert(key.path.substr(cursor_prefix.size()));
-  return ids;
-}
-
-std::string Places::text(const std::string& container_id, const std::string& labels) const {
-  return seconds_->get(key_of(container_id, labels)).value_or("");
-}
-
-std::vector<PositionsOwner::File> Places::files() const {
-  const auto explain = [](const PositionKey& key) {
-    const std::string_view path = key.path;
-    return PositionsOwner::Entry{
-        path.substr(path.starts_with(cursor_prefix) ? cursor_prefix.size() : 0)};
-  };
-  return {{.positions = exact_.get(), .name = "positions_exact.yml", .explain = explain},
-          {.positions = seconds_.get(), .explain = explain}};
-}
-
 void count_gap(MetricRegistry& metrics, std::string reason) {
   metrics
       .counter("loki_source_docker_log_gaps_total", "Number of places where a log may lack lines.",
                {{"reason", std::move(reason)}})
       .add();
-}
-
-Result<> Places::save() {
-  TRY(exact_->save());
-  return seconds_->save();
 }
 
 ContainerTail::ContainerTail(Environment environment, Logger logger,
@@ -209,16 +107,20 @@ Task<> ContainerTail::run(std::shared_ptr<ContainerTail> self, StopToken stop) {
   Clock& clock = self->environment_.clock;
   const std::stop_callback pass_on(stop, [&self] { self->reading_.request_stop(); });
   const StopToken reading = self->reading_.get_token();
-  int last_attempts = 12;  // They outlast a restart of the engine.
+  int last_attempts = last_attempts_max;
   for (bool is_last = false; !is_last && !reading.stop_requested();) {
     is_last = self->is_leaving_;
     if (clock.steady() >= self->due_) co_await self->let_go(stop);
     const auto followed = co_await self->follow(reading);
     self->set_running(false);
     if (reading.stop_requested()) break;
+    if (self->next_from_) {
+      is_last = false;
+      continue;
+    }
     if (!followed) {
       if (followed.error().kind() == ErrorKind::not_found) {
-        if (self->is_cut_) {
+        if (std::exchange(self->has_rest_, false)) {
           count_gap(self->environment_.metrics, "removed");
           self->logger_.warn("a container was removed before its log was read to its end");
         }
@@ -230,13 +132,19 @@ Task<> ContainerTail::run(std::shared_ptr<ContainerTail> self, StopToken stop) {
       if (self->status().last_error != followed.error().message())
         self->logger_.error("could not fetch logs for container", {{"err", followed.error()}});
       self->set_error(followed.error().message());
-      if (is_last && self->is_cut_) {
+      if (is_last && self->has_rest_) {
         is_last = --last_attempts == 0;
-        if (is_last) count_gap(self->environment_.metrics, "removed");
+        self->is_given_up_ = is_last;
         if (!is_last) co_await clock.sleep(restart_interval, reading);
       }
     }
-    if (!self->is_leaving_) co_await clock.sleep(restart_interval, reading);
+    const Duration pause = self->rotation_.needs_polling ? poll_interval : restart_interval;
+    if (!self->is_leaving_) co_await clock.sleep(pause, reading);
+  }
+  if (self->is_given_up_ && self->end_read_.empty()) {
+    self->has_rest_ = false;
+    count_gap(self->environment_.metrics, "removed");
+    self->logger_.warn("the engine keeps failing, so the rest of a former target's log is left");
   }
   // The container still runs, so its target may come back for the whole lines.
   if (self->answer_ && reading.stop_requested())
@@ -269,41 +177,104 @@ void ContainerTail::begin_answer(LogStream::Form form) {
     piece.text.insert(0, held.text);
     held = std::move(piece);
   }
+  for (size_t i = 0; former && i < former->held.size(); ++i)
+    if (!answer_->held[i].text.starts_with(former->held[i].text))
+      answer_->held[i] = std::move(former->held[i]);
+  stalled_for_ = {};
 }
 
 Task<> ContainerTail::leave(std::shared_ptr<ContainerTail> self, StopToken stop) {
   self->is_leaving_ = true;
-  const auto about = co_await self->engine_->get(
-      fmt::format("/containers/{}/json", self->container_id_), std::move(stop));
-  // The engine still serves an open request after the container has been removed.
-  const bool has_ended = about ? !about->root()["State"]["Running"].boolean()
-                               : about.error().kind() == ErrorKind::not_found;
-  if (!has_ended) self->reading_.request_stop();
+  for (int attempt = 0; attempt < last_attempts_max; ++attempt) {
+    const auto about =
+        co_await self->engine_->get(fmt::format("/containers/{}/json", self->container_id_), stop);
+    if (about && about->root()["State"]["Running"].boolean()) self->reading_.request_stop();
+    // The engine still serves an open request after the container has been removed.
+    if (about || about.error().kind() == ErrorKind::not_found) co_return;
+    co_await self->environment_.clock.sleep(restart_interval, stop);
+    if (stop.stop_requested()) co_return;
+  }
+  self->is_given_up_ = true;
+  self->reading_.request_stop();
+}
+
+// Before version 23, the engine's follower stalls until a later rotation if a file is compressed
+// before it has left it. Files of less than a megabyte are, and these are also cheap to poll. Only
+// a follower gets the last lines of a container that removes itself.
+ContainerTail::Rotation ContainerTail::rotation_of(JsonNode host_config) const {
+  const bool is_local = host_config["LogConfig"]["Type"].text() == "local";
+  const JsonNode options = host_config["LogConfig"]["Config"];
+  const std::string_view files = options["max-file"].text();
+  const std::string_view compress = options["compress"].text();
+  const std::string_view size = options["max-size"].text();
+  const bool compresses = compress.empty() ? is_local : compress.find_first_of("tT1") == 0;
+  const bool is_small = size.find_first_of("kK") <= std::string_view("999").size();
+  return {.keeps_files = files.empty() ? is_local : files != "1",
+          .compresses = compresses,
+          .needs_polling = compresses && is_small && engine_->has_api_before("1.42") &&
+                           !host_config["AutoRemove"].boolean()};
+}
+
+// The engine's follower goes from its file to the newest one, however many have come in between.
+// The log of a removed container is only left in the open answer.
+Task<bool> ContainerTail::may_have_skipped_files(Duration stall, StopToken stop) {
+  if (stall >= stall_max / 10) stalled_for_ += stall;
+  if (!rotation_.keeps_files || rotation_.needs_polling || stalled_for_ < stall_max)
+    co_return false;
+  stalled_for_ = {};
+  const auto about = co_await engine_->get(fmt::format("/containers/{}/json", container_id_), stop);
+  if (!about) co_return about.error().kind() != ErrorKind::not_found;
+  const std::string_view status = about->root()["State"]["Status"].text();
+  co_return status != "removing" && status != "dead";
+}
+
+// An answer begins with the last known line, as long as the engine has that.
+bool ContainerTail::begins_behind_place(const std::vector<LogLine>& lines) const {
+  return !lines.empty() && !answer_->has_lines && place_.latest().count > 0 &&
+         lines.front().timestamp_ns > place_.latest().timestamp_ns;
+}
+
+// An answer that began too late must not leave its open lines, which would move the place.
+Result<> ContainerTail::ask_again(From from) {
+  next_from_ = from;
+  due_ = environment_.clock.steady() + open_line_wait;
+  if (from == From::beginning) {
+    std::vector<LogLine> dropped;
+    answer_->log.finish(dropped);
+  }
+  return {};
 }
 
 std::string ContainerTail::logs_path() const {
   // Podman reads the time as a floating-point number, and sends only what is later.
   const int64_t margin_ns = engine_->is_podman() ? 1000 : 0;
-  const int64_t since_ns = std::max<int64_t>(place_.since_ns - margin_ns, 0);
+  const int64_t since_ns =
+      from_ == From::beginning ? 0 : std::max<int64_t>(place_.since_ns - margin_ns, 0);
   std::string since = seconds_text(since_ns);
   if (const int64_t rest = since_ns % second_ns; rest != 0) since += fmt::format(".{:09}", rest);
-  return fmt::format("/containers/{}/logs?follow=1&since={}&stderr=1&stdout=1&tail=&timestamps=1",
-                     container_id_, since);
+  return fmt::format(
+      "/containers/{}/logs?follow={:d}&since={}&stderr=1&stdout=1&tail=&timestamps=1",
+      container_id_, !rotation_.needs_polling, since);
 }
 
 // Once through the logs, until they end.
 Task<Result<>> ContainerTail::follow(StopToken stop) {
-  CO_TRY(const auto about,
-         co_await engine_->get(fmt::format("/containers/{}/json", container_id_), stop));
+  from_ = std::exchange(next_from_, std::nullopt).value_or(From::place);
+  auto inspected = co_await engine_->get(fmt::format("/containers/{}/json", container_id_), stop);
+  has_rest_ |= is_leaving_ && end_read_.empty() && !inspected &&
+               inspected.error().kind() != ErrorKind::not_found;
+  CO_TRY(const auto about, std::move(inspected));
   const JsonNode state = about.root()["State"];
   const bool has_terminal = about.root()["Config"]["Tty"].boolean();
   const bool is_alive = state["Running"].boolean();
   const std::string finished(state["FinishedAt"].text());
+  rotation_ = rotation_of(about.root()["HostConfig"]);
   CO_TRY(about.check());
   // One that has ended has nothing new to say since we have read to the end. The engine's clock and
   // ours need not agree.
   if (!is_alive && !finished.empty() && finished == end_read_) co_return Result<>();
   if (is_alive && is_leaving_) co_return Result<>();
+  end_read_.clear();
   set_running(true);
   CO_TRY(std::string url, co_await engine_->url_of(logs_path(), stop));
   TaskGroup filling(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
@@ -315,8 +286,12 @@ Task<Result<>> ContainerTail::follow(StopToken stop) {
       net::AnswerStream::fill(stream, engine_->client(), std::move(request), give_up.get_token()));
   const auto form = has_terminal ? LogStream::Form::terminal : LogStream::Form::frames;
   const auto read = co_await this->read(stream, form, is_alive, give_up.get_token());
-  is_cut_ = !read && (is_cut_ || stream->status() == 200);
-  if (read && !is_alive && !answer_) end_read_ = finished;
+  // With 501, the log driver keeps nothing. With 409, the container is being removed.
+  const auto code = stream->status();
+  has_rest_ = !read && code != 501 &&
+              (has_rest_ || code == 200 || (is_leaving_ && code != 404 && code != 409));
+  has_rest_ |= next_from_ || (is_alive && rotation_.needs_polling);
+  if (read && !is_alive && !answer_ && !next_from_) end_read_ = finished;
   if (answer_ && !answer_->log.holds_text() && !answer_->has_held()) answer_.reset();
   give_up.request_stop();
   co_await filling.join();
@@ -353,7 +328,8 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
     const SteadyTime now = environment_.clock.steady();
     if (!backlog_end) {
       backlog_end = now + backlog_time_max;
-      if (answer_ && answer_->has_held()) co_await let_go(stop);
+      const bool was_broken = !rotation_.needs_polling && from_ == From::place;
+      if (was_broken && answer_ && answer_->has_held()) co_await let_go(stop);
       begin_answer(form);
     }
     LogStream& log = answer_->log;
@@ -361,6 +337,9 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
     for (const Output output : {Output::standard, Output::error})
       if (now > *backlog_end) limit_skipping(skipped.of(output), log.held_bytes(output));
     const Result<> fed = log.feed(bytes, lines, now);
+    // If its oldest archive is older than the time asked for, the engine leaves out all archives.
+    if (rotation_.compresses && from_ == From::place && begins_behind_place(lines))
+      co_return ask_again(From::beginning);
     const auto is_known = [&](const LogLine& line) {
       return line.timestamp_ns < skipped.of(line.output).timestamp_ns;
     };
@@ -374,6 +353,8 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
     if (!answer_->has_held()) due_ = log.deadline().value_or(now + open_line_wait);
     CO_TRY(fed);
     if (bytes.empty()) break;
+    if (is_alive && co_await may_have_skipped_files(environment_.clock.steady() - now, stop))
+      co_return ask_again(From::place);
   }
   co_await let_go(stop);
   co_return Result<>();
@@ -403,14 +384,15 @@ Task<Result<>> ContainerTail::hand_on(std::vector<LogLine> lines, StopToken stop
   Place& skipped = answer_->skipped;
   const auto batch = std::make_shared<Batch>();
   Place reached = place_;
-  // An answer begins with the last known line, as long as the engine has that.
-  if (!lines.empty() && !std::exchange(answer_->has_lines, true) && place_.latest().count > 0 &&
-      lines.front().timestamp_ns > place_.latest().timestamp_ns) {
+  if (begins_behind_place(lines)) {
     count_gap(environment_.metrics, "rotated");
     logger_.warn("the log was rotated while it wasn't followed, so lines may be missing");
   }
+  answer_->has_lines |= !lines.empty();
   for (LogLine& line : lines) {
-    if (!answer_->remove_known(line)) continue;
+    const bool is_before_place =
+        !answer_->has_passed_latest && line.timestamp_ns < skipped.since_ns;
+    if ((from_ == From::beginning && is_before_place) || !answer_->remove_known(line)) continue;
     // Nothing that comes after a new line can have been delivered.
     if (!line.is_open) limit_skipping(skipped.of(other_than(line.output)), line.other_held_bytes);
     move_behind(line, reached);

@@ -3,7 +3,6 @@
 
 #include <array>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -12,65 +11,14 @@
 #include "components/loki/shared/forwarder.h"
 #include "components/loki/shared/stream_room.h"
 #include "components/loki/source/docker/log_stream.h"
-#include "components/shared/cursors/saved_positions.h"
+#include "components/loki/source/docker/places.h"
 #include "components/shared/docker_engine.h"
 #include "components/shared/outgoing/storage/reader_route.h"
-#include "components/shared/positions.h"
 #include "net/http/client/answer_stream.h"
 #include "signals/relabel.h"
 #include "signals/series.h"
 
 namespace alloy::loki::source_docker {
-
-// The time of the latest line, and the number of lines with that time.
-struct OutputPlace {
-  int64_t timestamp_ns = 0;
-  uint64_t count = 0;
-  size_t open_bytes = 0;  // So much of a further line with that time has gone on in pieces.
-  friend auto operator<=>(const OutputPlace&, const OutputPlace&) = default;
-};
-
-// A position. Each output has its own, because a long line has the time of its first part, and the
-// other output goes on until the last part has come.
-struct Place {
-  int64_t since_ns = 0;  // Reading goes on here. It never passes a line that is still open.
-  std::array<OutputPlace, 2> outputs = {};  // The index is the Output.
-  // So many lines of each output have followed the line with the latest time. Once the engine's
-  // clock has been set back, only this tells new lines from known ones.
-  std::array<uint64_t, 2> followers = {};
-
-  OutputPlace& of(Output output) { return outputs[static_cast<size_t>(output)]; }
-  OutputPlace latest() const { return std::max(outputs[0], outputs[1]); }
-};
-
-// The positions of a component's tails. They are stored in the same file as in Grafana Alloy, which
-// only contains seconds, and exactly in a second file.
-class Places {
- public:
-  // Blocks, as save() does.
-  static Result<std::shared_ptr<Places>> open(const std::string& folder,
-                                              outgoing::StoredData* stored);
-
-  // The furthest place of a container, whatever its labels were then.
-  Place get(const std::string& container_id) const;
-  void put(const std::string& container_id, const std::string& labels, Place place);
-  void forget(const std::string& container_id);
-  // Returns the ids of all containers with a place.
-  std::set<std::string> containers() const;
-  // The position file has the same format as Grafana Alloy's, with whole seconds.
-  std::string text(const std::string& container_id, const std::string& labels) const;
-  Result<> save();
-  std::vector<PositionsOwner::File> files() const;
-
- private:
-  Places(std::unique_ptr<PositionsFile> seconds, std::unique_ptr<PositionsFile> exact)
-      : seconds_(std::move(seconds)), exact_(std::move(exact)) {}
-
-  Place get(const PositionKey& key, const std::string& seconds) const;
-
-  std::unique_ptr<PositionsFile> seconds_;
-  std::unique_ptr<PositionsFile> exact_;
-};
 
 // Counts a place where a log may lack lines that the engine no longer has.
 void count_gap(MetricRegistry& metrics, std::string reason);
@@ -101,6 +49,9 @@ class ContainerTail {
   // since discovery may be faster than the receivers. Otherwise, it stops reading at once.
   static Task<> leave(std::shared_ptr<ContainerTail> self, StopToken stop);
   bool is_leaving() const { return is_leaving_; }
+  // A rest is a part of the log that may be unread. It counts as a gap if it can't be fetched.
+  bool has_rest() const { return has_rest_; }
+  void expect_rest() { has_rest_ = true; }
 
   const std::string& container_id() const { return container_id_; }
   const LabelSet& labels() const { return labels_; }
@@ -130,6 +81,18 @@ class ContainerTail {
     bool has_held() const { return !held[0].text.empty() || !held[1].text.empty(); }
   };
 
+  // Says how the engine rotates the log, which decides what its answers may leave out.
+  struct Rotation {
+    bool keeps_files = false;
+    bool compresses = false;
+    bool needs_polling = false;
+  };
+  enum class From : unsigned char { place, beginning };
+
+  Rotation rotation_of(JsonNode host_config) const;
+  Task<bool> may_have_skipped_files(Duration stall, StopToken stop);
+  bool begins_behind_place(const std::vector<LogLine>& lines) const;
+  Result<> ask_again(From from);
   Task<Result<>> follow(StopToken stop);
   Task<Result<>> read(std::shared_ptr<net::AnswerStream> stream, LogStream::Form form,
                       bool is_alive, StopToken stop);
@@ -158,10 +121,15 @@ class ContainerTail {
   // The open lines of an answer that has broken off are kept until the engine answers again.
   std::unique_ptr<Answer> answer_;
   SteadyTime due_ = {};  // They wait until then at most.
+  Rotation rotation_;
+  Duration stalled_for_ = {};      // The receivers have held up the present answer for so long.
+  From from_ = From::place;        // The present request asks from here.
+  std::optional<From> next_from_;  // If it is set, the next request is due at once.
   StopSource reading_;
   bool is_leaving_ = false;
-  bool is_cut_ = false;   // The last answer has broken off.
-  std::string end_read_;  // When the container ended, once its logs have been read after that.
+  bool has_rest_ = false;
+  bool is_given_up_ = false;  // The last attempts have all failed.
+  std::string end_read_;      // When the container ended, once its logs have been read after that.
   mutable Mutex mutex_;
   bool is_running_ GUARDED_BY(mutex_) = false;
   std::string last_error_ GUARDED_BY(mutex_);

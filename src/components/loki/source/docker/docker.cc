@@ -247,12 +247,20 @@ Task<> Docker::reconcile() {
     if (!is_same) ending.push_back(id);
   }
   for (const std::string& id : ending) find_followed(id)->stop.request_stop();
+  std::set<std::string> settled;  // Their logs have been read, or counted as gaps.
   for (const std::string& id : ending) {
+    const auto tail = find_followed(id)->tail;
     co_await end(id);
+    if (!tail->has_rest()) settled.insert(id);
     forget_target(id);
   }
-  for (const auto& [id, labels] : wanted)
-    if (find_followed(id) == nullptr) begin(id, labels);
+  for (const auto& [id, labels] : wanted) {
+    if (find_followed(id) != nullptr) continue;
+    // finish_ended() counts the gaps of the targets that the last run has stored.
+    const bool has_rest = !settled.contains(id) && targets_->all_of(id).empty();
+    begin(id, labels);
+    if (has_rest) find_followed(id)->tail->expect_rest();
+  }
 }
 
 Task<> Docker::end(std::string id) {
@@ -367,6 +375,7 @@ Task<> Docker::finish_ended(std::set<std::string> ids, StopToken stop) {
       continue;
     }
     begin(id, labels.build());
+    find_followed(id)->tail->expect_rest();
     changed_.notify();
   }
 }

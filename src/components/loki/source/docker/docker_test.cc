@@ -445,5 +445,40 @@ TEST_CASE_FIXTURE(Fixture, "an open line is passed on when the engine has rotate
   CHECK((collector->lines() == expected));
 }
 
+TEST_CASE_FIXTURE(Fixture, "an engine that fails when a target leaves is asked again for a while") {
+  int failures = 1000;
+  SUBCASE("it recovers") { failures = 4; }
+  SUBCASE("it keeps failing") {}
+  SUBCASE("it keeps failing beside an open answer") { engine.keep_open(); }
+  engine.set_logs("a", "1970-01-01T00:00:01Z one\n");
+  REQUIRE(update(target_a));
+  docker.start();
+  REQUIRE(docker.wait_until([&] { return collector->lines().size() == 1; }));
+  engine.failing_looks = failures;
+  engine.set_logs("a", "1970-01-01T00:00:01Z one\n1970-01-01T00:00:02Z last words\n");
+  engine.set_finished("1970-01-01T00:00:02Z");
+  REQUIRE(update("[]"));
+  REQUIRE(docker.wait_until([&] { return engine.looks() >= 2; }));
+  REQUIRE(docker.wait_until([&] {
+    docker.clock().advance(5s);
+    return !docker.shown_debug_info().contains("job");
+  }));
+  CHECK(collector->lines().size() == (failures == 4 ? 2U : 1U));
+  CHECK(docker.metric("loki_source_docker_log_gaps_total") == (failures == 4 ? 0 : 1));
+}
+
+TEST_CASE_FIXTURE(Fixture, "a container that is removed before its first read counts as one gap") {
+  REQUIRE(update("[]"));
+  docker.start();
+  for (const char* round : {"fresh", "stale"}) {
+    REQUIRE(update(target_a, fmt::format("labels = {{n = \"{}\"}}", round)));
+    REQUIRE(docker.wait_until([&] {
+      const std::string shown = docker.shown_debug_info();
+      return shown.contains(round) && shown.contains("No such container");
+    }));
+    CHECK(docker.metric("loki_source_docker_log_gaps_total") == 1);
+  }
+}
+
 }  // namespace loki
 }  // namespace alloy

@@ -22,6 +22,9 @@ constexpr JoinLimits line_limits = {.quiet_max = 60s, .age_max = 60s, .bytes_max
 constexpr size_t recent_parts_max = 2048;
 // With a terminal, the engine writes its errors between the parts.
 constexpr std::string_view engine_error = "Error grabbing logs: ";
+// Docker 20.10 may go back to the start of a new file of the driver `local` in the middle of a
+// record. Its file is intact, so the next answer has the whole line.
+constexpr std::string_view local_record_start = "\n\x06std";
 
 enum class Kind : unsigned char { standard_input, standard_output, standard_error, system_error };
 
@@ -98,6 +101,8 @@ Result<> LogStream::take_frames(std::string_view& rest, std::vector<LogLine>& li
     std::string_view payload = rest.substr(head_size, size);
     if (kind == Kind::system_error)
       return fail(fmt::format("error from daemon in stream: {}", payload));
+    if (engine_ == Engine::docker && payload.contains(local_record_start))
+      return fail("the engine has sent a damaged line");
     while (!payload.empty()) {
       const size_t end = std::min(payload.find('\n'), payload.size() - 1) + 1;
       take_part(kind == Kind::standard_error ? Output::error : Output::standard,
@@ -165,7 +170,8 @@ bool LogStream::is_repeated(Output output, int64_t timestamp_ns, std::string_vie
   const bool is_continuation = open(output) && timestamp_ns >= last.timestamp_ns;
   const bool is_old =
       timestamp_ns < std::max(last_[0].timestamp_ns, last_[1].timestamp_ns) ||
-      (timestamp_ns == last.timestamp_ns && (last.is_continuation || has_fine_clock_));
+      (timestamp_ns == last.timestamp_ns &&
+       (last.is_continuation || has_fine_clock_ || (has_nanoseconds_ && !has_coarse_clock_)));
   if (is_old && !is_continuation) {
     if (const auto found = std::ranges::find(recent_, hash); found != recent_.end()) {
       repeats_left_ = static_cast<size_t>(recent_.end() - found) - 1;
@@ -175,7 +181,10 @@ bool LogStream::is_repeated(Output output, int64_t timestamp_ns, std::string_vie
   const Duration step(timestamp_ns > last.timestamp_ns && last.timestamp_ns > 0
                           ? timestamp_ns - last.timestamp_ns
                           : 0);
+  // A slow log has no short steps. The coarse clock of Windows counts in units of 100 ns.
+  has_coarse_clock_ |= !is_continuation && timestamp_ns == last.timestamp_ns;
   has_fine_clock_ |= step < 500us && step % 1us != 0ns;
+  has_nanoseconds_ |= step % 100ns != 0ns;
   last = {.timestamp_ns = timestamp_ns, .is_continuation = is_continuation};
   recent_.push_back(hash);
   if (recent_.size() > recent_parts_max) recent_.pop_front();

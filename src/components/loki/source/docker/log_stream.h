@@ -88,6 +88,8 @@ class LogStream {
   std::deque<size_t> recent_;    // The hashes of the latest parts of both outputs.
   size_t repeats_left_ = 0;      // The engine is about to repeat so many of them.
   bool has_fine_clock_ = false;  // No two lines get the same time from the engine.
+  bool has_nanoseconds_ = false;
+  bool has_coarse_clock_ = false;  // Two lines have had the same time.
   SteadyTime now_;
   uint64_t untimed_ = 0;
 };

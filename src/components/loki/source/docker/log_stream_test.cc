@@ -147,6 +147,16 @@ TEST_CASE("a single line that the engine repeats is known by its nanoseconds") {
   CHECK(reader.seen() == Lines{"out 2000000000 a", "out 2000004321 a"});
 }
 
+TEST_CASE("a repeated line of a slow log is left out, unless other lines have shared a time") {
+  const std::string line = "1970-01-01T00:00:02.200004321Z a\n";
+  Reader fine(LogStream::Form::terminal);
+  fine.feed(timed(second, "x\n") + line + line);
+  CHECK(fine.lines.size() == 2);
+  Reader coarse(LogStream::Form::terminal);
+  coarse.feed(timed(second, "x\n") + timed(second, "y\n") + line + line);
+  CHECK(coarse.lines.size() == 4);
+}
+
 TEST_CASE("repeated parts don't get into a line that is open") {
   const std::string dots(16 << 10, '.');
   const std::string part = frame(2, timed(second, dots));
@@ -161,6 +171,9 @@ TEST_CASE("an error of the engine, or another kind of stream, ends it") {
   std::vector<LogLine> lines;
   CHECK(LogStream(LogStream::Form::frames).feed(frame(3, "broken"), lines).error().message() ==
         "error from daemon in stream: broken");
+  CHECK_FALSE(
+      LogStream(LogStream::Form::frames).feed(frame(1, timed(first, "cut\n\x06stdout\n")), lines));
+  CHECK(lines.empty());
   CHECK(LogStream(LogStream::Form::frames).feed("HTTP/1.1", lines).error().message() ==
         "unrecognized stream: 72");
   CHECK(!LogStream(LogStream::Form::frames)

@@ -34,6 +34,13 @@ class FakeEngine {
     const MutexLock lock(mutex_);
     logs_[id] = std::move(logs);
   }
+  // The driver `local` keeps rotated files and compresses them.
+  void set_local_driver() { is_local_ = true; }
+  // As in Docker 20.10, a request with a time doesn't get these lines.
+  void set_archives(std::string lines) {
+    const MutexLock lock(mutex_);
+    archives_ = std::move(lines);
+  }
   // The next answer ends only when end_answer() is called.
   void keep_open() { keeps_open_ = true; }
   void end_answer() { may_end_.notify(); }
@@ -60,6 +67,7 @@ class FakeEngine {
   }
 
   std::atomic<bool> is_podman = false;
+  std::atomic<int> failing_looks = 0;  // So many further requests about containers fail.
 
  private:
   static Task<net::ServerResponse> answer(FakeEngine* self, net::ServerRequest request) {
@@ -72,18 +80,21 @@ class FakeEngine {
     for (const auto& [id, logs] : self->logs_) {
       if (request.path == fmt::format("/v1.44/containers/{}/json", id)) {
         ++self->looks_;
+        if (self->failing_looks-- > 0) co_return net::ServerResponse{.status = 500};
         co_return net::ServerResponse{
             .body =
                 fmt::format(R"({{"Config":{{"Tty":{}}},"State":{{"Running":{},)"
-                            R"("FinishedAt":"{}"}}}})",
-                            self->has_terminal_.load(), self->finished_.empty(), self->finished_)};
+                            R"("FinishedAt":"{}"}},"HostConfig":{{"LogConfig":{{"Type":"{}"}}}}}})",
+                            self->has_terminal_.load(), self->finished_.empty(), self->finished_,
+                            self->is_local_ ? "local" : "json-file")};
       }
       if (request.path != fmt::format("/v1.44/containers/{}/logs", id)) continue;
       const size_t begin = request.query.find("since=") + 6;
       self->sinces_.push_back(request.query.substr(begin, request.query.find('&', begin) - begin));
-      if (!self->keeps_open_.exchange(false)) co_return net::ServerResponse{.body = logs};
+      const std::string text = self->sinces_.back() == "0" ? self->archives_ + logs : logs;
+      if (!self->keeps_open_.exchange(false)) co_return net::ServerResponse{.body = text};
       net::ServerResponse response;
-      response.stream = [self, text = logs](std::shared_ptr<net::BodyWriter> writer) {
+      response.stream = [self, text](std::shared_ptr<net::BodyWriter> writer) {
         return send_and_break(self, text, std::move(writer));
       };
       co_return response;
@@ -102,7 +113,9 @@ class FakeEngine {
   Event may_end_;
   std::atomic<bool> keeps_open_ = false;
   std::atomic<bool> has_terminal_ = true;
+  std::atomic<bool> is_local_ = false;
   mutable Mutex mutex_;
+  std::string archives_ GUARDED_BY(mutex_);
   std::map<std::string, std::string> logs_ GUARDED_BY(mutex_);
   std::string finished_ GUARDED_BY(mutex_);
   size_t looks_ GUARDED_BY(mutex_) = 0;

@@ -1,0 +1,71 @@
+// Stores how far the log of each container has been delivered.
+#pragma once
+
+#include <array>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "components/loki/source/docker/log_stream.h"
+#include "components/shared/cursors/saved_positions.h"
+#include "components/shared/positions.h"
+
+namespace alloy::loki::source_docker {
+
+inline constexpr int64_t second_ns = 1'000'000'000;
+inline std::string seconds_text(int64_t timestamp_ns) {
+  return std::to_string(timestamp_ns / second_ns);
+}
+
+// The time of the latest line, and the number of lines with that time.
+struct OutputPlace {
+  int64_t timestamp_ns = 0;
+  uint64_t count = 0;
+  size_t open_bytes = 0;  // So much of a further line with that time has gone on in pieces.
+  friend auto operator<=>(const OutputPlace&, const OutputPlace&) = default;
+};
+
+// A position. Each output has its own, because a long line has the time of its first part, and the
+// other output goes on until the last part has come.
+struct Place {
+  int64_t since_ns = 0;  // Reading goes on here. It never passes a line that is still open.
+  std::array<OutputPlace, 2> outputs = {};  // The index is the Output.
+  // So many lines of each output have followed the line with the latest time. Once the engine's
+  // clock has been set back, only this tells new lines from known ones.
+  std::array<uint64_t, 2> followers = {};
+
+  OutputPlace& of(Output output) { return outputs[static_cast<size_t>(output)]; }
+  OutputPlace latest() const { return std::max(outputs[0], outputs[1]); }
+};
+
+// The positions of a component's tails. They are stored in the same file as in Grafana Alloy, which
+// only contains seconds, and exactly in a second file.
+class Places {
+ public:
+  // Blocks, as save() does.
+  static Result<std::shared_ptr<Places>> open(const std::string& folder,
+                                              outgoing::StoredData* stored);
+
+  // The furthest place of a container, whatever its labels were then.
+  Place get(const std::string& container_id) const;
+  void put(const std::string& container_id, const std::string& labels, Place place);
+  void forget(const std::string& container_id);
+  // Returns the ids of all containers with a place.
+  std::set<std::string> containers() const;
+  // The position file has the same format as Grafana Alloy's, with whole seconds.
+  std::string text(const std::string& container_id, const std::string& labels) const;
+  Result<> save();
+  std::vector<PositionsOwner::File> files() const;
+
+ private:
+  Places(std::unique_ptr<PositionsFile> seconds, std::unique_ptr<PositionsFile> exact)
+      : seconds_(std::move(seconds)), exact_(std::move(exact)) {}
+
+  Place get(const PositionKey& key, const std::string& seconds) const;
+
+  std::unique_ptr<PositionsFile> seconds_;
+  std::unique_ptr<PositionsFile> exact_;
+};
+
+}  // namespace alloy::loki::source_docker
