@@ -20,6 +20,8 @@ constexpr Duration pod_timeout = 30s;
 constexpr Duration backoff_min = 10ms;
 constexpr Duration backoff_max = 45s;
 constexpr double backoff_jitter = 0.3;
+// The kubelet rotates a log no more often than this, unless it is told otherwise.
+constexpr Duration rotation_interval = 10s;
 // The pause is shorter for a container that is about to run: its log may be rotated soon after.
 constexpr Duration start_pause_max = 1500ms;
 // The kubelet restarts a container at once after its first crash, and may remove that log a second
@@ -351,7 +353,10 @@ Task<Result<>> PodTailer::hand_on(PodLogReader* reader, std::string* rest, PodLo
     if (held_ && held_->timestamp_ns != batch->lines.front().timestamp_ns) co_await let_go(stop);
     has_worked_ = true;
     rhythm_.note(environment_.clock.steady());
-    CO_TRY(co_await deliver(batch, reader->position(), std::move(stop)));
+    const SteadyTime began = environment_.clock.steady();
+    CO_TRY(co_await deliver(batch, reader->position(), stop));
+    if (run == Run::current && environment_.clock.steady() - began >= rotation_interval)
+      co_await note_skipped_files(std::move(stop));
   }
   if (!held_ && (rest->empty() || is_overdue())) due_.reset();
   if (!due_ && !rest->empty()) due_ = environment_.clock.steady() + open_line_wait;
@@ -394,6 +399,20 @@ void PodTailer::note_losses(PodLogReader& reader, Run run) {
     environment_.gaps("rotated").add();
     logger_.warn("the log was rotated while it wasn't followed, so lines may be missing");
   }
+}
+
+// The kubelet's follower goes from its file to the newest one, and no request gets those between.
+Task<> PodTailer::note_skipped_files(StopToken stop) {
+  const auto beginning = co_await settings_.client->get(
+      kubernetes::core_path(target_.name_space, "pods", target_.pod) + "/log?container=" +
+          net::escape_query(target_.container) + "&limitBytes=64&timestamps=true",
+      pod_timeout, std::move(stop));
+  std::vector<PodLogLine> lines;
+  if (beginning)
+    PodLogReader(PodLogPosition{}).read(*beginning, PodLogReader::Part::last, 0, lines);
+  if (lines.empty() || !position_ || lines.front().timestamp_ns <= position_->last_ns) co_return;
+  environment_.gaps("rotated").add();
+  logger_.warn("the log was rotated while the receivers were full, so lines may be missing");
 }
 
 Task<Result<>> PodTailer::deliver(std::shared_ptr<Batch> batch, PodLogPosition behind,

@@ -101,6 +101,7 @@ class PodTailer {
   Task<> let_go(StopToken stop);
   Task<Result<>> deliver(std::shared_ptr<Batch> batch, PodLogPosition behind, StopToken stop);
   bool is_overdue() const { return due_ && environment_.clock.steady() >= *due_; }
+  Task<> note_skipped_files(StopToken stop);
   void note_losses(PodLogReader& reader, Run run);
   Task<bool> has_ended(StopToken stop);
   Task<Name> look_up_name(StopToken stop);

@@ -273,6 +273,19 @@ TEST_CASE("loki.source.kubernetes begins with a run that has crashed just before
   }
 }
 
+TEST_CASE("loki.source.kubernetes counts a log that was rotated while its receivers were full") {
+  Fixture f;
+  f.server.add_log_line(log_path, "2024-01-01T00:00:01Z one");
+  f.start();
+  REQUIRE(f.has_lines(1));
+  f.server.answer_with(log_path, "2024-01-01T00:00:09Z nine\n");
+  f.collector->refuse(15);
+  f.server.add_log_line(log_path, "2024-01-01T00:00:02Z two");
+  REQUIRE(f.has_lines(2));
+  CHECK(f.source.wait_until(
+      [&] { return f.source.metric("loki_source_kubernetes_log_gaps_total") == 1; }));
+}
+
 TEST_CASE("loki.source.kubernetes counts a log that was rotated between two connections") {
   Fixture f;
   f.server.answer_with(
