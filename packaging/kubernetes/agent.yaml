@@ -96,6 +96,16 @@ data:
         replacement   = "/var/log/pods/*$1/*.log"
       }
 
+      // The folder of a static pod has a hash in place of the uid. Any pod can set the annotation,
+      // so the path also has the pod's own namespace and name.
+      rule {
+        source_labels = ["namespace", "pod", "__meta_kubernetes_pod_annotation_kubernetes_io_config_mirror", "container"]
+        separator     = "_"
+        regex         = "([^_]+_[^_]+_[0-9a-f-]+)_([^_]+)"
+        target_label  = "__path__"
+        replacement   = "/var/log/pods/$1/$2/*.log"
+      }
+
       // A container with several ports is several targets, but has one log.
       rule {
         action = "labelkeep"

@@ -92,6 +92,7 @@ def start_kubelet(folder, enter):
                                                "certificate-authority": str(api.certificate.cert)}}],
         "users": [{"name": "c", "user": {"token": "boss"}}],
         "contexts": [{"name": "c", "context": {"cluster": "c", "user": "c"}}]}))
+    (folder / "static-pods").mkdir()
     (folder / "kubelet.yaml").write_text(json.dumps({
         "apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration", "cgroupDriver": "cgroupfs",
         "failSwapOn": False, "containerRuntimeEndpoint": f"unix://{CONTAINERD}", "makeIPTablesUtilChains": False,
@@ -99,7 +100,7 @@ def start_kubelet(folder, enter):
         "imageGCHighThresholdPercent": 100, "tlsCertFile": api.certificate.cert,
         "tlsPrivateKeyFile": api.certificate.key, "authentication": {"x509": {"clientCAFile": client.cert}},
         "containerLogMaxSize": "200Ki", "containerLogMaxFiles": 20, "containerLogMonitorInterval": "3s",
-        "featureGates": {"KubeletCrashLoopBackOffMax": True},
+        "featureGates": {"KubeletCrashLoopBackOffMax": True}, "staticPodPath": folder / "static-pods",
         "crashLoopBackOff": {"maxContainerRestartPeriod": "10s"}}, default=str))
     server = enter(Process(["kubelet", f"--config={folder}/kubelet.yaml", f"--kubeconfig={folder}/kubeconfig",
                             "--hostname-override=n1", f"--node-ip={NODE_ADDRESS}"], folder, "kubelet"))

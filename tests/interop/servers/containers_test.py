@@ -20,8 +20,10 @@ from peers import ALLOY, Alloy, Story, eventually, http
 
 MANIFEST = pathlib.Path(__file__).parents[3] / "packaging/kubernetes/agent.yaml"
 SERVERS = pathlib.Path(tempfile.gettempdir())
-# A kill repeats what has arrived within so many seconds before it.
+# A kill repeats what has arrived within so many seconds before it, and the stored backlog, which takes as long.
 UNDER_WAY = 2
+# The backend has noted the last request of a killed agent within so many seconds.
+LAST_REQUEST = 1
 WRITER = 'loki.write "w" {\nendpoint {\nurl = "%s"\nbatch_wait = "200ms"\n}\n}\n'
 # It prints three lines and its last words, and fails twice.
 CRASHING = "echo >> /kept/runs; n=$(wc -l < /kept/runs); for i in a b c; do echo $n $i; done; " \
@@ -74,6 +76,9 @@ class Backend(Server):
                     found[line].append(when)
         return found
 
+    def first_arrival_after(self, moment):
+        return min((when for lines in self.streams.values() for _, when in lines if when > moment), default=moment)
+
     def count(self, character, **labels):
         return sum(line.count(character) * len(times) for line, times in self.lines(**labels).items())
 
@@ -85,17 +90,18 @@ class ContainerStory(Story):
         self.backend = self.enter(Backend())
         self.kills = []
 
-    def check(self, expected, **labels):
-        """Checks that exactly these lines arrive, and that only a kill repeats any."""
+    def check(self, expected, spans_kills=True, **labels):
+        """Checks that exactly these lines arrive, and that only those under way at a kill are repeated."""
         with self.subTest(**labels):
             with contextlib.suppress(AssertionError):
                 eventually(lambda: expected[-1] in self.backend.lines(**labels), 15, step=1)
             lines = self.backend.lines(**labels)
             copies = [(line, first, second) for line, times in lines.items() for first, second in zip(times, times[1:])]
             print(f"{labels}: {len(lines)} of {len(expected)} lines, {len(copies)} copies", flush=True)
+            outages = [(kill, self.backend.first_arrival_after(kill + LAST_REQUEST)) for kill in self.kills if spans_kills]
             faults = {"missing": set(expected) - set(lines), "strange": set(lines) - set(expected), "repeated": {
                 line for line, first, second in copies
-                if not any(kill - UNDER_WAY < first and kill < second for kill in self.kills)}}
+                if not any(kill - UNDER_WAY < first < back + UNDER_WAY and kill < second for kill, back in outages)}}
             self.assertEqual({kind: [(line[:20], len(line)) for line in sorted(found)[:8]]
                               for kind, found in faults.items() if found}, {})
 
@@ -137,6 +143,15 @@ class Kubelet(ContainerStory):
             "containers": [{"name": name, "command": ["sh", "-c", script],
                             "volumeMounts": [{"name": "kept", "mountPath": "/kept"}]}]}))
 
+    def static_pod(self, name, script):
+        """Returns the file that keeps the pod alive. The kubelet adds the node's name to the pod's."""
+        file = SERVERS / f"{name}.json"
+        file.write_text(json.dumps({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "namespace": "d"},
+                                    "spec": on_node({"containers": [{"name": name, "command": ["sh", "-c", script]}]})}))
+        file = file.rename(SERVERS / "static-pods" / file.name)
+        self.addCleanup(file.unlink, missing_ok=True)
+        return file
+
     def status(self, name, namespace="d"):
         return self.api.ask("GET", f"/api/v1/namespaces/{namespace}/pods/{name}")["status"]
 
@@ -174,6 +189,7 @@ class Kubelet(ContainerStory):
 
     def test_the_shipped_agent_collects_each_line_through_two_kills(self):
         self.start_agent()
+        static = self.static_pod("static", counting(60, 5, 10) + "; sleep 999")
         self.pod("crashing", CRASHING)
         for job in ("job-1", "job-2", "job-3"):
             self.pod(job, "seq 50")
@@ -196,6 +212,8 @@ class Kubelet(ContainerStory):
         for job in ("job-1", "job-2", "job-3"):
             self.check([str(n) for n in range(1, 51)], pod=job)
         self.check(counted(20000, 100), pod="rotating")
+        self.check(counted(300, 10), namespace="d", pod="static-n1", container="static")
+        static.unlink()
         self.check(counted(80, 40000), pod="long", stream="stderr")
         self.check(counted(80, 50000), pod="long", stream="stdout")
         self.check(counted(400, 10), pod="endless", stream="stdout")
@@ -205,8 +223,9 @@ class Kubelet(ContainerStory):
         under_way = sum(line.count(".") for line, times in self.backend.lines(pod="endless").items() for when in times
                         if any(abs(when - kill) < UNDER_WAY for kill in self.kills))
         self.assertTrue(40e6 <= dots <= 40e6 + min(under_way, len(self.kills) * (5 << 20)), dots)
-        self.check([str(n) for n in range(1, 51)], pod="job-away")
-        self.check(CRASHED[:7], pod="crashing-away")  # containerd keeps the open line of a live container.
+        self.check([str(n) for n in range(1, 51)], spans_kills=False, pod="job-away")
+        # containerd keeps the open line of a live container.
+        self.check(CRASHED[:7], spans_kills=False, pod="crashing-away")
         self.check(CRASHED, pod="crashing")
         self.api.ask("DELETE", "/api/v1/namespaces/d/pods")
         eventually(lambda: not any("/pods/d_" in path or re.search(r"/var/l.*\(deleted\)", path)
@@ -283,6 +302,53 @@ class Docker(ContainerStory):
         self.check(["x" + "é" * 8191 + "\ufffd" * 2 + "é" * 6808], name="/terminal")
         eventually(lambda: self.backend.count("!", name="/huge"), 5, "the end of the huge line", step=1)
         self.assertEqual(self.backend.count(".", name="/huge"), 5000000)
+
+    def test_rotated_files_that_the_engine_leaves_out_are_asked_for(self):
+        config = WRITER % self.backend.url + """
+            otelcol.receiver.loki "full" {
+              output { logs = [otelcol.processor.memory_limiter.full.input] }
+            }
+            otelcol.processor.memory_limiter "full" {
+              check_interval = "100ms"
+              limit          = "<limit>"
+              output { logs = [otelcol.processor.attributes.raw.input] }
+            }
+            otelcol.processor.attributes "raw" {
+              action {
+                key    = "loki.format"
+                value  = "raw"
+                action = "upsert"
+              }
+              output { logs = [otelcol.exporter.loki.back.input] }
+            }
+            otelcol.exporter.loki "back" { forward_to = [loki.write.w.receiver] }
+            loki.source.docker "d" {
+              host       = "unix:///run/docker.sock"
+              targets    = [{"__meta_docker_container_id" = "small", name = "small"},
+                            {"__meta_docker_container_id" = "large", name = "large"},
+                            {"__meta_docker_container_id" = "plain", name = "plain"}]
+              forward_to = [otelcol.receiver.loki.full.receiver]
+            }"""
+        logs = {"small": ("local", "20k", 1000), "large": ("local", "1m", 15000), "plain": ("json-file", "1m", 15000)}
+        for name, (driver, size, width) in logs.items():
+            self.container(name, counting(35, 50, width) + "; sleep 999", f"--log-driver={driver}",
+                           f"--log-opt=max-size={size}", "--log-opt=max-file=200")
+
+        def await_written(number):
+            eventually(lambda: int(output_of("docker", "logs", "--tail=1", "plain").split()[0]) >= number, step=1)
+
+        alloy = self.enter(Alloy(self.folder, config.replace("<limit>", "4GiB")))
+        await_written(300)
+        self.assertEqual(alloy.stop(), 0)
+        await_written(550)
+        alloy.start()
+        await_written(800)
+        self.assertEqual(alloy.reload(config.replace("<limit>", "2MiB"))[0], 200)
+        await_written(1400)
+        self.assertLess(len(self.backend.lines(name="plain")), 1300)
+        self.assertEqual(alloy.reload(config.replace("<limit>", "4GiB"))[0], 200)
+        for name, (_, _, width) in logs.items():
+            self.check(counted(1750, width), name=name)
 
     def test_a_short_job_and_a_container_that_ends_during_a_stop_are_read(self):
         self.container("ending", "echo first; until [ -e /over ]; do sleep 0.1; done; echo last")
