@@ -13,6 +13,7 @@ Result<StageChain> StageChain::create(std::span<const StageArguments> arguments,
   for (const StageArguments& stage : arguments) {
     auto made = make_stage(stage, context);
     if (!made) return fail("invalid stage config " + made.error().message());
+    (*made)->report_to(context);
     chain.stages_.push_back(*std::move(made));
     if (context.make_check) chain.stages_.push_back(context.make_check());
   }

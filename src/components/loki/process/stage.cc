@@ -24,6 +24,16 @@ void Stage::append_counts(std::string_view path, size_t index,
   append_inner_counts(own + "/", out);
 }
 
+// The input stays out of the log: a later stage may mask it, and the log may go to another tenant.
+void Stage::report_first_unmatched() {
+  unmatched_counter_ = &registry_->counter("loki_process_unmatched_lines_total",
+                                           "A count of lines that a stage couldn't use",
+                                           {{"stage", std::string(name_)}});
+  unmatched_logger_.warn(
+      "a stage couldn't use a line; further ones are only counted, and the web UI shows the last",
+      {{"stage", name_}});
+}
+
 void warn_of_hyphen(std::string_view expression, const Logger& logger) {
   const std::string_view name = find_hyphenated_name(expression);
   if (name.empty()) return;

@@ -78,6 +78,11 @@ class Stage {
     next_ = &next;
     holds_lines_ = wait_min().has_value();
   }
+  // A stage needs this before it can note input that it couldn't use.
+  void report_to(const StageContext& context) {
+    registry_ = &context.metrics;
+    unmatched_logger_ = context.logger;
+  }
 
   // Lets go of lines that are held back and whose time has come; of all of them at the end.
   virtual void flush(SteadyTime /*now*/, Run& /*run*/) {}
@@ -112,6 +117,8 @@ class Stage {
   // The stage couldn't use its input, which is the line unless another one is given.
   void note_unmatched(const Line& line, std::optional<std::string_view> input = std::nullopt) {
     constexpr size_t example_bytes_max = 200;
+    if (unmatched_counter_ == nullptr) report_first_unmatched();
+    unmatched_counter_->add();
     ++unmatched_;
     example_ = input.value_or(line.text).substr(0, example_bytes_max);
   }
@@ -122,6 +129,7 @@ class Stage {
   Stage& next() { return *next_; }
 
  private:
+  void report_first_unmatched();
   void note_too_costly(Run& run) {
     ++run.too_costly;
     note_drop("the stages before it made too much of the line");
@@ -134,6 +142,9 @@ class Stage {
   uint64_t out_ = 0;
   uint64_t dropped_ = 0;
   uint64_t unmatched_ = 0;
+  MetricRegistry* registry_ = nullptr;
+  Counter* unmatched_counter_ = nullptr;
+  Logger unmatched_logger_;
   std::string example_;
   std::string reason_;
 };

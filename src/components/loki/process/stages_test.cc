@@ -1,4 +1,6 @@
 // Single stages change lines as their arguments say.
+#include "components/loki/process/pipeline.h"
+#include "components/loki/process/stages/metrics_stage.h"
 #include "components/loki/process/testing/process_fixture.h"
 
 namespace alloy {
@@ -221,6 +223,7 @@ TEST_CASE("input that a stage can't use is counted, with an example") {
              "stage.json { expressions = {a = \"\"} }", "stage.output { source = \"none\" }",
              "stage.tenant { source = \"none\" }", "stage.labels { values = {none = \"\"} }",
              "stage.structured_metadata { values = {none = \"\"} }",
+             "stage.multiline { firstline = \"^never\" }",
              "stage.replace {\nsource = \"none\"\nexpression = \"(a)\"\n}",
              "stage.regex { expression = \"(?P<message>XYZT)\" }\nstage.eventlogmessage { }",
              extract + "stage.metrics {\nmetric.gauge {\nname = \"t\"\naction = \"set\"\n}\n}",
@@ -235,7 +238,37 @@ TEST_CASE("input that a stage can't use is counted, with an example") {
     CHECK_MESSAGE(
         shown.contains(R"("lines_unmatched","type":"attr","value":{"type":"number","value":1})"),
         shown);
+    CHECK(process.harness.metric("loki_process_unmatched_lines_total") == 1);
   }
+}
+
+TEST_CASE("each stage warns once of input that it can't use, without its text") {
+  namespace stages = loki::process;
+  Lines log;
+  const auto sink =
+      std::make_shared<LogSink>([&](std::string_view line) { log.emplace_back(line); });
+  sink->configure(LogLevel::info, LogFormat::logfmt);
+  ProcessFixture process;
+  MetricRegistry metrics;
+  Clock& clock = process.harness.clock();
+  stages::CustomMetrics custom(metrics, clock, Logger(), process.harness.services(), "");
+  std::vector<stages::StageArguments> arguments(2);
+  for (auto& stage : arguments) stage.cri.emplace();
+  const auto pipeline = stages::Pipeline::create(arguments, metrics, custom, Logger(sink),
+                                                 process.store, clock, nullptr)
+                            .value();
+  LogBatchBuilder batch;
+  const Label labels[] = {{"job", "t"}};
+  const Series* series = batch.hold(process.store.intern(labels));
+  for (int i = 0; i < 3; ++i)
+    batch.entries().push_back({.labels = series, .timestamp_ns = 1, .line = "private"});
+  stages::Run run(process.store, clock);
+  run.begin(nullptr);
+  pipeline->process(batch.batch(nullptr), run);
+  REQUIRE(log.size() == 2);
+  CHECK(log[0].contains("stage=cri"));
+  CHECK_FALSE(log[0].contains("private"));
+  CHECK(metrics.counter("loki_process_unmatched_lines_total", "", {{"stage", "cri"}}).value() == 6);
 }
 
 TEST_CASE("a time in a finer unit than its format is counted") {

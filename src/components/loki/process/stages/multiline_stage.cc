@@ -31,7 +31,7 @@ class MultilineStage final : public JoiningStage {
     const uint64_t key = line.labels.hash();
     Joiner::Group* block = is_first ? &joiner().open(key) : joiner().find(key);
     // Lines before the first block pass as they are.
-    if (block == nullptr) return pass(line, run);
+    if (block == nullptr) return pass_unmatched(line, run);
     if (is_first || joiner().is_due(*block, run.steady())) release(*block, run);
     if (is_first) set_head(*block, line, run);
     std::string_view text = line.text;

@@ -49,6 +49,25 @@ TEST_CASE("the container operator joins the parts of each stream by themselves")
   CHECK_FALSE(container.chain->is_cut_line("2024-07-01T12:00:00Z stdout F from t "));
 }
 
+TEST_CASE("records that are too long to join are counted when they are cut") {
+  const auto splits = [](OneOperator& one, const char* id) {
+    return one.metrics.counter("otelcol_operator_split_records_total", "", {{"operator_id", id}})
+        .value();
+  };
+  OneOperator container({{"type", "container"}, {"max_log_size", "4B"}});
+  container.process(
+      {"2024-07-01T12:00:00Z stdout P too long", "2024-07-01T12:00:00Z stdout F end"});
+  CHECK(splits(container, "container") == 1);
+  OneOperator joining({{"type", "recombine"},
+                       {"combine_field", "body"},
+                       {"is_last_entry", "body == 'end'"},
+                       {"max_log_size", "4B"}});
+  CHECK(joining.process({"abc", "end"}).size() == 1);
+  CHECK(splits(joining, "recombine") == 0);
+  CHECK(joining.process({"abc", "def", "end"}).size() == 3);
+  CHECK(splits(joining, "recombine") == 1);
+}
+
 TEST_CASE("a time that doesn't fit is counted instead of wrapping around") {
   OneOperator epoch(
       {{"type", "time_parser"}, {"parse_from", "body"}, {"layout_type", "epoch"}, {"layout", "s"}});

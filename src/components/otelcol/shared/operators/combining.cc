@@ -189,7 +189,7 @@ class Recombine final : public Transformer {
     RecombineSettings read = read_recombining(settings);
     read.matches_first = first_.has_value();
     field_ = read.field;
-    recombiner_.emplace(std::move(read), around,
+    recombiner_.emplace(*this, std::move(read), around,
                         [this](Entry& entry, Batch& batch) { pass(entry, batch); });
   }
 

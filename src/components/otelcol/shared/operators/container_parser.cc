@@ -50,7 +50,7 @@ ContainerParser::ContainerParser(Settings& settings, const OperatorContext& arou
       format_(settings.text("format")),
       reads_path_(settings.flag("add_metadata_from_filepath", true)),
       path_(path_expression()),
-      recombiner_(cri_recombining(settings), around,
+      recombiner_(*this, cri_recombining(settings), around,
                   [this](Entry& entry, Batch& batch) { pass(entry, batch); }) {
   settings.object("cache");  // Paths are read fast enough without one.
   if (!format_.empty() && format_ != "docker" && format_ != "crio" && format_ != "containerd")

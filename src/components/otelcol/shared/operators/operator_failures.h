@@ -28,6 +28,13 @@ class OperatorFailures {
     last = {id, last.records + 1, std::string(error.substr(0, bytes_max)),
             std::string(body.substr(0, bytes_max))};
   }
+  void note_split(const std::string& id) {
+    metrics_
+        .counter("otelcol_operator_split_records_total",
+                 "Pieces that were passed on because their record was too long to join.",
+                 {{"operator_id", id}})
+        .add();
+  }
   std::optional<Described> debug_info() const {
     const MutexLock lock(mutex_);
     Info info;

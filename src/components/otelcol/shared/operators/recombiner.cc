@@ -1,9 +1,14 @@
 #include "components/otelcol/shared/operators/recombiner.h"
 
+#include "components/otelcol/shared/operators/operator_failures.h"
+
 namespace alloy::otelcol::operators {
 
-Recombiner::Recombiner(RecombineSettings settings, const OperatorContext& around, Pass pass)
-    : settings_(std::move(settings)),
+Recombiner::Recombiner(const Operator& owner, RecombineSettings settings,
+                       const OperatorContext& around, Pass pass)
+    : owner_(owner),
+      failures_(around.failures),
+      settings_(std::move(settings)),
       clock_(around.clock),
       pass_(std::move(pass)),
       joiner_({.quiet_max = settings_.timeout,
@@ -23,6 +28,10 @@ void Recombiner::pass_on(Joiner::Group& group, Batch& batch) {
   entry.origin = {.parts = joined.deliveries};
   pass_(entry, batch);
   release_holds(std::move(joined.deliveries), batch.delivery, batch.released);
+}
+
+void Recombiner::note_split() const {
+  if (failures_ != nullptr) failures_->note_split(owner_.id());
 }
 
 void Recombiner::add(Entry& entry, bool is_match, Batch& batch) {
@@ -59,15 +68,20 @@ void Recombiner::add(Entry& entry, bool is_match, Batch& batch) {
                                        clock_.steady());
   const size_t count = group->parts();
   const bool is_too_long =
-      (settings_.entries_max > 0 && count >= settings_.entries_max) ||
-      (!head.has_match && settings_.unmatched_max > 0 && count >= settings_.unmatched_max);
-  if (!is_complete && has_room && !is_too_long) return;
+      !has_room || (settings_.entries_max > 0 && count >= settings_.entries_max);
+  const bool is_unmatched =
+      !head.has_match && settings_.unmatched_max > 0 && count >= settings_.unmatched_max;
+  if (!is_complete && !is_too_long && !is_unmatched) return;
+  if (!is_complete && is_too_long) note_split();
   pass_on(*group, batch);
   joiner_.close(key);
 }
 
 void Recombiner::flush(SteadyTime now, Batch& batch) {
-  joiner_.flush({now}, [&](Joiner::Group& group) { pass_on(group, batch); });
+  joiner_.flush({now}, [&](Joiner::Group& group) {
+    if (joiner_.is_full(group)) note_split();
+    pass_on(group, batch);
+  });
 }
 
 }  // namespace alloy::otelcol::operators

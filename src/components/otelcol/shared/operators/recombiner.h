@@ -31,7 +31,8 @@ struct RecombineSettings {
 class Recombiner {
  public:
   using Pass = std::function<void(Entry& entry, Batch& batch)>;
-  Recombiner(RecombineSettings settings, const OperatorContext& around, Pass pass);
+  Recombiner(const Operator& owner, RecombineSettings settings, const OperatorContext& around,
+             Pass pass);
 
   void add(Entry& entry, bool is_match, Batch& batch);
   // Passes on the groups whose time is up.
@@ -49,7 +50,10 @@ class Recombiner {
   using Joiner = LineJoiner<std::string, Head>;  // The key is the source.
 
   void pass_on(Joiner::Group& group, Batch& batch);
+  void note_split() const;
 
+  const Operator& owner_;
+  OperatorFailures* const failures_;
   const RecombineSettings settings_;
   Clock& clock_;
   const Pass pass_;
