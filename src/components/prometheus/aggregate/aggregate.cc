@@ -64,6 +64,7 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
   bool is_clustered_ = false;
   std::string replica_label_;
   std::string saved_replica_label_;
+  std::optional<std::string> saved_rules_;  // It is missing until this run has saved them.
   bool is_restored_ = false;
   Moment moment_ = Moment::running;
   std::optional<Duration> overlap_max_;
@@ -147,6 +148,7 @@ Task<> Aggregate::restore(Duration interval, Duration stale_after) {
   const auto [was_shared, state] = co_await run_blocking(options().executor.blocking(), [&] {
     has_crashed = has_crashed_since_state(options().data_path);
     saved_replica_label_ = read_replica_label(options().data_path);
+    aggregator_->restore_settled_rules(read_settled_rules(options().data_path));
     aggregator_->restore_passed_series(read_passed_series(options().data_path));
     saved_names_ = read_misleading_names(options().data_path);
     return std::pair(is_state_shared(options().data_path),
@@ -309,6 +311,9 @@ Task<Result<>> Aggregate::save(std::string records) {
   const std::string label = replica_label_;
   co_return co_await run_blocking(options().executor.blocking(), [&]() -> Result<> {
     const std::string& folder = options().data_path;
+    // Totals without this file look like those of an earlier release. A failure mustn't skip them.
+    const std::string rules = aggregator_->settled_rules();
+    if (saved_rules_ != rules && write_settled_rules(folder, rules)) saved_rules_ = rules;
     TRY(is_shared ? mark_state_shared(folder) : write_state(folder, std::move(records), moment_));
     if (label != saved_replica_label_) TRY(write_replica_label(folder, label));
     saved_replica_label_ = label;

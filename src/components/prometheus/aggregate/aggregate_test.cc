@@ -2,13 +2,16 @@
 #include <doctest/doctest.h>
 
 #include "base/memory/memory_budget.h"
+#include "base/system/private_storage.h"
 #include "components/prometheus/aggregate/state_file.h"
 #include "components/prometheus/shared/testing/sample_text.h"
+#include "services/unowned_mark.h"
 #include "signals/batch_target.h"
 
 namespace alloy {
 
 extern const ComponentType prometheus_aggregate;
+extern const ComponentType prometheus_budget;
 
 namespace prometheus::aggregate {
 namespace {
@@ -67,6 +70,30 @@ struct Fixture {
     REQUIRE(harness.wait_until(sleeps));
     time_ms = to_unix_milliseconds(harness.clock().wall());
     return next->take();
+  }
+};
+
+// The results go to a budget that the raw series have filled until half a minute ago.
+struct BeforeFullBudget : Fixture {
+  ComponentHarness limit{prometheus_budget};
+  const Values raw = {{"g,pod=a", 1}, {"g,pod=b", 2}};
+
+  BeforeFullBudget() {
+    limit.services().add<SeriesStore>(store);
+    limit.variables().set("next", encapsulate<MetricsReceiver>(next));
+    REQUIRE(limit.update("forward_to = [next]\nlabel = `team`\nmax_series = 2").has_value());
+    harness.variables().set("next", encapsulate<MetricsReceiver>(receiver_of(limit)));
+    for (const auto pause : {15s, 30s}) {
+      REQUIRE(sample_text::send(*receiver_of(limit), store, time_ms, raw).has_value());
+      limit.clock().advance(pause);
+    }
+    next->take();
+  }
+  ~BeforeFullBudget() { harness.stop(); }
+
+  bool passes_result() {
+    scrape(raw);
+    return next_interval().contains("g") || next_interval().contains("g");
   }
 };
 
@@ -217,6 +244,49 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate ends a gauge that has passed be
   sent.merge(next_run.next_interval());
   CHECK(sent["g,pod=a"] == "stale");
   CHECK_FALSE(sent.contains("g,pod=new"));
+}
+
+TEST_CASE_FIXTURE(BeforeFullBudget, "a full budget takes the results of a new aggregation") {
+  start();
+  SUBCASE("that gets the series at once") {}
+  SUBCASE("that gets them by a later reload") {
+    for (int i = 0; i < 6; ++i) next_interval();
+  }
+  CHECK(passes_result());
+}
+
+TEST_CASE_FIXTURE(BeforeFullBudget, "after a restart only results of new rules exceed a budget") {
+  const std::filesystem::path folder = harness.make_options().data_path;
+  const auto run_before = [&](int minutes, const std::string& rule) {
+    Fixture former;
+    former.start(rule);
+    for (int i = 0; i < minutes; ++i) {
+      former.scrape({{"other,pod=a", 1}});
+      former.next_interval();
+    }
+    former.harness.stop();
+    std::filesystem::copy(former.harness.make_options().data_path, folder);
+    harness.clock().advance(minutes * 1min);
+    time_ms = to_unix_milliseconds(harness.clock().wall());
+  };
+  bool is_new = true;
+  SUBCASE("other rules") { run_before(7, "type = `gauge`"); }
+  SUBCASE("rules that came just before it") { run_before(1, ""); }
+  SUBCASE("a component that has been missing") {
+    run_before(7, "");
+    REQUIRE(replace_private_file((folder / unowned_mark).string(), "").has_value());
+  }
+  SUBCASE("the same rules") {
+    run_before(7, "");
+    is_new = false;
+  }
+  SUBCASE("totals of an earlier release") {
+    run_before(1, "");
+    REQUIRE(std::filesystem::remove(folder / "rules"));
+    is_new = false;
+  }
+  start();
+  CHECK(passes_result() == is_new);
 }
 
 TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate says when a result has two writers") {

@@ -69,10 +69,10 @@ void Aggregator::configure(std::vector<RulePointer> rules, const Arguments& argu
     removed_labels_.clear();
     rules_changed_ms_ = now_ms_;
     added_rules_.clear();
-    has_reloaded_rules_ = inputs_max_ != 0;
+    rules_new_until_ms_ = until_first_results;
+    const bool is_reload = inputs_max_ != 0;
     for (const RulePointer& rule : rules)
-      if (has_reloaded_rules_ && !table_.rules().with_key(rule->key))
-        added_rules_.insert(rule->key);
+      if (is_reload && !table_.rules().with_key(rule->key)) added_rules_.insert(rule->key);
     table_.set_rules(std::move(rules));
   }
   table_.set_timing({.interval_ms = arguments.interval / 1ms,

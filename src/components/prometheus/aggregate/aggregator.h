@@ -58,6 +58,11 @@ class Aggregator final : public outgoing::SamplesRelay {
   void restore_misleading_names(std::set<uint64_t> names);
   std::string passed_series();
   void restore_passed_series(std::string_view saved);
+  // Returns the key of the rules, or an empty text while they are new. A restart in that time must
+  // leave them new, since their results may have no places in a budget yet.
+  std::string settled_rules();
+  // Rules that aren't known are taken to be the present ones.
+  void restore_settled_rules(const std::optional<std::string>& saved);
   void set_mixed_cluster(bool is_mixed);
   void set_with_other_nodes(bool is_with_others) { is_with_other_nodes_ = is_with_others; }
   void set_shared_until(int64_t time_ms) {
@@ -182,6 +187,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   void report_contested() REQUIRES(mutex_);
   std::string withhold_contested(Results& results, const Closings& closings) REQUIRES(mutex_);
   std::string write_state() REQUIRES(mutex_);
+  std::string key_of_rules() REQUIRES(mutex_);
 
   SeriesStore& store_;
   Clock& clock_;
@@ -219,7 +225,9 @@ class Aggregator final : public outgoing::SamplesRelay {
   std::unordered_set<uint64_t> added_rules_ GUARDED_BY(mutex_);  // The keys of the last change.
   std::vector<SeriesRef> muted_ GUARDED_BY(mutex_);  // Nothing else may keep their slots.
   int64_t rules_changed_ms_ GUARDED_BY(mutex_) = 0;
-  bool has_reloaded_rules_ GUARDED_BY(mutex_) = false;  // That time wasn't the start.
+  // A budget spares the results until then. The first ones may be late, so they set the time.
+  static constexpr int64_t until_first_results = INT64_MAX;
+  int64_t rules_new_until_ms_ GUARDED_BY(mutex_) = until_first_results;
   // Says when a series with the labels of a result has last passed. The key is its uid.
   std::unordered_map<uint64_t, int64_t> contested_ GUARDED_BY(mutex_);
   std::string contested_problem_ GUARDED_BY(mutex_);

@@ -265,6 +265,24 @@ void Aggregator::restore_passed_series(std::string_view saved) {
   passed_series_.restore(saved);
 }
 
+std::string Aggregator::key_of_rules() {
+  std::string rules;
+  for (const RulePointer& rule : table_.rules().rules())
+    rules += fmt::format("{} {} ", rule->key, rule->keeps_input);
+  const Label whole{rules, replica_label_};
+  return std::to_string(stable_hash({&whole, 1}));
+}
+
+std::string Aggregator::settled_rules() {
+  const MutexLock lock(mutex_);
+  return now_ms_ <= rules_new_until_ms_ ? std::string() : key_of_rules();
+}
+
+void Aggregator::restore_settled_rules(const std::optional<std::string>& saved) {
+  const MutexLock lock(mutex_);
+  if (!saved || *saved == key_of_rules()) rules_new_until_ms_ = never;
+}
+
 // The result has some of the series' labels, in the same order.
 void Aggregator::note_removed_labels(const Rule& rule) {
   constexpr size_t names_max = 1000;
@@ -305,18 +323,18 @@ std::vector<RuleView> Aggregator::rule_views() {
 }
 
 Result<> Aggregator::send(Results& results) {
-  MutexLock lock(mutex_);
-  const bool follows_reload =
-      has_reloaded_rules_ &&
-      now_ms_ - rules_changed_ms_ <= table_.timing().lifetime_ms(table_.timing().interval_ms);
-  lock.unlock();
   Result<> outcome;
   for (Results::Batch& part : results.batches()) {
     const MetricBatch batch{.samples = part.samples, .histograms = part.histograms};
     if (batch.empty()) continue;
+    MutexLock lock(mutex_);
+    if (rules_new_until_ms_ == until_first_results)
+      rules_new_until_ms_ = now_ms_ + table_.timing().lifetime_ms(table_.timing().interval_ms);
+    const bool has_new_rules = now_ms_ <= rules_new_until_ms_;
+    lock.unlock();
     const BatchTargetScope scope(
         nullptr, &part.types,
-        {.starts = part.starts, .is_aggregated = true, .has_new_rules = follows_reload});
+        {.starts = part.starts, .is_aggregated = true, .has_new_rules = has_new_rules});
     live_.show(batch);
     if (auto sent = pass_on(batch); !sent) {
       unsent_.add(static_cast<double>(batch.samples.size() + batch.histograms.size()));

@@ -103,6 +103,19 @@ Result<> write_replica_label(const std::string& folder, std::string_view label) 
   return replace_private_file(folder + "/replica_label", label);
 }
 
+std::optional<std::string> read_settled_rules(const std::string& folder) {
+  std::error_code ignored;
+  if (std::filesystem::exists(std::filesystem::path(folder) / unowned_mark, ignored)) return "";
+  if (auto key = read_file(folder + "/rules")) return *std::move(key);
+  if (is_state_shared(folder) || std::filesystem::exists(totals_file(folder).path, ignored))
+    return std::nullopt;
+  return "";
+}
+
+Result<> write_settled_rules(const std::string& folder, std::string_view key) {
+  return replace_private_file(folder + "/rules", key);
+}
+
 std::string read_passed_series(const std::string& folder) {
   return passed_file(folder).read().value_or("");
 }

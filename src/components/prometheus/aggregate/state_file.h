@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -35,6 +36,11 @@ bool is_state_shared(const std::string& folder);
 // The ids of the stored series were made with this `replica_label`.
 std::string read_replica_label(const std::string& folder);
 Result<> write_replica_label(const std::string& folder, std::string_view label);
+
+// See Aggregator::settled_rules(). The key is empty for a new component, and missing if an earlier
+// release has left the totals. Ask it before read_state().
+std::optional<std::string> read_settled_rules(const std::string& folder);
+Result<> write_settled_rules(const std::string& folder, std::string_view key);
 
 // See PassedSeries. The text is empty if the file is damaged.
 std::string read_passed_series(const std::string& folder);

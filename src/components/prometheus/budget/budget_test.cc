@@ -234,6 +234,22 @@ TEST_CASE_FIXTURE(Fixture, "a full budget takes the results that replace its ser
   CHECK(passing("a,pod=1 c") == "a,pod=1 c");
 }
 
+TEST_CASE_FIXTURE(Fixture, "a budget tells an aggregation which series the writer has had") {
+  struct Writer final : MetricsReceiver, remote_write::KnowsActiveSeries {
+    Result<> receive(const MetricBatch&) override { return {}; }
+    bool is_active(const Series& series) override { return &series == sent; }
+    const Series* sent = nullptr;
+  };
+  const SeriesRef sent = series_named(store, "sent");
+  const auto writer = std::make_shared<Writer>();
+  writer->sent = sent.get();
+  harness.variables().set("next", encapsulate<MetricsReceiver>(writer));
+  REQUIRE(update("max_series = 4").has_value());
+  const std::vector<MetricsReceiverPointer> budget = {receiver_of(harness)};
+  CHECK(remote_write::is_active_in(budget, *sent));
+  CHECK_FALSE(remote_write::is_active_in(budget, *series_named(store, "other")));
+}
+
 TEST_CASE_FIXTURE(Fixture, "prometheus.budget names the metric and the label that overflow") {
   REQUIRE(update("max_series = 0").has_value());
   passing("quiet flood,a=1,id=1 flood,a=1,id=2 flood,a=2,id=3 other");

@@ -9,14 +9,17 @@
 namespace alloy::prometheus::budget {
 namespace {
 
+// This bit of a place's idle seconds says that it is lent. Earlier releases ignore it.
+constexpr uint64_t lent_bit = uint64_t{1} << 31;
+
 void append_text(std::string& out, std::string_view text) {
   protobuf::append_varint(out, text.size());
   out += text;
 }
 
-void append_place(std::string& list, uint64_t hash, Duration idle) {
+void append_place(std::string& list, uint64_t hash, Duration idle, uint64_t marks = 0) {
   list.append(reinterpret_cast<const char*>(&hash), sizeof hash);
-  protobuf::append_varint(list, static_cast<uint64_t>(std::max(idle, Duration()) / 1s));
+  protobuf::append_varint(list, static_cast<uint64_t>(std::max(idle, Duration()) / 1s) | marks);
 }
 
 }  // namespace
@@ -89,6 +92,10 @@ bool Ledger::note_sample(const Series& series, int64_t time_ms, SteadyTime now) 
   Entry& entry = entry_of(series);
   const bool is_new = entry.standing == Standing::unknown || entry.standing == Standing::ended;
   if (is_new && !claim_reserved(entry, series, now)) enter(entry, series);
+  if (!is_new && now > entry.seen) {
+    const int64_t gap_s = (now - entry.seen + 500ms) / 1s;
+    entry.gap_s = static_cast<uint16_t>(std::clamp<int64_t>(gap_s, 1, UINT16_MAX));
+  }
   entry.seen = now;
   entry.has_ended = false;
   if (entry.standing != Standing::over) {
@@ -100,7 +107,7 @@ bool Ledger::note_sample(const Series& series, int64_t time_ms, SteadyTime now) 
   const bool may_fit = place_to_share(entry) != nullptr ? true
                        : arrives_apart(entry) ? account.admissions.apply(part_of(series), time_ms,
                                                                          places_in(account), now)
-                                              : samples_ != Samples::raw || room_in(account) > 0;
+                                              : lends() || room_in(account) > 0;
   if (is_new && !may_fit) account.offender.note(series, store_);
   if (may_fit && !std::exchange(entry.is_candidate, true))
     candidates_.push_back({&series, time_ms, is_new});
@@ -118,15 +125,41 @@ bool Ledger::note_marker(const Series& series, int64_t time_ms, SteadyTime now) 
 
 // The series that a new rule replaces keep their places for as long as they are billed. Its results
 // can't wait for that, since alerts read them from now on. So they may exceed a budget by the
-// series that have ended, or that haven't come since a restart, which may have brought the rule.
-std::unordered_map<const Account*, int64_t> Ledger::count_replaced() const {
-  std::unordered_map<const Account*, int64_t> replaced;
-  if (samples_ == Samples::raw || candidates_.empty()) return replaced;
+// series that are gone, or that haven't come since a restart, which may have brought the rule.
+Ledger::Counts Ledger::count_replaced(SteadyTime now, SteadyTime seen_before) const {
+  Counts replaced;
   for (const auto& [hash, reserved] : reserved_) ++replaced[reserved.account];
-  if (samples_ == Samples::results) return replaced;
   for (const Entry& entry : entries_)
-    if (entry.standing == Standing::admitted && entry.has_ended) ++replaced[entry.account];
+    if (entry.standing == Standing::admitted && entry.is_gone(now) && entry.seen < seen_before)
+      ++replaced[entry.account];
   return replaced;
+}
+
+// The replaced series have freed their places by now. Others have only seemed so and are back, so
+// as many results lose theirs.
+void Ledger::settle_loans(SteadyTime now) {
+  Counts replaced = count_replaced(now);
+  std::set<uint64_t> ended_histograms;
+  for (Entry& entry : entries_) {
+    if (!entry.is_lent || entry.is_gone(now)) continue;
+    const SeriesRef series = store_.share(store_.at(entry.series));
+    read_labels(*series);
+    const uint64_t histogram = is_histogram_part(labels_) ? histogram_hash(labels_) : 0;
+    const bool fits = entry.account->series - replaced[entry.account] <= entry.account->series_max;
+    if (fits && !ended_histograms.contains(histogram)) continue;
+    if (histogram != 0) ended_histograms.insert(histogram);
+    remove(entry);
+    entry = {.seen = now, .generation = series->generation(), .way = Way::passing};
+    enter(entry, *series);
+  }
+  bool has_loans = false;
+  const auto review = [&](auto& place) {
+    place.is_lent = place.is_lent && place.account->series > place.account->series_max;
+    has_loans = has_loans || place.is_lent;
+  };
+  for (Entry& entry : entries_) review(entry);
+  for (auto& [hash, reserved] : reserved_) review(reserved);
+  if (!has_loans) last_loan_.reset();
 }
 
 // A histogram with missing buckets gives wrong quantiles, so its parts are decided together.
@@ -135,13 +168,18 @@ std::vector<Sample> Ledger::admit_noted(SteadyTime now) {
   struct Whole {
     int64_t parts = 0;
     std::optional<bool> fits;
+    bool is_lent = false;
   };
   std::unordered_map<uint64_t, Whole> wholes;
   for (const Candidate& candidate : candidates_) {
     const Entry& entry = entries_[candidate.series->slot()];
     if (entry.histogram != 0 && place_to_share(entry) == nullptr) ++wholes[entry.histogram].parts;
   }
-  auto replaced = count_replaced();
+  const bool has_new_rules = samples_ == Samples::results_of_new_rules;
+  if (has_new_rules) new_rules_seen_ = now;
+  Counts replaced;
+  if (lends() && !candidates_.empty())
+    replaced = count_replaced(now, has_new_rules ? SteadyTime::max() : *new_rules_seen_);
   for (const auto& [series, time_ms, is_new] : std::exchange(candidates_, {})) {
     Entry& entry = entries_[series->slot()];
     Account& account = *entry.account;
@@ -149,6 +187,7 @@ std::vector<Sample> Ledger::admit_noted(SteadyTime now) {
     const int64_t room = room_in(account) +
                          (replaced.empty() ? 0 : std::min(replaced[&account], account.series_max));
     bool fits = room > 0;
+    bool is_lent = room_in(account) <= 0;
     if (place_to_share(entry) != nullptr) {
       fits = true;
     } else if (arrives_apart(entry)) {
@@ -157,13 +196,17 @@ std::vector<Sample> Ledger::admit_noted(SteadyTime now) {
       entry.refused_ms = refused_ms.value_or(never_refused);
     } else if (entry.histogram != 0) {
       Whole& whole = wholes[entry.histogram];
+      if (!whole.fits) whole.is_lent = whole.parts > room_in(account);
       if (!whole.fits) whole.fits = whole.parts <= room;
+      is_lent = whole.is_lent;
       fits = *whole.fits && fits;
     }
     if (fits) {
       --account.series_over;
       admit(entry, *series, now);
-      append_place(new_places_[&account], entry.hash, {});
+      entry.is_lent = lends() && is_lent;
+      if (entry.is_lent) last_loan_ = now;
+      append_place(new_places_[&account], entry.hash, {}, entry.is_lent ? lent_bit : 0);
       if (entry.way != Way::passing && (!is_new || account.offender.lead > 0))
         markers.push_back({series, time_ms - 1, stale_marker()});
     } else if (is_new) {
@@ -217,6 +260,8 @@ void Ledger::release_idle(SteadyTime last_seen_before, SteadyTime now) {
     --pair.second.account->series;
     return true;
   });
+  if (new_rules_seen_ < last_seen_before) new_rules_seen_.reset();
+  if (last_loan_ && *last_loan_ < last_seen_before) settle_loans(now);
   for (auto& [value, account] : accounts_)
     account.admissions.release_idle(last_seen_before, account.series, now);
   std::erase_if(accounts_, [](const auto& pair) {
@@ -229,9 +274,11 @@ std::string Ledger::places(SteadyTime now) const {
   PlaceLists lists;
   for (const Entry& entry : entries_)
     if (entry.standing == Standing::admitted)
-      append_place(lists[entry.account], entry.hash, now - entry.seen);
+      append_place(lists[entry.account], entry.hash, now - entry.seen,
+                   entry.is_lent ? lent_bit : 0);
   for (const auto& [hash, reserved] : reserved_)
-    append_place(lists[reserved.account], hash, now - reserved.seen);
+    append_place(lists[reserved.account], hash, now - reserved.seen,
+                 reserved.is_lent ? lent_bit : 0);
   for (const auto& [value, account] : accounts_)
     for (const uint64_t hash : account.admissions.expected())
       append_place(lists[&account], hash, {});
@@ -276,12 +323,16 @@ bool Ledger::restore(std::span<const Stored> texts) {
       if (list.at_end()) account.offender.lead = std::max<int64_t>(account.offender.lead, 1);
       while (!list.at_end()) {
         const uint64_t hash = list.fixed(8);
-        const SteadyTime seen = written - std::chrono::seconds(list.varint() & INT32_MAX);
+        const uint64_t idle = list.varint();
+        const SteadyTime seen = written - std::chrono::seconds(idle & INT32_MAX);
         if (list.is_broken()) in.fail();
         if (in.is_broken() || std::ranges::binary_search(admitted, hash)) continue;
         const auto [known, is_new] = reserved_.try_emplace(hash, Reserved{&account, seen});
         known->second.seen = std::max(known->second.seen, seen);
         if (is_new) ++account.series;
+        if ((idle & lent_bit) == 0) continue;
+        known->second.is_lent = true;
+        new_rules_seen_ = last_loan_ = std::max(last_loan_.value_or(written), written);
       }
     }
     is_whole = is_whole && !in.is_broken();
@@ -371,6 +422,7 @@ bool Ledger::claim_reserved(Entry& entry, const Series& series, SteadyTime now) 
     if (std::erase_if(labels_, is_usual) > 0) found = reserved_.find(stable_hash(labels_));
   }
   if (found != reserved_.end()) {
+    entry.is_lent = found->second.is_lent;
     --found->second.account->series;
     reserved_.erase(found);
   } else if (place_to_share({.hash = stable_hash(labels_), .is_replica = is_replica}) == nullptr) {

@@ -56,8 +56,8 @@ class Ledger {
   // The calls for one batch are begin_batch(), exempt() and note_...() for its samples, and then
   // admit_noted().
   enum class Histograms : uint8_t { arrive_whole, may_arrive_apart };
-  enum class Samples : uint8_t { raw, results, results_of_new_rules };
-  void begin_batch(Histograms histograms, Samples samples = Samples::raw) {
+  enum class Samples : uint8_t { usual, results, results_of_new_rules };
+  void begin_batch(Histograms histograms, Samples samples = Samples::usual) {
     histograms_ = histograms;
     samples_ = samples;
     new_places_.clear();
@@ -112,11 +112,17 @@ class Ledger {
     bool has_ended = false;  // Its last sample was a staleness marker.
     bool is_replica = false;
     Way way = Way::none;
+    bool is_lent = false;  // Its place is beyond the budget; see count_replaced().
+    uint16_t gap_s = 60;   // The time between its last two arrivals.
+
+    // A series that is led to a new component gets no marker, and only stays away.
+    bool is_gone(SteadyTime now) const { return has_ended || now - seen > gap_s * 1500ms; }
   };
   // The place of a series that hasn't come since it was restored.
   struct Reserved {
     Account* account = nullptr;  // It is `unassigned_` if the label has changed.
     SteadyTime seen;
+    bool is_lent = false;
   };
   // The replicas of a series have one place.
   struct Shared {
@@ -129,13 +135,19 @@ class Ledger {
     bool is_new = false;
   };
 
+  using Counts = std::unordered_map<const Account*, int64_t>;
   using PlaceLists = std::unordered_map<const Account*, std::string>;
 
   std::string join(const PlaceLists& lists) const;
   int64_t room_in(const Account& account) const {
     return places_in(account).unused - account.admissions.kept();
   }
-  std::unordered_map<const Account*, int64_t> count_replaced() const;
+  Counts count_replaced(SteadyTime now, SteadyTime seen_before = SteadyTime::max()) const;
+  bool lends() const {
+    return samples_ == Samples::results_of_new_rules ||
+           (samples_ == Samples::results && new_rules_seen_);
+  }
+  void settle_loans(SteadyTime now);
   Entry& entry_of(const Series& series);
   bool read_labels(const Series& series);
   void identify(Entry& entry, const Series& series);
@@ -159,8 +171,12 @@ class Ledger {
   std::unordered_map<uint64_t, Reserved> reserved_;  // The key is the series' hash.
   std::unordered_map<uint64_t, Shared> shared_;      // The same.
   Histograms histograms_ = Histograms::arrive_whole;
-  Samples samples_ = Samples::raw;
-  std::vector<Candidate> candidates_;  // The series belong to the current batch.
+  Samples samples_ = Samples::usual;
+  // A result may come late, or from another node. It may still have the place of a series that has
+  // been gone since this time.
+  std::optional<SteadyTime> new_rules_seen_;
+  std::optional<SteadyTime> last_loan_;  // It is empty if no place is lent.
+  std::vector<Candidate> candidates_;    // The series belong to the current batch.
   PlaceLists new_places_;
   std::vector<Label> labels_;
 };

@@ -78,6 +78,7 @@ void Limiter::configure(const Arguments& arguments) {
   set_next(arguments.forward_to);
   overflow_.set_receivers(arguments.overflow_to);
   const MutexLock lock(mutex_);
+  next_ = arguments.forward_to;
   is_enforced_ = arguments.enforce;
   stale_after_ = arguments.stale_after;
   is_stored_ = false;
@@ -85,6 +86,13 @@ void Limiter::configure(const Arguments& arguments) {
                       arguments.max_series,
                       arguments.overrides,
                       {arguments.replica_label, arguments.cluster_label}});
+}
+
+bool Limiter::is_active(const Series& series) {
+  MutexLock lock(mutex_);
+  const std::vector<MetricsReceiverPointer> next = next_;
+  lock.unlock();
+  return remote_write::is_active_in(next, series);
 }
 
 void Limiter::set_copies(StateCopies* copies) {
@@ -117,7 +125,7 @@ Result<> Limiter::take(const MetricBatch& batch) {
   ledger_.begin_batch(facts.may_be_partial ? may_arrive_apart : arrive_whole,
                       facts.has_new_rules   ? results_of_new_rules
                       : facts.is_aggregated ? results
-                                            : raw);
+                                            : usual);
   const bool all_fit = note_all(batch);
   // A series that gets a place ends in the overflow, or it would count twice.
   std::vector<Sample> markers = ledger_.admit_noted(clock_.steady());

@@ -6,6 +6,7 @@
 #include "component/component.h"
 #include "components/prometheus/budget/ledger.h"
 #include "components/prometheus/budget/place_notes.h"
+#include "components/prometheus/remote_write/series_tracker.h"
 #include "components/shared/outgoing/storage/sample_route.h"
 #include "signals/metrics/active_series.h"
 
@@ -65,7 +66,7 @@ struct AccountInfo {
 };
 
 // All functions may be called from any thread.
-class Limiter final : public outgoing::SamplesRelay {
+class Limiter final : public outgoing::SamplesRelay, public remote_write::KnowsActiveSeries {
  public:
   explicit Limiter(const Options& options);
 
@@ -84,6 +85,7 @@ class Limiter final : public outgoing::SamplesRelay {
   Result<> save();
 
   std::vector<AccountInfo> largest_accounts();
+  bool is_active(const Series& series) override;
 
  private:
   Result<> take(const MetricBatch& batch) override;
@@ -105,6 +107,7 @@ class Limiter final : public outgoing::SamplesRelay {
   Fanout<MetricBatch> overflow_;
   Mutex mutex_;
   Ledger ledger_ GUARDED_BY(mutex_);
+  std::vector<MetricsReceiverPointer> next_ GUARDED_BY(mutex_);
   bool is_enforced_ GUARDED_BY(mutex_) = true;
   Duration stale_after_ GUARDED_BY(mutex_){};
   StateCopies* copies_ GUARDED_BY(mutex_) = nullptr;

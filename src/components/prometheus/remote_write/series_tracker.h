@@ -14,7 +14,7 @@ namespace alloy::prometheus::remote_write {
 class KnowsActiveSeries {
  public:
   virtual ~KnowsActiveSeries() = default;
-  // It may be called from any thread, and calls no other component.
+  // It may be called from any thread, and asks other components nothing else.
   virtual bool is_active(const Series& series) = 0;
 };
 

@@ -1,0 +1,76 @@
+// The places that a full budget lends to the results of new rules.
+#include <doctest/doctest.h>
+
+#include "components/prometheus/budget/ledger.h"
+#include "components/prometheus/shared/testing/sample_text.h"
+
+namespace alloy::prometheus::budget {
+namespace {
+
+struct FullLedger {
+  static constexpr auto results = Ledger::Samples::results_of_new_rules;
+  SeriesStore store;
+  std::optional<Ledger> ledger;
+  SteadyTime now = SteadyTime() + 1h;
+
+  FullLedger() {
+    restart();
+    REQUIRE(admitted("a b c d") == 4);
+  }
+  void restart() {
+    const std::string places = ledger ? ledger->places(now) : std::string();
+    ledger.emplace(store).set_limits({.label = "team", .series_max = 4, .overrides = {}});
+    const Ledger::Stored text{places, now};
+    REQUIRE(ledger->restore({&text, 1}));
+  }
+  int64_t admitted(std::string_view names, Ledger::Samples samples = Ledger::Samples::usual) {
+    std::vector<SeriesRef> batch;
+    ledger->begin_batch(Ledger::Histograms::arrive_whole, samples);
+    for (const std::string_view name : split(names, ' '))
+      ledger->note_sample(*batch.emplace_back(sample_text::series_named(store, name)), 0, now);
+    ledger->admit_noted(now);
+    int64_t count = 0;
+    for (const SeriesRef& series : batch) count += ledger->is_refused(*series) ? 0 : 1;
+    return count;
+  }
+  void send_for(int minutes, std::string_view names) {
+    for (int i = 0; i < minutes; ++i) {
+      admitted(names);
+      now += 1min;
+      ledger->release_idle(now - 20min, now);
+    }
+  }
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(FullLedger, "results keep the places of series that stay away") {
+  send_for(2, "a b");
+  CHECK(admitted("x y z") == 0);
+  CHECK(admitted("x y z", results) == 2);
+  send_for(25, "flood a b x y z");
+  CHECK(admitted("a b x y") == 4);
+  CHECK(admitted("flood z") == 0);
+}
+
+TEST_CASE_FIXTURE(FullLedger, "late results get the places of the replaced series only") {
+  send_for(2, "a b");
+  CHECK(admitted("a b x", results) == 3);
+  send_for(7, "a x");
+  CHECK(admitted("y z", Ledger::Samples::results) == 1);
+}
+
+TEST_CASE_FIXTURE(FullLedger, "results give lent places back if the series return") {
+  restart();
+  CHECK(admitted("a") == 1);
+  CHECK(admitted("h_bucket,le=1 h_count h_sum", results) == 3);
+  SUBCASE("in the same run") {}
+  SUBCASE("after a further restart") { restart(); }
+  send_for(19, "a b h_bucket,le=1 h_count h_sum");
+  CHECK(admitted("h_bucket,le=1 h_count h_sum") == 3);
+  send_for(3, "a b h_bucket,le=1 h_count h_sum");
+  CHECK(admitted("h_bucket,le=1 h_count h_sum") == 0);
+  CHECK(admitted("a b") == 2);
+}
+
+}  // namespace alloy::prometheus::budget
