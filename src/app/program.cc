@@ -427,6 +427,7 @@ void Program::watch_load(TaskGroup& group, const StopToken& stop) {
   if (options_.cluster.enabled)
     group.spawn(state_copies_.resume(options_.storage_path, executor_, logger_, stop));
   group.spawn(cost_meter_.resume(options_.storage_path, executor_.blocking(), logger_, stop));
+  if (options_.always_counts_cost) cost_meter_.count_always();
 }
 
 // Returns whether the program can run.

@@ -177,6 +177,8 @@ FlagSet run_flags(RunOptions& o) {
   add_change_flags(flags, o);
   add_http_flags(flags, o);
   add_cluster_flags(flags, o.cluster);
+  flags.add({"cost.count-always", &o.always_counts_cost,
+             "Count for the page Cost also while nobody looks at it"});
   flags.add({"disable-reporting", &o.disable_reporting, "Do not report the use of components"});
   flags.add({"storage.path", &o.storage_path, "Directory where components keep their data"});
   flags.add({"storage.fsync", &o.storage_is_synced,

@@ -85,6 +85,7 @@ struct RunOptions {
   bool disable_reporting = false;  // Nothing is ever reported; accepted for compatibility.
   std::string storage_path = "data-alloy/";
   bool storage_is_synced = false;
+  bool always_counts_cost = false;
   // `alloy otel` brings a service of its own.
   std::function<void(Services&)> add_services = [](Services&) {};
   // It gets the lines of the log instead of standard error, if it is set.

@@ -76,6 +76,11 @@ void Meter::look(const std::function<void(const Times&)>& read) {
         .growth_begin = std::min(looked_, std::max(warm_up_seconds, looked_ - period_seconds))});
 }
 
+void Meter::count_always() {
+  counts_always_ = true;
+  look([](const Times&) {});
+}
+
 void Meter::clear() {
   is_counting_ = false;
   for (Table& table : tables_) table.forget(UINT32_MAX);
@@ -97,6 +102,7 @@ void Meter::tidy() {
   const MutexLock lock(turn_);
   if (!is_counting_) return;
   const double now = seconds();
+  if (counts_always_) looked_ = now;
   if (now - looked_ >= counting_seconds) return clear();
   begin_period_if_due();
   if (now - swept_ < sweep_seconds) return;

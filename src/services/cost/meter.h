@@ -1,5 +1,5 @@
-// Measures what destinations accept, for the page "Cost". It only counts for a while after somebody
-// has looked, and goes on with that after a restart.
+// Measures what destinations accept, for the page "Cost". By default, it only counts for a while
+// after somebody has looked, and goes on with that after a restart.
 #pragma once
 
 #include <atomic>
@@ -49,6 +49,8 @@ class Meter {
 
   // Lets `read` visit the tables, and counts for the next half hour.
   void look(const std::function<void(const Times&)>& read);
+  // Counts from now on as if somebody kept looking. Call it after resume().
+  void count_always();
 
   // Reads what the last run has left in the storage folder, and blocks for that. The task then
   // tidies and saves until it is stopped.
@@ -82,6 +84,7 @@ class Meter {
   Components components_;
   std::deque<Table> tables_;
   std::atomic<bool> is_counting_ = false;
+  std::atomic<bool> counts_always_ = false;
   std::atomic<bool> are_sums_outdated_ = false;
   std::atomic<SteadyTime> began_;
   std::string journal_path_;  // It is set before anything is sent, or stays empty.
