@@ -1,6 +1,8 @@
 """Runs the last release beside this program: what worked with it has to work still.
 
 `make last-release` builds it and names its checkout in ALLOY_LAST_RELEASE."""
+import collections
+import gzip
 import json
 import os
 import pathlib
@@ -11,6 +13,8 @@ import unittest.mock
 
 import peers
 from everything import Everything, Traffic
+from known_files_test import OUTPUTS
+from log_sink import LogSink
 from peers import ALLOY, Alloy, Story, eventually, http
 
 CHECKOUT = pathlib.Path(os.environ["ALLOY_LAST_RELEASE"])
@@ -64,6 +68,39 @@ class LastRelease(Story):
                 with self.subTest(file.name, arguments=arguments):
                     new = run(ALLOY, *arguments, file)
                     self.assertIn(new.returncode, {0, run(LAST, *arguments, file).returncode}, new.stderr)
+
+    def test_filelog_goes_on_at_its_positions(self):
+        sink, expected = self.enter(LogSink()), collections.Counter()
+        config = OUTPUTS % sink.url + f"""otelcol.receiver.filelog "f" {{
+            include     = ["{self.folder}/*.txt", "{self.folder}/*.gz"]
+            start_at    = "beginning"
+            compression = "auto"
+            attributes  = {{"loki.format" = "raw"}}
+            output {{ logs = [otelcol.exporter.loki.sink.input] }}
+        }}"""
+
+        def append(*names):
+            for name in names:
+                lines = [f"{name} {len(expected) + n}" for n in range(200)]
+                text = "".join(f"{line}\n" for line in lines).encode()
+                with open(self.folder / name, "ab") as file:
+                    file.write(gzip.compress(text) if name.endswith(".gz") else text)
+                expected.update(lines)
+
+        def has_all():
+            with sink.lock:
+                return sink.lines >= expected
+
+        for name, program in (("last", LAST), ("new", ALLOY)):
+            append("app.txt", f"{name}.gz")
+            with unittest.mock.patch.object(peers, "ALLOY", program):
+                alloy = self.enter(Alloy(self.folder, config, EVERYTHING_ALLOWED))
+            eventually(has_all, what=f"the lines for the {name} program")
+            # A later search finds this file, so copies of the others would come before its lines.
+            append(f"later-{name}.txt")
+            eventually(has_all, what="the lines of a later file")
+            self.assertEqual(alloy.stop(), 0)
+            self.assertEqual(sink.lines - expected, {}, name)
 
     def start(self, program, name):
         servers, folder = Everything(self), self.folder / name
