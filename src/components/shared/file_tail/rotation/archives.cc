@@ -38,11 +38,6 @@ bool has_rotated(const RotationContext& around, const Listing& listing, std::str
   return !around.pick(listing, original, is_rotated).empty();
 }
 
-bool is_named_for_rotated(std::string_view folder) {
-  return std::ranges::any_of(std::array{"old", "archive", "rotate", "backup"},
-                             [&](const char* word) { return folder.starts_with(word); });
-}
-
 // Links to network mounts are ignored, because an access there may hang and block the log itself.
 bool is_linked_olddir(const std::string& folder, const DirectoryEntry& entry) {
   return entry.is_link && is_named_for_rotated(entry.name) && !entry.name.contains('.') &&
@@ -145,6 +140,11 @@ std::string behind_links(std::string path) {
     path = target.is_absolute() ? target.string() : folder_of(path) + target.string();
   }
   return path;
+}
+
+bool is_named_for_rotated(std::string_view folder) {
+  return std::ranges::any_of(std::array{"old", "archive", "rotate", "backup"},
+                             [&](const char* word) { return folder.starts_with(word); });
 }
 
 bool is_in_inner_folder(const std::string& path, const RotationContext& around) {

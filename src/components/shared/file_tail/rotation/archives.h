@@ -27,6 +27,8 @@ std::string behind_links(std::string path);
 // Returns the places to search for rotated files: the path's folder, the folder of a link's target,
 // and subfolders of that which have rotated files but no log of this name.
 RotationContext find_context(Directories& directories, const std::string& path);
+// Tells whether a folder's name suggests that it has rotated files.
+bool is_named_for_rotated(std::string_view folder);
 // Tells whether a file is in one of the subfolders that find_context() has added.
 bool is_in_inner_folder(const std::string& path, const RotationContext& around);
 // Tells whether a file is in a searched subfolder whose name doesn't suggest rotated files.

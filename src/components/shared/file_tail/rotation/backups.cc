@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "base/contains.h"
 #include "base/duration.h"
-#include "components/shared/file_tail/rotation/rotated_files.h"
+#include "components/shared/file_tail/rotation/archives.h"
 
 namespace alloy::file_tail {
 namespace {
@@ -34,6 +36,20 @@ std::vector<PossibleOriginal> possible_originals(const std::string& path) {
     }
   }
   return originals;
+}
+
+std::vector<std::string> distant_originals(Directories& directories, const std::string& path) {
+  const std::string folder = path.substr(0, path.rfind('/'));
+  const bool is_dated = begins_with_date(name_in(folder));
+  if (!is_dated && !is_named_for_rotated(name_in(folder))) return {};
+  const std::string above = folder_of(folder);
+  std::vector<std::string> logs = {above + std::string(name_in(path))};
+  if (is_dated) return logs;
+  const auto listing = directories.list(above);
+  for (const std::string& name : original_names(name_in(path)))
+    for (const DirectoryEntry& entry : *listing)
+      if (entry.is_folder) logs.push_back(fmt::format("{}{}/{}", above, entry.name, name));
+  return logs;
 }
 
 // rsync writes .NAME.XXXXXX, and savelog makes an empty NAME.new.

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "components/shared/file_tail/directories.h"
 #include "components/shared/file_tail/rotation/file_identity.h"
 
 namespace alloy::file_tail {
@@ -17,6 +18,10 @@ struct PossibleOriginal {
 
 // Returns the logs to whose name something was added to get this one, longest first.
 std::vector<PossibleOriginal> possible_originals(const std::string& path);
+
+// Returns the logs that may have been copied into the file's folder, if that is named for rotated
+// files or by a date. They are in the folder above, or in one beside it.
+std::vector<std::string> distant_originals(Directories& directories, const std::string& path);
 
 // Returns the path that a tool is about to give this file, or "" if its name doesn't say so.
 std::string final_path_of(const std::string& path, const FileInfo& file);

@@ -48,6 +48,7 @@ void DiskFolder::find_paths() {
   if (turn_.is_compressed()) return;
   const std::vector<ReadMark> marks = turn_.marks().find(turn_.key);
   if (marks.empty()) return;
+  if (auto base = find_base_of_row(marks)) paths_.insert(paths_.begin() + 1, *std::move(base));
   // Any file may prove the first rotated name, but only the newest can show that names changed.
   if (proven_name().empty()) learn_proven_name(marks);
   if (!proven_name().empty()) learn_proven_name({marks.back()});
@@ -345,6 +346,7 @@ std::vector<Unread> DiskFolder::unpack_unread(const Window& window, const Unread
       continue;
     if (is_of_other_log(file)) continue;
     const bool is_unwanted = is_excluded(file);
+    const bool is_unfinished = is_being_written(file);
     ArchiveReader reader(std::move(archive));
     const FoundFile content = reader.content(environment.is_stopped);
     const auto offset = part(content);
@@ -358,7 +360,7 @@ std::vector<Unread> DiskFolder::unpack_unread(const Window& window, const Unread
         unread.push_back({*std::move(unpacked), *offset});
       else
         count_lost(content, content.info.size - *offset, unpacked.error().message());
-    } else if (reader.has_failed() && content.info.size == 0) {
+    } else if (reader.has_failed() && content.info.size == 0 && !is_unfinished) {
       count_lost(content, packed_size, "it is damaged");
     }
     turn_.is_hindered |= environment.is_stopped();

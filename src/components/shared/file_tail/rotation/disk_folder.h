@@ -72,6 +72,7 @@ class DiskFolder final : public Folder {
   bool has_rotated_meanwhile();
   Names list_names();
   void count_lost(const FoundFile& file, int64_t bytes, std::string_view why);
+  std::optional<std::string> find_base_of_row(const std::vector<ReadMark>& marks) const;
   void learn_proven_name(const std::vector<ReadMark>& marks);
   bool has_content_of_log(const FoundFile& found, const std::vector<ReadMark>& marks);
   bool is_named_after_other(const std::string& path) const;

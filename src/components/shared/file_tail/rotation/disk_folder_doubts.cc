@@ -66,6 +66,29 @@ std::vector<FoundFile> DiskFolder::find_in_ring(const FoundFile& log, Inode last
                   });
 }
 
+// java.util.logging writes to app.log.0, and moves that on to app.log.1. Workers have such names
+// too, so this returns app.log only once a file of the log has turned up under a higher number.
+std::optional<std::string> DiskFolder::find_base_of_row(const std::vector<ReadMark>& marks) const {
+  const std::string folder = folder_of(turn_.key.path);
+  const std::string_view own = name_in(turn_.key.path);
+  const size_t zero = own.find_last_of("0123456789");
+  if (zero == own.npos || zero == 0 || own[zero] != '0') return std::nullopt;
+  const size_t end = std::string_view(".-_").contains(own[zero - 1]) ? zero - 1 : zero;
+  const std::string base = std::string(own.substr(0, end)) += own.substr(zero + 1);
+  if (!counter_in(base, own) || inspect(folder + base)) return std::nullopt;
+  const auto listing = turn_.environment.directories.list(folder);
+  for (const DirectoryEntry& entry : with_prefix(*listing, own.substr(0, zero))) {
+    const auto is_it = [&](ReadMark mark) {
+      if (mark.inode().number != entry.inode || mark.is_only_known()) return false;
+      const auto file = open_found(folder + entry.name);
+      return file && is_same_file(*file, mark) && !turn_.environment.is_target(file->path);
+    };
+    if (entry.name != own && have_same_scheme(entry.name, own) && std::ranges::any_of(marks, is_it))
+      return folder + base;
+  }
+  return std::nullopt;
+}
+
 // Returns the files with clearly rotated names, without opening them.
 std::vector<FoundFile> DiskFolder::list_rotated() const {
   std::vector<FoundFile> files;

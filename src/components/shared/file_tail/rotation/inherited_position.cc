@@ -37,7 +37,7 @@ KnownFile read_up_to(const FoundFile& file, int64_t offset, int64_t modified_ns)
 }
 
 // Finds the file of an inherited position: the renamed log, or else the first copy or archive that
-// fits. `earlier` receives the identities of the archives that come before a plain file.
+// fits. `earlier` receives the identities of the files that come before a plain file.
 std::optional<KnownFile> find_owner(const Inherited& position, Turn& turn, DiskFolder& folder,
                                     std::vector<Identity>& earlier) {
   const int64_t offset = position.offset;
@@ -67,20 +67,42 @@ std::optional<KnownFile> find_owner(const Inherited& position, Turn& turn, DiskF
   };
   std::vector<FoundFile> older = folder.find_similar(0, saved);
   std::erase_if(older, is_other);
-  if (position.is_replaced && !older.empty() && older.back().info.changed_ns > saved &&
-      ends_line_at(older.back(), offset))
-    return own_plain(older.back());
+  // The log has either grown since, or was most likely read to its end.
+  const auto is_likely = [&](const FoundFile& file) {
+    return (file.info.modified_ns > saved || file.info.size == offset) &&
+           ends_line_at(file, offset);
+  };
+  const bool has_renamed = position.is_replaced && !older.empty() &&
+                           older.back().info.changed_ns > saved &&
+                           ends_line_at(older.back(), offset);
+  if (has_renamed && is_likely(older.back())) return own_plain(older.back());
   for (const Archive& archive : archives) {
     ArchiveReader reader(archive.file);
     const FoundFile content = reader.content(turn.environment.is_stopped);
-    if ((content.info.modified_ns > saved || content.info.size == offset) &&
-        ends_line_at(content, offset))
+    if (is_likely(content) &&
+        (!has_renamed || content.kept_time_ns > older.back().info.modified_ns))
       return read_up_to(content, offset, content.info.modified_ns);
   }
-  if (position.is_replaced) return std::nullopt;
-  for (const FoundFile& copy : folder.find_similar(saved + 1, no_time_limit))
-    if (!is_other(copy) && ends_line_at(copy, offset)) return own_plain(copy);
-  return std::nullopt;
+  if (has_renamed) return own_plain(older.back());
+  std::vector<FoundFile> copies = folder.find_similar(saved + 1, no_time_limit);
+  std::erase_if(copies, is_other);
+  if (!position.is_replaced) {
+    for (const FoundFile& copy : copies)
+      if (ends_line_at(copy, offset)) return own_plain(copy);
+    return std::nullopt;
+  }
+  // Files that were copied to another disk have only kept the times of their text.
+  std::erase_if(copies,
+                [](const FoundFile& file) { return file.info.modified_ns >= file.info.born_ns; });
+  std::ranges::sort(copies, {}, [](const FoundFile& file) { return file.info.modified_ns; });
+  auto owner = std::ranges::upper_bound(
+      copies, saved, {}, [](const FoundFile& file) { return file.info.modified_ns; });
+  const bool was_rotated = owner != copies.end() || !position.fits_log;
+  if (was_rotated && owner != copies.begin() && is_likely(owner[-1])) --owner;
+  if (owner == copies.end() || !is_likely(*owner)) return std::nullopt;
+  for (const FoundFile& file : std::span(copies.begin(), owner))
+    earlier.push_back(read_up_to(file, file.info.size, 0).identity);
+  return own_plain(*owner);
 }
 
 // A log may also be newer than its position because both were copied, for example to a new disk.
@@ -130,7 +152,7 @@ bool mark_inherited_position(Turn& turn, const FoundFile* at_path, DiskFolder& f
   mark->set_modified_ns(file.modified_ns);
   // Earlier archives may have later times than the file, so they are marked by their content.
   for (const Identity& content : earlier) {
-    auto known = turn.marks().add(turn.key, Inode(), content.head, 0);
+    auto known = turn.marks().add(turn.key, content.inode, content.head, 0);
     if (!known) break;
     known->set_finished();
     known->set_print(content.print);

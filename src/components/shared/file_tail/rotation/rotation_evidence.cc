@@ -12,6 +12,14 @@ namespace {
 // A rename updates a file's ctime, but not its mtime.
 bool shows_rename(const FileInfo& info) { return info.changed_ns > info.modified_ns; }
 
+// A rename right after a write may leave no time of its own. The next file then begins at once.
+bool is_followed_at_once(const FileInfo& file, int64_t log_born_ns, Folder& folder) {
+  const int64_t until = file.changed_ns + file_time_grain_ns;
+  return log_born_ns <= until ||
+         std::ranges::any_of(folder.find_between(file.changed_ns, until),
+                             [&](const FoundFile& next) { return next.info.inode != file.inode; });
+}
+
 // Rotation programs give these names to single files, whatever they call the others.
 bool is_outside_of_scheme(std::string_view name) {
   return name.ends_with(".backup") || name.ends_with(".tmp");
@@ -171,9 +179,16 @@ bool RotationEvidence::was_under_path(const FoundFile& file) {
   if (!is_clear) return is_form_known ? has_scheme(name) : shows_rename(info);
   // A dated file that was never renamed, and is still being written, is a log of its own.
   const auto is_behind = [&](const std::string& own) { return name.starts_with(own); };
-  if (!last && is_live && !shows_rename(info) &&
-      std::ranges::none_of(folder_.own_names(), is_behind))
-    return false;
+  if (!last && !shows_rename(info) && std::ranges::none_of(folder_.own_names(), is_behind)) {
+    if (is_live) return false;
+    // Nothing shows a rotation if the last file was seen to be deleted, and has left no copy.
+    if (last_.links == 0 && !last_.is_unpacked && !last_.is_untouched() &&
+        !is_followed_at_once(info, before_ns_, folder_)) {
+      folder_.note_other_log(file);
+      folder_.count_doubtful(file);
+      return false;
+    }
+  }
   // Two programs may rotate one log, each with its own names.
   if (!last || has_scheme(name) || is_outside_of_scheme(name) || is_outside_of_scheme(last->name))
     return true;

@@ -210,6 +210,32 @@ Takeover take_over_backup(const FoundFile& found, const Tail& log, Turn& turn,
   return {.content_read = read};
 }
 
+// The log's target doesn't search every folder, so a copy there is treated like a backup.
+std::optional<Takeover> take_over_distant(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
+  const std::vector<ReadMark> marks = find_marks_by_text(found, turn);
+  if (marks.empty() || find_log(turn) != nullptr) return std::nullopt;
+  std::optional<Takeover> best;
+  for (const std::string& path : distant_originals(turn.environment.directories, turn.key.path)) {
+    const auto log = turn.environment.find_target({path, turn.key.labels});
+    if (log == nullptr) continue;
+    // A short text may be another log's too, so this log must have lost it since the copy was made.
+    const auto was_moved_here = [&](ReadMark mark) {
+      const std::optional<ReadMark> next = log->current();
+      return turn.marks().has_path(mark, path) && mark.offset() == found.info.size &&
+             mark.modified_ns() <= found.info.born_ns && next && next != mark &&
+             next->begun_ns() >= found.info.born_ns && has_content_of(found, mark.identity());
+    };
+    Takeover takeover;
+    if (found.info.size >= int64_t{Head::size_max})
+      takeover = take_over_backup(found, *log, turn, growth);
+    else if (std::ranges::any_of(marks, was_moved_here))
+      takeover.content_read = found.info.size;
+    if (takeover.has_to_wait) return takeover;
+    if (takeover.content_read > best.value_or(Takeover()).content_read) best = takeover;
+  }
+  return best;
+}
+
 // Grafana Alloy's positions name paths. A rotated file that has only been renamed since had another
 // one then, and is known by its size.
 bool was_read_by_predecessor(const FoundFile& found, const Turn& turn) {
@@ -256,6 +282,7 @@ Takeover take_over_text(const FoundFile& found, Turn& turn, GrowthWatch& growth)
   if (const auto excluded = take_over_excluded(found, turn)) return *excluded;
   if (const auto log = find_original(found, turn))
     return take_over_backup(found, *log, turn, growth);
+  if (const auto distant = take_over_distant(found, turn, growth)) return *distant;
   if (was_read_by_predecessor(found, turn)) return {.content_read = found.info.size};
   return take_over_restored(found, turn, growth);
 }
