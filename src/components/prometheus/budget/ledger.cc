@@ -93,7 +93,8 @@ bool Ledger::note_sample(const Series& series, int64_t time_ms, SteadyTime now) 
   const bool is_new = entry.standing == Standing::unknown || entry.standing == Standing::ended;
   if (is_new && !claim_reserved(entry, series, now)) enter(entry, series);
   if (!is_new && now > entry.seen) {
-    const int64_t gap_s = (now - entry.seen + 500ms) / 1s;
+    // Pushed samples come in bursts, so a gap that has been measured only shrinks slowly.
+    const int64_t gap_s = std::max<int64_t>((now - entry.seen + 500ms) / 1s, entry.gap_s * 3 / 4);
     entry.gap_s = static_cast<uint16_t>(std::clamp<int64_t>(gap_s, 1, UINT16_MAX));
   }
   entry.seen = now;
@@ -330,8 +331,8 @@ bool Ledger::restore(std::span<const Stored> texts) {
         const auto [known, is_new] = reserved_.try_emplace(hash, Reserved{&account, seen});
         known->second.seen = std::max(known->second.seen, seen);
         if (is_new) ++account.series;
-        if ((idle & lent_bit) == 0) continue;
-        known->second.is_lent = true;
+        // Other nodes repeat their loans with each copy, which must not extend them.
+        if ((idle & lent_bit) == 0 || std::exchange(known->second.is_lent, true)) continue;
         new_rules_seen_ = last_loan_ = std::max(last_loan_.value_or(written), written);
       }
     }

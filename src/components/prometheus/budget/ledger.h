@@ -113,10 +113,12 @@ class Ledger {
     bool is_replica = false;
     Way way = Way::none;
     bool is_lent = false;  // Its place is beyond the budget; see count_replaced().
-    uint16_t gap_s = 60;   // The time between its last two arrivals.
+    uint16_t gap_s = 0;    // The usual time between its arrivals, or 0 after the first.
 
     // A series that is led to a new component gets no marker, and only stays away.
-    bool is_gone(SteadyTime now) const { return has_ended || now - seen > gap_s * 1500ms; }
+    bool is_gone(SteadyTime now) const {
+      return has_ended || now - seen > (gap_s > 0 ? gap_s : 60) * 1500ms;
+    }
   };
   // The place of a series that hasn't come since it was restored.
   struct Reserved {
