@@ -411,6 +411,8 @@ Task<> PodTailer::note_skipped_files(StopToken stop) {
   if (beginning)
     PodLogReader(PodLogPosition{}).read(*beginning, PodLogReader::Part::last, 0, lines);
   if (lines.empty() || !position_ || lines.front().timestamp_ns <= position_->last_ns) co_return;
+  if (std::exchange(skipped_to_ns_, lines.front().timestamp_ns) == lines.front().timestamp_ns)
+    co_return;
   environment_.gaps("rotated").add();
   logger_.warn("the log was rotated while the receivers were full, so lines may be missing");
 }

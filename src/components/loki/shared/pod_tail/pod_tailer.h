@@ -125,6 +125,7 @@ class PodTailer {
   // Since the last pause: whether there were lines, or a connection that lasted.
   bool has_worked_ = false;
   bool is_answer_final_ = false;  // The last request would get the same answer again.
+  int64_t skipped_to_ns_ = 0;     // A gap before the file that begins then has been counted.
   bool is_cut_ = true;            // The end of the log that was read last hasn't been seen.
   std::optional<HeldLine> held_;
   std::optional<SteadyTime> due_;  // An open line waits until then, over all connections.

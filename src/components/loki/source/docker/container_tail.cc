@@ -337,9 +337,6 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
     for (const Output output : {Output::standard, Output::error})
       if (now > *backlog_end) limit_skipping(skipped.of(output), log.held_bytes(output));
     const Result<> fed = log.feed(bytes, lines, now);
-    // If its oldest archive is older than the time asked for, the engine leaves out all archives.
-    if (rotation_.compresses && from_ == From::place && begins_behind_place(lines))
-      co_return ask_again(From::beginning);
     const auto is_known = [&](const LogLine& line) {
       return line.timestamp_ns < skipped.of(line.output).timestamp_ns;
     };
@@ -347,6 +344,9 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
     // An engine that shuts down ends its answers properly, and may leave its containers running.
     if (bytes.empty() && is_alive && fed && log.is_within_long_line()) co_return Result<>();
     if (bytes.empty()) log.finish(lines);
+    // If its oldest archive is older than the time asked for, the engine leaves out all archives.
+    if (rotation_.compresses && from_ == From::place && begins_behind_place(lines))
+      co_return ask_again(From::beginning);
     set_error("");
     note_untimed(log.take_untimed());
     CO_TRY(co_await hand_on(std::move(lines), stop));
