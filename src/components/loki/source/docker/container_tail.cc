@@ -198,9 +198,9 @@ Task<> ContainerTail::leave(std::shared_ptr<ContainerTail> self, StopToken stop)
   self->reading_.request_stop();
 }
 
-// Before version 23, the engine's follower stalls until a later rotation if a file is compressed
-// before it has left it. Files of less than a megabyte are, and these are also cheap to poll. Only
-// a follower gets the last lines of a container that removes itself.
+// Before version 23, the engine's follower skips a file if one is compressed before it has left it,
+// or rotated while it sends a backlog. So backlogs are polled, and so are files of up to a
+// megabyte, for which that is cheap. Only a follower gets the end of a container with --rm.
 ContainerTail::Rotation ContainerTail::rotation_of(JsonNode host_config) const {
   const bool is_local = host_config["LogConfig"]["Type"].text() == "local";
   const JsonNode options = host_config["LogConfig"]["Config"];
@@ -208,11 +208,12 @@ ContainerTail::Rotation ContainerTail::rotation_of(JsonNode host_config) const {
   const std::string_view compress = options["compress"].text();
   const std::string_view size = options["max-size"].text();
   const bool compresses = compress.empty() ? is_local : compress.find_first_of("tT1") == 0;
-  const bool is_small = size.find_first_of("kK") <= std::string_view("999").size();
+  const bool is_small =
+      size.find_first_of("kK") <= std::string_view("1024").size() || size == "1m" || size == "1M";
   return {.keeps_files = files.empty() ? is_local : files != "1",
           .compresses = compresses,
-          .needs_polling = compresses && is_small && engine_->has_api_before("1.42") &&
-                           !host_config["AutoRemove"].boolean()};
+          .needs_polling = ((compresses && is_small) || next_from_) &&
+                           engine_->has_api_before("1.42") && !host_config["AutoRemove"].boolean()};
 }
 
 // The engine's follower goes from its file to the newest one, however many have come in between.
@@ -259,8 +260,9 @@ std::string ContainerTail::logs_path() const {
 
 // Once through the logs, until they end.
 Task<Result<>> ContainerTail::follow(StopToken stop) {
-  from_ = std::exchange(next_from_, std::nullopt).value_or(From::place);
   auto inspected = co_await engine_->get(fmt::format("/containers/{}/json", container_id_), stop);
+  if (inspected) rotation_ = rotation_of(inspected->root()["HostConfig"]);
+  from_ = std::exchange(next_from_, std::nullopt).value_or(From::place);
   has_rest_ |= is_leaving_ && end_read_.empty() && !inspected &&
                inspected.error().kind() != ErrorKind::not_found;
   CO_TRY(const auto about, std::move(inspected));
@@ -268,7 +270,6 @@ Task<Result<>> ContainerTail::follow(StopToken stop) {
   const bool has_terminal = about.root()["Config"]["Tty"].boolean();
   const bool is_alive = state["Running"].boolean();
   const std::string finished(state["FinishedAt"].text());
-  rotation_ = rotation_of(about.root()["HostConfig"]);
   CO_TRY(about.check());
   // One that has ended has nothing new to say since we have read to the end. The engine's clock and
   // ours need not agree.
