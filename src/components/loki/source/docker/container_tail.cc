@@ -220,7 +220,8 @@ ContainerTail::Rotation ContainerTail::rotation_of(JsonNode host_config) const {
 // The log of a removed container is only left in the open answer.
 Task<bool> ContainerTail::may_have_skipped_files(Duration stall, StopToken stop) {
   if (stall >= stall_max / 10) stalled_for_ += stall;
-  if (!rotation_.keeps_files || rotation_.needs_polling || stalled_for_ < stall_max)
+  // Before version 23, a new follower is more likely to skip a file than the one that has stalled.
+  if (!rotation_.keeps_files || engine_->has_api_before("1.42") || stalled_for_ < stall_max)
     co_return false;
   stalled_for_ = {};
   const auto about = co_await engine_->get(fmt::format("/containers/{}/json", container_id_), stop);
