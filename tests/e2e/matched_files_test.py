@@ -155,6 +155,40 @@ class MatchedFiles(Story):
         self.assertEqual(alloy.stop(), 0)
         self.expect("one", "earlier", "last words")
 
+    def test_patterns_that_come_late_hide_nothing_that_happened_during_a_stop(self):
+        names = ("crashed", "deleted", "ended", "rotated")
+        logs = {name: self.log.parent / name / "0.log" for name in names}
+        for name, log in logs.items():
+            log.parent.mkdir()
+            log.write_text(name + "\n")
+
+        def config(*pods):
+            patterns = ",".join(f'{{__path__ = "{logs[pod].parent}/*.log"}}' for pod in pods)
+            return f"""
+                local.file_match "logs" {{ path_targets = [{patterns}] }}
+                loki.source.file "own" {{
+                  targets    = [{patterns}]
+                  forward_to = [loki.write.sink.receiver]
+                  file_match {{ enabled = true }}
+                }}
+                """ + CONFIG[CONFIG.index("loki.source.file"):].format(url=self.sink.url)
+
+        alloy = self.enter(Alloy(self.folder, config(*names)))
+        eventually(lambda: self.sink.lines == dict.fromkeys(names, 2))
+        self.assertEqual(alloy.stop(), 0)
+        for name, self.log in logs.items():
+            self.append(f"rest of {name}")
+        logs["crashed"].with_name("2.log").write_text("third run\n")
+        logs["crashed"].unlink()
+        logs["deleted"].unlink()
+        logs["rotated"].rename(f"{logs['rotated']}.1")
+        alloy.config_path.write_text(config())
+        alloy.start()
+        alloy.reload(config("crashed", "rotated"))
+        expected = dict.fromkeys([*names, "third run", "rest of ended", "rest of rotated"], 2)
+        eventually(lambda: self.sink.lines == expected, 60, "each line from both sources")
+        eventually(lambda: alloy.metric_sum("loki_source_file_vanished_files_total") == 4, what="two files in each source")
+
     def test_a_file_with_two_names_is_read_once(self):
         self.append("one")
         os.link(self.log, self.log.with_name("b.log"))

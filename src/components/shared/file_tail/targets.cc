@@ -304,8 +304,12 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_vanished(
 // A renamed component only learns of its last run when it takes over its first log.
 void TailedTargets::count_passed_logs(const FileSearch& search, const HangingMounts& hanging) {
   const int64_t since = options_.marks->unwatched_since_ns();
-  if (std::exchange(counted_since_ns_, since) == since) return;
-  const std::vector<std::string> passed = find_passed_logs(search, patterns_of(search), hanging);
+  if (counted_since_ns_ == since) return;
+  const TargetList patterns = patterns_of(search);
+  const bool is_young = Duration(file_time_now() - begun_ns_) < discovery_time_max;
+  if (patterns.empty() && awaits_targets() && is_young) return;
+  counted_since_ns_ = since;
+  const std::vector<std::string> passed = find_passed_logs(search, patterns, hanging);
   if (passed.empty()) return;
   options_.logger.warn(
       "logs seem to have been created and rotated away since the last run; they aren't read, "
@@ -321,7 +325,7 @@ void TailedTargets::begin_rotated_away(std::span<const PositionKey> keys,
                                        std::vector<std::shared_ptr<Tail>>& vanished) {
   const FileSearch& search = *previous_;
   const TargetList patterns = patterns_of(search);
-  std::vector<std::string> gone;
+  std::vector<PositionKey> gone;
   for (const PositionKey& key : keys) {
     if (hanging.concern(key.path) || find_target(key) || inspect(key.path)) continue;
     const std::vector<ReadMark> marks = options_.marks->find(key);
@@ -337,23 +341,14 @@ void TailedTargets::begin_rotated_away(std::span<const PositionKey> keys,
       options_.logger.error("a file is gone with lines that the last run had not delivered",
                             {{"path", key.path}, {"bytes", lost}});
     }
-    const bool may_be_unread = settings_of(key.path)->read.compression != Compression::none
-                                   ? may_have_unread_archive(marks)
-                                   : compression_by_name(key.path) == Compression::none;
-    if (is_gone && may_be_unread && (pattern || search.may_find(key.path, patterns)))
-      gone.push_back(key.path);
+    // Without a pattern, finish_removed() decides once discovery has had its time.
+    if (is_gone && (pattern || search.may_find(key.path, patterns))) gone.push_back(key);
     if (is_gone) continue;
     vanished.push_back(std::make_shared<Tail>(
         environment_, key, series_of(key, public_labels(*pattern)), settings_of(key.path)));
     retired_.emplace(key, vanished.back());
   }
-  if (!gone.empty()) {
-    options_.logger.warn(
-        "logs have gone or been rotated away since the last run, and may have unread lines",
-        {{"files", gone.size()}, {"first", gone.front()}});
-  }
-  const MutexLock lock(mutex_);
-  losses_.vanished += gone.size();
+  count_gone(std::move(gone));
 }
 
 void TailedTargets::forget(const std::shared_ptr<Tail>& tail) {

@@ -146,6 +146,7 @@ class TailedTargets {
   void leave_rest(Tail& tail);
   bool is_removed(const PositionKey& key) const;
   void finish_removed(const HangingMounts& hanging);
+  void count_gone(std::vector<PositionKey> logs);
   void begin_removed(const PositionKey& key, const FileInfo& file);
   void relabel(const Labels& wanted);
   bool move_reader(const PositionKey& former, const LabelSet& labels);
@@ -201,8 +202,12 @@ class TailedTargets {
   std::optional<uint64_t> seen_departures_;
   // No pattern has the labels of these rotated logs of the last run. Only reconcile() uses them.
   std::vector<PositionKey> unmatched_;
-  // The last run followed these logs, which have no target yet. Those with a rest have their file.
-  std::map<PositionKey, std::optional<FileInfo>> removed_;
+  // The last run followed these logs, which have no target yet.
+  struct FileAtStart {
+    bool is_missing = false;
+    std::optional<FileInfo> with_rest;
+  };
+  std::map<PositionKey, FileAtStart> removed_;
   bool has_counted_unmatched_ = false;
   std::set<std::string> former_labels_;      // These are all labels of the last run.
   std::optional<int64_t> counted_since_ns_;  // The last run, as count_passed_logs() has seen it.

@@ -5,6 +5,7 @@
 #include "base/system/private_storage.h"
 #include "components/shared/cursors/position_labels.h"
 #include "components/shared/file_tail/rotation/archives.h"
+#include "components/shared/file_tail/start_position.h"
 #include "components/shared/file_tail/targets.h"
 
 namespace alloy::file_tail {
@@ -72,21 +73,22 @@ bool TailedTargets::is_undecided() const {
          file_time_now() - begun_ns_ < discovery_ns;
 }
 
-// The labels of a local.file_match only come with its first file, which may take long.
+// Discovery may take long, and the labels of a local.file_match only come with its first file.
 bool TailedTargets::awaits_targets() const {
-  return !previous_->searches_itself() && previous_->targets.empty();
+  return !previous_->would_find && previous_->targets.empty();
 }
 
-// A file that a component's own patterns don't find any more was excluded on purpose.
+// A file that a component's own patterns don't find any more was excluded on purpose, unless the
+// patterns come from discovery.
 void TailedTargets::note_followed(std::span<const PositionKey> former,
                                   const HangingMounts& hanging) {
-  const bool searches = previous_->searches_itself();
+  const bool searches = previous_->searches_itself() && !awaits_targets();
   for (const PositionKey& key : former) {
     if (hanging.concern(key.path) || !options_.marks->is_followed(key) || find_target(key))
       continue;
     const auto file = inspect(key.path);
-    removed_.emplace(
-        key, file && !searches && has_unread_rest(key) ? std::optional(*file) : std::nullopt);
+    removed_[key].is_missing = !file;
+    if (file && !searches && has_unread_rest(key)) removed_[key].with_rest = *file;
   }
 }
 
@@ -94,24 +96,46 @@ void TailedTargets::note_followed(std::span<const PositionKey> former,
 // and other components have had their time.
 void TailedTargets::finish_removed(const HangingMounts& hanging) {
   const int64_t age_ns = file_time_now() - begun_ns_;
+  std::vector<PositionKey> gone;
   std::erase_if(removed_, [&](const auto& entry) {
-    const auto& [key, file] = entry;
+    const auto& [key, found] = entry;
     const std::vector<ReadMark> marks = options_.marks->find(key);
     if (marks.empty() || !keys_of(key.path).empty()) return true;
     // A large rest would count as lost, although a late target reads it.
-    const bool waits_longer =
-        file && file->size - marks.back().offset() > last_read_bytes_max && awaits_targets();
+    const bool waits_longer = found.with_rest &&
+                              found.with_rest->size - marks.back().offset() > last_read_bytes_max &&
+                              awaits_targets();
     const int64_t due_ns =
         waits_longer ? discovery_time_max / 1ns : discovery_ns + first_targets_ns;
     if (age_ns < due_ns || hanging.concern(key.path)) return false;
+    const bool is_counted = !options_.marks->is_followed(key);
     options_.marks->set_followed(key, false);
     const bool is_awaited = options_.table != nullptr && options_.table->is_awaited(key.path);
-    if (file && !is_awaited && marks.back().handed_on_ns() == 0) begin_removed(key, *file);
+    if (marks.back().handed_on_ns() != 0) return true;
+    if (found.with_rest && !is_awaited) begin_removed(key, *found.with_rest);
+    if (found.is_missing && !is_counted) gone.push_back(key);
     return true;
   });
+  count_gone(std::move(gone));
   if (!removed_.empty()) is_complete_ = false;
   const MutexLock lock(mutex_);
   keeps_route_ = !removed_.empty();
+}
+
+void TailedTargets::count_gone(std::vector<PositionKey> logs) {
+  for (const PositionKey& key : logs) options_.marks->set_followed(key, false);
+  const MutexLock lock(mutex_);
+  std::erase_if(logs, [this](const PositionKey& key) {
+    mutex_.assume_held();
+    return settings_of(key.path)->read.compression == Compression::none
+               ? compression_by_name(key.path) != Compression::none
+               : !may_have_unread_archive(options_.marks->find(key));
+  });
+  if (logs.empty()) return;
+  losses_.vanished += logs.size();
+  options_.logger.warn(
+      "logs have gone or been rotated away since the last run, and may have unread lines",
+      {{"files", logs.size()}, {"first", logs.front().path}});
 }
 
 void TailedTargets::save_route() {
