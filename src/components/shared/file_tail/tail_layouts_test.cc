@@ -6,7 +6,8 @@
 namespace alloy::file_tail {
 
 TEST_CASE("a log with the number 0 is followed to the higher numbers unless they are workers") {
-  for (const std::string_view form : {"b.log.{}", "b.{}.log", "b_{}.log", "b{}.log"}) {
+  for (const std::string_view form : {"b.log.{}", "b.{}.log", "b_{}.log", "b{}.log", "b.{}.0.log",
+                                      "b.0.{}.log", "b.log.{}.1", "b{}.log.1"}) {
     CAPTURE(form);
     const auto name = [&](int number) { return fmt::format(fmt::runtime(form), number); };
     const TestFolder folder;
@@ -22,6 +23,47 @@ TEST_CASE("a log with the number 0 is followed to the higher numbers unless they
                        "mv " + name(0) + " " + name(1), "echo four > " + name(0)});
     CHECK(read() == "three four ");
   }
+}
+
+TEST_CASE("of two logs that are rotated together, neither takes a file of the other") {
+  const std::pair<std::string, std::string> pairs[] = {
+      {"10.0.0.1", "10.0.0.2"}, {"log.pc", "log.pc-1"},   {"web", "web-2"},
+      {"b.log", "b.log_1"},     {"worker.1", "worker.0"}, {"b.log", "b-1.log"}};
+  for (const auto& names : pairs) {
+    for (const std::string_view rotation : {"mv $f.1 $f.2; mv $f $f.1", "mv $f.1 $f.2; cp $f $f.1",
+                                            "mv $f.1.gz $f.2.gz; mv $f $f.1; gzip $f.1"}) {
+      CAPTURE(names.second);
+      CAPTURE(rotation);
+      const auto step = [&](std::string_view first, int round) {
+        return fmt::format("for f in {} {}; do ({}) 2>&-; echo $f:{} > $f; done", names.first,
+                           names.second, first, round);
+      };
+      const TestFolder folder;
+      const auto read = [&] {
+        Run run(folder);
+        return run.read_with(*run.make_tail(PositionKey{folder.path + "/" + names.first, "{}"}));
+      };
+      run_steps(folder, {step("true", 0)});
+      read();
+      run_steps(folder, {step(rotation, 1), step(rotation, 2)});
+      CHECK(read() == fmt::format("{0}:1 {0}:2 ", names.first));
+    }
+  }
+}
+
+TEST_CASE("the open log of a second Java process isn't taken for a copy of the first one's") {
+  const TestFolder folder;
+  const auto read = [&] {
+    Run run(folder);
+    return run.read_with(*run.make_tail(PositionKey{folder.path + "/b0.log", "{}"}));
+  };
+  run_steps(folder, {"echo one > b0.log"});
+  read();
+  run_steps(folder, {"mv b0.log b1.log; touch b0.log"});
+  std::ofstream second(folder.path + "/b0.log.1");
+  second << "foreign\n" << std::flush;
+  run_steps(folder, {"sleep 1; echo two >> b0.log"});
+  CHECK(read() == "two ");
 }
 
 TEST_CASE("a copy in a folder for rotated files only adds what the log has lost") {

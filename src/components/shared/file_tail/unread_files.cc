@@ -180,8 +180,11 @@ std::vector<Unread> find_all_unread(const ReadHistory& history, const Window& wi
   if (history.is_compressed) return plain;
   if (at_path != nullptr && !history.last().is(*at_path)) {
     const KnownFile& last = history.last();
-    for (FoundFile& file : folder.find_in_ring(*at_path, last.identity.inode,
-                                               std::max(last.seen_ns, last.modified_ns))) {
+    std::vector<FoundFile> between = folder.find_in_row(*at_path, last.identity);
+    if (between.empty())
+      between = folder.find_in_ring(*at_path, last.identity.inode,
+                                    std::max(last.seen_ns, last.modified_ns));
+    for (FoundFile& file : between) {
       if (!is_unread(history, file, folder) || folder.is_excluded(file)) continue;
       const std::optional<int64_t> offset = new_part(file);
       if (offset) insert_by_time(plain, {std::move(file), *offset});

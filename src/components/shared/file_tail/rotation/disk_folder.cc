@@ -48,7 +48,6 @@ void DiskFolder::find_paths() {
   if (turn_.is_compressed()) return;
   const std::vector<ReadMark> marks = turn_.marks().find(turn_.key);
   if (marks.empty()) return;
-  if (auto base = find_base_of_row(marks)) paths_.insert(paths_.begin() + 1, *std::move(base));
   // Any file may prove the first rotated name, but only the newest can show that names changed.
   if (proven_name().empty()) learn_proven_name(marks);
   if (!proven_name().empty()) learn_proven_name({marks.back()});
@@ -253,10 +252,14 @@ bool DiskFolder::is_of_other_log(const FoundFile& found) {
     leaves_folder_open(found) ? count_doubtful(found) : report_neighbour(found);
     return true;
   }
+  const std::string_view name = name_before_compression(found.path);
+  const auto fits = [&](const std::string& own) { return is_rotated_name(own, name); };
+  if (std::ranges::any_of(own_names(), fits) && !is_clearly_rotated(name, *this) &&
+      is_named_after_other(found.path))
+    return true;
   const FileTable* table = turn_.environment.table;
   if (table == nullptr) return false;
   // app.log.1 still belongs to app.log, even if another component collects the rotated files.
-  const std::string_view name = name_before_compression(found.path);
   const auto is_past_of = [&](const std::string& own) {
     return name.starts_with(own) ? is_clearly_rotated_name(own, name)
                                  : has_counter_between_dots(name, *this) &&

@@ -45,6 +45,7 @@ class DiskFolder final : public Folder {
       const CopyWanted& wanted, const std::function<bool(const FoundFile&)>& is_alike) override;
   std::vector<FoundFile> find_between(int64_t after_ns, int64_t before_ns) override;
   std::vector<FoundFile> find_in_ring(const FoundFile& log, Inode last, int64_t after_ns) override;
+  std::vector<FoundFile> find_in_row(const FoundFile& log, const Identity& last) override;
   std::vector<Counter> counters() override;
   bool is_read_elsewhere(const FoundFile& found) override;
   bool is_excluded(const FoundFile& found) override;
@@ -72,7 +73,6 @@ class DiskFolder final : public Folder {
   bool has_rotated_meanwhile();
   Names list_names();
   void count_lost(const FoundFile& file, int64_t bytes, std::string_view why);
-  std::optional<std::string> find_base_of_row(const std::vector<ReadMark>& marks) const;
   void learn_proven_name(const std::vector<ReadMark>& marks);
   bool has_content_of_log(const FoundFile& found, const std::vector<ReadMark>& marks);
   bool is_named_after_other(const std::string& path) const;

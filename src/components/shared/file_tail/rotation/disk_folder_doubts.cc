@@ -1,6 +1,7 @@
 // This part of DiskFolder deals with rotated files that can't simply be read: files in a subfolder,
 // which may belong to another log, and files that can't be opened.
 #include <algorithm>
+#include <charconv>
 
 #include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/rotation/disk_folder.h"
@@ -40,6 +41,23 @@ std::string_view ring_of(std::string_view name) {
                                                                           : name;
 }
 
+struct Generation {
+  size_t place = 0;  // The number begins at this index of the name.
+  unsigned number = 0;
+};
+
+// Returns the number that a name has where the log's has a 0, if they differ in nothing else.
+std::optional<Generation> generation_of(std::string_view log, std::string_view name) {
+  Generation found{.place =
+                       static_cast<size_t>(std::ranges::mismatch(log, name).in1 - log.begin())};
+  if (!log.substr(found.place).starts_with('0')) return std::nullopt;
+  const char* const end = name.data() + name.size();
+  const auto [rest, error] = std::from_chars(name.data() + found.place, end, found.number);
+  const bool fits =
+      error == std::errc() && std::string_view(rest, end) == log.substr(found.place + 1);
+  return fits ? std::optional(found) : std::nullopt;
+}
+
 }  // namespace
 
 std::vector<FoundFile> DiskFolder::find_in_ring(const FoundFile& log, Inode last,
@@ -66,27 +84,28 @@ std::vector<FoundFile> DiskFolder::find_in_ring(const FoundFile& log, Inode last
                   });
 }
 
-// java.util.logging writes to app.log.0, and moves that on to app.log.1. Workers have such names
-// too, so this returns app.log only once a file of the log has turned up under a higher number.
-std::optional<std::string> DiskFolder::find_base_of_row(const std::vector<ReadMark>& marks) const {
-  const std::string folder = folder_of(turn_.key.path);
-  const std::string_view own = name_in(turn_.key.path);
-  const size_t zero = own.find_last_of("0123456789");
-  if (zero == own.npos || zero == 0 || own[zero] != '0') return std::nullopt;
-  const size_t end = std::string_view(".-_").contains(own[zero - 1]) ? zero - 1 : zero;
-  const std::string base = std::string(own.substr(0, end)) += own.substr(zero + 1);
-  if (!counter_in(base, own) || inspect(folder + base)) return std::nullopt;
-  const auto listing = turn_.environment.directories.list(folder);
-  for (const DirectoryEntry& entry : with_prefix(*listing, own.substr(0, zero))) {
-    const auto is_it = [&](ReadMark mark) {
-      if (mark.inode().number != entry.inode || mark.is_only_known()) return false;
-      const auto file = open_found(folder + entry.name);
-      return file && is_same_file(*file, mark) && !turn_.environment.is_target(file->path);
-    };
-    if (entry.name != own && have_same_scheme(entry.name, own) && std::ranges::any_of(marks, is_it))
-      return folder + base;
-  }
-  return std::nullopt;
+// Workers have such names too, so the last file must have turned up under a higher number.
+std::vector<FoundFile> DiskFolder::find_in_row(const FoundFile& log, const Identity& last) {
+  const std::string_view own = name_in(log.path);
+  const auto pick = [&](const Listing& listing) {
+    const auto moved = std::ranges::find(listing, last.inode.number, &DirectoryEntry::inode);
+    const auto end = moved == listing.end() ? std::nullopt : generation_of(own, moved->name);
+    Listing picked;
+    if (!end || !find_renamed(last)) return picked;
+    for (const DirectoryEntry& entry : with_prefix(listing, own.substr(0, end->place))) {
+      const auto each = generation_of(own, entry.name);
+      if (each && each->place == end->place && each->number < end->number) picked.push_back(entry);
+    }
+    std::ranges::sort(picked, std::greater(), [&](const DirectoryEntry& entry) {
+      return generation_of(own, entry.name)->number;
+    });
+    return picked;
+  };
+  if (!own.contains('0')) return {};
+  return open_all(
+      turn_.environment.directories, folder_of(log.path), pick, [&](const FoundFile& file) {
+        return file.info.born_ns >= last.born_ns && file.info.born_ns <= log.info.born_ns;
+      });
 }
 
 // Returns the files with clearly rotated names, without opening them.

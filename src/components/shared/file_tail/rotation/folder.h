@@ -47,6 +47,11 @@ class Folder {
   virtual std::vector<FoundFile> find_in_ring(const FoundFile& /*log*/, Inode /*last*/, int64_t) {
     return {};
   }
+  // If the log has a 0 in its name and is rotated to higher numbers, as by java.util.logging,
+  // returns the files between `last` and the log, oldest first.
+  virtual std::vector<FoundFile> find_in_row(const FoundFile& /*log*/, const Identity& /*last*/) {
+    return {};
+  }
   // Returns the counters in the names of the log's rotated files and archives.
   virtual std::vector<Counter> counters() = 0;
   // Tells whether the file is left to a target of its own, or another target reads it.

@@ -203,6 +203,8 @@ bool is_rotated_name(std::string_view original, std::string_view name) {
   const std::string_view stem = original.substr(0, dot);
   const std::string_view extension = original.substr(dot);
   if (!name.starts_with(stem) || !name.ends_with(extension)) return false;
+  // A number is no extension, so 10.0.0.2.1 isn't a rotated file of 10.0.0.1.
+  if (std::ranges::all_of(extension.substr(1), is_digit)) return false;
   name.remove_prefix(stem.size());
   name.remove_suffix(extension.size());
   return name.size() > 1 && is_separator(name.front()) && is_rotation_mark(name.substr(1));
@@ -223,9 +225,8 @@ bool is_clearly_rotated_name(std::string_view original, std::string_view name,
   if (!word.empty()) return word == "size" || word == "time";
   if (is_behind && !is_rotation_mark(mark)) return false;
   if (mark.starts_with("old") || mark.starts_with("prev") || begins_with_date(mark)) return true;
-  // Without an extension, worker-2 is as likely to be a log of its own as worker-2.log.
-  return is_behind && (separator == '.' || original.contains('.')) &&
-         skip_digits(mark) <= counter_digits_max && mark.empty();
+  // worker.log-2 is as likely to be a log of its own as worker-2.log.
+  return is_behind && separator == '.' && skip_digits(mark) <= counter_digits_max && mark.empty();
 }
 
 bool has_form_of(std::string_view original, std::string_view proven, std::string_view name) {

@@ -136,11 +136,11 @@ TEST_CASE("files begin alike up to a size") {
 }
 
 TEST_CASE("only some rotated names can't be those of other logs") {
-  for (const char* name : {"a.log.1", "a.log-12", "a.log.old", "a.log-20240131", "a-2024-01-31.log",
+  for (const char* name : {"a.log.1", "a.log.12", "a.log.old", "a.log-20240131", "a-2024-01-31.log",
                            "a.log.1706659200"})
     CHECK_MESSAGE(is_clearly_rotated_name("a.log", name), name);
-  for (const char* name :
-       {"a-2.log", "a.1.log", "a.log.8443", "a-2001.log", "a-192.168.1.20.log", "b.log.1"})
+  for (const char* name : {"a-2.log", "a.log-12", "a.1.log", "a.log.8443", "a-2001.log",
+                           "a-192.168.1.20.log", "b.log.1"})
     CHECK_MESSAGE(!is_clearly_rotated_name("a.log", name), name);
   CHECK(is_clearly_rotated_name("messages", "messages.1"));
   CHECK_FALSE(is_clearly_rotated_name("worker", "worker-1"));

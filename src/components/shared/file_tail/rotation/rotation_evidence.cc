@@ -119,6 +119,17 @@ bool RotationEvidence::has_existed_beside(const FoundFile& file, bool has_clear_
              std::min(last->renamed->changed_ns, before_ns_);
 }
 
+// A file that is younger than the one under the path can only be its copy, and nobody keeps a copy
+// open. logrotate closes it a moment after the truncation.
+bool RotationEvidence::is_written_beside(const FoundFile& file) {
+  if (!file.info.is_birth_known || file.info.born_ns <= last_.identity.born_ns ||
+      !last_.is_untouched() || folder_.now_ns() - file.info.born_ns < second_ns ||
+      !folder_.is_being_written(file))
+    return false;
+  const auto log = folder_.find_renamed(last_.identity);
+  return log && std::ranges::count(folder_.own_names(), name_in(log->path)) > 0;
+}
+
 // Tells whether a file such as app.log.42 may as well be another log, and reports it then. If no
 // rotation has counted up to its number, that can only be an hour or a day. No later rotation
 // renames such files, so the last file's ctime says when the next one can have begun.
@@ -166,7 +177,7 @@ bool RotationEvidence::was_under_path(const FoundFile& file) {
   const FileInfo& info = file.info;
   // Even if the log becomes app-1.log, a live app-2.log is that of another worker.
   const bool is_clear = is_usually_rotated(name, folder_);
-  if (has_existed_beside(file, is_clear)) return false;
+  if (has_existed_beside(file, is_clear) || is_written_beside(file)) return false;
   const std::optional<Place>& last = place();
   const bool is_live = is_alive(file);
   const bool is_form_known = last || !folder_.proven_name().empty();
@@ -215,7 +226,9 @@ const std::optional<RotationEvidence::Place>& RotationEvidence::place() {
 std::optional<RotationEvidence::Place> RotationEvidence::find_place() {
   if (const auto file = folder_.find_renamed(last_.identity)) {
     const std::string name(name_in(file->path));
-    const auto gives_name = [&](const std::string& own) { return is_rotated_name(own, name); };
+    const auto gives_name = [&](const std::string& own) {
+      return is_rotated_name(own, name) || (own != name && have_same_scheme(own, name));
+    };
     if (std::ranges::any_of(folder_.own_names(), gives_name) || has_proven_form(name, folder_))
       return Place{name, file->info};
   }

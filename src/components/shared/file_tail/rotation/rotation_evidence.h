@@ -43,6 +43,7 @@ class RotationEvidence {
 
   bool was_under_path(const FoundFile& file);
   bool has_existed_beside(const FoundFile& file, bool has_clear_name);
+  bool is_written_beside(const FoundFile& file);
   bool has_pushed_last(std::string_view name);
   bool is_stray(const FoundFile& file);
   bool is_alive(const FoundFile& file);
