@@ -102,13 +102,14 @@ std::optional<ContainerRuns> read_container_runs(std::string_view pod_json,
   if (!status) return ContainerRuns{.is_about_to_run = !pod["spec"]["nodeName"].text().empty()};
   const bool is_waiting = status->state == ContainerState::waiting &&
                           std::ranges::find(stuck, status->waiting_reason) == std::end(stuck);
+  const bool awaits_restart = status->state == ContainerState::waiting && status->previous_ended_ns;
   return ContainerRuns{
       .restart_count = status->restart_count,
       .is_about_to_run = is_waiting || will_restart(*status, pod["spec"]["restartPolicy"].text()),
       .started_ns = status->started_ns,
       .previous_ended_ns = status->previous_ended_ns,
-      .has_stopped = status->state == ContainerState::terminated ||
-                     (status->state == ContainerState::waiting && status->previous_ended_ns)};
+      .has_stopped = status->state == ContainerState::terminated || awaits_restart,
+      .previous_run = status->restart_count - (awaits_restart ? 0 : 1)};
 }
 
 bool is_another_pod(std::string_view pod_json, std::string_view uid) {

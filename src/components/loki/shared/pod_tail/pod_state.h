@@ -22,6 +22,8 @@ struct ContainerRuns {
   std::optional<int64_t> started_ns = std::nullopt;  // The current run began in this second.
   std::optional<int64_t> previous_ended_ns = std::nullopt;
   bool has_stopped = false;  // Its latest run has ended, so that log is complete.
+  // While it waits for a restart, the kubelet serves its latest run as the previous one too.
+  int64_t previous_run = -1;
 };
 // Returns nothing if the pod can't be read.
 std::optional<ContainerRuns> read_container_runs(std::string_view pod_json,

@@ -1,7 +1,5 @@
 #include "components/loki/shared/pod_tail/pod_tailer.h"
 
-#include <charconv>
-
 #include <fmt/format.h>
 
 #include "base/backoff.h"
@@ -36,31 +34,6 @@ constexpr Duration connection_lasts = 10s;
 constexpr Duration silence_interval = 1s;
 constexpr size_t error_bytes_max = size_t{256} << 10;
 constexpr Duration open_line_wait = 60s;
-constexpr int64_t nanoseconds_a_microsecond = 1000;
-constexpr std::string_view exact_prefix = "cursor-exact-";
-
-std::optional<PodLogPosition> find_position(const PositionsFile& positions,
-                                            const PositionKey& key) {
-  PositionKey found = key;
-  auto text = positions.get(key);
-  if (!text) {
-    // The same container under other labels.
-    for (auto& [other, value] : positions.all_of(key.path)) {
-      if (text && value.size() <= text->size() && value <= *text) continue;
-      found = other;
-      text = value;
-    }
-  }
-  if (!text) return std::nullopt;
-  int64_t microseconds = 0;
-  std::from_chars(text->data(), text->data() + text->size(), microseconds);
-  if (microseconds == 0) return std::nullopt;
-  // The exact one, unless another program has gone on since.
-  if (const auto exact = positions.get(PodTailer::exact_key(found)))
-    if (const auto position = parse_exact_position(*exact))
-      if (position->last_ns / nanoseconds_a_microsecond == microseconds) return position;
-  return PodLogPosition{.last_ns = microseconds * nanoseconds_a_microsecond, .lines_at_last = 0};
-}
 
 // Tells whether the API server is out of reach (0) or refuses us. Other answers are about one
 // container, which may not have started yet, or about its node.
@@ -86,20 +59,13 @@ PodTailer::PodTailer(const PodTailEnvironment& environment, PodTailSettings sett
       key_(target_.position_key()),
       labels_(environment.store.intern(target_.labels.labels())),
       began_(environment.clock.steady()),
-      logger_(environment.logger.with({{"target", target_.id()}})),
-      position_(find_position(*environment.positions, key_)) {
+      logger_(environment.logger.with({{"target", target_.id()}})) {
+  if (const auto stored = find_position(*environment.positions, key_)) {
+    position_ = stored->position;
+    progress_ = stored->progress;
+  }
   // The log may stay silent until the labels change again.
-  if (position_) save(*position_);
-}
-
-PositionKey PodTailer::exact_key(const PositionKey& key) {
-  return {std::string(exact_prefix) + key.path, key.labels};
-}
-
-bool PodTailer::is_exact(const PositionKey& key) {
-  // The path of any other position begins with "cursor-" too.
-  return key.path.starts_with(exact_prefix) &&
-         key.path.substr(exact_prefix.size()).starts_with("cursor-");
+  save();
 }
 
 PodTailer::Status PodTailer::status() const {
@@ -171,7 +137,8 @@ Task<> PodTailer::follow(StopToken stop) {
   const bool is_discovered = target_.discovered.get("__meta_kubernetes_pod_uid") == target_.uid &&
                              !target_.discovered.get("__meta_kubernetes_pod_phase").empty();
   const int64_t recent_ns = (environment_.clock.wall() - crash_age_max).time_since_epoch().count();
-  if (!position_ && runs_ && runs_->previous_ended_ns.value_or(0) < recent_ns) restarts_ = 0;
+  if (!position_ && runs_ && runs_->previous_ended_ns.value_or(0) < recent_ns)
+    set_progress({.run = runs_->restart_count});
   Name name = first == Name::taken && is_discovered ? first : Name::ours;
   if (name == Name::taken) {
     report(environment_.clock.wall(), "another pod has taken its name");
@@ -180,7 +147,7 @@ Task<> PodTailer::follow(StopToken stop) {
   for (bool is_last = false; !is_last && !stop.stop_requested() && name != Name::taken;) {
     is_last = finishing_.stop_requested();
     if (name == Name::free || is_overdue()) co_await let_go(stop);
-    if (name == Name::ours && restarts_ > 0) co_await catch_up(stop);
+    if (name == Name::ours && runs_) co_await catch_up(stop);
     Result<> result = fail(name == Name::free ? "the pod doesn't exist" : "can't look the pod up");
     if (name == Name::ours) result = co_await tail(Run::current, stop);
     if (stop.stop_requested()) break;
@@ -214,9 +181,17 @@ Duration PodTailer::limit_pause(Duration pause) {
 
 // Reads what the run before the current one wrote after the position. The kubelet keeps no others.
 Task<> PodTailer::catch_up(StopToken stop) {
-  // The run that was followed last counts too, unless its end was seen.
-  if (const int64_t missed = std::exchange(restarts_, 0) - (is_cut_ ? 1 : 2); missed > 0) {
-    is_cut_ = false;
+  const int64_t current = runs_->restart_count;
+  const int64_t previous = runs_->previous_run;
+  if (progress_ && progress_->run == current) co_return;
+  // The count may begin anew with the node.
+  if (current <= (progress_ ? progress_->run : 0)) co_return set_progress({.run = current});
+  // A position that doesn't name its run is no evidence of a loss.
+  const RunProgress from = progress_.value_or(RunProgress{previous, position_.has_value()});
+  const bool is_read = from.run == previous && from.is_whole;
+  expects_position_ = !progress_ || (from.run == previous && !from.is_whole);
+  set_progress({.run = previous, .is_whole = is_read});
+  if (const int64_t missed = previous - from.run - (from.is_whole ? 1 : 0); missed > 0) {
     environment_.gaps("restarted").add(static_cast<double>(missed));
     logger_.warn("the logs of some runs of the container are out of reach", {{"runs", missed}});
   }
@@ -228,8 +203,10 @@ Task<> PodTailer::catch_up(StopToken stop) {
     if (co_await environment_.clock.sleep(pause, stop) != Wake::elapsed) co_return;
     read = co_await tail(Run::previous, stop);
   }
-  if (read || stop.stop_requested()) co_return;
-  if (!position_ || !is_answer_final_) environment_.gaps("restarted").add();
+  if (stop.stop_requested() || previous == current) co_return;
+  set_progress({.run = current});
+  if (read || (is_read && is_answer_final_)) co_return;
+  environment_.gaps("restarted").add();
   logger_.warn("could not read the log of the previous run", {{"err", read.error()}});
 }
 
@@ -245,12 +222,7 @@ Task<PodTailer::Name> PodTailer::look_up_name(StopToken stop) {
   }
   if (!pod) co_return pod.error().kind() == ErrorKind::not_found ? Name::free : Name::ours;
   if (is_another_pod(*pod, target_.uid)) co_return Name::taken;
-  if (const auto runs = read_container_runs(*pod, target_.container)) {
-    // At the first look, it isn't known which run was read, so only the last restart counts.
-    restarts_ = runs_ ? runs->restart_count - runs_->restart_count
-                      : std::min<int64_t>(runs->restart_count, 1);
-    runs_ = runs;
-  }
+  if (const auto runs = read_container_runs(*pod, target_.container)) runs_ = runs;
   co_return Name::ours;
 }
 
@@ -288,6 +260,7 @@ Task<Result<>> PodTailer::tail(Run run, StopToken stop) {
                                          std::move(request), give_up.get_token()));
   rhythm_.pause();
   const SteadyTime began = environment_.clock.steady();
+  const auto former = position_;
   auto result = co_await read(stream.get(), run, give_up.get_token());
   const int status = stream->status();
   // Proxies cut the connections of silent logs.
@@ -295,6 +268,13 @@ Task<Result<>> PodTailer::tail(Run run, StopToken stop) {
   give_up.request_stop();
   co_await fetching.join();
   is_answer_final_ = (status == 200 && !is_cut_) || status == 400 || status == 404;
+  if (status == 200 && progress_ && runs_) {
+    // An error text alone says nothing about the run, and one that has stopped gets no more lines.
+    if (!is_cut_ && !stop.stop_requested() && (result || position_ != former))
+      set_progress({.run = progress_->run, .is_whole = true});
+    if (is_cut_ && run == Run::current && !runs_->has_stopped)
+      set_progress({.run = progress_->run});
+  }
   if (!result && !stop.stop_requested() &&
       (concerns_all_logs(status) || kubernetes::is_silence(result.error())))
     environment_.health.fail(this, result.error().message());
@@ -351,6 +331,7 @@ Task<Result<>> PodTailer::hand_on(PodLogReader* reader, std::string* rest, PodLo
   if (!batch->lines.empty()) {
     // The server no longer has the line that is held.
     if (held_ && held_->timestamp_ns != batch->lines.front().timestamp_ns) co_await let_go(stop);
+    if (progress_) set_progress({.run = progress_->run});
     has_worked_ = true;
     rhythm_.note(environment_.clock.steady());
     const SteadyTime began = environment_.clock.steady();
@@ -389,7 +370,10 @@ void PodTailer::note_losses(PodLogReader& reader, Run run) {
     logger_.warn("dropped lines that are older than those before them", {{"lines", dropped}});
   }
   if (!reader.take_gap() || !position_) return;
-  if (run == Run::previous && is_cut_) {
+  // The kubelet may serve the next run before the pod's status tells of it.
+  if (run == Run::current && runs_ && runs_->has_stopped && progress_ && progress_->is_whole)
+    return;
+  if (run == Run::previous && std::exchange(expects_position_, false)) {
     environment_.gaps("restarted").add();
     logger_.warn("the end of a run of the container is out of reach, so lines may be missing");
   } else if (runs_ && runs_->started_ns &&
@@ -434,15 +418,18 @@ Task<Result<>> PodTailer::deliver(std::shared_ptr<Batch> batch, PodLogPosition b
   co_return Result<>();
 }
 
-void PodTailer::save(const PodLogPosition& position) {
-  environment_.positions->put(key_, std::to_string(position.last_ns / nanoseconds_a_microsecond));
-  environment_.positions->put(exact_key(key_), format_exact_position(position));
+void PodTailer::save() {
+  if (position_) store_position(*environment_.positions, key_, {*position_, progress_});
+}
+
+void PodTailer::set_progress(RunProgress progress) {
+  if (std::exchange(progress_, progress) != progress) save();
 }
 
 void PodTailer::commit(const PodLogPosition& position) {
   if (position.last_ns == 0) return;  // No line has had a time.
   position_ = position;
-  save(position);
+  save();
   report(WallTime(std::chrono::nanoseconds(position.last_ns)), "");
 }
 

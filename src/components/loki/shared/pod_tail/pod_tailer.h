@@ -16,6 +16,7 @@
 #include "components/loki/shared/pod_tail/pod_log_reader.h"
 #include "components/loki/shared/pod_tail/pod_state.h"
 #include "components/loki/shared/pod_tail/pod_target.h"
+#include "components/loki/shared/pod_tail/stored_position.h"
 #include "components/loki/shared/stream_room.h"
 #include "components/shared/kubernetes/api/api_client.h"
 #include "components/shared/kubernetes/api/api_health.h"
@@ -72,10 +73,6 @@ class PodTailer {
   // Returns the load for a cluster, once it has been measured. From any thread.
   std::optional<uint64_t> load();
 
-  // Returns the key of the exact position.
-  static PositionKey exact_key(const PositionKey& key);
-  static bool is_exact(const PositionKey& key);
-
  private:
   struct Batch;
   // What an answer had of its last line. The next answer is expected to bring the whole line.
@@ -106,7 +103,8 @@ class PodTailer {
   Task<bool> has_ended(StopToken stop);
   Task<Name> look_up_name(StopToken stop);
   std::string log_url(Run run) const;
-  void save(const PodLogPosition& position);
+  void save();
+  void set_progress(RunProgress progress);
   void commit(const PodLogPosition& position);
   void report(WallTime when, std::string error);
 
@@ -121,7 +119,8 @@ class PodTailer {
   std::optional<PodLogPosition> position_;  // None: from the beginning.
   LineRhythm rhythm_;
   std::optional<ContainerRuns> runs_;  // This is from the last look at the pod.
-  int64_t restarts_ = 0;  // So many restarts have happened since the log was last asked for.
+  std::optional<RunProgress> progress_;
+  bool expects_position_ = false;  // The previous run should have the line that was read last.
   // Since the last pause: whether there were lines, or a connection that lasted.
   bool has_worked_ = false;
   bool is_answer_final_ = false;  // The last request would get the same answer again.

@@ -97,8 +97,7 @@ std::vector<PositionsOwner::File> PodTailers::files() const {
     const std::string_view path = key.path;
     if (path.starts_with(open_prefix))
       return PositionsOwner::Entry{path.substr(open_prefix.size()), true};
-    return PositionsOwner::Entry{
-        path.substr(PodTailer::is_exact(key) ? PodTailer::exact_key({}).path.size() : 0)};
+    return PositionsOwner::Entry{path.substr(is_exact(key) ? exact_key({}).path.size() : 0)};
   };
   return {{.positions = environment_.positions.get(), .explain = explain}};
 }
@@ -173,7 +172,7 @@ void PodTailers::forget_gone(const std::map<Key, const PodTarget*>& wanted,
   const SteadyTime now = environment_.clock.steady();
   std::map<Key, SteadyTime> gone;
   for (const auto& [key, position] : environment_.positions->all()) {
-    if (PodTailer::is_exact(key) || key.path.starts_with(open_prefix) || wanted.contains(key) ||
+    if (is_exact(key) || key.path.starts_with(open_prefix) || wanted.contains(key) ||
         elsewhere.contains(key.path))
       continue;
     const auto known = gone_.find(key);
@@ -238,7 +237,7 @@ void PodTailers::forget(const Key& key) {
   environment_.logger.info("removing entry from positions file",
                            {{"path", key.path}, {"labels", key.labels}});
   environment_.positions->remove(key);
-  environment_.positions->remove(PodTailer::exact_key(key));
+  environment_.positions->remove(exact_key(key));
   environment_.positions->remove(open_key(key));
 }
 

@@ -1,0 +1,96 @@
+// Tests how loki.source.kubernetes accounts for the runs of a container during a stop.
+#include <filesystem>
+
+#include <doctest/doctest.h>
+
+#include "component/testing/component_harness.h"
+#include "components/loki/shared/testing/test_collector.h"
+#include "components/shared/testing/fake_api_server.h"
+
+namespace alloy {
+
+extern const ComponentType loki_source_kubernetes;
+
+namespace loki::runs_test {
+namespace {
+
+constexpr std::string_view running = R"("state":{"running":{}})";
+constexpr std::string_view waiting =
+    R"("state":{"waiting":{}},)"
+    R"("lastState":{"terminated":{"finishedAt":"2024-01-01T00:00:09Z"}})";
+constexpr const char* log_path = "/api/v1/namespaces/d/pods/p/log";
+constexpr const char* first_line = "2024-01-01T00:00:01Z one";
+constexpr const char* later_line = "2024-01-01T00:00:08Z later\n";
+constexpr const char* deleted = "unable to retrieve container logs for containerd://1";
+
+// One start of the component, with the positions of the one before.
+struct Start {
+  Start(Start* former, int restarts, std::string_view state) {
+    server.answer_with("/version", R"({"gitVersion":"v1.31.0"})");
+    server.answer_with(
+        "/api/v1/namespaces/d/pods/p",
+        fmt::format(R"({{"status":{{"containerStatuses":[{{"name":"c","restartCount":{},{}}}]}}}})",
+                    restarts, state));
+    source.services().add<SeriesStore>(store);
+    source.variables().set("next", encapsulate<LogsReceiver>(collector));
+    std::filesystem::create_directories(source.make_options().data_path);
+    if (former != nullptr)
+      std::filesystem::copy(former->source.make_options().data_path,
+                            source.make_options().data_path);
+    REQUIRE(source.update(
+        R"(targets = [{__meta_kubernetes_namespace = "d", __meta_kubernetes_pod_name = "p", )"
+        R"(__meta_kubernetes_pod_container_name = "c", __meta_kubernetes_pod_uid = "u"}])" +
+        fmt::format("\nforward_to = [next]\nclient {{\napi_server = \"{}\"\n}}", server.url())));
+  }
+  // Runs until the current log has been read, and returns the number of gaps.
+  double gaps_with(std::string log) {
+    server.answer_with(log_path, std::move(log));
+    source.start();
+    REQUIRE(source.wait_until([&] {
+      source.clock().advance(100ms);
+      return server.count("&follow=true") >= 2;
+    }));
+    source.stop();
+    return source.metric("loki_source_kubernetes_log_gaps_total");
+  }
+
+  kubernetes::FakeApiServer server;
+  SeriesStore store;
+  std::shared_ptr<TestCollector> collector = std::make_shared<TestCollector>(store);
+  ComponentHarness source{loki_source_kubernetes};
+};
+
+}  // namespace
+
+TEST_CASE("loki.source.kubernetes counts once each run that was deleted during a stop") {
+  Start ended(nullptr, 1, waiting);
+  CHECK(ended.gaps_with(std::string(first_line) + "\n") == 0);
+  Start midway(nullptr, 1, running);
+  midway.server.add_log_line(log_path, first_line);
+  midway.source.start();
+  REQUIRE(midway.source.wait_until(
+      [&] { return midway.source.shown_debug_info().contains("2024-01-01"); }));
+  midway.source.stop();
+
+  const struct {
+    Start* former;
+    int restarts;
+    std::string_view state;
+    const char* log;
+    int gaps;
+  } cases[] = {{&ended, 2, running, deleted, 0},    {&ended, 2, waiting, later_line, 0},
+               {&ended, 3, running, later_line, 0}, {&ended, 3, running, deleted, 1},
+               {&ended, 3, waiting, later_line, 1}, {&ended, 6, running, deleted, 4},
+               {&ended, 0, running, later_line, 0}, {&midway, 1, running, deleted, 0},
+               {&midway, 2, running, deleted, 1},   {&midway, 2, waiting, later_line, 1},
+               {&midway, 3, running, later_line, 1}};
+  for (const auto& each : cases) {
+    CAPTURE(&each - cases);
+    Start next(each.former, each.restarts, each.state);
+    CHECK(next.gaps_with(each.log) == each.gaps);
+    CHECK(Start(&next, each.restarts, each.state).gaps_with(each.log) == 0);
+  }
+}
+
+}  // namespace loki::runs_test
+}  // namespace alloy
