@@ -52,6 +52,22 @@ TEST_CASE("otelcol.receiver.syslog reads messages of RFC 3164 with a time of RFC
                                     R"("key":"message","value":{"stringValue":"x"})"});
 }
 
+TEST_CASE("otelcol.receiver.syslog marks unparsed text with the operator of its page") {
+  otelcol::TestReceiver receiver(otelcol_receiver_syslog, R"(
+      operators = [{
+        type  = "add",
+        field = "attributes.syslog_unparsed",
+        value = true,
+        "if"  = "attributes.priority == nil && attributes.message == nil",
+      }]
+      udp { listen_address = "ADDRESS" }
+      output { logs = [test] })");
+  receiver.send(SOCK_DGRAM, "<34>nonsense");
+  CHECK(receiver.take()[0].contains("syslog_unparsed"));
+  receiver.send(SOCK_DGRAM, "<34>1 - h a - - -");
+  CHECK_FALSE(receiver.take()[0].contains("syslog_unparsed"));
+}
+
 TEST_CASE("otelcol.receiver.syslog counts octets, and keeps what is no message") {
   otelcol::TestReceiver receiver(otelcol_receiver_syslog, R"(
       enable_octet_counting = true
