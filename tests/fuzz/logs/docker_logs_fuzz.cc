@@ -12,7 +12,7 @@ namespace {
 using namespace alloy::loki::source_docker;
 
 std::vector<LogLine> read(std::string_view bytes, LogStream::Form form, size_t piece) {
-  LogStream stream(form);
+  LogStream stream(form, nullptr, LogStream::Engine::old_follower);
   std::vector<LogLine> lines;
   for (size_t at = 0; at < bytes.size(); at += piece)
     if (!stream.feed(bytes.substr(at, piece), lines)) return lines;

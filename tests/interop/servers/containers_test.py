@@ -303,6 +303,32 @@ class Docker(ContainerStory):
         eventually(lambda: self.backend.count("!", name="/huge"), 5, "the end of the huge line", step=1)
         self.assertEqual(self.backend.count(".", name="/huge"), 5000000)
 
+    def test_long_lines_arrive_once_through_rotations_and_a_removal(self):
+        self.enter(Alloy(self.folder, WRITER % self.backend.url + """
+            discovery.docker "d" { host = "unix:///run/docker.sock" }
+            discovery.relabel "d" {
+              targets = discovery.docker.d.targets
+              rule {
+                source_labels = ["__meta_docker_container_name"]
+                target_label  = "name"
+              }
+            }
+            loki.source.docker "d" {
+              host       = "unix:///run/docker.sock"
+              targets    = discovery.relabel.d.output
+              forward_to = [loki.write.w.receiver]
+            }"""))
+        script = counting(8, 7, 40000) + "; until [ -e /over ]; do sleep 0.1; done; echo last; sleep 0.1"
+        drivers = ("local", "json-file")
+        for driver in drivers:
+            self.container(driver, script, "--rm", f"--log-driver={driver}", "--log-opt=max-size=200kb",
+                           "--log-opt=max-file=40")
+        for driver in drivers:
+            self.check(counted(56, 40000), name="/" + driver)
+            output_of("docker", "exec", "--detach", driver, "touch", "/over")
+            self.check(counted(56, 40000) + ["last"], name="/" + driver)
+            eventually(lambda name=driver: not output_of("docker", "ps", "-aq", f"--filter=name={name}").strip())
+
     def test_rotated_files_that_the_engine_leaves_out_are_asked_for(self):
         config = WRITER % self.backend.url + """
             otelcol.receiver.loki "full" {

@@ -1,5 +1,6 @@
 #include "components/loki/source/docker/container_tail.h"
 
+#include <cmath>
 #include <tuple>
 
 #include <boost/asio/this_coro.hpp>
@@ -53,6 +54,18 @@ void move_behind(const LogLine& line, Place& reached) {
   if (line.timestamp_ns > place.timestamp_ns) place = {.timestamp_ns = line.timestamp_ns};
   if (!line.is_open) ++place.count;
   place.open_bytes = line.is_open ? place.open_bytes + line.text.size() : 0;
+}
+
+// Reads a size in the engine's options, such as "1.5m" or "200 KiB". All units are decimal.
+double bytes_of(const std::string& text) {
+  constexpr std::string_view units = "kKmMgGtTpP";
+  const size_t unit = units.find_first_of(text);
+  const size_t power = unit == units.npos ? 0 : unit / 2 + 1;
+  return std::strtod(text.c_str(), nullptr) * std::pow(1000, power);
+}
+
+bool is_old_docker(const DockerEngine& engine) {
+  return engine.has_api_before("1.42") && !engine.is_podman();
 }
 
 }  // namespace
@@ -166,13 +179,14 @@ Task<> ContainerTail::let_go(StopToken stop) {
 }
 
 void ContainerTail::begin_answer(LogStream::Form form) {
-  const auto engine = engine_->is_podman() ? LogStream::Engine::podman : LogStream::Engine::docker;
+  auto engine = engine_->is_podman() ? LogStream::Engine::podman : LogStream::Engine::docker;
+  if (is_old_docker(*engine_) && !rotation_.needs_polling) engine = LogStream::Engine::old_follower;
   const auto former = std::exchange(
       answer_, std::make_unique<Answer>(LogStream(form, environment_.memory, engine), place_));
   std::vector<LogLine> pieces;
   if (former) former->log.cut_off(pieces);
   for (LogLine& piece : pieces) {
-    if (!former->remove_known(piece)) continue;
+    if (!former->remove_known(piece) || !piece.is_open) continue;
     LogLine& held = answer_->held[static_cast<size_t>(piece.output)];
     piece.text.insert(0, held.text);
     held = std::move(piece);
@@ -206,10 +220,9 @@ ContainerTail::Rotation ContainerTail::rotation_of(JsonNode host_config) const {
   const JsonNode options = host_config["LogConfig"]["Config"];
   const std::string_view files = options["max-file"].text();
   const std::string_view compress = options["compress"].text();
-  const std::string_view size = options["max-size"].text();
   const bool compresses = compress.empty() ? is_local : compress.find_first_of("tT1") == 0;
   const bool is_small =
-      size.find_first_of("kK") <= std::string_view("1024").size() || size == "1m" || size == "1M";
+      options["max-size"] && bytes_of(std::string(options["max-size"].text())) <= 1 << 20;
   return {.keeps_files = files.empty() ? is_local : files != "1",
           .compresses = compresses,
           .needs_polling = ((compresses && is_small) || next_from_) &&
@@ -343,6 +356,7 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
       return line.timestamp_ns < skipped.of(line.output).timestamp_ns;
     };
     if (std::ranges::any_of(lines, is_known)) backlog_end = now + backlog_time_max;
+    if (bytes.empty() && rotation_.needs_polling) log.take_rest(lines);
     // An engine that shuts down ends its answers properly, and may leave its containers running.
     if (bytes.empty() && is_alive && fed && log.is_within_long_line()) co_return Result<>();
     if (bytes.empty()) log.finish(lines);

@@ -1,5 +1,6 @@
 #include "components/loki/source/docker/log_stream.h"
 
+#include <cstring>
 #include <optional>
 
 #include <fmt/format.h>
@@ -18,8 +19,8 @@ constexpr size_t part_size = 16 << 10;
 constexpr size_t time_size_max = 64;
 // An open line keeps no file open here, so it may wait longer than in a stage.
 constexpr JoinLimits line_limits = {.quiet_max = 60s, .age_max = 60s, .bytes_max = 1 << 20};
-// Docker 20.10 was seen to repeat up to 300 lines when it rotates its file.
-constexpr size_t recent_parts_max = 2048;
+// Docker 20.10 was seen to repeat 5,000 lines when it rotates its file.
+constexpr size_t recent_parts_max = 16384;
 // With a terminal, the engine writes its errors between the parts.
 constexpr std::string_view engine_error = "Error grabbing logs: ";
 // Docker 20.10 may go back to the start of a new file of the driver `local` in the middle of a
@@ -44,19 +45,33 @@ std::optional<TimedText> split_timestamp(std::string_view line) {
 
 // Returns the size of the first part, or 0 if that isn't known yet. A terminal's parts have no
 // frames, so only the time of the next one shows where a part ends.
-size_t terminal_part_size(std::string_view text) {
+size_t terminal_part_size(std::string_view text, const std::optional<int64_t>& open_since) {
   // The engine replaces each byte of an invalid or cut character by three.
   constexpr size_t size_max = 3 * part_size + 2 * time_size_max;
   text = text.substr(0, size_max);
   const size_t newline = text.find('\n');
   if (newline == text.npos && text.size() < size_max) return 0;
   if (newline != text.npos) text = text.substr(0, newline + 1);
+  // The last part of a long line may lack its line feed.
+  for (size_t at = open_since ? text.find('\r') : text.npos; at != text.npos;
+       at = text.find('\r', at + 1)) {
+    const auto next = split_timestamp(text.substr(at + 1));
+    if (next && next->timestamp_ns > *open_since && at < part_size + text.find(' ') &&
+        text.substr(at + 1).find(' ') == text.find(' '))
+      return at + 1;
+  }
   const auto timed = text.size() > part_size ? split_timestamp(text) : std::nullopt;
   if (!timed || timed->text.size() <= part_size) return text.size();
   const std::string_view time = text.substr(0, text.size() - timed->text.size());
   if (split_timestamp(timed->text.substr(part_size))) return time.size() + part_size;
   const size_t from = time.size() + part_size;
   return std::min({text.find(time, from), text.find(engine_error, from), text.size()});
+}
+
+// Tells whether a text repeats itself, as a row of dots does.
+bool is_periodic(std::string_view text) {
+  return !text.empty() &&
+         memmem(text.data() + 1, text.size() - 1, text.data(), text.size() / 2) != nullptr;
 }
 
 size_t size_in(std::string_view head) {
@@ -76,7 +91,7 @@ Result<> LogStream::feed(std::string_view bytes, std::vector<LogLine>& lines, St
   if (form_ == Form::frames) {
     TRY(take_frames(rest, lines));
   } else {
-    while (const size_t size = terminal_part_size(rest)) {
+    while (const size_t size = terminal_part_size(rest, open_since())) {
       if (rest.starts_with(engine_error)) {
         auto failure = fail(fmt::format("error from daemon in stream: {}", rest.substr(0, size)));
         unframed_.clear();
@@ -101,7 +116,7 @@ Result<> LogStream::take_frames(std::string_view& rest, std::vector<LogLine>& li
     std::string_view payload = rest.substr(head_size, size);
     if (kind == Kind::system_error)
       return fail(fmt::format("error from daemon in stream: {}", payload));
-    if (engine_ == Engine::docker && payload.contains(local_record_start))
+    if (engine_ == Engine::old_follower && payload.contains(local_record_start))
       return fail("the engine has sent a damaged line");
     while (!payload.empty()) {
       const size_t end = std::min(payload.find('\n'), payload.size() - 1) + 1;
@@ -117,14 +132,19 @@ Result<> LogStream::take_frames(std::string_view& rest, std::vector<LogLine>& li
 void LogStream::take_part(Output output, std::string_view part, std::vector<LogLine>& lines) {
   std::optional<OpenLine>& line = open(output);
   const auto timed = split_timestamp(part);
-  if (timed && engine_ == Engine::docker && is_repeated(output, timed->timestamp_ns, part)) return;
+  if (timed && engine_ == Engine::old_follower && is_repeated(output, timed->timestamp_ns, part))
+    return;
   // The writer of the open line has ended without a line break.
   if (line && timed && !line->is_split) end_line(output, {}, lines);
   if (!line)
     line = OpenLine{.timestamp_ns = timed ? std::optional(timed->timestamp_ns) : std::nullopt};
   if (timed) part = timed->text;
   if (part.ends_with('\n')) return end_line(output, part.substr(0, part.size() - 1), lines);
-  line->is_split = part.size() >= part_size || engine_ == Engine::podman;
+  const bool was_split =
+      std::exchange(line->is_split, part.size() >= part_size || engine_ == Engine::podman);
+  // Before Docker 23, the driver `local` sends the last part without its line break.
+  if (was_split && !line->is_split && (form_ == Form::frames || (part.ends_with('\r') && !is_cut_)))
+    return end_line(output, part, lines);
   if (line->timestamp_ns && !joiner_.append(joiner_.open(output), {.text = part}, now_))
     pass_piece(output, lines);
 }
@@ -160,8 +180,7 @@ void LogStream::end_line(Output output, std::string_view last, std::vector<LogLi
 }
 
 // The engine repeats its parts in their order. An older time is not enough to show that, because
-// its clock may have been set back. Neither is an equal part of the open line, which may be all
-// dots.
+// its clock may have been set back. Neither is an equal part of the open line, if it is periodic.
 bool LogStream::is_repeated(Output output, int64_t timestamp_ns, std::string_view part) {
   const size_t hash = std::hash<std::string_view>()(part) + static_cast<size_t>(output);
   if (repeats_left_ > 0 && recent_[recent_.size() - repeats_left_--] == hash) return true;
@@ -172,8 +191,10 @@ bool LogStream::is_repeated(Output output, int64_t timestamp_ns, std::string_vie
       timestamp_ns < std::max(last_[0].timestamp_ns, last_[1].timestamp_ns) ||
       (timestamp_ns == last.timestamp_ns &&
        (last.is_continuation || has_fine_clock_ || (has_nanoseconds_ && !has_coarse_clock_)));
-  if (is_old && !is_continuation) {
-    if (const auto found = std::ranges::find(recent_, hash); found != recent_.end()) {
+  if (is_old || is_continuation) {
+    const auto found = std::ranges::find(recent_, hash);
+    if (found != recent_.end() &&
+        !(is_continuation && is_periodic(part.substr(part.find(' ') + 1)))) {
       repeats_left_ = static_cast<size_t>(recent_.end() - found) - 1;
       return true;
     }
@@ -215,16 +236,22 @@ void LogStream::flush(SteadyTime now, std::vector<LogLine>& lines) {
       pass_piece(output, lines);
 }
 
-void LogStream::cut_off(std::vector<LogLine>& lines) {
+void LogStream::take_rest(std::vector<LogLine>& lines) {
   if (form_ == Form::terminal) {
     // Without a line break, feed() hasn't looked for the ends of the parts.
     unframed_ += '\n';
     for (std::string_view rest = unframed_; rest.size() > 1;) {
-      const size_t size = std::min(terminal_part_size(rest), rest.size() - 1);
+      const size_t size = std::min(terminal_part_size(rest, open_since()), rest.size() - 1);
       if (split_timestamp(rest)) take_part(Output::standard, rest.substr(0, size), lines);
       rest.remove_prefix(size);
     }
+    unframed_.clear();
   }
+}
+
+void LogStream::cut_off(std::vector<LogLine>& lines) {
+  is_cut_ = true;
+  take_rest(lines);
   flush(SteadyTime::max(), lines);
 }
 

@@ -32,9 +32,9 @@ class LogStream {
  public:
   // A container with a terminal sends plain text without frames, all of it as standard output.
   enum class Form : unsigned char { frames, terminal };
-  // Podman never repeats a part, gives all lines of one write the same time, and splits a line
-  // wherever a read of it has ended.
-  enum class Engine : unsigned char { docker, podman };
+  // Before Docker 23, a followed log repeats the beginning of each new file. Podman gives all lines
+  // of one write the same time, and splits a line wherever a read of it has ended.
+  enum class Engine : unsigned char { docker, old_follower, podman };
   explicit LogStream(Form form, MemoryBudget* memory = nullptr, Engine engine = Engine::docker);
 
   // Appends the lines that are complete now. Fails when it is no such stream, or the engine tells
@@ -46,6 +46,8 @@ class LogStream {
   std::optional<SteadyTime> deadline() const { return joiner_.deadline(); }
   // At the end, which may have come without a line break.
   void finish(std::vector<LogLine>& lines);
+  // Takes the last parts of a terminal, whose ends nothing else shows.
+  void take_rest(std::vector<LogLine>& lines);
   // The stream has broken off. This appends what there is of the open lines, as pieces.
   void cut_off(std::vector<LogLine>& lines);
   bool holds_text() const { return deadline() || !unframed_.empty(); }
@@ -90,6 +92,7 @@ class LogStream {
   bool has_fine_clock_ = false;  // No two lines get the same time from the engine.
   bool has_nanoseconds_ = false;
   bool has_coarse_clock_ = false;  // Two lines have had the same time.
+  bool is_cut_ = false;            // The last part may be incomplete.
   SteadyTime now_;
   uint64_t untimed_ = 0;
 };

@@ -13,7 +13,8 @@ std::string frame(char kind, std::string_view payload) {
 }
 
 struct Reader {
-  explicit Reader(LogStream::Form form = LogStream::Form::frames) : stream(form) {}
+  explicit Reader(LogStream::Form form = LogStream::Form::frames)
+      : stream(form, nullptr, LogStream::Engine::old_follower) {}
   void feed(std::string_view bytes) { REQUIRE(stream.feed(bytes, lines)); }
   // "out 5.000000001 text" of each line so far.
   std::vector<std::string> seen() const {
@@ -167,12 +168,32 @@ TEST_CASE("repeated parts don't get into a line that is open") {
         Lines{"out 1500000000 " + dots + "end", "err 2000000000 " + dots + dots + dots});
 }
 
+TEST_CASE("a long line ends with its short part, and doesn't get its beginning twice") {
+  const std::string dots(16 << 10, '.');
+  const std::string beginning = "a" + dots.substr(1);
+  const std::string parts = frame(1, timed(first, beginning)) + frame(1, timed(first, dots));
+  const std::string end = frame(1, timed(first, "end"));
+  for (const std::string& repeated : {std::string(), parts, parts + end}) {
+    Reader reader;
+    reader.feed(repeated + parts + end);
+    CHECK((reader.seen() == Lines{"out 1500000000 " + beginning + dots + "end"}));
+  }
+}
+
+TEST_CASE("a terminal's long lines end without a line feed too") {
+  const std::string part(16 << 10, 'x');
+  const std::string third = "1970-01-01T00:00:03Z ";
+  Reader reader(LogStream::Form::terminal);
+  reader.feed(timed(second, part) + timed(second, "a\r") + third + part + third + "b\r");
+  reader.stream.take_rest(reader.lines);
+  CHECK((reader.seen() == Lines{"out 2000000000 " + part + "a", "out 3000000000 " + part + "b"}));
+}
+
 TEST_CASE("an error of the engine, or another kind of stream, ends it") {
   std::vector<LogLine> lines;
   CHECK(LogStream(LogStream::Form::frames).feed(frame(3, "broken"), lines).error().message() ==
         "error from daemon in stream: broken");
-  CHECK_FALSE(
-      LogStream(LogStream::Form::frames).feed(frame(1, timed(first, "cut\n\x06stdout\n")), lines));
+  CHECK_FALSE(Reader().stream.feed(frame(1, timed(first, "cut\n\x06stdout\n")), lines));
   CHECK(lines.empty());
   CHECK(LogStream(LogStream::Form::frames).feed("HTTP/1.1", lines).error().message() ==
         "unrecognized stream: 72");
