@@ -62,6 +62,7 @@ void Ledger::set_limits(Limits limits) {
   if (limits.replicas.replica == limits.label) limits.replicas.replica.clear();
   const bool has_other_replicas = limits.replicas != limits_.replicas;
   limits_ = std::move(limits);
+  replaced_ = {};
   for (auto& [value, account] : accounts_) account.series_max = limit_of(value);
   if (!has_other_label && !has_other_replicas) return;
   for (auto& [value, account] : accounts_) account.admissions = {};
@@ -119,48 +120,12 @@ bool Ledger::note_marker(const Series& series, int64_t time_ms, SteadyTime now) 
   Entry& entry = entry_of(series);
   if (entry.standing == Standing::unknown && !claim_reserved(entry, series, now))
     entry.standing = Standing::ended;
+  if (samples_ == Samples::markers_of_replaced && entry.standing == Standing::ended)
+    admit_if_free(entry, series, now);
+  if (entry.standing == Standing::admitted) replaced_ = {};
   entry.seen = now;
   entry.has_ended = true;
   return !is_refused(series, time_ms);
-}
-
-// The series that a new rule replaces keep their places for as long as they are billed. Its results
-// can't wait for that, since alerts read them from now on. So they may exceed a budget by the
-// series that are gone, or that haven't come since a restart, which may have brought the rule.
-Ledger::Counts Ledger::count_replaced(SteadyTime now, SteadyTime seen_before) const {
-  Counts replaced;
-  for (const auto& [hash, reserved] : reserved_) ++replaced[reserved.account];
-  for (const Entry& entry : entries_)
-    if (entry.standing == Standing::admitted && entry.is_gone(now) && entry.seen < seen_before)
-      ++replaced[entry.account];
-  return replaced;
-}
-
-// The replaced series have freed their places by now. Others have only seemed so and are back, so
-// as many results lose theirs.
-void Ledger::settle_loans(SteadyTime now) {
-  Counts replaced = count_replaced(now);
-  std::set<uint64_t> ended_histograms;
-  for (Entry& entry : entries_) {
-    if (!entry.is_lent || entry.is_gone(now)) continue;
-    const SeriesRef series = store_.share(store_.at(entry.series));
-    read_labels(*series);
-    const uint64_t histogram = is_histogram_part(labels_) ? histogram_hash(labels_) : 0;
-    const bool fits = entry.account->series - replaced[entry.account] <= entry.account->series_max;
-    if (fits && !ended_histograms.contains(histogram)) continue;
-    if (histogram != 0) ended_histograms.insert(histogram);
-    remove(entry);
-    entry = {.seen = now, .generation = series->generation(), .way = Way::passing};
-    enter(entry, *series);
-  }
-  bool has_loans = false;
-  const auto review = [&](auto& place) {
-    place.is_lent = place.is_lent && place.account->series > place.account->series_max;
-    has_loans = has_loans || place.is_lent;
-  };
-  for (Entry& entry : entries_) review(entry);
-  for (auto& [hash, reserved] : reserved_) review(reserved);
-  if (!has_loans) last_loan_.reset();
 }
 
 // A histogram with missing buckets gives wrong quantiles, so its parts are decided together.
@@ -176,17 +141,12 @@ std::vector<Sample> Ledger::admit_noted(SteadyTime now) {
     const Entry& entry = entries_[candidate.series->slot()];
     if (entry.histogram != 0 && place_to_share(entry) == nullptr) ++wholes[entry.histogram].parts;
   }
-  const bool has_new_rules = samples_ == Samples::results_of_new_rules;
-  if (has_new_rules) new_rules_seen_ = now;
-  Counts replaced;
-  if (lends() && !candidates_.empty())
-    replaced = count_replaced(now, has_new_rules ? SteadyTime::max() : *new_rules_seen_);
+  if (samples_ == Samples::results_of_new_rules) new_rules_seen_ = now;
   for (const auto& [series, time_ms, is_new] : std::exchange(candidates_, {})) {
     Entry& entry = entries_[series->slot()];
     Account& account = *entry.account;
     entry.is_candidate = false;
-    const int64_t room = room_in(account) +
-                         (replaced.empty() ? 0 : std::min(replaced[&account], account.series_max));
+    const int64_t room = room_in(account) + lendable(account, now);
     bool fits = room > 0;
     bool is_lent = room_in(account) <= 0;
     if (place_to_share(entry) != nullptr) {
@@ -204,9 +164,9 @@ std::vector<Sample> Ledger::admit_noted(SteadyTime now) {
     }
     if (fits) {
       --account.series_over;
-      admit(entry, *series, now);
-      entry.is_lent = lends() && is_lent;
+      entry.is_lent = lends() && is_lent && place_to_share(entry) == nullptr;
       if (entry.is_lent) last_loan_ = now;
+      admit(entry, *series, now);
       append_place(new_places_[&account], entry.hash, {}, entry.is_lent ? lent_bit : 0);
       if (entry.way != Way::passing && (!is_new || account.offender.lead > 0))
         markers.push_back({series, time_ms - 1, stale_marker()});
@@ -261,6 +221,7 @@ void Ledger::release_idle(SteadyTime last_seen_before, SteadyTime now) {
     --pair.second.account->series;
     return true;
   });
+  replaced_ = {};
   if (new_rules_seen_ < last_seen_before) new_rules_seen_.reset();
   if (last_loan_ && *last_loan_ < last_seen_before) settle_loans(now);
   for (auto& [value, account] : accounts_)
@@ -387,11 +348,13 @@ const Ledger::Shared* Ledger::place_to_share(const Entry& entry) const {
 void Ledger::take_place(Entry& entry) {
   if (const Shared* shared = place_to_share(entry)) {
     entry.refused_ms = shared->refused_ms;
+    entry.is_lent = shared->is_lent;
     ++shared_[entry.hash].replicas;
     return;
   }
   entry.is_replica =
-      entry.is_replica && shared_.try_emplace(entry.hash, Shared{1, entry.refused_ms}).second;
+      entry.is_replica &&
+      shared_.try_emplace(entry.hash, Shared{1, entry.refused_ms, entry.is_lent}).second;
   ++entry.account->series;
 }
 
@@ -440,6 +403,15 @@ void Ledger::admit(Entry& entry, const Series& series, SteadyTime now) {
   take_place(entry);
   if (histograms_ == Histograms::may_arrive_apart && is_histogram_part(labels_))
     entry.account->admissions.learn(part_of(series), now);
+}
+
+// The series was sent by a process whose places are lost. Its marker is billed like a sample.
+void Ledger::admit_if_free(Entry& entry, const Series& series, SteadyTime now) {
+  Entry known;
+  identify(known, series);
+  if (room_in(*known.account) <= 0 && place_to_share(known) == nullptr) return;
+  admit(entry, series, now);
+  append_place(new_places_[entry.account], entry.hash, {});
 }
 
 void Ledger::remove(Entry& entry) {

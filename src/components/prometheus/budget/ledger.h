@@ -1,6 +1,7 @@
 // Decides which series fit into the budget of their label value.
 #pragma once
 
+#include <array>
 #include <map>
 #include <string>
 #include <unordered_map>
@@ -56,14 +57,15 @@ class Ledger {
   // The calls for one batch are begin_batch(), exempt() and note_...() for its samples, and then
   // admit_noted().
   enum class Histograms : uint8_t { arrive_whole, may_arrive_apart };
-  enum class Samples : uint8_t { usual, results, results_of_new_rules };
+  enum class Samples : uint8_t { usual, results, results_of_new_rules, markers_of_replaced };
   void begin_batch(Histograms histograms, Samples samples = Samples::usual) {
     histograms_ = histograms;
     samples_ = samples;
     new_places_.clear();
   }
   void exempt(const Series& series, SteadyTime now);
-  // These return false if the series isn't admitted so far. A marker never takes a new place.
+  // These return false if the series isn't admitted so far. Only the marker of a gauge that an
+  // aggregation replaces takes a new place.
   bool note_sample(const Series& series, int64_t time_ms, SteadyTime now);
   bool note_marker(const Series& series, int64_t time_ms, SteadyTime now);
   // Returns a marker for each admitted series that may have been refused before. It is dated just
@@ -130,6 +132,7 @@ class Ledger {
   struct Shared {
     int64_t replicas = 0;
     int64_t refused_ms = never_refused;  // That of the first one.
+    bool is_lent = false;
   };
   struct Candidate {
     const Series* series = nullptr;
@@ -149,6 +152,7 @@ class Ledger {
     return samples_ == Samples::results_of_new_rules ||
            (samples_ == Samples::results && new_rules_seen_);
   }
+  int64_t lendable(const Account& account, SteadyTime now);
   void settle_loans(SteadyTime now);
   Entry& entry_of(const Series& series);
   bool read_labels(const Series& series);
@@ -161,6 +165,7 @@ class Ledger {
   bool arrives_apart(const Entry& entry) const;
   Part part_of(const Series& series);
   void admit(Entry& entry, const Series& series, SteadyTime now);
+  void admit_if_free(Entry& entry, const Series& series, SteadyTime now);
   void remove(Entry& entry);
   Account& account_of(std::string_view value);
   int64_t limit_of(const std::string& value) const;
@@ -179,6 +184,11 @@ class Ledger {
   std::optional<SteadyTime> new_rules_seen_;
   std::optional<SteadyTime> last_loan_;  // It is empty if no place is lent.
   std::vector<Candidate> candidates_;    // The series belong to the current batch.
+  struct Replaced {
+    Counts counts;
+    SteadyTime valid_until = SteadyTime::min();
+  };
+  std::array<Replaced, 2> replaced_;  // The second one is for the results of new rules.
   PlaceLists new_places_;
   std::vector<Label> labels_;
 };

@@ -123,9 +123,8 @@ Result<> Limiter::take(const MetricBatch& batch) {
   const BatchFacts& facts = current_batch_facts();
   using enum Ledger::Samples;
   ledger_.begin_batch(facts.may_be_partial ? may_arrive_apart : arrive_whole,
-                      facts.has_new_rules   ? results_of_new_rules
-                      : facts.is_aggregated ? results
-                                            : usual);
+                      facts.is_aggregated ? (facts.has_new_rules ? results_of_new_rules : results)
+                                          : (facts.has_new_rules ? markers_of_replaced : usual));
   const bool all_fit = note_all(batch);
   // A series that gets a place ends in the overflow, or it would count twice.
   std::vector<Sample> markers = ledger_.admit_noted(clock_.steady());

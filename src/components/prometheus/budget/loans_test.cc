@@ -73,4 +73,25 @@ TEST_CASE_FIXTURE(FullLedger, "results give lent places back if the series retur
   CHECK(admitted("a b") == 2);
 }
 
+TEST_CASE_FIXTURE(FullLedger, "replicas give a lent place back together") {
+  restart();
+  ledger->set_limits(
+      {.label = "team", .series_max = 4, .overrides = {}, .replicas = {"r", "cluster"}});
+  CHECK(admitted("x,cluster=c,r=1 y,cluster=c,r=1", results) == 2);
+  const std::string second = "x,cluster=c,r=2 y,cluster=c,r=2";
+  CHECK(admitted(second, results) == 2);
+  SUBCASE("if both go on") { send_for(25, "a b c x,cluster=c,r=1 y,cluster=c,r=1 " + second); }
+  SUBCASE("if the first has gone") { send_for(25, "a b c " + second); }
+  CHECK(admitted(second) == 1);
+  CHECK(ledger->accounts().at("").series == 4);
+}
+
+TEST_CASE_FIXTURE(FullLedger, "the markers of replaced gauges take free places, and lend them") {
+  ledger->clear();
+  ledger->begin_batch(Ledger::Histograms::arrive_whole, Ledger::Samples::markers_of_replaced);
+  for (const std::string_view name : {"a", "b", "c", "d", "e"})
+    CHECK(ledger->note_marker(*sample_text::series_named(store, name), 0, now) == (name != "e"));
+  CHECK(admitted("x y", results) == 2);
+}
+
 }  // namespace alloy::prometheus::budget

@@ -1,0 +1,75 @@
+// The places that a full budget lends to the results of new rules.
+#include <algorithm>
+#include <set>
+
+#include "components/prometheus/budget/ledger.h"
+#include "signals/metrics/series_grouping.h"
+
+namespace alloy::prometheus::budget {
+
+// The series that a new rule replaces keep their places for as long as they are billed. Its results
+// can't wait for that, since alerts read them from now on. So they may exceed a budget by the
+// series that are gone, or that haven't come since a restart, which may have brought the rule.
+Ledger::Counts Ledger::count_replaced(SteadyTime now, SteadyTime seen_before) const {
+  Counts replaced;
+  for (const auto& [hash, reserved] : reserved_) ++replaced[reserved.account];
+  std::unordered_map<uint64_t, int64_t> gone_replicas;
+  for (const Entry& entry : entries_) {
+    if (entry.standing != Standing::admitted || !entry.is_gone(now) || entry.seen >= seen_before)
+      continue;
+    if (!entry.is_replica || ++gone_replicas[entry.hash] == shared_.at(entry.hash).replicas)
+      ++replaced[entry.account];
+  }
+  return replaced;
+}
+
+// Counting reads all entries, so the batches of one sending share it in a large ledger.
+int64_t Ledger::lendable(const Account& account, SteadyTime now) {
+  if (!lends()) return 0;
+  const bool has_new_rules = samples_ == Samples::results_of_new_rules;
+  auto& [counts, until] = replaced_[has_new_rules ? 1 : 0];
+  if (now > until) {
+    counts = count_replaced(now, has_new_rules ? SteadyTime::max() : *new_rules_seen_);
+    until = now + std::ssize(entries_) * 1us;
+  }
+  return std::min(counts[&account], account.series_max);
+}
+
+// The replaced series have freed their places by now. Others have only seemed so and are back, so
+// as many results lose theirs.
+void Ledger::settle_loans(SteadyTime now) {
+  Counts replaced = count_replaced(now);
+  std::set<uint64_t> ended_histograms;
+  std::set<uint64_t> ended;
+  for (const Entry& entry : entries_) {
+    if (!entry.is_lent || entry.is_gone(now)) continue;
+    read_labels(store_.at(entry.series));
+    const uint64_t histogram = is_histogram_part(labels_) ? histogram_hash(labels_) : 0;
+    const bool fits = entry.account->series - replaced[entry.account] <= entry.account->series_max;
+    if (fits && !ended_histograms.contains(histogram)) continue;
+    if (histogram != 0) ended_histograms.insert(histogram);
+    if (ended.insert(entry.hash).second) ++replaced[entry.account];
+  }
+  // A replica that stayed would let the others back in.
+  for (Entry& entry : entries_) {
+    if (entry.standing != Standing::admitted || !ended.contains(entry.hash)) continue;
+    const SeriesRef series = store_.share(store_.at(entry.series));
+    remove(entry);
+    entry = {.seen = now, .generation = series->generation(), .way = Way::passing};
+    enter(entry, *series);
+  }
+  bool has_loans = false;
+  const auto review = [&](auto& place) {
+    place.is_lent = place.is_lent && place.account->series > place.account->series_max;
+    has_loans = has_loans || place.is_lent;
+  };
+  for (Entry& entry : entries_) {
+    review(entry);
+    if (entry.standing == Standing::admitted && entry.is_replica)
+      shared_[entry.hash].is_lent = entry.is_lent;
+  }
+  for (auto& [hash, reserved] : reserved_) review(reserved);
+  if (!has_loans) last_loan_.reset();
+}
+
+}  // namespace alloy::prometheus::budget
