@@ -6,6 +6,7 @@
 
 #include "base/contains.h"
 #include "component/component.h"
+#include "component/components_within.h"
 #include "component/load_stop.h"
 #include "component/singleton_host.h"
 #include "components/prometheus/aggregate/aggregator.h"
@@ -39,6 +40,17 @@ struct DebugInfo {
   }
 };
 
+bool mentions(const Value& value, const std::set<std::string, std::less<>>& texts) {
+  if (value.is_array()) {
+    for (size_t i = 0; i < value.as_array()->size(); ++i)
+      if (mentions(value.as_array()->at(i), texts)) return true;
+  } else if (value.is_object()) {
+    for (const auto& [name, member] : value.as_object()->members())
+      if (mentions(member, texts)) return true;
+  }
+  return value.is_string() && texts.contains(value.as_string());
+}
+
 class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
  public:
   explicit Aggregate(Options options);
@@ -55,6 +67,7 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
   std::string find_doubts(std::span<const std::string> about_results);
   void check_removed_labels();
   Duration overlap() const;
+  bool has_successor() const;
   Task<> restore(Duration interval, Duration stale_after);
   Task<> send(Aggregator::Closed closed, StopToken stop);
   Task<Result<>> save(std::string records);
@@ -71,6 +84,8 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
   bool has_found_totals_ = false;
   // A stop from then on leaves the open intervals on the disk, which has shown that it lasts.
   SteadyTime relies_on_disk_from_ = SteadyTime::max();
+  std::set<std::string, std::less<>> matches_;
+  bool ends_input_ = false;
   std::string hidden_rule_;  // The match of a rule that can never apply.
   std::set<std::pair<std::string, bool>> logged_guesses_;
   std::set<uint64_t> saved_names_;
@@ -101,9 +116,10 @@ Task<Result<>> Aggregate::update(Arguments arguments) {
   }
   hidden_rule_.clear();
   next_check_ = {};
-  std::set<std::string_view> matches;
+  ends_input_ = std::ranges::any_of(arguments.rules, &RuleArguments::end_input);
+  matches_.clear();
   for (const RuleArguments& rule : arguments.rules) {
-    if (matches.insert(rule.match).second) continue;
+    if (matches_.insert(rule.match).second) continue;
     hidden_rule_ = rule.match;
     logger().warn("a rule gets no samples, because an earlier one has the same match",
                   {{"match", rule.match}});
@@ -196,10 +212,10 @@ Task<> Aggregate::run(StopToken stop) {
   co_await tasks.join();
   if (sharing_) co_await sharing_->leave();
   if (is_away) sharing_->forget_totals();
+  const auto* const program = options().services.find<LoadStop>();
+  const bool is_removed = program != nullptr && !program->token.stop_requested();
+  const bool moves = sharing_ && sharing_->is_replaceable();
   if (!sharing_ || sharing_->is_last_writer()) {
-    const auto* const program = options().services.find<LoadStop>();
-    const bool is_removed = program != nullptr && !program->token.stop_requested();
-    const bool moves = sharing_ && sharing_->is_replaceable();
     const bool goes_on = !is_removed && !moves && clock().steady() >= relies_on_disk_from_;
     auto closed =
         aggregator_->close_at_stop(goes_on ? Closings::Occasion::usual : Closings::Occasion::stop);
@@ -209,7 +225,23 @@ Task<> Aggregate::run(StopToken stop) {
   } else if (const auto saved = co_await save(aggregator_->state()); !saved) {
     logger().warn("can't save the totals", {{"err", saved.error().message()}});
   }
+  // In a cluster, only those results are still here that no other node has taken.
+  if (is_removed && (is_clustered_ || !moves) && !has_successor()) aggregator_->end_gauge_results();
   aggregator_->shut_down();
+}
+
+// Tells whether another component has one of the selectors, as after a rename.
+bool Aggregate::has_successor() const {
+  const auto* const meter = options().services.find<cost::Meter>();
+  if (meter == nullptr) return false;
+  for (const ComponentDirectory* directory : meter->components()) {
+    for (const ComponentInfo& info : components_within(*directory, "")) {
+      if (info.name != "prometheus.aggregate") continue;
+      const auto values = directory->values_of(info.global_id());
+      if (values && mentions(values->arguments, matches_)) return true;
+    }
+  }
+  return false;
 }
 
 // The totals are saved before they are sent. After a crash, they therefore never go on from less
@@ -266,6 +298,8 @@ std::string Aggregate::find_doubts(std::span<const std::string> about_results) {
         "no totals were stored at the start: unless the storage folder lasts or clustering is "
         "enabled here, a rollout can't hand the totals over, and rates are too low after it");
   }
+  if (ends_input_)
+    warn("remove end_input once the rule runs everywhere: its markers are billed as series");
   check_removed_labels();
   for (const std::string& doubt : label_doubts_) warn(doubt);
   if (!guesses.empty() && guesses.front().is_doubtful)

@@ -60,7 +60,8 @@ void Aggregator::configure(std::vector<RulePointer> rules, const Arguments& argu
   next_ = arguments.forward_to;
   if (std::exchange(replica_label_, arguments.replica_label) != arguments.replica_label ||
       !std::ranges::equal(rules, table_.rules().rules(), [](const auto& one, const auto& other) {
-        return one->key == other->key && one->keeps_input == other->keeps_input;
+        return one->key == other->key && one->keeps_input == other->keeps_input &&
+               one->ends_input == other->ends_input;
       })) {
     retire_places();
     matched_rules_.clear();
@@ -94,7 +95,7 @@ Result<> Aggregator::take(const MetricBatch& batch) {
     count_known_starts(batch);
     count_new_counters(batch, scrape);
     sort_out_samples(batch, scrape, passed);
-    if (scrape.time_ms != never) passed_series_.note(passed.samples, now_ms_);
+    if (scrape.has_source()) passed_series_.note(passed.samples, now_ms_);
     inputs_.set(static_cast<double>(table_.inputs_count()));
   }
   const MetricBatch rest{.samples = passed.samples,
@@ -234,8 +235,11 @@ void Aggregator::sort_out_samples(const MetricBatch& batch, const Scrape& scrape
     prefetch_after(batch.samples, sample);
     Place place = find(*sample.series);
     const bool is_new = place.input != 0 && !place.is_passed &&
-                        table_.input(place.input).scraped_ms < scrape.facts.previous_scrape_ms;
+                        is_new_here(*sample.series, place.input, scrape.facts);
     const int64_t time_ms = is_new ? end_raw_gauge(sample, place, scrape) : sample.timestamp_ms;
+    if (!former_places_.empty())
+      count_into_former_total(*sample.series, place, {sample.timestamp_ms, sample.value}, nullptr,
+                              scrape);
     const int64_t switch_ms = former_places_.empty() ? never : time_of_switch(sample);
     const int64_t begins_ms = switch_ms != never
                                   ? std::max(switch_ms, sample.timestamp_ms)
@@ -252,6 +256,11 @@ void Aggregator::sort_out_samples(const MetricBatch& batch, const Scrape& scrape
                    begins_ms);
   }
   for (const HistogramSample& sample : batch.histograms) {
+    const bool counts = find(*sample.series).is_matched && !is_stale_marker(sample.histogram->sum);
+    const auto buckets = counts ? Buckets::from(*sample.histogram) : std::nullopt;
+    if (buckets)
+      count_into_former_total(*sample.series, find(*sample.series), {sample.timestamp_ms},
+                              &*buckets, scrape);
     const int64_t begins_ms = end_former_place(*sample.series, sample.timestamp_ms, passed);
     const Place place = find(*sample.series);
     place.is_passed ? passed.histograms.push_back(sample) : static_cast<void>(++absorbed);
@@ -260,7 +269,7 @@ void Aggregator::sort_out_samples(const MetricBatch& batch, const Scrape& scrape
     if (is_stale_marker(sample.histogram->sum)) {
       count_sample(*sample.series, place, {sample.timestamp_ms, stale_marker()}, nullptr, scrape,
                    begins_ms);
-    } else if (const auto buckets = Buckets::from(*sample.histogram)) {
+    } else if (buckets) {
       count_sample(*sample.series, place, {sample.timestamp_ms}, &*buckets, scrape, begins_ms);
     } else {
       invalid_.add();
@@ -335,7 +344,7 @@ Aggregator::Place Aggregator::look_up(const Series& series) {
   if (group.result.get() == &series) group.is_own_input = true;
   if (replica != 0 && series.slot() >= replica_places_.size())
     replica_places_.resize(store_.slots());
-  if (series.slot() < replica_places_.size()) replica_places_[series.slot()] = {id, replica};
+  if (series.slot() < replica_places_.size()) replica_places_[series.slot()] = {id, replica, true};
   table_.declare(group, declared_kind(series), now_ms_);
   if (current_batch_facts().is_shared) group.head.is_shared = true;
   place.input = input & ((1U << 30) - 1);

@@ -45,6 +45,8 @@ class Aggregator final : public outgoing::SamplesRelay {
   // Ends the gauges that still pass for a new rule, but get no further scrape here: the component
   // stops, or their target has moved. It is called each second, and at a stop.
   void end_missed_switches(Closings::Occasion occasion);
+  // Ends the results of gauges, whose series are sent raw once the component is removed.
+  void end_gauge_results();
   std::string state();
   std::vector<GuessedType> guessed_types();
   // Tells whether a rule has matched a series that may go to another node next: a pushed one, or
@@ -64,7 +66,13 @@ class Aggregator final : public outgoing::SamplesRelay {
   // Rules that aren't known are taken to be the present ones.
   void restore_settled_rules(const std::optional<std::string>& saved);
   void set_mixed_cluster(bool is_mixed);
-  void set_with_other_nodes(bool is_with_others) { is_with_other_nodes_ = is_with_others; }
+  // While a node is held, its samples reach no result.
+  void set_held(bool is_held) { is_held_ = is_held; }
+  // Another node doesn't answer, so the silence of a target doesn't show that it has gone.
+  void await_targets() {
+    const MutexLock lock(mutex_);
+    table_.begin_round(to_unix_milliseconds(clock_.wall()));
+  }
   void set_shared_until(int64_t time_ms) {
     const MutexLock lock(mutex_);
     table_.set_shared_until(time_ms);
@@ -104,6 +112,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   struct ReplicaPlace {
     uint64_t input_id = 0;
     Replica replica = 0;
+    bool is_new = false;  // No sample has been counted since it was looked up.
   };
   // The part of a batch that goes on.
   struct Passed {
@@ -120,6 +129,7 @@ class Aggregator final : public outgoing::SamplesRelay {
     int64_t time_ms = 0;
     int64_t due_ms = 0;
     bool only_awaits_marker = false;  // It has passed before, and no longer does.
+    int64_t step_ms = 0;
   };
   // Describes the scrape that the current batch is from, if there is one.
   struct Scrape {
@@ -131,6 +141,7 @@ class Aggregator final : public outgoing::SamplesRelay {
         time_ms != never && time_ms < facts.previous_scrape_ms + 2 * step_ms;
     const std::unordered_set<const Series*> added{facts.added.begin(), facts.added.end()};
 
+    bool has_source() const { return time_ms != never || facts.previous_push_ms != nullptr; }
     bool has_added(const Series& series) const { return added.contains(&sent_series(series)); }
   };
   enum class StartSource : uint8_t { batch, facts };
@@ -147,6 +158,11 @@ class Aggregator final : public outgoing::SamplesRelay {
   int64_t time_of_switch(const Sample& sample) REQUIRES(mutex_);
   bool pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed) REQUIRES(mutex_);
   int64_t end_raw_gauge(const Sample& sample, Place place, const Scrape& scrape) REQUIRES(mutex_);
+  bool is_said_to_be_raw(const Series& series, const Rule& rule) REQUIRES(mutex_);
+  void send_markers(std::span<const Sample> markers, const BatchFacts& facts);
+  void count_into_former_total(const Series& series, Place place, const Reading& sample,
+                               const Buckets* histogram, const Scrape& scrape) REQUIRES(mutex_);
+  Place former_place(const Series& series) const REQUIRES(mutex_);
   void find_stored_place(const Series& series) REQUIRES(mutex_);
   int64_t end_former_place(const Series& series, int64_t time_ms, Passed& passed) REQUIRES(mutex_);
   void begin_batch() REQUIRES(mutex_);
@@ -173,6 +189,13 @@ class Aggregator final : public outgoing::SamplesRelay {
       REQUIRES(mutex_);
   Replica replica_of(const Series& series) const REQUIRES(mutex_) {
     return series.slot() < replica_places_.size() ? replica_places_[series.slot()].replica : 0;
+  }
+  // Tells whether the sample before this one may have gone another way.
+  bool is_new_here(const Series& series, InputNumber input, const BatchFacts& facts)
+      REQUIRES(mutex_) {
+    return (replica_of(series) != 0 &&
+            std::exchange(replica_places_[series.slot()].is_new, false)) ||
+           table_.input(input).scraped_ms < facts.previous_scrape_ms || facts.is_new_target;
   }
   // The series is sent in another way from now on, so its total must not make up for the gap.
   void end_input(InputNumber input, int64_t time_ms) REQUIRES(mutex_) {
@@ -217,7 +240,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   std::vector<Place> former_places_ GUARDED_BY(mutex_);
   std::unordered_map<uint32_t, Switch> switches_ GUARDED_BY(mutex_);  // The key is the slot.
   PassedSeries passed_series_ GUARDED_BY(mutex_);
-  std::atomic<bool> is_with_other_nodes_ = false;
+  std::atomic<bool> is_held_ = false;
   std::vector<MetricsReceiverPointer> next_ GUARDED_BY(mutex_);
   // For each metric, these are the names of the labels that its stored results had at the start.
   std::map<std::string, std::set<std::vector<std::string>>, std::less<>> stored_shapes_

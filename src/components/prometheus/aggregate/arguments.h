@@ -19,6 +19,7 @@ struct RuleArguments {
   std::vector<double> quantiles;
   std::string prefix;
   bool keep_input = false;
+  bool end_input = false;
 
   static constexpr auto schema() {
     using T = RuleArguments;
@@ -30,7 +31,10 @@ struct RuleArguments {
         optional<&T::outputs>("outputs", "What to compute: sum, min, max, average or count."),
         optional<&T::quantiles>("quantiles", "Quantiles to compute, between 0 and 1."),
         optional<&T::prefix>("prefix", "Text in front of the names of the results."),
-        optional<&T::keep_input>("keep_input", "Whether the matched series are passed on too."));
+        optional<&T::keep_input>("keep_input", "Whether the matched series are passed on too."),
+        optional<&T::end_input>("end_input",
+                                "Whether the matched gauges have been sent until now, and need "
+                                "staleness markers. Only set it while the rule is rolled out."));
   }
   Result<> validate() const;
 };

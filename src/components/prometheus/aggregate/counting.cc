@@ -197,10 +197,13 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
     if (!last.is_start && !last.has_ended) count_value(number, next);
   }
   // Samples that have waited for a new owner lack the targets of the node that failed.
-  // Gauges that move here have had their turn, however long their step is.
+  // Gauges that move here have had their turn, however long their step is, and have left their
+  // former place, so the point at their time is needed in any case.
   const int64_t began_ms =
-      sample.time_ms - (sample.is_moved() ? timing_.lifetime_ms(next.step_ms) : 0);
-  if (!is_total && !next.is_start) group.progress.begin_at(std::max(began_ms, placed_ms_));
+      sample.is_moved() ? std::clamp(placed_ms_, sample.time_ms - timing_.lifetime_ms(next.step_ms),
+                                     sample.time_ms - next.step_ms)
+                        : std::max(sample.time_ms, placed_ms_);
+  if (!is_total && !next.is_start) group.progress.begin_at(began_ms);
   if (LostMarkers& lost = group.lost_markers;
       !is_total && !sample.is_scraped && lost.adopted_s != 0 && lost.resumed_s == 0) {
     lost.resumed_s = sample.arrived_s;

@@ -1,5 +1,6 @@
 // Ends the places that series had by the rules before a reload or a restart.
 #include <algorithm>
+#include <cmath>
 
 #include "base/contains.h"
 #include "components/prometheus/aggregate/aggregator.h"
@@ -46,6 +47,32 @@ void Aggregator::find_stored_place(const Series& series) {
   table_.input(newest).slot = series.slot();
   former_places_[series.slot()] = {
       .generation = series.generation(), .input = newest & ((1U << 30) - 1), .is_matched = 1};
+}
+
+Aggregator::Place Aggregator::former_place(const Series& series) const {
+  const Place former =
+      series.slot() < former_places_.size() ? former_places_[series.slot()] : Place();
+  return former.generation == series.generation() ? former : Place();
+}
+
+// A counter's new total begins with this sample, so the increase until it belongs to the former
+// one. After a crash, that is everything since the last saving.
+void Aggregator::count_into_former_total(const Series& series, Place place, const Reading& sample,
+                                         const Buckets* histogram, const Scrape& scrape) {
+  const Place former = former_place(series);
+  if (former.input == 0 || place.input == 0 || place.is_passed || std::isnan(sample.value)) return;
+  const Input& from = table_.input(former.input);
+  const Input& to = table_.input(place.input);
+  if (from.slot != series.slot() || from.group == to.group || from.reading.arrived_s == 0 ||
+      !table_.group_of(former.input).is_total())
+    return;
+  // Another replica may have begun the new total, and the buckets of a pair leave one by one.
+  if (to.scraped_ms > from.scraped_ms ||
+      (replica_of(series) != 0 && table_.gathering().id_of(former.input) != 0))
+    return;
+  count_sample(series, former, sample, histogram, scrape, sample.time_ms);
+  end_input(former.input, sample.time_ms + 1);
+  former_places_[series.slot()].input = 0;
 }
 
 // The former place ends at the time at which the new one begins, so no sum has the series twice.
@@ -139,35 +166,46 @@ bool Aggregator::pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed
   return passes;
 }
 
-// A scraped gauge that is new here may have been sent raw by the former process, or on another
-// route. Then it gets a marker when its result takes over. Returns the time from which it counts.
+// The user's word holds for as long as queries see what a predecessor or another member has sent.
+bool Aggregator::is_said_to_be_raw(const Series& series, const Rule& rule) {
+  const int64_t raw_until_ms =
+      std::max({rules_changed_ms_, table_.first_time(), table_.mixed_until()});
+  return rule.ends_input && now_ms_ < raw_until_ms + lookback_ms &&
+         !former_place(series).is_matched;
+}
+
+// A gauge that is new here may have been sent raw by another process, or on another route. Then it
+// gets a marker when its result takes over. Returns the time from which it counts.
 int64_t Aggregator::end_raw_gauge(const Sample& sample, Place place, const Scrape& scrape) {
   const Series& series = *sample.series;
   const int64_t time_ms = sample.timestamp_ms;
-  if (time_ms != scrape.time_ms || scrape.step_ms == 0 || is_stale_marker(sample.value))
-    return time_ms;
-  // In a cluster, the result may be held back for minutes, and the sum would lack the gauge.
-  if (is_with_other_nodes_ || scrape.facts.is_shared) return time_ms;
-  // A former place ends by itself.
-  if (series.slot() < former_places_.size() && former_places_[series.slot()].is_passed &&
-      former_places_[series.slot()].generation == series.generation())
-    return time_ms;
   // Beside a result with another name, the series does no harm, and may well go on.
   const Group& group = table_.group_of(place.input);
   if (group.is_total() || group.result.get() == &series || !group.rule->keeps_name) return time_ms;
-  const bool was_raw = scrape.follows_success
-                           ? !scrape.has_added(series) && remote_write::is_active_in(next_, series)
-                           : passed_series_.has_passed(series, now_ms_);
-  const int64_t round_ms = std::max(rules_changed_ms_, table_.first_time());
-  const int64_t switch_ms =
-      table_.timing().end_from(std::max(round_ms + scrape.step_ms, time_ms) + 1);
-  if (!was_raw || switch_ms - time_ms >= std::min(table_.timing().stale_after_ms, future_max_ms))
+  // A former place ends by itself.
+  if (!scrape.has_source() || is_stale_marker(sample.value) || former_place(series).is_passed ||
+      scrape.has_added(series))
     return time_ms;
-  // The former process may have dated it for a switch already.
+  const Timing& timing = table_.timing();
+  if (time_ms < now_ms_ - lookback_ms || time_ms > now_ms_ + lookback_ms) return time_ms;
+  const bool is_pushed = scrape.time_ms == never;
+  const bool is_in_writer =
+      (scrape.follows_success || is_pushed) && remote_write::is_active_in(next_, series);
+  const bool is_on_disk =
+      !is_in_writer && !scrape.follows_success && passed_series_.has_passed(series, now_ms_);
+  if (!is_in_writer && !is_on_disk && !is_said_to_be_raw(series, *group.rule)) return time_ms;
+
+  const int64_t step_ms = is_pushed ? timing.interval_ms : scrape.step_ms;
+  const int64_t round_ms = std::max(rules_changed_ms_, table_.first_time());
+  const int64_t switch_ms = timing.end_from(std::max({round_ms + step_ms, time_ms, now_ms_}) + 1);
+  if (switch_ms - now_ms_ >= std::min(timing.stale_after_ms, future_max_ms)) return time_ms;
+  // The former process may have dated it for a switch already. Only the scraper of a target that
+  // isn't shared knows that no raw sample has followed.
   const Reading& last = table_.input(place.input).reading;
-  const bool is_counted = !scrape.follows_success && last.time_ms != never && !last.has_ended;
+  const bool is_counted =
+      is_on_disk && last.is_scraped && !last.has_ended && !scrape.facts.is_shared;
   const int64_t end_ms = is_counted ? last.time_ms : switch_ms;
-  switches_[series.slot()] = {store_.share(series), end_ms, end_ms, true};
+  switches_[series.slot()] = {store_.share(series), end_ms, end_ms, true, step_ms};
   // A stop leaves the marker to the next process: the series may go on raw without this component.
   passed_series_.note({&sample, 1}, now_ms_);
   return is_counted ? time_ms : switch_ms;
@@ -176,25 +214,60 @@ int64_t Aggregator::end_raw_gauge(const Sample& sample, Place place, const Scrap
 void Aggregator::end_missed_switches(Closings::Occasion occasion) {
   const bool is_stop = occasion == Closings::Occasion::stop;
   std::vector<SeriesRef> ended;
+  // A backend takes the first series of a request for the replica that all are from.
+  std::map<std::pair<Replica, std::string_view>, std::vector<Sample>> markers;
+  MutexLock lock(mutex_);
+  begin_batch();
+  for (auto& [slot, gauge] : switches_) {
+    if (is_held_ && gauge.only_awaits_marker && now_ms_ >= gauge.due_ms)
+      gauge.time_ms = gauge.due_ms = table_.timing().end_from(now_ms_ + gauge.step_ms + 1);
+  }
+  std::erase_if(switches_, [&](auto& entry) {
+    mutex_.assume_held();
+    auto& [series, switch_ms, due_ms, only_awaits_marker, step_ms] = entry.second;
+    const bool passes = former_place(*series).is_passed;
+    if (only_awaits_marker ? is_stop : !passes) return true;
+    if (!is_stop && now_ms_ < due_ms) return false;
+    // If it no longer comes here, a member with other rules may go on with the series.
+    const Place place = find(*series);
+    const bool may_move =
+        table_.may_lose_targets() || (only_awaits_marker && table_.mixed_until() > now_ms_);
+    const bool has_left =
+        !only_awaits_marker || table_.input(place.input).scraped_ms < switch_ms - step_ms;
+    if (place.is_passed) return true;
+    // Its scrape may just be slow.
+    if (!is_stop && may_move && has_left) return !only_awaits_marker || now_ms_ > due_ms + step_ms;
+    if (passes) former_places_[entry.first] = {};
+    const Replica replica = replica_of(*series);
+    markers[{replica, replica != 0 ? store_.label(*series, "cluster") : ""}].push_back(
+        {series.get(), std::min(switch_ms, now_ms_ + 1), stale_marker()});
+    ended.push_back(std::move(series));
+    return true;
+  });
+  for (const auto& [sender, own] : markers) passed_series_.note(own, now_ms_);
+  lock.unlock();
+  for (const auto& [sender, own] : markers) send_markers(own, {.has_new_rules = true});
+}
+
+void Aggregator::end_gauge_results() {
+  std::vector<SeriesRef> ended;
   std::vector<Sample> markers;
   MutexLock lock(mutex_);
   begin_batch();
-  std::erase_if(switches_, [&](auto& entry) {
-    mutex_.assume_held();
-    auto& [series, switch_ms, due_ms, only_awaits_marker] = entry.second;
-    const bool passes =
-        entry.first < former_places_.size() && former_places_[entry.first].is_passed;
-    if (only_awaits_marker ? is_stop : !passes) return true;
-    if (!is_stop && now_ms_ < due_ms) return false;
-    // A member with other rules may go on with the series.
-    if (find(*series).is_passed || (!is_stop && table_.may_lose_targets())) return true;
-    if (passes) former_places_[entry.first] = {};
-    markers.push_back({ended.emplace_back(std::move(series)).get(),
-                       std::min(switch_ms, now_ms_ + 1), stale_marker()});
-    return true;
-  });
-  passed_series_.note(markers, now_ms_);
+  for (const Group& group : table_.groups()) {
+    if (!group.progress.is_open || group.is_total() || group.is_own_input) continue;
+    for (const SeriesRef& series : group.outputs) {
+      if (contested_.contains(series->uid())) continue;
+      markers.push_back({ended.emplace_back(series).get(),
+                         std::max(now_ms_, group.progress.sent_ms + 1), stale_marker()});
+    }
+  }
   lock.unlock();
+  send_markers(markers, {.is_aggregated = true});
+}
+
+void Aggregator::send_markers(std::span<const Sample> markers, const BatchFacts& facts) {
+  const BatchTargetScope scope(nullptr, nullptr, facts);
   if (!markers.empty() && !pass_on({.samples = markers}))
     unsent_.add(static_cast<double>(markers.size()));
 }

@@ -1,79 +1,7 @@
 // A result must not be too low because some of its targets haven't had their turn.
-#include "components/prometheus/aggregate/testing/bench.h"
-#include "signals/batch_target.h"
+#include "components/prometheus/aggregate/testing/targets.h"
 
 namespace alloy::prometheus::aggregate::on_bench {
-namespace {
-
-// Twenty targets are spread over the scrape interval. The component has its defaults.
-struct Targets {
-  void scrape_for(int seconds) {
-    bench.pass(seconds, [this](int) {
-      for (int64_t pod = 0; pod < count; ++pod)
-        if (bench.now_ms() / 1000 % interval_s == pod * 7 % 20 * interval_s / 20) scrape(pod);
-    });
-  }
-  void scrape(int64_t pod) {
-    const Sample report{up.get(), bench.now_ms(), 1};
-    const int64_t previous_ms = scraped_ms ? std::exchange((*scraped_ms)[pod], bench.now_ms()) : 0;
-    const BatchTargetScope scope(nullptr, nullptr,
-                                 {.reports = {&report, 1},
-                                  .scrape_interval = interval_s * 1s,
-                                  .previous_scrape_ms = previous_ms,
-                                  .is_shared = is_shared});
-    const auto seconds = static_cast<double>((bench.now_ms() - begin_ms) / 1000);
-    const std::string own = fmt::format(",pod={}{}", pod, labels);
-    // A scrape keeps its series, by which the aggregator remembers their places.
-    for (const std::string& name : {"g" + own, "c_total" + own})
-      kept[name] = sample_text::series_named(bench.store, name);
-    const sample_text::Values values = {{"g" + own, 5}, {"c_total" + own, seconds}};
-    if (!is_led_past) return bench.push(values);
-    REQUIRE(sample_text::send(*bench.backend, bench.store, bench.now_ms(), values));
-  }
-  void stop() {
-    bench.aggregator->end_missed_switches(Closings::Occasion::stop);
-    bench.send(bench.aggregator->close_at_stop(Closings::Occasion::usual));
-  }
-  // Until `exact_from_ms`, the sum may lack series, but has none twice.
-  void check_gauges(int64_t exact_from_ms = 0) const {
-    CHECK(bench.backend->histories.at("g").back().value == 100);
-    for (int64_t time_ms = begin_ms + 60'000; time_ms < bench.now_ms(); time_ms += 1000)
-      REQUIRE_MESSAGE(
-          (time_ms < exact_from_ms ? gauges_at(time_ms) <= 100 : gauges_at(time_ms) == 100),
-          (time_ms - begin_ms));
-  }
-  // Adds up the series `g` as a query at that time does.
-  double gauges_at(int64_t time_ms) const {
-    double sum = 0;
-    for (const auto& [name, history] : bench.backend->histories) {
-      const auto next = std::ranges::upper_bound(history, time_ms, {}, &TimedValue::time_ms);
-      if (name.starts_with('g') && next != history.begin() && !is_stale_marker(next[-1].value))
-        sum += next[-1].value;
-    }
-    return sum;
-  }
-  void check_results() const {
-    const History& gauge = bench.backend->histories.at("g");
-    CHECK(gauge.back().time_ms > bench.now_ms() - 240'000);
-    for (const auto& [time_ms, value] : gauge) CHECK_MESSAGE(value == 100, (time_ms - begin_ms));
-    const std::vector<double> rates = rates_of(bench.backend->histories.at("c_total"));
-    for (const double rate : std::span(rates).subspan(3)) CHECK(rate == doctest::Approx(20));
-  }
-
-  Bench bench{1min};
-  const SeriesRef up = sample_text::series_named(bench.store, "up");
-  const int64_t begin_ms = bench.now_ms();
-  int64_t interval_s = 60;
-  int64_t count = 20;
-  std::string labels = {};
-  std::map<std::string, SeriesRef> kept = {};
-  bool is_led_past = false;
-  bool is_shared = false;
-  // If this is set, each scrape tells the time of the one before it.
-  std::optional<std::map<int64_t, int64_t>> scraped_ms = {};
-};
-
-}  // namespace
 
 TEST_CASE("pushed gauges that have ended just before a crash don't count beside their successors") {
   for (const int away_s : {0, 100}) {
@@ -351,17 +279,22 @@ TEST_CASE_FIXTURE(Targets, "a gauge gets no marker where that could do harm") {
     scrape_for(200);
     bench.disk = bench.passed_on_disk = "";
   }
+  SUBCASE("end_input is still set, but the disk shows that it was counted") {
+    scrape_for(200);
+    bench.ends_input = true;
+  }
   SUBCASE("the targets come together with their rule") {
     bench.selector = "none";
     bench.configure();
     scrape_for(200);
     labels = ",zone=new";
   }
-  SUBCASE("other nodes may hold its result back") {
+  bool is_held = false;
+  SUBCASE("its node is cut off from the result") {
     bench.selector = "none";
     bench.configure();
     scrape_for(200);
-    is_shared = true;
+    is_shared = is_held = true;
   }
   SUBCASE("it has passed long ago") {
     bench.selector = "none";
@@ -372,6 +305,7 @@ TEST_CASE_FIXTURE(Targets, "a gauge gets no marker where that could do harm") {
   const size_t before = raw_samples();
   bench.selector = selector;
   bench.start();
+  bench.aggregator->set_held(is_held);
   scrape_for(400);
   CHECK(raw_samples() == before);
 }

@@ -1,4 +1,4 @@
-// Remembers which scraped series have passed within the time that a query looks back, also across
+// Remembers which series have passed within the time that a query looks back, also across
 // a restart. Only these may get a staleness marker: for any other, it would create a series in the
 // backend, which is billed and counts against its limits.
 #pragma once

@@ -17,6 +17,8 @@ inline constexpr int64_t never = INT64_MIN;
 inline constexpr int64_t time_max_ms = int64_t{1} << 50;
 // Samples that are dated further ahead of the clock are invalid.
 inline constexpr int64_t future_max_ms = 10 * 60'000;
+// Queries see the last sample of a series for this long, unless a staleness marker follows.
+inline constexpr int64_t lookback_ms = 5 * 60'000;
 // A result has at most this many open intervals. Beyond that, the oldest get no point.
 inline constexpr int64_t windows_max = 4096;
 // Above this, a double can't count in steps of 1.

@@ -128,7 +128,6 @@ void Results::add_group(Subject& subject, const Closing& closing, int64_t now_ms
   // Floats may be sent before histograms, so a float marker waits until those have left.
   if (group.form != Group::Form::number && progress.sent_ms != sent_before_ms) return;
   // After so long, queries have ended the series by themselves. A marker would hide its last point.
-  constexpr int64_t lookback_ms = 5 * 60'000;
   if (now_ms - progress.sent_ms < lookback_ms - subject.table.timing().interval_ms ||
       group.ended_ms >= progress.sent_ms) {
     for (const SeriesRef& series : group.outputs) add(series, marker_ms, stale_marker());

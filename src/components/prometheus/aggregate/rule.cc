@@ -101,6 +101,7 @@ Result<Rule> Rule::create(const RuleArguments& arguments) {
     return fail("keep_input needs a prefix, or queries would add the sum to its own input");
   rule.prefix = arguments.prefix;
   rule.keeps_input = arguments.keep_input;
+  rule.ends_input = arguments.end_input;
   rule.key = key_of(arguments);
   protobuf::append_varint(rule.recipe, static_cast<uint64_t>(rule.kind));
   for (const Output& output : rule.outputs) {

@@ -50,6 +50,7 @@ struct Rule {
   std::string recipe;
   std::string prefix;
   bool keeps_input = false;
+  bool ends_input = false;
   bool keeps_name = false;  // One of its outputs has the name of the input.
 };
 

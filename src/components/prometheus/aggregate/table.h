@@ -216,6 +216,8 @@ class Table {
   void give_up(const OwnerTest& is_chosen);
   // Takes a time in which the program didn't run out of the age of all inputs.
   void postpone(uint32_t pause_s, uint32_t now_s);
+  // Gives each target a whole scrape interval from now on before it is overdue.
+  void begin_round(int64_t now_ms, int64_t step_ms = 0);
   // Removes the inputs that have been idle for too long, and groups that have ended.
   enum class Room : uint8_t { enough, lacking };
   void forget_idle(uint32_t now_s, Room room);
@@ -242,6 +244,7 @@ class Table {
     if (std::exchange(may_lose_targets_, may_lose) || may_lose) mixed_ms_ = now_ms;
   }
   bool may_lose_targets() const { return may_lose_targets_; }
+  int64_t mixed_until() const { return mixed_ms_; }
   // Other nodes that count by themselves may get shared targets until this time.
   void set_shared_until(int64_t time_ms) { mixed_ms_ = time_ms; }
 
@@ -270,7 +273,6 @@ class Table {
     int64_t last_ms = 0;   // Further events have made the round begin again until this time.
     int64_t step_ms = 0;   // This is the longest new scrape interval, or 0.
   };
-  void begin_round(int64_t now_ms, int64_t step_ms = 0);
   bool is_overdue(const Reading& reading, const Group& group, int64_t step_ms, int64_t delay_ms,
                   uint32_t now_s) const {
     const bool is_unproven = !reading.has_ended && group.lost_markers.may_concern(reading);

@@ -42,6 +42,8 @@ uint64_t origin_of(const MetricBatch& batch, const SeriesStore& store,
   constexpr uint64_t no_replica = 0;
   constexpr uint64_t aggregation = 1;
   if (current_batch_facts().is_aggregated) return aggregation;
+  // The markers of gauges that a new rule replaces may race with the samples of another process.
+  const uint64_t markers = current_batch_facts().has_new_rules ? 2 : 0;
   const Series* first = !batch.samples.empty()      ? batch.samples.front().series
                         : !batch.histograms.empty() ? batch.histograms.front().series
                         : !batch.exemplars.empty()  ? batch.exemplars.front().series
@@ -53,9 +55,9 @@ uint64_t origin_of(const MetricBatch& batch, const SeriesStore& store,
     const Label replica{name, store.label(*first, name)};
     if (replica.value.empty()) continue;
     const Label sender[] = {{"cluster", store.label(*first, replicas.cluster)}, replica};
-    return stable_hash(sender);
+    return stable_hash(sender) + markers;
   }
-  return no_replica;
+  return no_replica + markers;
 }
 
 }  // namespace

@@ -16,8 +16,6 @@ constexpr Duration healthy_wait_max = 20s;
 constexpr Duration pause_max = 10s;
 // A node that is cut off stays silent for two of the default intervals at which nodes join again.
 constexpr Duration silence_time = 2min;
-constexpr std::string_view handover_suffix = "/handover";
-constexpr std::string_view copy_suffix = "/copy";
 constexpr size_t message_bytes_usual = 4 << 20;
 // Beyond this, the oldest samples are dropped. A counter's next sample makes up for them.
 constexpr size_t waiting_bytes_max = 128 << 20;
@@ -77,12 +75,12 @@ Sharing::Sharing(const Options& component, Cluster& cluster, ClusterCalls& calls
 
 void Sharing::configure(const Arguments& arguments, uint64_t rules_key) {
   stale_after_ = arguments.stale_after;
+  watch_interval_ = std::max(arguments.max_delay / 4, round_interval);
   copy_lifetime_ = arguments.interval + silence_time;
   twin_id_ = "prometheus.aggregate/" + std::to_string(rules_key);
 }
 
 void Sharing::set_mode(Mode mode) {
-  aggregator_.set_with_other_nodes(mode != Mode::off);
   if (std::exchange(mode_, mode) == mode) return;
   if (mode == Mode::off) workers_ = {};
   workers_.take_all_for_workers(mode == Mode::singleton);
@@ -117,6 +115,7 @@ Task<> Sharing::run(StopToken stop) {
     notice_pause();
     follow_cluster();
     if (mode_ == Mode::clustered) ask_members(calling);
+    if (mode_ == Mode::clustered) watch_workers(calling);
     distribute(calling);
   }
   co_await calling.join();
@@ -151,6 +150,7 @@ void Sharing::follow_cluster() {
   aggregator_.set_mixed_cluster(workers_.is_mixed());
   if (mode_ == Mode::off && has_other_members()) aggregator_.set_shared_until(now_ms() + 2000);
   const bool was_held = std::exchange(is_held_, follow_isolation(*view));
+  aggregator_.set_held(is_held_);
   const bool has_changed = mode_ == Mode::clustered &&
                            owners_.follow(workers_.ring(), view->self, component_.clock.steady());
   if (has_changed || was_held != is_held_) set_owners(owners_);
@@ -368,49 +368,6 @@ void Sharing::set_owners(Owners owners) {
         return !is_held && owners.is_settled(key);
       },
       [this](uint64_t key) { return owners_.other_owner(key) != nullptr; }));
-}
-
-void Sharing::ask_members(TaskGroup& calling) {
-  {
-    const MutexLock lock(mutex_);
-    for (const std::string& node : std::exchange(doubted_, {})) workers_.ask_again(node);
-    lacking_ = workers_.lacking();
-  }
-  for (const std::string& node : workers_.members_to_ask(component_.clock.steady()))
-    if (asked_nodes_.insert(node).second) calling.spawn(ask_for_component(node));
-  for (const std::string& node : std::set(owners_.unconfirmed()))
-    if (asked_nodes_.insert(node).second) calling.spawn(ask_for_handover(node));
-}
-
-// All releases with the component take a message without records. The twin's id names the rules.
-Task<> Sharing::ask_for_component(std::string node) {
-  const auto taken = co_await calls_.send(node, component_.global_id(), "");
-  using enum Workers::Answer;
-  if (taken) {
-    const auto twin = co_await calls_.send(node, twin_id_, "");
-    workers_.note_answer(node, twin ? runs_component : has_other_rules);
-  } else if (taken.error().kind() == ErrorKind::not_found) {
-    const auto twin = co_await calls_.send(node, twin_id_, cluster_.view()->self);
-    workers_.note_answer(node, twin ? runs_twin : lacks_component);
-  }
-  asked_nodes_.erase(node);
-}
-
-// A release that doesn't know the request is given the time of a handover.
-Task<> Sharing::ask_for_handover(std::string node) {
-  // If this node has lost its totals without leaving the ring, that brings their copies back.
-  const CopyPart greeting{.owner = cluster_.view()->self, .life = life_, .ring_key = owners_.key()};
-  auto confirmed = co_await calls_.send(node, component_.global_id() + std::string(copy_suffix),
-                                        greeting.encode());
-  if (confirmed || confirmed.error().kind() == ErrorKind::not_found)
-    confirmed = co_await calls_.send(node, component_.global_id() + std::string(handover_suffix),
-                                     greeting.owner);
-  asked_nodes_.erase(node);
-  if (confirmed || confirmed.error().kind() == ErrorKind::not_found) {
-    owners_.confirm(node);
-  } else {
-    last_error_ = ": " + node + " hasn't confirmed the handover: " + confirmed.error().message();
-  }
 }
 
 void Sharing::distribute(TaskGroup& sending) {

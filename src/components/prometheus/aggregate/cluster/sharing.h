@@ -63,6 +63,8 @@ class Sharing {
  private:
   struct Round;
   struct Deposit;
+  static constexpr std::string_view handover_suffix = "/handover";
+  static constexpr std::string_view copy_suffix = "/copy";
 
   Result<> take(std::string_view message);
   Result<> confirm_handover(std::string_view node);
@@ -79,6 +81,8 @@ class Sharing {
   void ask_members(TaskGroup& calling);
   Task<> ask_for_component(std::string node);
   Task<> ask_for_handover(std::string node);
+  void watch_workers(TaskGroup& calling);
+  Task<> ask_for_answer(std::string node);
   void distribute(TaskGroup& sending);
   void route(const Record& record, std::string_view bytes, Round& round);
   Task<> send(std::string node, std::deque<std::string> messages);
@@ -112,6 +116,10 @@ class Sharing {
   std::deque<std::string> waiting_;         // Rows of records, the oldest first.
   std::map<std::string, bool> busy_nodes_;  // The value says whether the node is getting arrears.
   std::set<std::string> asked_nodes_;
+  std::set<std::string> watched_nodes_;  // A call of ask_for_answer() is under way.
+  std::map<std::string, SteadyTime> unanswered_since_;
+  Duration watch_interval_{};
+  SteadyTime next_watch_;
   std::string last_error_;
   std::string problem_;
   std::atomic<size_t> waiting_bytes_ = 0;

@@ -225,6 +225,31 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate stays exact when targets and ow
   check_totals();
 }
 
+TEST_CASE_FIXTURE(Fixture, "no sum of gauges lacks the targets of a node that doesn't answer") {
+  std::string config(sharing_config);
+  config.replace(config.find("2s"), 2, "9s") +=
+      "max_delay = \"4s\"\nrule {\nmatch = \"g\"\nby = [\"job\"]\n}\n";
+  for (AggregateNode& node : nodes)
+    REQUIRE(node.harness.update(config + std::string(sharing_rule)));
+  // The silences begin at different seconds of the interval.
+  for (int second = 0; second < 100; ++second, pass(1)) {
+    const bool is_silent = second % 22 >= 14;
+    set_unreachable({is_silent ? "c" : ""});
+    const Sample report{nullptr, began_ms + age() / 1ms, 1};
+    const BatchTargetScope scope(nullptr, nullptr,
+                                 {.reports = {&report, 1}, .scrape_interval = 1s});
+    for (AggregateNode& node : nodes) {
+      for (size_t job = 0; job < jobs && !(is_silent && node.name == "c"); ++job)
+        CHECK(sample_text::send(*receiver_of(node.harness), node.store, report.timestamp_ms,
+                                {{fmt::format("g,job={},pod={}", job, node.name), 1}}));
+    }
+  }
+  const MutexLock lock(network.mutex);
+  CHECK(network.backend["g,job=0"].size() > 7);
+  for (const auto& [name, points] : network.backend)
+    for (const auto& [time_ms, sum] : points) REQUIRE((sum == 3 || !name.starts_with('g')));
+}
+
 TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate loses nothing while its owner can't be reached") {
   set_unreachable({"b"});
   pass(25);

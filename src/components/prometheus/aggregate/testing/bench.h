@@ -30,7 +30,7 @@ struct StrictBackend final : MetricsReceiver, remote_write::KnowsActiveSeries {
   }
   bool is_active(const Series& series) override {
     const auto found = histories.find(sample_text::name_of(store, series));
-    return found != histories.end() && !is_stale_marker(found->second.back().value);
+    return knows_series && found != histories.end() && !is_stale_marker(found->second.back().value);
   }
   void add(const Series& series, TimedValue point) {
     History& history = histories[sample_text::name_of(store, series)];
@@ -46,6 +46,7 @@ struct StrictBackend final : MetricsReceiver, remote_write::KnowsActiveSeries {
   std::map<std::string, History> histories;
   NativeHistogram last_histogram;
   bool takes_repeated_markers = false;
+  bool knows_series = true;  // A writer forgets them at a restart.
 };
 
 // Gives an aggregator a clock, a disk and a backend. It adds up over the label `pod`.
@@ -63,7 +64,8 @@ class Bench : private ComponentHost {
     std::vector<RulePointer> rules;
     for (const std::string& match : {std::string("unused"), selector}) {
       if (match.empty()) continue;
-      const RuleArguments rule{.match = match, .without = without, .type = type};
+      const RuleArguments rule{
+          .match = match, .without = without, .type = type, .end_input = ends_input};
       rules.push_back(std::make_shared<const Rule>(Rule::create(rule).value()));
     }
     if (!has_other_rule) rules.erase(rules.begin());
@@ -119,6 +121,7 @@ class Bench : private ComponentHost {
   std::string selector = R"({pod!=""})";
   std::vector<std::string> without = {"pod"};
   std::string type = "auto";
+  bool ends_input = false;
   std::vector<RuleArguments> rules_before;
   std::string disk;
   std::string passed_on_disk;

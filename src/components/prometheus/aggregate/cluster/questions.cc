@@ -1,0 +1,75 @@
+// What a node asks the other members about their components.
+#include "components/prometheus/aggregate/cluster/sharing.h"
+#include "services/cluster/cluster_service.h"
+
+namespace alloy::prometheus::aggregate {
+
+void Sharing::ask_members(TaskGroup& calling) {
+  {
+    const MutexLock lock(mutex_);
+    for (const std::string& node : std::exchange(doubted_, {})) workers_.ask_again(node);
+    lacking_ = workers_.lacking();
+  }
+  for (const std::string& node : workers_.members_to_ask(component_.clock.steady()))
+    if (asked_nodes_.insert(node).second) calling.spawn(ask_for_component(node));
+  for (const std::string& node : std::set(owners_.unconfirmed()))
+    if (asked_nodes_.insert(node).second) calling.spawn(ask_for_handover(node));
+}
+
+// All releases with the component take a message without records. The twin's id names the rules.
+Task<> Sharing::ask_for_component(std::string node) {
+  const auto taken = co_await calls_.send(node, component_.global_id(), "");
+  using enum Workers::Answer;
+  if (taken) {
+    const auto twin = co_await calls_.send(node, twin_id_, "");
+    workers_.note_answer(node, twin ? runs_component : has_other_rules);
+  } else if (taken.error().kind() == ErrorKind::not_found) {
+    const auto twin = co_await calls_.send(node, twin_id_, cluster_.view()->self);
+    workers_.note_answer(node, twin ? runs_twin : lacks_component);
+  }
+  asked_nodes_.erase(node);
+}
+
+// A release that doesn't know the request is given the time of a handover.
+Task<> Sharing::ask_for_handover(std::string node) {
+  // If this node has lost its totals without leaving the ring, that brings their copies back.
+  const CopyPart greeting{.owner = cluster_.view()->self, .life = life_, .ring_key = owners_.key()};
+  auto confirmed = co_await calls_.send(node, component_.global_id() + std::string(copy_suffix),
+                                        greeting.encode());
+  if (confirmed || confirmed.error().kind() == ErrorKind::not_found)
+    confirmed = co_await calls_.send(node, component_.global_id() + std::string(handover_suffix),
+                                     greeting.owner);
+  asked_nodes_.erase(node);
+  if (confirmed || confirmed.error().kind() == ErrorKind::not_found) {
+    owners_.confirm(node);
+  } else {
+    last_error_ = ": " + node + " hasn't confirmed the handover: " + confirmed.error().message();
+  }
+}
+
+// A node that is paused or can't be reached brings no samples, although its targets go on. That
+// must be known before they are overdue, or the sums would lack them.
+void Sharing::watch_workers(TaskGroup& calling) {
+  const SteadyTime now = component_.clock.steady();
+  std::erase_if(unanswered_since_, [this](const auto& entry) {
+    return !std::ranges::binary_search(owners_.names(), entry.first);
+  });
+  const auto is_awaited = [&](const auto& entry) {
+    return now - entry.second >= watch_interval_ && now - entry.second < copy_lifetime_;
+  };
+  if (std::ranges::any_of(unanswered_since_, is_awaited)) aggregator_.await_targets();
+  if (now < next_watch_) return;
+  next_watch_ = now + watch_interval_;
+  for (const std::string& node : owners_.names())
+    if (node != cluster_.view()->self && watched_nodes_.insert(node).second)
+      calling.spawn(ask_for_answer(node));
+}
+
+Task<> Sharing::ask_for_answer(std::string node) {
+  unanswered_since_.try_emplace(node, component_.clock.steady());
+  const auto taken = co_await calls_.send(node, component_.global_id(), "");
+  if (taken || taken.error().kind() == ErrorKind::not_found) unanswered_since_.erase(node);
+  watched_nodes_.erase(node);
+}
+
+}  // namespace alloy::prometheus::aggregate

@@ -1,0 +1,79 @@
+// A series counts once while its way changes, whoever has sent it before.
+#include "components/prometheus/aggregate/testing/targets.h"
+
+namespace alloy::prometheus::aggregate::on_bench {
+
+TEST_CASE("a sum over gauges holds when their rule comes, whatever their source is") {
+  for (const std::string_view source : {"scraped", "shared", "dated", "pushed"}) {
+    for (const std::string_view evidence : {"writer", "disk", "end_input"}) {
+      for (const int phase : {51, 85}) {
+        INFO(source, " ", evidence, " ", phase);
+        Targets targets{.interval_s = phase < 60 ? 15 : 60,
+                        .is_led_past = evidence != "disk",
+                        .is_shared = source == "shared",
+                        .is_pushed = source == "pushed",
+                        .lag_ms = source == "dated" || source == "pushed" ? 4500 : 0};
+        if (evidence == "writer") targets.scraped_ms.emplace();
+        const std::string selector = std::exchange(targets.bench.selector, "none");
+        targets.bench.configure();
+        targets.scrape_for(240 + phase);
+        targets.bench.selector = selector;
+        targets.bench.ends_input = evidence == "end_input";
+        targets.bench.backend->knows_series = evidence == "writer";
+        targets.bench.start();
+        targets.is_led_past = false;
+        targets.scrape_for(400);
+        targets.check_gauges();
+      }
+    }
+  }
+}
+
+TEST_CASE_FIXTURE(Targets, "each replica of a gauge gets its marker") {
+  is_pushed = bench.ends_input = true;
+  bench.arguments().replica_label = "r";
+  bench.start();
+  for (const char* replica : {",r=a", ",r=b"}) {
+    labels = replica;
+    scrape(0);
+  }
+  bench.pass(130);
+  for (const char* name : {"g,pod=0,r=a", "g,pod=0,r=b"})
+    CHECK(is_stale_marker(bench.backend->histories.at(name).back().value));
+}
+
+TEST_CASE_FIXTURE(
+    Targets,
+    "end_input spares gauges that appear later or may have gone to a member without the rule") {
+  is_shared = bench.ends_input = true;
+  interval_s = 15;
+  bench.pass(60 - static_cast<int>(begin_ms / 1000 % 60));
+  bench.start();
+  SUBCASE("later") { bench.pass(301); }
+  SUBCASE("gone") { bench.aggregator->set_mixed_cluster(true); }
+  scrape(0);
+  bench.pass(200);
+  CHECK_FALSE(bench.backend->histories.contains("g,pod=0"));
+}
+
+TEST_CASE(
+    "the totals before and after an edit of their rule have all increases, also through a crash") {
+  for (const int phase : {14, 49, 70, 91}) {
+    Targets targets{.interval_s = 15, .labels = ",zone=a", .is_pushed = phase % 2 == 1};
+    targets.scrape_for(400 + phase);
+    const TimedValue before = targets.bench.backend->histories.at("c_total,zone=a").back();
+    targets.bench.without = {"pod", "zone"};
+    phase < 60 ? targets.bench.start() : targets.bench.configure();
+    targets.scrape_for(400);
+    History former = targets.bench.backend->histories.at("c_total,zone=a");
+    CHECK(is_stale_marker(former.back().value));
+    std::erase_if(former, [](const TimedValue& point) { return is_stale_marker(point.value); });
+    const TimedValue after = targets.bench.backend->histories.at("c_total").back();
+    CHECK_MESSAGE(former.back().value - before.value + after.value ==
+                      doctest::Approx(0.02 * static_cast<double>(after.time_ms - before.time_ms)),
+                  phase);
+    for (const double rate : rates_of(former)) CHECK(rate < 20.01);
+  }
+}
+
+}  // namespace alloy::prometheus::aggregate::on_bench
