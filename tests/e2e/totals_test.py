@@ -233,6 +233,36 @@ class Sources(Story):
         time.sleep(0.002)  # The next sample needs a later timestamp.
         self.assertEqual(eventually(lambda: min(last := send(LIFE + 7)) >= [7] and last, 120, "the increase"), [[7], [7]])
 
+    def test_gauges_end_when_the_component_comes_and_goes(self):
+        pages, sink = self.enter(Pages(lambda _: "load 5\n")), self.enter(Sink())
+        raw = SCRAPE % (pages.targets("a"), "prometheus.remote_write.out", "") + WRITER % sink.write_url
+        summed = raw.replace("remote_write.out.", "aggregate.a.") + AGGREGATE.replace("rule {", "rule {\nend_input = true") % ""
+
+        def markers(is_raw):
+            with sink.lock:
+                return [value != value for labels, samples in sink.series.items() for _, value in samples
+                        if ("__name__", "load") in labels and ("pod" in dict(labels)) == is_raw]
+        alloy = self.enter(Alloy(self.folder, summed, [EXPERIMENTAL]))
+        eventually(lambda: markers(True) == [True] and markers(False), 60, "the marker of a predecessor's series")
+        renamed = summed.replace("aggregate.a.", "aggregate.b.").replace('aggregate "a"', 'aggregate "b"')
+        self.assertEqual(alloy.reload(renamed)[0], 200)
+        before = len(markers(False))
+        eventually(lambda: len(markers(False)) > before + 3, 60, "the results under the new name")
+        self.assertNotIn(True, markers(False))
+        self.assertEqual(alloy.reload(raw)[0], 200)
+        eventually(lambda: markers(False)[-1], 60, "the marker of the result")
+
+    def test_the_page_cost_takes_a_native_histogram_for_no_gauge(self):
+        port = free_port()
+        alloy = self.start(RECEIVE % port)
+
+        def offer():
+            write(f"http://127.0.0.1:{port}/api/v1/metrics/write", [({"__name__": "lat", "id": "a"}, [(time.time_ns() // 10**6, [1, 2])])])
+            with urllib.request.urlopen(alloy.url("/api/v1/cost/try?match=lat&without=id"), timeout=60) as answer:
+                found = json.load(answer)
+            return found["before"]["series"] == 1 and "gauge" not in found["text"]
+        eventually(offer, 60, "a rule for a histogram")
+
     def test_the_pod_of_a_deployment_waits_for_its_predecessor(self):
         pod = {"KUBERNETES_SERVICE_HOST": "127.0.0.1", "HOSTNAME": "alloy-7c9d8f6b54-x2kqp"}
         port, began = free_port(), time.time_ns() // 10**6
@@ -304,8 +334,8 @@ class Sources(Story):
             url = alloy.url(f"/api/v1/cost/try?match={name}&without=pod")
             with urllib.request.urlopen(url, f"expr: sum({name})".encode(), 60) as answer:
                 found = json.load(answer)
-            return found["before"]["series"], found["broken"]
-        eventually(lambda: (broken("hits"), broken("thread_count")) == ((1, 1), (1, 0)), 60, "the types")
+            return found["before"]["series"], found["broken"], "end_input = true" in found["text"]
+        eventually(lambda: (broken("hits"), broken("thread_count")) == ((1, 1, False), (1, 0, True)), 60, "the types")
 
     def test_a_scrape_brings_new_counters_and_keeps_its_up(self):
         scrapes = []

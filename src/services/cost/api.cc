@@ -147,7 +147,7 @@ Result<net::ServerResponse> answer(Meter& meter, pages::ClientEvaluations::Text 
     return fail("signal must be metrics, logs, traces or profiles");
   const auto signal = static_cast<Signal>(index);
   TRY(Usage usage, usage_in(request.body));
-  if (!usage.uses.empty()) usage.correct_types(meter.items(signal).misleading_names());
+  usage.correct_types(meter.items(signal).misleading_names());
   JsonWriter json;
   Result<> written;
   meter.look([&](const Times& times) {

@@ -77,15 +77,20 @@ std::string comment_about(std::string_view text, const Names& names) {
                      names.size() > shown_max ? " and more" : "");
 }
 
-std::string aggregate_text(const Grouping& grouping, const Branch& branch) {
+std::string aggregate_text(const Grouping& grouping, const Branch& branch, const Usage& usage) {
   Names meaningless;
   Names gauges;
+  std::string_view ending;
   for (const std::string_view name : branch.metrics) {
-    const Label label{metric_name_label, name};
+    if (usage.may_be_gauge(name))
+      ending =
+          "\n\t// This keeps the gauges from counting twice at first. Remove it after the "
+          "rollout.\n"
+          "\tend_input = true\n";
     if (name == "up" || name.ends_with("_info") || name.ends_with("_ratio") ||
         name.ends_with("_timestamp_seconds") || name.ends_with("_time_seconds")) {
       meaningless.insert(name);
-    } else if (!has_counter_name({&label, 1}) && !branch.labels.contains("__type__")) {
+    } else if (usage.may_be_gauge(name) && !branch.labels.contains("__type__")) {
       gauges.insert(name);
     }
   }
@@ -104,9 +109,9 @@ std::string aggregate_text(const Grouping& grouping, const Branch& branch) {
          comment_about("The sum of these is unlikely to mean anything", meaningless) +
          comment_about("These are added as gauges, unless their sender or `type` says otherwise",
                        gauges) +
-         fmt::format("rule {{\n\t{} = {}\n\t{} = [{}]\n}}\n", grouping.by ? "match" : "match  ",
+         fmt::format("rule {{\n\t{} = {}\n\t{} = [{}]\n{}}}\n", grouping.by ? "match" : "match  ",
                      quote(selector_text(branch.matchers)), grouping.by ? "by   " : "without",
-                     quoted_list(grouping.by ? *grouping.by : *grouping.without));
+                     quoted_list(grouping.by ? *grouping.by : *grouping.without), ending);
 }
 
 std::string stage_text(const Remedy& remedy, const Branch& branch) {
@@ -269,13 +274,13 @@ Branch::Branch(const Remedy& remedy, std::span<const Label> first)
   }
 }
 
-Result<std::string> text_of(const Remedy& remedy, const Branch& branch) {
+Result<std::string> text_of(const Remedy& remedy, const Branch& branch, const Usage& usage) {
   if (branch.family == otlp_family) return ottl_text(remedy, branch);
   if (remedy.signal == Signal::logs) return stage_text(remedy, branch);
   if (remedy.signal == Signal::profiles)
     return fmt::format("// In a {}:\n", named::profile_filter) +
            relabel_text("rule", branch.matchers);
-  if (remedy.grouping) return aggregate_text(*remedy.grouping, branch);
+  if (remedy.grouping) return aggregate_text(*remedy.grouping, branch, usage);
   return fmt::format("// At the end of each endpoint of {}:\n", named::sample_writer) +
          relabel_text("write_relabel_config", branch.matchers);
 }

@@ -35,6 +35,6 @@ struct Branch {
 };
 
 // Returns the rule, stage or statement, with a comment that says where it goes.
-Result<std::string> text_of(const Remedy& remedy, const Branch& branch);
+Result<std::string> text_of(const Remedy& remedy, const Branch& branch, const Usage& usage);
 
 }  // namespace alloy::cost

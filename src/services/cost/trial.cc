@@ -21,7 +21,7 @@ constexpr size_t candidates_max = 200;
 class Trial {
  public:
   Trial(Remedy remedy, const Usage& usage)
-      : saving_{std::move(remedy)}, readers_(usage, saving_.remedy.signal) {}
+      : saving_{std::move(remedy)}, usage_(usage), readers_(usage, saving_.remedy.signal) {}
 
   void add_item(std::span<const Label> labels, const Amount& amount);
   void add_attribute(std::span<const Label> labels, const Amount& amount);
@@ -41,6 +41,7 @@ class Trial {
   void add_result(const Branch& branch, std::span<const Label> labels, const Amount& amount);
 
   Saving saving_;
+  const Usage& usage_;
   Readers readers_;
   std::map<std::pair<std::string_view, size_t>, TriedBranch> branches_;
   std::unordered_set<uint64_t> results_;
@@ -151,7 +152,7 @@ Result<Saving> Trial::finish() {
     if (branch.spares_up && !remedy.grouping)
       branch.matchers.push_back(
           {std::string(metric_name_label), LogSelector::Operation::not_equal, "up", {}});
-    TRY(const std::string text, text_of(remedy, branch));
+    TRY(const std::string text, text_of(remedy, branch, usage_));
     saving_.text += (saving_.text.empty() ? head : "\n") + text;
     readers_.add_branch(branch);
     for (const std::string_view label : branch.labels)

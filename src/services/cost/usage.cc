@@ -290,7 +290,15 @@ Result<> Usage::add_query(Query query) {
   return {};
 }
 
-void Usage::correct_types(const MisleadingNames& misleading_names) {
+bool Usage::may_be_gauge(std::string_view metric) const {
+  const Label label{metric_name_label, metric};
+  const auto known = misleading_names.find(metric);
+  if (known == misleading_names.end()) return !has_counter_name({&label, 1});
+  return known->second || has_counter_name({&label, 1});
+}
+
+void Usage::correct_types(MisleadingNames names) {
+  misleading_names = std::move(names);
   for (Use& use : uses) {
     if (!use.has_name) continue;
     const auto exact = std::ranges::find_if(use.matchers, [](const Matcher& each) {

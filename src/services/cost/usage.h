@@ -63,13 +63,15 @@ struct Usage {
   Result<> add_file(std::string_view name, std::string_view text);
   Result<> add_query(Query query);
   // Takes the metrics whose senders have declared another type than their names suggest.
-  void correct_types(const MisleadingNames& misleading_names);
+  void correct_types(MisleadingNames names);
+  bool may_be_gauge(std::string_view metric) const;
 
   bool may_read(const Use& use, Signal signal) const;
 
   std::vector<Query> queries;
   std::vector<Use> uses;
   std::vector<std::string> unchecked;
+  MisleadingNames misleading_names;
 };
 
 // Returns false once the thread's budget is spent. The work counts as time, not as steps, since

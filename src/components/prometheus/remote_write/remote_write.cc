@@ -64,15 +64,24 @@ class RemoteWrite final : public ComponentWith<Arguments, Exports>,
 
 // The page Cost must know the types that an aggregation in front of this writer would get.
 void note_misleading_names(const MetricBatch& batch, const SeriesStore& store, cost::Meter& meter) {
+  using enum cost::Table::Declared;
   Label name{metric_name_label, ""};
+  for (const auto& [series, time_ms, histogram] : batch.histograms) {
+    const std::string_view own = store.label(*series, metric_name_label);
+    if (is_stale_marker(histogram->sum) || std::exchange(name.value, own).data() == own.data())
+      continue;
+    const bool is_gauge = histogram->reset_hint == NativeHistogram::ResetHint::gauge;
+    meter.items(cost::Signal::metrics)
+        .note_type(own, has_counter_name({&name, 1}) == is_gauge ? otherwise : as_named);
+  }
   for (const Sample& sample : batch.samples) {
+    if (is_stale_marker(sample.value)) continue;
     const std::string_view own = store.label(*sample.series, metric_name_label);
     if (std::exchange(name.value, own).data() == own.data()) continue;
     using enum FamilyType;
     const FamilyType type =
         type_declared_by_target(store.label(sent_series(*sample.series), metric_name_label));
     if (type == unknown) continue;
-    using enum cost::Table::Declared;
     const bool misleads = has_counter_name({&name, 1}) ? type == gauge : type == counter;
     meter.items(cost::Signal::metrics).note_type(own, misleads ? otherwise : as_named);
   }
