@@ -1,7 +1,8 @@
 """Judges each second of a trial of prometheus.aggregate by what Prometheus answers for the raw series.
 
 Every pod counts at a constant rate and dates its own samples, so a busy machine changes which samples exist, but
-not what they say. Each query must get one of these verdicts at each step, whatever has happened to the nodes:
+not what they say. The long form also has pods without timestamps, whose jitter is in the raw samples too.
+Each query must get one of these verdicts at each step, whatever has happened to the nodes:
 
 - `equal to raw`: the result is within TOLERANCE of the answer for the raw series.
 - `equal to their sum`: PromQL extrapolates a raw series that begins, ends or lacks samples in the range. The result is

@@ -85,10 +85,11 @@ class Pod:
 class Trial(contextlib.ExitStack):
     """Each job has two pods that are scraped, one that is pushed, and one that a pair of replicas pushes."""
 
-    def __init__(self, folder, names, events, is_cluster=True):
+    def __init__(self, folder, names, events, is_cluster=True, has_timestamps=True):
         super().__init__()
         folder.mkdir()
         self.folder, self.names, self.events, self.is_cluster = folder, list(names), events, is_cluster
+        self.has_timestamps = has_timestamps
         self.chance = random.Random(SEED)
         self.pods, self.upsets, self.stops, self.seams, self.diary = [], [], [], [], []
         self.scraped = [self.new_pod(job, self.chance) for job in JOBS * 2]
@@ -108,8 +109,9 @@ class Trial(contextlib.ExitStack):
 
     def page(self, slot):
         pod, now = self.scraped[int(slot)], time.time_ns() // 10**6
+        stamp = f" {now}" if self.has_timestamps else ""
         return None if pod.is_failing or not self.pushed[-1].arrivals else "".join(
-            f'{labels["__name__"]}{{pod="{pod.name}",le="{labels.get("le", "")}"}} {value} {now}\n'
+            f'{labels["__name__"]}{{pod="{pod.name}",le="{labels.get("le", "")}"}} {value}{stamp}\n'
             for labels, value in pod.series(now)[:-1])
 
     def start(self):
@@ -348,6 +350,11 @@ class EveryStep(Story):
         if ROUNDS:
             trials["split"] = ("abc", [Trial.split])  # The nodes need up to 75 s to notice one.
             trials["one replica"] = ("a", [Trial.trouble_pods, Trial.roll_out])
+            trials["alone, without timestamps"] = (*trials["alone"], False)
+            # A node that wakes scrapes beside its successor. The values may then be in another order than the times
+            # of the scrapes, which makes the raw answer itself a spike.
+            awake = [event for event in trials["cluster"][1] if event is not Trial.pause]
+            trials["cluster, without timestamps"] = ("abc", awake, True, False)
         with concurrent.futures.ProcessPoolExecutor(len(trials)) as pool:
             runs = {name: pool.submit(run_trial, self.folder / name, *plan) for name, plan in trials.items()}
         for name, run in runs.items():
