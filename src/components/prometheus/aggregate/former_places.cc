@@ -168,8 +168,9 @@ bool Aggregator::pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed
 
 // The user's word holds for as long as queries see what a predecessor or another member has sent.
 bool Aggregator::is_said_to_be_raw(const Series& series, const Rule& rule) {
-  const int64_t raw_until_ms =
-      std::max({rules_changed_ms_, table_.first_time(), table_.mixed_until()});
+  // Beside nodes that count by themselves, that time stays ahead and says nothing about rules.
+  const int64_t mixed_ms = table_.mixed_until() <= now_ms_ ? table_.mixed_until() : 0;
+  const int64_t raw_until_ms = std::max({rules_changed_ms_, table_.first_time(), mixed_ms});
   return rule.ends_input && now_ms_ < raw_until_ms + lookback_ms &&
          !former_place(series).is_matched;
 }

@@ -51,6 +51,15 @@ TEST_CASE("of two logs that are rotated together, neither takes a file of the ot
   }
 }
 
+TEST_CASE("a log that is rotated by date and size keeps the files behind a day's first one") {
+  const TestFolder folder;
+  run_steps(folder, {"echo old > a.log.31-01-2024", "echo one > a.log"});
+  Run(folder).read();
+  run_steps(folder, {"mv a.log a.log.31-01-2024.1", "echo two > a.log",
+                     "mv a.log a.log.31-01-2024.2", "echo three > a.log"});
+  CHECK(Run(folder).read() == "two three ");
+}
+
 TEST_CASE("the open log of a second Java process isn't taken for a copy of the first one's") {
   const TestFolder folder;
   const auto read = [&] {

@@ -331,7 +331,8 @@ Task<Result<>> PodTailer::hand_on(PodLogReader* reader, std::string* rest, PodLo
   if (!batch->lines.empty()) {
     // The server no longer has the line that is held.
     if (held_ && held_->timestamp_ns != batch->lines.front().timestamp_ns) co_await let_go(stop);
-    if (progress_) set_progress({.run = progress_->run});
+    // Further lines of a run that was read whole are the next run's, if the status says it is over.
+    if (progress_ && runs_ && !runs_->has_stopped) set_progress({.run = progress_->run});
     has_worked_ = true;
     rhythm_.note(environment_.clock.steady());
     const SteadyTime began = environment_.clock.steady();

@@ -172,9 +172,14 @@ void PodTailers::forget_gone(const std::map<Key, const PodTarget*>& wanted,
   const SteadyTime now = environment_.clock.steady();
   std::map<Key, SteadyTime> gone;
   for (const auto& [key, position] : environment_.positions->all()) {
-    if (is_exact(key) || key.path.starts_with(open_prefix) || wanted.contains(key) ||
-        elsewhere.contains(key.path))
+    if (is_exact(key) || key.path.starts_with(open_prefix) || wanted.contains(key)) continue;
+    if (elsewhere.contains(key.path)) {
+      // The runs that another node reads must not count as missed when the container comes back.
+      const auto stored = find_position(*environment_.positions, key);
+      if (stored && stored->progress)
+        store_position(*environment_.positions, key, {stored->position});
       continue;
+    }
     const auto known = gone_.find(key);
     const SteadyTime since = known != gone_.end() ? known->second : now;
     if (paths.contains(key.path) || now - since >= gone_timeout) {

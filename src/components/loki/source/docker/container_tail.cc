@@ -358,8 +358,8 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
     if (std::ranges::any_of(lines, is_known)) backlog_end = now + backlog_time_max;
     if (bytes.empty() && rotation_.needs_polling) log.take_rest(lines);
     // An engine that shuts down ends its answers properly, and may leave its containers running.
-    if (bytes.empty() && is_alive && fed && log.is_within_long_line()) co_return Result<>();
-    if (bytes.empty()) log.finish(lines);
+    const bool stays_open = bytes.empty() && is_alive && fed && log.is_within_long_line();
+    if (bytes.empty() && !stays_open) log.finish(lines);
     // If its oldest archive is older than the time asked for, the engine leaves out all archives.
     if (rotation_.compresses && from_ == From::place && begins_behind_place(lines))
       co_return ask_again(From::beginning);
@@ -368,6 +368,7 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
     CO_TRY(co_await hand_on(std::move(lines), stop));
     if (!answer_->has_held()) due_ = log.deadline().value_or(now + open_line_wait);
     CO_TRY(fed);
+    if (stays_open) co_return Result<>();
     if (bytes.empty()) break;
     if (is_alive && co_await may_have_skipped_files(environment_.clock.steady() - now, stop))
       co_return ask_again(From::place);

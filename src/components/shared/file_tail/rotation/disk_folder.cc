@@ -252,14 +252,14 @@ bool DiskFolder::is_of_other_log(const FoundFile& found) {
     leaves_folder_open(found) ? count_doubtful(found) : report_neighbour(found);
     return true;
   }
-  const std::string_view name = name_before_compression(found.path);
-  const auto fits = [&](const std::string& own) { return is_rotated_name(own, name); };
-  if (std::ranges::any_of(own_names(), fits) && !is_clearly_rotated(name, *this) &&
-      is_named_after_other(found.path))
+  if (is_rotated_from_neighbour(found.path)) {
+    report_neighbour(found);
     return true;
+  }
   const FileTable* table = turn_.environment.table;
   if (table == nullptr) return false;
   // app.log.1 still belongs to app.log, even if another component collects the rotated files.
+  const std::string_view name = name_before_compression(found.path);
   const auto is_past_of = [&](const std::string& own) {
     return name.starts_with(own) ? is_clearly_rotated_name(own, name)
                                  : has_counter_between_dots(name, *this) &&

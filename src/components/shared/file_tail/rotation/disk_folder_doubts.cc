@@ -108,6 +108,20 @@ std::vector<FoundFile> DiskFolder::find_in_row(const FoundFile& log, const Ident
       });
 }
 
+// web-2.1 is a file of web-2. But app.log.31-01-2024.2 stays this log's if one of its files has got
+// such a name, even beside app.log.31-01-2024.
+bool DiskFolder::is_rotated_from_neighbour(const std::string& path) {
+  const std::string_view name = name_before_compression(path);
+  const auto fits = [&](const std::string& own) { return is_rotated_name(own, name); };
+  const auto has_such_name = [&](ReadMark mark) {
+    const auto file = mark.is_only_known() ? std::nullopt : find_renamed(mark.identity());
+    return file && have_same_scheme(name_in(file->path), name);
+  };
+  return std::ranges::any_of(own_names(), fits) && !is_clearly_rotated(name, *this) &&
+         is_named_after_other(path) &&
+         std::ranges::none_of(turn_.marks().find(turn_.key), has_such_name);
+}
+
 // Returns the files with clearly rotated names, without opening them.
 std::vector<FoundFile> DiskFolder::list_rotated() const {
   std::vector<FoundFile> files;
