@@ -152,6 +152,11 @@ class MatchedFiles(Story):
         alloy.config_path.write_text(config.replace("*.log", "nothing"))
         alloy.start()
         self.expect("one", "earlier", "last words")
+        eventually(lambda: alloy.log().count("stopped tailing file") == 2, what="the end of the target")
+        self.log.unlink()
+        self.log.with_name("empty").touch()
+        alloy.reload(config.replace("*.log", "empty"))
+        eventually(lambda: alloy.metric_sum("loki_source_file_vanished_files_total") == 1, what="the log that went before discovery came")
         self.assertEqual(alloy.stop(), 0)
         self.expect("one", "earlier", "last words")
 

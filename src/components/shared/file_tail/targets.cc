@@ -134,6 +134,7 @@ bool TailedTargets::reconcile(const FileSearch& search) {
   is_complete_ = search.has_patterns || !has_links;  // A link may be retargeted at any time.
   relabel_missing(wanted);
   relabel(wanted);
+  await_last_words(wanted);
   retire_others(wanted, hanging);
   std::vector<std::shared_ptr<Tail>> fresh = begin_new(wanted);
   std::vector<std::shared_ptr<Tail>> vanished = begin_vanished(wanted, fresh);
@@ -222,8 +223,9 @@ void TailedTargets::retire_others(const Labels& wanted, const HangingMounts& han
     }
     // A writer may remove and create a file again. Anything in between would be lost.
     const auto there = inspect(path);
-    if (there && !is_wanted && may_miss &&
-        is_missed_by(*previous_, entry->first, *there, options_.table)) {
+    if (there && !is_wanted &&
+        (ending_pods_.contains(entry->first) ||
+         (may_miss && is_missed_by(*previous_, entry->first, *there, options_.table)))) {
       is_complete_ = false;
       ++entry;
       continue;

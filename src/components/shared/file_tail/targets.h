@@ -162,6 +162,7 @@ class TailedTargets {
   SeriesRef series_of(const PositionKey& key, const LabelSet& labels) const;
   const std::shared_ptr<const TailSettings>& settings_of(const std::string& path) const
       REQUIRES(mutex_);
+  void await_last_words(const Labels& wanted);
   void retire_others(const Labels& wanted, const HangingMounts& hanging);
   bool is_leaving(const std::string& path) const REQUIRES(mutex_);
   std::vector<std::shared_ptr<Tail>> begin_new(const Labels& wanted);
@@ -208,6 +209,10 @@ class TailedTargets {
     std::optional<FileInfo> with_rest;
   };
   std::map<PositionKey, FileAtStart> removed_;
+  // These logs of the last run were let go while discovery had brought nothing.
+  std::vector<PositionKey> undiscovered_;
+  // These logs of containers are no targets any more, and are followed until the given times.
+  std::map<PositionKey, SteadyTime> ending_pods_;
   bool has_counted_unmatched_ = false;
   std::set<std::string> former_labels_;      // These are all labels of the last run.
   std::optional<int64_t> counted_since_ns_;  // The last run, as count_passed_logs() has seen it.

@@ -19,6 +19,16 @@ bool is_known(const std::string& path, const TargetsOptions& component) {
   return own.empty() ? !component.positions->all_of(path).empty() : own.back().handed_on_ns() == 0;
 }
 
+// A container gets 2 s to stop after its pod was deleted by force, and the kubelet may be slow.
+constexpr Duration last_words_time = 10s;
+
+bool is_of_running_container(const std::string& path) {
+  static const Glob layout = *Glob::parse("/**/pods/*_*_*/*/[0-9]*.log");
+  if (!layout.matches(behind_links(path))) return false;
+  const auto file = open_file(path);
+  return file && has_writer(file->get()) != false;
+}
+
 }  // namespace
 
 TailedTargets::~TailedTargets() { leave_table(); }
@@ -114,12 +124,44 @@ void TailedTargets::finish_removed(const HangingMounts& hanging) {
     if (marks.back().handed_on_ns() != 0) return true;
     if (found.with_rest && !is_awaited) begin_removed(key, *found.with_rest);
     if (found.is_missing && !is_counted) gone.push_back(key);
+    if (!found.is_missing && awaits_targets()) undiscovered_.push_back(key);
     return true;
   });
+  if (!awaits_targets()) {
+    for (const PositionKey& key : std::exchange(undiscovered_, {})) {
+      const std::vector<ReadMark> marks = options_.marks->find(key);
+      const bool is_handed_on = !marks.empty() && marks.back().handed_on_ns() != 0;
+      if (!is_handed_on && !hanging.concern(key.path) && !inspect(key.path)) gone.push_back(key);
+    }
+  }
   count_gone(std::move(gone));
   if (!removed_.empty()) is_complete_ = false;
   const MutexLock lock(mutex_);
   keeps_route_ = !removed_.empty();
+}
+
+// A pod may leave discovery before its containers stop. A reload, an exclusion or another reader
+// still ends the target at once.
+void TailedTargets::await_last_words(const Labels& wanted) {
+  auto until = std::exchange(ending_pods_, {});
+  if (options_.route.is_undecided()) return;
+  const SteadyTime now = options_.clock.steady();
+  MutexLock lock(mutex_);
+  const auto settings = settings_;
+  std::vector<PositionKey> unwanted;
+  for (const auto& [key, tail] : tails_) {
+    const auto next = wanted.lower_bound({key.path, ""});
+    if (next == wanted.end() || next->first.path != key.path) unwanted.push_back(key);
+  }
+  lock.unlock();
+  for (const PositionKey& key : unwanted) {
+    const SteadyTime end = until.try_emplace(key, now + last_words_time).first->second;
+    const auto excludes = [&](const Glob& pattern) { return pattern.matches(key.path); };
+    if (now < end && is_of_running_container(key.path) &&
+        std::ranges::none_of(settings->excluded, excludes) &&
+        (options_.table == nullptr || !options_.table->is_awaited(key.path)))
+      ending_pods_.emplace(key, end);
+  }
 }
 
 void TailedTargets::count_gone(std::vector<PositionKey> logs) {
