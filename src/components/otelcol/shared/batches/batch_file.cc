@@ -70,7 +70,8 @@ void BatchFile::start(std::string_view client, size_t bytes, Safety safety) {
 }
 
 void BatchFile::keep_from_power_loss() {
-  if (std::exchange(safety_, Safety::from_power_loss) == Safety::from_kill) sync(batch_, true);
+  if (std::exchange(safety_, Safety::from_power_loss) == Safety::from_kill)
+    is_safe_ = sync(batch_, true) && is_safe_;
 }
 
 // Moves to a larger file. Should the process die before the first one is gone, both are sent.

@@ -151,7 +151,11 @@ void Batcher::abandon() {
 }
 
 void Batcher::sync() {
-  for (const auto& [client, batch] : open_) batch.file->keep_from_power_loss();
+  for (auto next = open_.begin(); next != open_.end();) {
+    const auto batch = next++;
+    batch->second.file->keep_from_power_loss();
+    if (!batch->second.file->is_safe()) close(batch);
+  }
 }
 
 void Batcher::close_all() {

@@ -44,7 +44,8 @@ class Batcher {
   // Closes the batches whose time is over. Returns when the next one is, if any is open.
   std::optional<SteadyTime> close_due();
   void close_all();
-  // Makes the open batches survive a loss of power, without closing them early.
+  // Makes the open batches survive a loss of power. One whose file fails goes to the log, so the
+  // log's sync tells whether all is safe.
   void sync();
   // Leaves the open batches in their files, and fails the deliveries that wait for them.
   void abandon();
