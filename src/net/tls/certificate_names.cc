@@ -4,6 +4,7 @@
 #include <vector>
 
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
 #include "net/address.h"
@@ -71,6 +72,17 @@ bool is_certificate_for(std::string_view certificate, const std::string& host) {
   const bool is_match = parsed && match_host(parsed.get(), host) != NameMatch::none;
   ERR_pop_to_mark();
   return is_match;
+}
+
+std::string certificate_subject(std::string_view pem) {
+  if (pem.empty()) return {};
+  const Owned<BIO, BIO_free> text(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  char no_password[] = "";
+  const Owned<X509, X509_free> first(PEM_read_bio_X509(text.get(), nullptr, nullptr, no_password));
+  char subject[4096] = "";
+  if (first) X509_NAME_oneline(X509_get_subject_name(first.get()), subject, sizeof subject);
+  ERR_clear_error();
+  return subject;
 }
 
 }  // namespace alloy::net

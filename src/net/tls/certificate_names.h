@@ -24,4 +24,7 @@ NameMatch match_host(x509_st* certificate, const std::string& host);
 // Tells whether a certificate (DER) is for a host, where a library verifies the rest of it.
 bool is_certificate_for(std::string_view certificate, const std::string& host);
 
+// Returns the subject of the first certificate in a PEM text. It is empty if there is none.
+std::string certificate_subject(std::string_view pem);
+
 }  // namespace alloy::net

@@ -8,6 +8,7 @@
 #include "base/time/time_text.h"
 #include "components/shared/line_holds.h"
 #include "components/shared/outgoing/storage/served_by.h"
+#include "components/shared/outgoing/storage/withholding.h"
 #include "text/json/json_value.h"
 
 namespace alloy::loki::process {
@@ -111,20 +112,29 @@ Result<> Processor::process(const LogBatch& batch, const Suspects& suspects) {
   std::unique_ptr<Run> run;
   std::shared_ptr<Installed> installed;
   Holds holds = Holds::nothing;
+  // Lines that some writers must not get join no others, and are not held beyond this call.
+  const bool stays_apart =
+      outgoing::Withholding::is_active() &&
+      std::ranges::any_of(route().destinations(), outgoing::Withholding::excludes);
   {
     const MutexLock lock(mutex_);
     installed = installed_;
     if (installed->pipeline->is_full()) {
       return fail(name() + " holds back as many lines as it may", ErrorKind::full);
     }
+    if (auto refused = stays_apart ? flush_all(*installed, Admit::within_size) : nullptr) {
+      remember(std::move(refused));
+      return fail("the receivers of " + name() + " are full", ErrorKind::full);
+    }
     if (live_.is_watched()) show("IN", batch.entries);
     run = take_run(*installed);
     run->begin(batch.delivery);
     run->work_for(suspects, [&] { installed->pipeline->process(batch, *run); });
+    if (stays_apart) installed->pipeline->flush(SteadyTime::max(), *run);
     const auto next = installed->pipeline->deadline();
     if (next && !announced_flush_ && wake_) wake_();
     if (next) deferred_.note_held();
-    if (next || !run->released.empty()) holds = Holds::lines;
+    if (!stays_apart && (next || !run->released.empty())) holds = Holds::lines;
     announced_flush_ = next;
   }
   Result<> result;
@@ -257,6 +267,7 @@ void Processor::forget_abandoned() {
 }
 
 Result<> Processor::send_refused_flushes(const DeliveryPointer& waiting) {
+  const outgoing::Withholding from_nobody;
   const MutexLock lock(refused_mutex_);
   for (; !refused_flushes_.empty(); refused_flushes_.erase(refused_flushes_.begin())) {
     Refused& refused = *refused_flushes_.front();
@@ -335,6 +346,7 @@ std::optional<SteadyTime> Processor::next_flush() {
 }
 
 std::unique_ptr<Processor::Refused> Processor::flush_all(Installed& installed, Admit admit) {
+  const outgoing::Withholding from_nobody;
   auto run = take_run(installed);
   run->begin(nullptr);
   installed.pipeline->flush(SteadyTime::max(), *run);

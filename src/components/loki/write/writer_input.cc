@@ -23,7 +23,7 @@ bool has_many_streams(const LogBatch& batch) {
 }  // namespace
 
 Result<> WriterInput::take(const LogBatch& batch) {
-  return with_outboxes([&](const auto& outboxes) -> Result<> {
+  return with_recipients([&](const auto& outboxes) -> Result<> {
     if (outboxes.empty()) return fail(name() + " has no queue to write to");
     if (memory_ != nullptr && memory_->is_at_least(MemoryLevel::full) && has_many_streams(batch)) {
       metrics_

@@ -9,9 +9,8 @@
 #include "base/contains.h"
 #include "components/otelcol/shared/branch_number.h"
 #include "components/otelcol/shared/processing/batch_parts.h"
-#include "components/shared/outgoing/storage/served_by.h"
-#include "components/shared/outgoing/storage/shared_backlogs.h"
 #include "components/shared/outgoing/storage/stored_data.h"
+#include "components/shared/outgoing/storage/withholding.h"
 #include "wire/otlp_json.h"
 
 namespace alloy::otelcol {
@@ -25,7 +24,7 @@ Result<> offer_whole(auto& next, const otlp::Batch& batch) {
 // Tells whether a queue keeps the batch from every destination that `find` returns.
 bool is_withheld(const otlp::Batch& batch, const auto& find) {
   if (!batch.client || batch.client->withheld_from.empty()) return false;
-  return std::ranges::all_of(outgoing::without_owners_on_the_way(find()), [&](const auto& each) {
+  return std::ranges::all_of(find(), [&](const auto& each) {
     return contains(batch.client->withheld_from, outgoing::number_of(each));
   });
 }
@@ -222,14 +221,14 @@ otlp::ClientKeys Outputs::client_keys(otlp::Signal signal) const {
 }
 
 outgoing::OutputIdentity Outputs::destinations(otlp::Signal signal) const {
-  std::vector<outgoing::OutputIdentity> all;
+  outgoing::OutputIdentity all;
   for (size_t i = 0; i < otlp::signal_count; ++i) {
     const auto made = static_cast<otlp::Signal>(i);
     if (made != signal && has(signal)) continue;
     for (const ConsumerPointer& consumer : next_of(made))
-      all.push_back(destinations_of(*consumer, made));
+      std::ranges::move(destinations_of(*consumer, made), std::back_inserter(all));
   }
-  return outgoing::join_outputs(std::move(all));
+  return all;
 }
 
 void publish(const LiveDebugging::Channel& channel, const otlp::Batch& batch) {

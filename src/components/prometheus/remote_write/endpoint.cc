@@ -11,6 +11,7 @@
 #include "components/prometheus/remote_write/aws_authorizer.h"
 #include "components/prometheus/remote_write/azure_token.h"
 #include "components/shared/cloud_tokens/google.h"
+#include "components/shared/outgoing/storage/owners.h"
 #include "net/url.h"
 
 namespace alloy::prometheus::remote_write {
@@ -91,6 +92,9 @@ outgoing::EndpointIdentity identity_of(const EndpointArguments& a) {
     if (azure->managed_identity) destination.add_account(azure->managed_identity->client_id);
     if (azure->workload_identity) destination.add_account(azure->workload_identity->client_id);
     if (azure->oauth) destination.add_account(azure->oauth->client_id);
+    if (azure->workload_identity) add_owner(destination, {azure->workload_identity->tenant_id});
+    if (azure->oauth) add_owner(destination, {azure->oauth->tenant_id});
+    if (azure->sdk) add_owner(destination, {azure->sdk->tenant_id});
   }
   if (a.google_iam) destination.add_secret(a.google_iam->credentials_file);
   if (a.collector_rules) {

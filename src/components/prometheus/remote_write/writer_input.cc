@@ -47,19 +47,19 @@ WriterInput::WriterInput(std::string name, SeriesStore& store, MetricRegistry& o
       counters_(own, program) {}
 
 Result<> WriterInput::take(const MetricBatch& batch) {
-  using enum outgoing::DurableQueue::Source;
-  TRY(admit(batch, batch.delivery ? can_wait : cannot_wait));
-  if (observer_) observer_(batch);
-  NewsFilter::Copies copies;
-  MetricBatch news = news_.filter(batch, copies);
-  news.delivery = batch.delivery;
-  with_outboxes([&](const auto& outboxes) {
+  return with_recipients([&](const Outboxes& outboxes) -> Result<> {
+    using enum outgoing::DurableQueue::Source;
+    TRY(admit(batch, batch.delivery ? can_wait : cannot_wait));
+    if (observer_) observer_(batch);
+    NewsFilter::Copies copies;
+    MetricBatch news = news_.filter(batch, copies);
+    news.delivery = batch.delivery;
     for (const auto& outbox : outboxes) outbox->receive(news);
+    series_.see(news);
+    counters_.add(news);
+    if (copies.too_old > 0) counters_.too_old.add(static_cast<double>(copies.too_old));
+    return {};
   });
-  series_.see(news);
-  counters_.add(news);
-  if (copies.too_old > 0) counters_.too_old.add(static_cast<double>(copies.too_old));
-  return {};
 }
 
 void WriterInput::sweep(int64_t oldest_ms) {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "components/shared/outgoing/storage/owners.h"
 #include "components/shared/outgoing/storage/served_by.h"
 
 namespace alloy::outgoing {
@@ -18,11 +19,18 @@ EndpointIdentity EndpointIdentity::of(std::string name, std::string url,
     destination.add_account(basic->username);
     destination.add_secret(basic->password.value + basic->password_file);
   }
-  if (const auto& oauth2 = http.oauth2) destination.add_account(oauth2->client_id);
+  if (const auto& oauth2 = http.oauth2) {
+    destination.add_account(oauth2->client_id);
+    add_token_issuer(destination, oauth2->token_url, oauth2->endpoint_params);
+    if (oauth2->tls) add_certificate(destination, *oauth2->tls);
+  }
   if (const auto& other = http.authorization)
     destination.add_secret(other->credentials.value + other->credentials_file);
   destination.add_secret(http.bearer_token.value + http.bearer_token_file);
-  if (const auto& tls = http.tls) destination.add_secret(tls->cert_pem + tls->cert_file);
+  if (const auto& tls = http.tls) {
+    destination.add_secret(tls->cert_pem + tls->cert_file);
+    add_certificate(destination, *tls);
+  }
   add_token_file(destination, http.authorization ? http.authorization->credentials_file
                                                  : http.bearer_token_file);
   return {.destination = std::move(destination), .url = std::move(url)};

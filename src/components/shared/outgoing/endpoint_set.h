@@ -16,6 +16,7 @@
 #include "component/dry_run.h"
 #include "components/shared/cache_sweeps.h"
 #include "components/shared/outgoing/endpoint_identity.h"
+#include "components/shared/outgoing/http_destination.h"
 #include "components/shared/outgoing/writer_input.h"
 
 namespace alloy {
@@ -91,7 +92,10 @@ class EndpointSet {
                     Endpoint::takes_lines ? std::function<void()>([this] { seal_all(); }) : nullptr,
                 .count_removed = [this](const auto& counts) { owner_.count_abandoned(counts); },
                 .settle = [this](Settling step) { settle(step); }}) {
-    input_.set_queue(queue_);
+    input_.set_queue(queue_, [this] {
+      wants_separation_ = true;
+      changed_.notify();
+    });
   }
   ~EndpointSet() { input_.close(); }
   EndpointSet(const EndpointSet&) = delete;
@@ -100,7 +104,8 @@ class EndpointSet {
   const std::shared_ptr<QueueStore>& store() const { return queue_.store(); }
 
   // Replaces the endpoints with those that the plans describe.
-  Result<> update(std::vector<Plan> plans) {
+  enum class Sharing : unsigned char { by_settings, none };
+  Result<> update(std::vector<Plan> plans, Sharing sharing = Sharing::by_settings) {
     TRY(DryRun::check_folder_of_original(component_, place_.inner));
     SerialLock lock(changing_);
     const bool is_first = store() == nullptr;
@@ -111,6 +116,7 @@ class EndpointSet {
                          .released_keys = {plan.identity.released_key()},
                          .encoding = plan.settings.hash(),
                          .logger = owner_.logger_of(plan)});
+      if (sharing == Sharing::none) outputs.back().encoding ^= number_of(plan.identity.destination);
       // A reload fails if the new log can't be created on disk. The first load falls back to
       // memory.
       if (!is_first) TRY(store()->prepare(outputs.back().encoding));
@@ -148,6 +154,7 @@ class EndpointSet {
         const SerialLock lock(changing_);
         queue_.finish_moves();
       }
+      if (wants_separation_.exchange(false)) separate();
       run_outboxes(tasks);
     }
     sweeps.reset();
@@ -206,9 +213,25 @@ class EndpointSet {
     // Those in front have to know of new destinations before the first batch can reach them.
     OutputIdentity destinations;
     for (const DurableQueue::Output& output : outputs) destinations.push_back(output.identity[0]);
+    std::vector<const Outbox*> outboxes;
+    for (const auto& endpoint : endpoints_) outboxes.push_back(endpoint->outbox.get());
     auto* const stored = component_.services.find<StoredData>();
-    if (input_.set_destinations(destinations) && stored != nullptr) stored->note_new_destinations();
+    if (input_.set_destinations(destinations, std::move(outboxes)) && stored != nullptr)
+      stored->note_new_destinations();
     return chosen;
+  }
+
+  // Gives each destination its own log until the next update, since a batch is only for some of
+  // them.
+  void separate() {
+    std::vector<Plan> plans;
+    for (const auto& endpoint : endpoints_) {
+      // The sender still uses the present one, whose observer must not change.
+      plans.emplace_back(endpoint->plan).destination =
+          std::make_shared<Destination>(*endpoint->plan.destination);
+    }
+    if (const auto updated = update(std::move(plans), Sharing::none); !updated)
+      component_.logger.warn("can't give each endpoint its own queue", {{"err", updated.error()}});
   }
 
   void run_outboxes(TaskGroup& tasks) {
@@ -246,6 +269,7 @@ class EndpointSet {
   std::vector<RunningOutbox> running_;
   Duration drain_time_ = Sender::drain_time_default;
   Event changed_;
+  std::atomic<bool> wants_separation_ = false;
   SerialMutex changing_;  // Is held while the outputs of the queue change.
   DurableQueue queue_;    // The queue is destroyed first, because it uses the other members.
 };

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -18,8 +19,11 @@ class WriterInput : public ExportedReceiver<Batch> {
   using Outboxes = std::vector<std::shared_ptr<Outbox>>;
   using ExportedReceiver<Batch>::ExportedReceiver;
 
-  // The queue has to live until close() is called.
-  void set_queue(DurableQueue& queue) { queue_ = &queue; }
+  // Both have to work until close() is called. `separate` asks for an outbox for each endpoint.
+  void set_queue(DurableQueue& queue, std::function<void()> separate) {
+    queue_ = &queue;
+    separate_ = std::move(separate);
+  }
   // Receivers that are still held by others return an error from now on.
   void close() {
     ExportedReceiver<Batch>::close();
@@ -33,9 +37,11 @@ class WriterInput : public ExportedReceiver<Batch> {
   Outboxes outboxes() const {
     return with_outboxes([](const Outboxes& all) { return all; });
   }
-  // Returns whether they are others than before.
-  bool set_destinations(const OutputIdentity& destinations) {
+  // Takes the destination and the outbox of each endpoint. Returns whether the destinations are
+  // new.
+  bool set_destinations(const OutputIdentity& destinations, std::vector<const Outbox*> outboxes) {
     const MutexLock lock(destinations_mutex_);
+    outbox_of_ = std::move(outboxes);
     return std::exchange(destinations_, destinations) != destinations;
   }
 
@@ -50,16 +56,39 @@ class WriterInput : public ExportedReceiver<Batch> {
     const ReadLock lock(outboxes_mutex_);
     return use(outboxes_);
   }
+  // The same, with only those that may get the present batch. It skips `use` if none may.
+  template <class Use>
+  Result<> with_recipients(Use use) const {
+    const ReadLock lock(outboxes_mutex_);
+    if (!Withholding::is_active()) return use(outboxes_);
+    TRY(const Outboxes chosen, recipients_among(outboxes_));
+    return chosen.empty() ? Result<>() : use(chosen);
+  }
   Result<> admit(const Batch& batch, DurableQueue::Source source) {
     return queue_ != nullptr ? queue_->admit(batch.delivery.get(), source) : Result<>();
   }
 
  private:
+  Result<Outboxes> recipients_among(Outboxes outboxes) const {
+    const MutexLock lock(destinations_mutex_);
+    std::map<const Outbox*, bool> is_excluded;
+    for (size_t i = 0; i < destinations_.size(); ++i) {
+      const bool own = Withholding::excludes(destinations_[i]);
+      if (is_excluded.try_emplace(outbox_of_[i], own).first->second == own) continue;
+      separate_();
+      return std::unexpected(Error::postponed(this->name() + " is separating its endpoints"));
+    }
+    std::erase_if(outboxes, [&](const auto& each) { return is_excluded[each.get()]; });
+    return outboxes;
+  }
+
   DurableQueue* queue_ = nullptr;
+  std::function<void()> separate_;
   mutable SharedMutex outboxes_mutex_;  // It is held for reading while the outboxes are used.
   Outboxes outboxes_ GUARDED_BY(outboxes_mutex_);
   mutable Mutex destinations_mutex_;
   OutputIdentity destinations_ GUARDED_BY(destinations_mutex_);
+  std::vector<const Outbox*> outbox_of_ GUARDED_BY(destinations_mutex_);
 };
 
 }  // namespace alloy::outgoing

@@ -7,6 +7,7 @@
 #include "components/otelcol/shared/arguments/tls_arguments.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/owner_file.h"
+#include "components/shared/outgoing/storage/owners.h"
 #include "net/tls/tls_client_context.h"
 
 namespace alloy::otelcol::auth_oauth2 {
@@ -92,6 +93,13 @@ Result<> check_grant(const Arguments& a) {
   return {};
 }
 
+outgoing::Owners owners_of(const net::OAuth2& options, const net::OAuth2Details& details) {
+  outgoing::DestinationIdentity login;
+  add_token_issuer(login, options.token_url, details.parameters);
+  add_certificate(login, options.tls);
+  return take_owners(login);
+}
+
 class Handler final : public AuthHandler {
  public:
   Handler(Executor& executor, net::OAuth2 options, std::string user_agent,
@@ -99,6 +107,7 @@ class Handler final : public AuthHandler {
       : strand_(executor.strand()),
         token_url_(options.token_url),
         client_id_(options.client_id),
+        owners_(owners_of(options, details)),
         client_file_(std::move(client_file)),
         timeout_(timeout),
         tokens_(executor.any(), std::move(options), std::move(user_agent), std::move(details)) {}
@@ -108,6 +117,7 @@ class Handler final : public AuthHandler {
 
   void identify(outgoing::DestinationIdentity& destination) const override {
     client_file_ ? client_file_->identify(destination) : destination.add_account(client_id_);
+    add_owners(destination, owners_);
   }
   Task<Result<>> authorize(net::Headers& headers, OutgoingRequest, StopToken stop) override {
     auto authorization = co_await boost::asio::co_spawn(
@@ -132,6 +142,7 @@ class Handler final : public AuthHandler {
   const AnyExecutor strand_;
   const std::string token_url_;
   const std::string client_id_;
+  const outgoing::Owners owners_;
   const std::optional<OwnerFile> client_file_;
   const Duration timeout_;
   net::OAuth2TokenSource tokens_;  // Used on the strand only.

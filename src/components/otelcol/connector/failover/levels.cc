@@ -1,7 +1,6 @@
 #include "components/otelcol/connector/failover/levels.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -57,27 +56,11 @@ otlp::ClientKeys Levels::client_keys() const {
   return keys;
 }
 
-// Any level may get the backlog, so it only goes on if all tenants stay the same, and no account
-// takes the place of another.
 outgoing::OutputIdentity Levels::destinations(Signal signal) const {
   outgoing::OutputIdentity all;
   for (const Outputs& level : outputs_)
     std::ranges::move(level.destinations(signal), std::back_inserter(all));
-  std::erase_if(all, outgoing::is_owner_on_the_way);
-  std::set<std::string> tenants;
-  std::multiset<std::string> accounts;
-  for (const outgoing::DestinationIdentity& each : all) {
-    if (!each.tenant.empty()) tenants.insert(each.tenant);
-    if (!each.account.empty()) accounts.insert(each.account);
-  }
-  for (outgoing::DestinationIdentity& each : all)
-    each.tenant = fmt::format("{}", fmt::join(tenants, ", "));
-  // Equal accounts are numbered, since another may take the place of one of them.
-  for (auto each = accounts.begin(); each != accounts.end(); ++each) {
-    const auto number = std::distance(accounts.lower_bound(*each), each);
-    all.push_back(outgoing::account_on_the_way(fmt::format("{} {}", *each, number)));
-  }
-  return all;
+  return outgoing::with_shared_owners(std::move(all));
 }
 
 Task<std::optional<Refusal>> Levels::send(ExportRequest request, StopToken stop) {

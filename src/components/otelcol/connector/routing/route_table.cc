@@ -5,14 +5,19 @@
 
 #include <fmt/format.h>
 
+#include "base/contains.h"
 #include "components/otelcol/shared/branch_number.h"
 #include "components/otelcol/shared/processing/flow_signal.h"
-#include "components/shared/outgoing/storage/served_by.h"
+#include "components/shared/outgoing/storage/withholding.h"
 
 namespace alloy::otelcol::connector_routing {
 namespace {
 
 using otlp::Signal;
+
+bool is_withheld_from(const otlp::Batch& batch, uint64_t destination) {
+  return batch.client && contains(batch.client->withheld_from, destination);
+}
 
 }  // namespace
 
@@ -21,7 +26,22 @@ struct RouteTable::Route {
     outputs.set(output);
   }
 
+  bool applies_to(const otlp::Batch& batch) const {
+    if (!gone) return outputs.has(batch.signal);
+    return std::ranges::any_of((*gone)[static_cast<size_t>(batch.signal)],
+                               [&](uint64_t each) { return is_withheld_from(batch, each); });
+  }
+  // Tells whether a queue in front keeps the batch from all of the route's destinations.
+  bool is_closed_to(const otlp::Batch& batch) const {
+    if (!outputs.has(batch.signal)) return gone.has_value();
+    return batch.client && !batch.client->withheld_from.empty() &&
+           std::ranges::all_of(outputs.destinations(batch.signal), [&](const auto& each) {
+             return is_withheld_from(batch, number_of(each));
+           });
+  }
+
   Outputs outputs;
+  std::optional<DestinationNumbers> gone;   // Only a former route has these.
   std::optional<RouteCondition> condition;  // The last route has none.
   Action action = Action::move;
   uint64_t selection = 0;  // Routes of two tables that agree in this get the same part of a batch.
@@ -30,17 +50,19 @@ struct RouteTable::Route {
 RouteTable::RouteTable(const Options& options, ItemCounts& counts, ottl::ErrorMode error_mode)
     : options_(options), counts_(counts), error_mode_(error_mode), fanout_(new_branch_number()) {}
 
-Result<> RouteTable::add(RouteCondition condition, std::string_view text, Action action,
-                         const OutputArguments& output) {
-  auto route = std::make_shared<Route>(options_, output);
+Result<> RouteTable::add(const KnownRoute& known) {
+  auto route = std::make_shared<Route>(options_, known.output);
+  TRY(route->condition, RouteCondition::compile(known.source));
   for (const Signal signal : otlp::all_signals)
-    if (route->outputs.has(signal)) {
-      TRY(condition.check_signal(signal));
+    if (!known.destinations[static_cast<size_t>(signal)].empty()) {
+      TRY(route->condition->check_signal(signal));
       conditions_.add(otlp::name_of(signal));
     }
-  route->condition = std::move(condition);
-  route->action = action;
-  route->selection = conditions_.add(text).add(static_cast<uint64_t>(action)).hash();
+  if (known.is_former()) route->gone = known.gone;
+  route->action = known.action;
+  const auto& [context, condition, statement] = known.source;
+  conditions_.add(fmt::format("{}\n{}\n{}\n{}", context, condition, statement, known.is_former()));
+  route->selection = conditions_.add(static_cast<uint64_t>(known.action)).hash();
   routes_.push_back(std::move(route));
   return {};
 }
@@ -52,23 +74,24 @@ void RouteTable::add_rest(const OutputArguments& output) {
 
 size_t RouteTable::count_routes(Signal signal) const {
   return static_cast<size_t>(std::ranges::count_if(
-      routes_, [signal](const auto& route) { return route->outputs.has(signal); }));
+      routes_, [signal](const auto& route) { return !route->gone && route->outputs.has(signal); }));
 }
 
 otlp::ClientKeys RouteTable::client_keys() const {
   otlp::ClientKeys keys;
   for (const auto& route : routes_) {
-    if (route->condition) keys.add(route->condition->client_keys());
+    if (route->condition && !route->gone) keys.add(route->condition->client_keys());
     for (const Signal signal : otlp::all_signals) keys.add(route->outputs.client_keys(signal));
   }
   return keys;
 }
 
 outgoing::OutputIdentity RouteTable::destinations(Signal signal) const {
-  std::vector<outgoing::OutputIdentity> all;
+  outgoing::OutputIdentity all;
   for (const auto& route : routes_)
-    if (route->outputs.has(signal)) all.push_back(route->outputs.destinations(signal));
-  return outgoing::join_outputs(std::move(all));
+    if (!route->gone && route->outputs.has(signal))
+      std::ranges::move(route->outputs.destinations(signal), std::back_inserter(all));
+  return all;
 }
 
 Result<> RouteTable::receive(const otlp::Batch& batch) {
@@ -92,7 +115,7 @@ Result<std::vector<RouteTable::Part>> RouteTable::divide(const otlp::Batch& batc
     const Route& route = *routes_[i];
     if (!route.condition) {
       parts.push_back({i, rest});
-    } else if (route.outputs.has(batch.signal)) {
+    } else if (route.applies_to(batch)) {
       TRY(auto division,
           route.condition->divide(rest, route.action, {options_.clock, error_mode_, tally}));
       if (!division.matching.empty()) parts.push_back({i, std::move(division.matching)});
@@ -131,11 +154,15 @@ Result<> RouteTable::hand_out(const std::vector<Part>& parts, const DeliveryPoin
 }
 
 Result<> RouteTable::offer(Route& route, const otlp::Batch& part) {
-  if (!route.outputs.has(part.signal)) {
+  if (const bool is_closed = route.is_closed_to(part);
+      is_closed || !route.outputs.has(part.signal)) {
     options_.metrics
-        .counter(
-            fmt::format("otelcol_connector_routing_unrouted_{}_total", items_name_of(part.signal)),
-            "Items that no route took.", flow::left_out(flow_signal_of(part.signal), "no_route"))
+        .counter(fmt::format("otelcol_connector_routing_{}_{}_total",
+                             is_closed ? "withheld" : "unrouted", items_name_of(part.signal)),
+                 is_closed ? "Items of a backlog that is not for the destinations of their route."
+                           : "Items that no route took.",
+                 flow::left_out(flow_signal_of(part.signal),
+                                is_closed ? "other_destination" : "no_route"))
         .add(static_cast<double>(part.items));
     return {};
   }

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "components/otelcol/connector/routing/refused_requests.h"
-#include "components/otelcol/connector/routing/route_condition.h"
+#include "components/otelcol/connector/routing/route_history.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/processing/item_counts.h"
 #include "signals/otlp/digest.h"
@@ -20,9 +20,8 @@ class RouteTable {
   // Both references belong to the connector, which is the only one to call this.
   RouteTable(const Options& options, ItemCounts& counts, ottl::ErrorMode error_mode);
 
-  // Fails if the condition doesn't suit a signal that has an output. `text` is how it was written.
-  Result<> add(RouteCondition condition, std::string_view text, Action action,
-               const OutputArguments& output);
+  // Fails if the condition doesn't suit a signal that has an output.
+  Result<> add(const KnownRoute& known);
   // Adds the last route, which takes what no other has moved.
   void add_rest(const OutputArguments& output);
 

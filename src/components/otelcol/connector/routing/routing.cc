@@ -28,11 +28,8 @@ struct RouteArguments {
   }
   bool operator==(const RouteArguments&) const = default;
 
-  Result<RouteCondition> compile() const {
-    return RouteCondition::compile({context, condition, statement});
-  }
   Result<> validate() const {
-    TRY(compile());
+    TRY(RouteCondition::compile({context, condition, statement}));
     return {};
   }
 };
@@ -61,12 +58,15 @@ class Router final : public Processor<Arguments> {
 
   Result<> configure(const Arguments& arguments) override {
     auto table = std::make_shared<RouteTable>(options(), counts(), arguments.error_mode);
-    for (const RouteArguments& route : arguments.routes) {
-      TRY(RouteCondition condition, route.compile());
-      const std::string text = route.context + "\n" + route.condition + "\n" + route.statement;
-      TRY(table->add(std::move(condition), text, route.action, route.output));
-    }
+    std::vector<KnownRoute> routes;
+    for (const RouteArguments& route : arguments.routes)
+      routes.push_back(
+          {{route.context, route.condition, route.statement}, route.action, route.output});
+    routes = history_.with_former(std::move(routes), arguments.output);
+    for (const KnownRoute& route : routes)
+      if (auto added = table->add(route); !added && !route.is_former()) return added;
     table->add_rest(arguments.output);
+    history_.set(std::move(routes));
     const MutexLock lock(mutex_);
     table_.swap(table);
     if (auto* const stored = options().services.find<outgoing::StoredData>())
@@ -77,6 +77,7 @@ class Router final : public Processor<Arguments> {
   bool accepts(otlp::Signal signal) const override { return table()->has(signal); }
   otlp::ClientKeys client_keys() const override { return table()->client_keys(); }
   outgoing::OutputIdentity destinations(otlp::Signal signal) const override {
+    history_.follow_destinations();
     return table()->destinations(signal);
   }
 
@@ -89,6 +90,7 @@ class Router final : public Processor<Arguments> {
     return table_;
   }
 
+  mutable RouteHistory history_{options()};
   mutable Mutex mutex_;
   std::shared_ptr<RouteTable> table_ GUARDED_BY(mutex_);
 };

@@ -6,6 +6,7 @@
 #include "components/otelcol/shared/exporting/exporter.h"
 #include "components/otelcol/shared/exporting/piecewise_sender.h"
 #include "components/otelcol/shared/order_of_parts.h"
+#include "components/shared/outgoing/storage/owners.h"
 
 namespace alloy::otelcol::exporter_clickhouse {
 namespace {
@@ -85,6 +86,7 @@ class ClickHouseExporter final : public ExporterComponent<Arguments> {
     destination.add_url(arguments.database);
     destination.add_account(arguments.username);
     destination.add_secret(arguments.password.value);
+    if (arguments.tls) add_certificate(destination, arguments.tls->settings);
     // The user can also be a parameter of the connection.
     const auto address = address_of(arguments);
     if (address && destination.account.empty() && address->login.user != Address().login.user)

@@ -11,6 +11,7 @@
 #include "components/otelcol/shared/exporting/google_client.h"
 #include "components/otelcol/shared/exporting/otlp_answer.h"
 #include "components/otelcol/shared/exporting/piecewise_sender.h"
+#include "components/shared/outgoing/storage/owners.h"
 
 namespace alloy::otelcol::exporter_googlecloud {
 namespace {
@@ -189,6 +190,7 @@ class GoogleCloudExporter final : public ExporterComponent<Arguments> {
                 outgoing::DestinationIdentity& destination) const override {
     destination.add_url(arguments.metric.endpoint);
     destination.add_tenant(arguments.project);
+    if (arguments.impersonate) add_owner(destination, {arguments.impersonate->target_principal});
   }
 
   Result<BoundedSender> make_sender(const Arguments& arguments) override {

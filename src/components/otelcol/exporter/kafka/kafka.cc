@@ -4,6 +4,7 @@
 #include "components/otelcol/shared/arguments/kafka_client.h"
 #include "components/otelcol/shared/exporting/exporter.h"
 #include "components/otelcol/shared/exporting/piecewise_sender.h"
+#include "components/shared/outgoing/storage/owners.h"
 
 namespace alloy::otelcol::exporter_kafka {
 namespace {
@@ -28,6 +29,7 @@ class KafkaExporter final : public ExporterComponent<Arguments> {
     destination.add_url(arguments.topic);
     for (const auto* signal : {&arguments.logs, &arguments.metrics, &arguments.traces})
       if (*signal) destination.add_url((*signal)->topic);
+    if (arguments.tls) add_certificate(destination, arguments.tls->settings);
     if (!arguments.authentication) return;
     const auto& [plaintext, sasl, tls, kerberos] = *arguments.authentication;
     if (plaintext) destination.add_account(plaintext->username);
@@ -35,6 +37,8 @@ class KafkaExporter final : public ExporterComponent<Arguments> {
     if (sasl && sasl->oauthbearer_token_source)
       sasl->oauthbearer_token_source->identify(destination);
     if (kerberos) destination.add_account(kerberos->username);
+    if (kerberos) add_owner(destination, {kerberos->realm});
+    if (tls) add_certificate(destination, tls->settings);
   }
 
   Result<BoundedSender> make_sender(const Arguments& arguments) override {

@@ -1,4 +1,5 @@
 // otelcol.exporter.loki turns log records of OpenTelemetry into entries for loki components.
+#include "base/contains.h"
 #include "components/otelcol/exporter/loki/log_line.h"
 #include "components/otelcol/exporter/loki/record_labels.h"
 #include "components/otelcol/shared/consumer.h"
@@ -7,8 +8,9 @@
 #include "components/otelcol/shared/processing/converter_component.h"
 #include "components/otelcol/shared/processing/item_counts.h"
 #include "components/shared/outgoing/storage/line_route.h"
-#include "components/shared/outgoing/storage/served_by.h"
+#include "components/shared/outgoing/storage/owners.h"
 #include "components/shared/outgoing/storage/stored_data.h"
+#include "components/shared/outgoing/storage/withholding.h"
 #include "signals/log_batch_builder.h"
 #include "signals/otlp/batch_cost.h"
 #include "signals/otlp/request_budget.h"
@@ -60,21 +62,32 @@ class Input final : public ExportedReceiver<otlp::Batch>, public LeadsToDestinat
     fanout_.set_receivers(arguments.forward_to);
     route_.set({std::move(arguments.forward_to)});
   }
-  // They get the name of this input, which is all that earlier releases have stored of them.
   outgoing::OutputIdentity destinations(otlp::Signal) const override {
-    outgoing::OutputIdentity all = route_.destinations();
-    const auto is_writer = [](const auto& each) { return !each.address.empty(); };
-    // With several writers, it isn't known which of them are behind a stage that sets the tenant.
-    const bool has_one_writer = std::ranges::count_if(all, is_writer) == 1;
-    std::erase_if(all, [&](const auto& each) {
-      return !is_writer(each) && !(has_one_writer && outgoing::is_owner_on_the_way(each));
-    });
-    for (outgoing::DestinationIdentity& each : all)
-      if (is_writer(each)) each.name = name();
+    outgoing::OutputIdentity all;
+    for (const auto& [writer, tenants] : route_.writers())
+      if (!writer.address.empty()) all.push_back(destination_of(writer, tenants));
     return all;
   }
 
  private:
+  // It gets the name of this input, which is all that earlier releases have stored of it.
+  outgoing::DestinationIdentity destination_of(outgoing::DestinationIdentity writer,
+                                               const std::set<std::string>& tenants) const {
+    writer.name = name();
+    for (const std::string& tenant : tenants) add_stage_tenant(writer, tenant);
+    return writer;
+  }
+
+  // A writer knows itself by a number without the tenants of stages.
+  std::vector<uint64_t> excluded_writers(const otlp::Batch& batch) const {
+    if (!batch.client || batch.client->withheld_from.empty()) return {};
+    std::vector<uint64_t> numbers;
+    for (const auto& [writer, tenants] : route_.writers())
+      if (contains(batch.client->withheld_from, number_of(destination_of(writer, tenants))))
+        numbers.push_back(number_of(writer));
+    return numbers;
+  }
+
   Result<> take(const otlp::Batch& batch) override {
     if (batch.signal != otlp::Signal::logs) {  // As in Grafana Alloy.
       not_logs_.add(static_cast<double>(batch.items));
@@ -86,6 +99,7 @@ class Input final : public ExportedReceiver<otlp::Batch>, public LeadsToDestinat
     if (auto fits = budget.check(); !fits) {
       return count_rejection(metrics_, batch.signal, batch.items, std::move(fits).error());
     }
+    const outgoing::Withholding withholding(excluded_writers(batch));
     Scratch scratch;
     Scratch scratch_of_record;
     size_t parts = 0;

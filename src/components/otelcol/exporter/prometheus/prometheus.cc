@@ -14,6 +14,7 @@
 #include "components/otelcol/shared/processing/series_owners.h"
 #include "components/shared/cache_sweeps.h"
 #include "components/shared/outgoing/storage/sample_route.h"
+#include "components/shared/outgoing/storage/withholding.h"
 #include "signals/batch_target.h"
 #include "signals/otlp/batch_cost.h"
 
@@ -108,7 +109,7 @@ class Input final : public ExportedReceiver<otlp::Batch>,
       if (arguments->collector_rules) count_translation(0, 1);
       return count_rejection(metrics_, batch.signal, batch.items, std::move(converted).error());
     }
-    TRY(const size_t series, pass_news(converter, batch.delivery, arguments->gc_frequency));
+    TRY(const size_t series, pass_news(converter, batch, arguments->gc_frequency));
     if (arguments->collector_rules) count_translation(series, converter.dropped() > 0 ? 1 : 0);
     if (converter.dropped() > 0 && !has_warned_.test_and_set())
       logger_.warn(
@@ -133,24 +134,30 @@ class Input final : public ExportedReceiver<otlp::Batch>,
 
   // Checking, passing on and remembering are one step. Otherwise, two batches could both pass the
   // check and then overtake each other. Returns the number of series.
-  Result<size_t> pass_news(Converter& converter, const DeliveryPointer& delivery,
-                           Duration gc_frequency) {
+  Result<size_t> pass_news(Converter& converter, const otlp::Batch& batch, Duration gc_frequency) {
     const MutexLock lock(mutex_);
     times_.tidy(clock_.steady(), to_unix_milliseconds(clock_.wall()), gc_frequency);
     // The backlog of a tenant that returns is older than what the other one has got meanwhile.
     if (const uint64_t former = owners_.present().number; owners_.follow(*this).number != former)
       times_.forget_all(to_unix_milliseconds(clock_.wall()));
-    OrderedSamples news(times_, to_unix_milliseconds(clock_.wall()));
+    // So is one that returns beside a writer that has stayed.
+    const auto withheld = batch.client ? batch.client->withheld_from : std::vector<uint64_t>();
+    if (std::exchange(withheld_, withheld) != withheld)
+      backlog_times_.forget_all(to_unix_milliseconds(clock_.wall()));
+    const SeriesTimes& times = withheld.empty() ? times_ : backlog_times_;
+    const outgoing::Withholding withholding(withheld);
+    OrderedSamples news(times, to_unix_milliseconds(clock_.wall()));
     for (const OfferedSample& sample : converter.samples()) news.offer(sample);
     MetricBatch made = news.batch();
     made.exemplars = converter.exemplars();
     made.metadata = converter.metadata();
-    made.delivery = delivery;
-    const BatchFacts::PreviousTime previous = std::bind_front(&SeriesTimes::newest, &times_);
+    made.delivery = batch.delivery;
+    const BatchFacts::PreviousTime previous = std::bind_front(&SeriesTimes::newest, &times);
     const BatchTargetScope scope(nullptr, &converter.types(),
                                  {.starts = converter.starts(), .previous_push_ms = &previous});
     if (!made.empty()) TRY(fanout_.receive(made));
     times_.remember(news.newest(), clock_.steady());
+    if (!withheld.empty()) backlog_times_.remember(news.newest(), clock_.steady());
     late_.add(static_cast<double>(news.late()));
     return news.newest().size();
   }
@@ -164,6 +171,9 @@ class Input final : public ExportedReceiver<otlp::Batch>,
   const OutputLimits limits_;
   Mutex mutex_;
   SeriesTimes times_ GUARDED_BY(mutex_);
+  // These two are about the last batches, if they were withheld from some destinations.
+  std::vector<uint64_t> withheld_ GUARDED_BY(mutex_);
+  SeriesTimes backlog_times_ GUARDED_BY(mutex_){store_, 0};
   SeriesOwners owners_ GUARDED_BY(mutex_);
   MetricsFanout fanout_;
   outgoing::SampleRoute route_;

@@ -5,6 +5,7 @@
 #include "components/otelcol/exporter/syslog/message.h"
 #include "components/otelcol/shared/arguments/tls_arguments.h"
 #include "components/otelcol/shared/exporting/exporter.h"
+#include "components/shared/outgoing/storage/owners.h"
 #include "net/socket/dial.h"
 #include "net/socket/udp_client.h"
 #include "net/tls/tls_client_context.h"
@@ -207,6 +208,7 @@ class SyslogExporter final : public ExporterComponent<Arguments> {
                 outgoing::DestinationIdentity& destination) const override {
     destination.add_url(
         fmt::format("{}://{}:{}", arguments.network, arguments.endpoint, arguments.port));
+    if (arguments.tls) add_certificate(destination, arguments.tls->settings);
   }
 
   Result<BoundedSender> make_sender(const Arguments& arguments) override {

@@ -6,7 +6,7 @@
 #include "components/otelcol/shared/processing/converter_component.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "components/shared/outgoing/storage/line_route.h"
-#include "components/shared/outgoing/storage/served_by.h"
+#include "components/shared/outgoing/storage/withholding.h"
 #include "signals/otlp/messages.h"
 #include "signals/otlp/request_budget.h"
 
@@ -40,9 +40,8 @@ class Converter final : public ExportedReceiver<LogBatch>,
         clock_(options.clock),
         outputs_(options) {}
   void configure(const Arguments& arguments) { outputs_.set(arguments.output); }
-  // Held lines of earlier releases were stored without the owners further on, and must still match.
   outgoing::OutputIdentity line_destinations() const override {
-    return outgoing::without_owners_on_the_way(outputs_.destinations(otlp::Signal::logs));
+    return outputs_.destinations(otlp::Signal::logs);
   }
 
  private:
@@ -79,7 +78,7 @@ class Converter final : public ExportedReceiver<LogBatch>,
                              .encoded = encoded,
                              .items = batch.entries.size(),
                              .delivery = batch.delivery,
-                             .client = nullptr});
+                             .client = outgoing::Withholding::client()});
   }
 
   // Labels are attributes with a hint that lists them, so that otelcol.exporter.loki makes them

@@ -7,7 +7,7 @@
 #include "components/otelcol/shared/processing/batch_parts.h"
 #include "components/otelcol/shared/processing/converter_component.h"
 #include "components/shared/outgoing/storage/sample_route.h"
-#include "components/shared/outgoing/storage/served_by.h"
+#include "components/shared/outgoing/storage/withholding.h"
 #include "services/identity.h"
 #include "signals/metrics_receiver.h"
 
@@ -72,8 +72,7 @@ class Converter final : public ExportedReceiver<MetricBatch>,
   }
   bool takes_inexact_counts() override { return true; }
   outgoing::OutputIdentity sample_destinations() const override {
-    // The samples may have other receivers too, which share their backlog.
-    return outgoing::without_owners_on_the_way(outputs_.destinations(otlp::Signal::metrics));
+    return outputs_.destinations(otlp::Signal::metrics);
   }
 
  private:
@@ -147,7 +146,7 @@ class Converter final : public ExportedReceiver<MetricBatch>,
                                    .encoded = written.encoded,
                                    .items = written.points,
                                    .delivery = delivery,
-                                   .client = nullptr});
+                                   .client = outgoing::Withholding::client()});
     if (is_stored) batch.delivery->learn_admission(*delivery);
     if (!taken && is_last_chance)
       unsent_.add(static_cast<double>(taken.error().refused_items().value_or(written.points)));

@@ -8,6 +8,7 @@
 
 #include "base/ascii.h"
 #include "base/text.h"
+#include "components/shared/outgoing/storage/owners.h"
 #include "net/tls/tls_client_context.h"
 
 namespace alloy::otelcol {
@@ -90,12 +91,14 @@ Result<std::string> HttpClientArguments::content_encoding() const {
 void GrpcClientSettings::identify(outgoing::DestinationIdentity& destination) const {
   for (const auto& [name, value] : headers) destination.add_header(name, value);
   if (auth) auth->identify(destination);
+  if (tls) add_certificate(destination, tls->settings);
 }
 
 void HttpClientArguments::identify(outgoing::DestinationIdentity& destination) const {
   destination.add_url(endpoint);
   for (const auto& [name, value] : headers) destination.add_header(name, value);
   if (auth) auth->identify(destination);
+  if (tls) add_certificate(destination, tls->settings);
 }
 
 Result<net::HttpClientOptions> HttpClientArguments::options(const Identity& identity) const {

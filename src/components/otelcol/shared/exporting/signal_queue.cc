@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/contains.h"
 #include "components/otelcol/shared/batches/batcher.h"
 #include "components/otelcol/shared/exporting/queue_room.h"
+#include "components/shared/outgoing/storage/owners.h"
 #include "components/shared/outgoing/storage/served_by.h"
 #include "components/shared/outgoing/write_behind.h"
 #include "services/stop_either.h"
@@ -22,6 +24,11 @@ outgoing::OutputIdentity destinations_in(
   for (const auto& output : outputs)
     all.insert(all.end(), output.identity.begin(), output.identity.end());
   return all;
+}
+
+size_t count_backends(const outgoing::OutputIdentity& all) {
+  const auto is_backend = [](const auto& each) { return !each.address.empty(); };
+  return static_cast<size_t>(std::ranges::count_if(std::set(all.begin(), all.end()), is_backend));
 }
 
 // Earlier releases didn't look beyond the inputs of otelcol.exporter.loki and .prometheus, and
@@ -161,7 +168,13 @@ bool SignalQueue::follow(Graph graph) {
 }
 
 bool SignalQueue::is_replacement(const Settings& settings) const {
-  return outgoing::changes_owner(destinations_, destinations_in(outputs_of(settings)));
+  const outgoing::OutputIdentity next = destinations_in(outputs_of(settings));
+  outgoing::OutputIdentity former = destinations_;
+  // Further on, a destination that stays may get the undecided traces of a route that is removed.
+  if (options_.replaced != nullptr && options_.signal == otlp::Signal::traces &&
+      settings.outputs.size() == outlets_.size() && count_backends(next) < count_backends(former))
+    std::erase_if(former, [&](const auto& each) { return contains(next, each); });
+  return outgoing::changes_owner(former, next);
 }
 
 bool SignalQueue::replaces_tenant(const Settings& settings) const {
@@ -197,22 +210,21 @@ std::vector<outgoing::DurableQueue::Output> SignalQueue::outputs_of(
                        .logger = context_.logger,
                        .is_component = !settings.sender || settings.destinations,
                        .copies_to_all = !settings.sender});
-    released.push_back(identity);
+    released.push_back(with_names_of_inputs(outgoing::without_owners(identity)));
   }
-  // Each step goes back to the identities that an earlier release has stored.
-  for (const auto step : {outgoing::without_owners_on_the_way, with_names_of_inputs}) {
-    for (outgoing::OutputIdentity& each : released) each = step(std::move(each));
-    const std::vector<std::string> keys = outgoing::reader_keys_of(released);
-    for (size_t i = 0; i < outputs.size(); ++i)
-      if (released[i] != outputs[i].identity) outputs[i].released_keys.push_back(keys[i]);
-  }
+  const std::vector<std::string> keys = outgoing::reader_keys_of(released);
+  for (size_t i = 0; i < outputs.size(); ++i)
+    if (released[i] != outgoing::without_owners(outputs[i].identity))
+      outputs[i].released_keys.push_back(keys[i]);
   return outputs;
 }
 
 void SignalQueue::set_outputs(const std::vector<outgoing::DurableQueue::Output>& outputs) {
   const SendingQueueArguments& queue = settings_.queue;
   using enum outgoing::DurableQueue::Gathering;
-  destinations_ = destinations_in(outputs);
+  const outgoing::OutputIdentity former = std::exchange(destinations_, destinations_in(outputs));
+  // An open batch is part of the backlog of a backend that goes without a successor.
+  if (batcher_ && count_backends(destinations_) < count_backends(former)) batcher_->close_all();
   outlets_ = queue_.set_outputs(outputs, batcher_ && batcher_->has_open() ? a_batch : nothing);
   for (size_t i = 0; i < outlets_.size(); ++i) {
     auto transport = std::make_shared<RequestTransport>(RequestTransport::Options{

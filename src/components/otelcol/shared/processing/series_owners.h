@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "components/otelcol/shared/consumer.h"
-#include "components/shared/outgoing/storage/served_by.h"
 #include "components/shared/outgoing/storage/stored_data.h"
 
 namespace alloy::otelcol {
@@ -36,8 +35,7 @@ class SeriesOwners {
     std::optional<uint64_t> version;
     if (!stored_->is_loading()) version = stored_->destinations_version();
     if (std::exchange(version_, version) == version && version) return present();
-    outgoing::OutputIdentity next =
-        outgoing::without_owners_on_the_way(outputs.destinations(otlp::Signal::metrics));
+    outgoing::OutputIdentity next = outputs.destinations(otlp::Signal::metrics);
     if (next.empty()) return present();
     const auto is_same = [&](const Owner& owner) { return goes_on(owner.destinations, next); };
     if (!is_same(present())) {

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <set>
 
 #include <fmt/format.h>
@@ -13,8 +14,8 @@
 #include "base/contains.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "components/shared/outgoing/storage/owners.h"
 #include "components/shared/outgoing/storage/served_by.h"
-#include "components/shared/outgoing/storage/stored_data.h"
 #include "net/url.h"
 #include "text/base64.h"
 #include "text/digest.h"
@@ -25,8 +26,8 @@ namespace {
 // A key is this mark with the number of the copy, and then a line for each destination.
 constexpr std::string_view key_mark = "destinations ";
 constexpr std::string_view released_digest_mark = " sha256:";  // No URL contains a space.
-// It sorts behind the names of destinations.
-constexpr const char* owner_on_the_way_name = "~owner";
+// Earlier releases stored a further owner of all destinations as a line with this name.
+constexpr std::string_view released_owner_name = "~owner";
 constexpr std::string_view unknown_token = "?";
 constexpr std::string_view owner_to_come_mark = "<in ";
 constexpr std::string_view empty_file_mark = "<in the empty file ";
@@ -52,6 +53,7 @@ std::string without_credentials(net::Url url) {
 struct KnownDestination : DestinationIdentity {
   bool is_released = false;
   std::string token_in_file = {};  // The digest is empty if there is no token file.
+  Owners owners = {};
   auto operator<=>(const KnownDestination&) const = default;
 };
 
@@ -59,35 +61,49 @@ bool has_destinations(std::string_view key) {
   return key.starts_with(key_mark) && key.contains('\t');
 }
 
-std::vector<KnownDestination> parse_lines_of_key(std::string_view key) {
+OutputIdentity parse_lines_of_key(std::string_view key) {
+  if (!has_destinations(key)) return {};
   const std::vector<std::string_view> lines = split(key, '\n');
+  OutputIdentity destinations;
+  for (const std::string_view line : std::span(lines).subspan(1)) {
+    DestinationIdentity& each = destinations.emplace_back();
+    const std::vector<std::string_view> fields = split(line, '\t');
+    const std::array members = {&each.name, &each.address, &each.tenant, &each.account};
+    for (size_t i = 0; i < std::min(fields.size(), members.size()); ++i)
+      *members[i] = net::unescape_query(fields[i]).value_or("");
+    if (fields.size() > members.size()) each.secret = fields[members.size()];
+  }
+  return destinations;
+}
+
+bool is_released_owner(const DestinationIdentity& line) {
+  return line.name == released_owner_name && line.address.empty();
+}
+
+std::vector<KnownDestination> parse_reader_key(std::string_view key) {
   if (!has_destinations(key)) {
+    const std::vector<std::string_view> lines = split(key, '\n');
     KnownDestination released{.is_released = true};
     if (lines.size() == 3) released.name = lines[0];
     const std::string_view url = lines.size() == 3 ? lines[1] : key;
     released.add_url(url.substr(0, url.find(released_digest_mark)));
     return {released};
   }
+  const OutputIdentity lines = parse_lines_of_key(key);
   std::vector<KnownDestination> destinations;
-  for (const std::string_view line : std::span(lines).subspan(1)) {
-    KnownDestination& each = destinations.emplace_back();
-    const std::vector<std::string_view> fields = split(line, '\t');
-    const std::array members = {&each.name, &each.address, &each.tenant, &each.account,
-                                &each.secret};
-    for (size_t i = 0; i < std::min(fields.size(), members.size()); ++i)
-      *members[i] = net::unescape_query(fields[i]).value_or("");
+  for (const DestinationIdentity& line : lines) {
+    if (is_released_owner(line)) continue;
+    KnownDestination& each = destinations.emplace_back(KnownDestination{line});
+    for (const DestinationIdentity& owner : lines | std::views::filter(is_released_owner)) {
+      add_stage_tenant(each, owner.tenant);
+      if (!owner.account.contains(owner_to_come_mark)) add_owner(each, {owner.account});
+    }
+    each.owners = take_owners(each);
     if (const size_t mark = each.secret.find(token_file_mark); mark != std::string::npos) {
       each.token_in_file = each.secret.substr(mark + 1);
       each.secret.resize(mark);
     }
   }
-  return destinations;
-}
-
-// Leaves out the owners on the way, which are matched with nothing.
-std::vector<KnownDestination> parse_reader_key(std::string_view key) {
-  std::vector<KnownDestination> destinations = parse_lines_of_key(key);
-  std::erase_if(destinations, is_owner_on_the_way);
   return destinations;
 }
 
@@ -132,6 +148,7 @@ std::set<std::string_view> names_in_path(std::string_view address) {
 
 bool has_same_owner(const KnownDestination& former, const KnownDestination& next) {
   if (former.is_released) return true;
+  if (replaces_owner(former.owners, next.owners)) return false;
   if (former.tenant != next.tenant || former.account != next.account) return false;
   if (!former.tenant.empty() && !former.address.starts_with("projects/")) return true;
   // A name that is only added to or removed from the path is a prefix or a corrected typo.
@@ -147,8 +164,13 @@ bool is_same_destination(const KnownDestination& former, const KnownDestination&
   return !former.is_released && has_same_address(former, next) && has_same_owner(former, next) &&
          (former.secret == next.secret || !former.account.empty());
 }
-bool is_unchanged(const KnownDestination& former, const KnownDestination& next) {
+bool is_identical(const KnownDestination& former, const KnownDestination& next) {
   return former == next;
+}
+bool is_unchanged(const KnownDestination& former, const KnownDestination& next) {
+  KnownDestination adjusted = former;
+  adjusted.owners = next.owners;
+  return adjusted == next && !replaces_owner(former.owners, next.owners);
 }
 // A name such as "default" says nothing about an account.
 bool has_other_server_and_token(const DestinationIdentity& former,
@@ -174,6 +196,7 @@ bool has_new_secret(const KnownDestination& former, const KnownDestination& next
 bool has_first_login(const KnownDestination& former, const KnownDestination& next) {
   return has_same_address(former, next) && former.name == next.name &&
          former.tenant == next.tenant && former.account.empty() &&
+         !replaces_owner(former.owners, next.owners) &&
          (former.secret.empty() || former.secret == next.secret);
 }
 bool has_moved(const KnownDestination& former, const KnownDestination& next) {
@@ -204,7 +227,7 @@ bool has_learned_owner(const KnownDestination& former, const KnownDestination& n
   const auto tenants = count_learned(former.tenant, next.tenant);
   const auto accounts = count_learned(former.account, next.account);
   return former.address == next.address && former.name == next.name && tenants && accounts &&
-         *tenants + *accounts > 0;
+         *tenants + *accounts > 0 && !replaces_owner(former.owners, next.owners);
 }
 // Earlier releases stored nothing for an owner whose file was missing.
 bool was_stored_without_owner(const KnownDestination& former, const KnownDestination& next) {
@@ -216,9 +239,9 @@ bool is_anyone(const KnownDestination&, const KnownDestination&) { return true; 
 
 std::span<const Rule> rules_of(Inheritance inheritance) {
   static constexpr Rule all[] = {
-      is_unchanged,      is_same_destination,      has_kept_name, has_new_secret, has_first_login,
-      has_learned_owner, was_stored_without_owner, has_moved,     is_anyone};
-  static constexpr Rule strict[] = {is_unchanged, is_same_destination};
+      is_identical,    is_unchanged,      is_same_destination,      has_kept_name, has_new_secret,
+      has_first_login, has_learned_owner, was_stored_without_owner, has_moved,     is_anyone};
+  static constexpr Rule strict[] = {is_identical, is_unchanged, is_same_destination};
   if (inheritance == Inheritance::same_destination) return strict;
   return std::span(all).first(std::size(all) - (inheritance == Inheritance::by_command ? 0 : 1));
 }
@@ -245,19 +268,21 @@ void match_by(Rule rule, Unmatched& former, Unmatched& next,
   }
 }
 
-// An owner that a missing file has yet to name neither replaces another, nor is replaced.
-bool has_other_owner_on_the_way(std::string_view key, std::span<const std::string> others) {
-  const auto owners_in = [](std::string_view each_key) {
-    std::set<KnownDestination> owners;
-    for (const KnownDestination& each : parse_lines_of_key(each_key))
-      if (is_owner_on_the_way(each) && !each.account.contains(owner_to_come_mark))
-        owners.insert(each);
-    return owners;
+// Returns the former and the next destinations that no rule matches.
+std::pair<Unmatched, Unmatched> unmatched(const std::vector<std::string>& former,
+                                          const std::vector<std::string>& next,
+                                          std::span<const Rule> rules) {
+  const auto destinations_in = [](const std::vector<std::string>& keys) {
+    Unmatched all;
+    for (const std::string& key : keys)
+      for (const KnownDestination& each : parse_reader_key(key))
+        if (!each.is_released) all.try_emplace(each);
+    return all;
   };
-  const std::set<KnownDestination> former = owners_in(key);
-  std::set<KnownDestination> next;
-  for (const std::string& other : others) next.merge(owners_in(other));
-  return !std::ranges::includes(former, next) && !std::ranges::includes(next, former);
+  std::pair left(destinations_in(former), destinations_in(next));
+  std::vector<std::vector<size_t>> no_readers;
+  for (const Rule each : rules) match_by(each, left.first, left.second, no_readers);
+  return left;
 }
 
 }  // namespace
@@ -302,31 +327,32 @@ void DestinationIdentity::add_account(std::string_view user) { append_to_list(ac
 // The digest is too short to give the secret away.
 void DestinationIdentity::add_secret(std::string_view text) {
   if (text.empty()) return;
+  Owners owners = take_owners(*this);
   const std::string before = secret.substr(0, secret.find(token_file_mark));
   secret.replace(0, before.size(), sha256_hex(before + std::string(text)).substr(0, 10));
+  add_owners(*this, std::move(owners));
 }
 
-DestinationIdentity tenant_on_the_way(std::string tenant) {
-  return {.name = owner_on_the_way_name, .tenant = std::move(tenant)};
-}
-
-DestinationIdentity account_on_the_way(std::string account) {
-  return {.name = owner_on_the_way_name, .account = std::move(account)};
-}
-
-bool is_owner_on_the_way(const DestinationIdentity& each) {
-  return each.name == owner_on_the_way_name && each.address.empty();
-}
-
-OutputIdentity without_owners_on_the_way(OutputIdentity destinations) {
-  std::erase_if(destinations, is_owner_on_the_way);
+OutputIdentity with_shared_owners(OutputIdentity destinations) {
+  DestinationIdentity all;
+  std::set<std::string> tenants;
+  // Equal accounts are numbered, since another may take the place of one of them.
+  std::map<std::string, size_t> copies;
+  for (DestinationIdentity each : destinations) {
+    add_owners(all, take_owners(each));
+    if (!each.account.empty() && !each.account.contains(owner_to_come_mark))
+      add_owner(all, {fmt::format("{} {}", each.account, copies[each.account]++)});
+    if (!each.secret.empty()) add_owner(all, {each.address, each.account, each.secret});
+    if (!each.tenant.empty()) tenants.insert(each.tenant);
+    for (const std::string_view name : names_in_path(each.address))
+      if (each.tenant.empty()) add_owner(all, {name});
+  }
+  const Owners owners = take_owners(all);
+  for (DestinationIdentity& each : destinations) {
+    each.tenant = fmt::format("{}", fmt::join(tenants, ", "));
+    add_owners(each, owners);
+  }
   return destinations;
-}
-
-OutputIdentity join_outputs(std::vector<OutputIdentity> outputs) {
-  OutputIdentity all;
-  for (OutputIdentity& output : outputs) std::ranges::move(output, std::back_inserter(all));
-  return outputs.size() > 1 ? without_owners_on_the_way(std::move(all)) : all;
 }
 
 std::string owner_to_come_in(std::string_view missing_file) {
@@ -375,19 +401,13 @@ std::vector<std::string> reader_keys_of(std::span<const OutputIdentity> outputs)
 
 std::string describe_reader(std::string_view key) {
   std::vector<std::string> texts;
-  for (const KnownDestination& each : parse_lines_of_key(key)) {
-    const bool is_new = texts.empty() || !is_owner_on_the_way(each);
-    if (is_new) texts.push_back(each.address.empty() ? each.name : each.address);
+  for (const KnownDestination& each : parse_reader_key(key)) {
+    texts.push_back(each.address.empty() ? each.name : each.address);
     if (!each.tenant.empty()) texts.back() += " for the tenant " + each.tenant;
-    if (is_new && !each.account.empty()) texts.back() += " as " + each.account;
+    if (!each.account.empty()) texts.back() += " as " + each.account;
+    texts.back() += describe_stage_tenants(each.owners);
   }
   return fmt::format("{}", fmt::join(texts, " and "));
-}
-
-std::string shown_reader(const StoredData* stored, std::string_view key) {
-  const std::string any(any_stored_destination);
-  const std::string shown = stored != nullptr ? stored->masked(any) : any;
-  return shown == any ? describe_reader(key) : shown;
 }
 
 std::string released_reader_key(std::string_view name, std::string_view url, size_t copy) {
@@ -399,7 +419,6 @@ std::string released_reader_key(std::string_view name, std::string_view url, siz
 }
 
 bool is_served_by(std::string_view key, std::span<const std::string> others) {
-  if (has_other_owner_on_the_way(key, others)) return false;
   std::vector<KnownDestination> served;
   for (const std::string& other : others)
     std::ranges::move(parse_reader_key(other), std::back_inserter(served));
@@ -412,30 +431,22 @@ bool is_served_by(std::string_view key, std::span<const std::string> others) {
 
 bool has_replacement(const std::vector<std::string>& former, const std::vector<std::string>& next) {
   if (former == next) return false;
-  const auto destinations_in = [](const std::vector<std::string>& keys) {
-    Unmatched all;
-    for (const std::string& key : keys)
-      for (const KnownDestination& each : parse_reader_key(key))
-        if (!each.is_released) all.try_emplace(each);
-    return all;
-  };
-  Unmatched former_left = destinations_in(former);
-  Unmatched next_left = destinations_in(next);
-  std::vector<std::vector<size_t>> no_readers;
-  for (const Rule each : rules_of(Inheritance::same_owner))
-    match_by(each, former_left, next_left, no_readers);
+  const auto [former_left, next_left] = unmatched(former, next, rules_of(Inheritance::same_owner));
   return !former_left.empty() && !next_left.empty();
 }
 
 bool changes_owner(const OutputIdentity& former, const OutputIdentity& next) {
-  for (const DestinationIdentity& gone : former) {
-    for (const DestinationIdentity& added : next) {
-      if (contains(next, gone) || contains(former, added)) continue;
+  if (former == next) return false;
+  const auto [former_left, next_left] = unmatched({reader_key_of(former)}, {reader_key_of(next)},
+                                                  std::array{is_identical, is_unchanged});
+  for (const KnownDestination& gone : former_left | std::views::keys) {
+    for (const KnownDestination& added : next_left | std::views::keys) {
       // A new token for an endpoint of the same name counts as a renewal, not as a new owner.
       const bool is_other_token =
-          gone.account.empty() && gone.secret != added.secret && gone.name != added.name;
+          gone.account.empty() && gone.name != added.name &&
+          (gone.secret != added.secret || gone.token_in_file != added.token_in_file);
       if (is_other_token || has_other_server_and_token(gone, added) ||
-          !has_same_owner({gone}, {added}))
+          has_other_token_in_file(gone, added) || !has_same_owner(gone, added))
         return true;
     }
   }
@@ -447,11 +458,8 @@ std::string reader_key_of(const OutputIdentity& output) {
 }
 
 OutputIdentity destinations_of_reader(std::string_view key) {
-  OutputIdentity all;
-  for (KnownDestination& each : parse_reader_key(key)) {
-    if (!each.token_in_file.empty()) each.secret += token_file_mark + each.token_in_file;
-    if (!each.is_released) all.push_back(static_cast<const DestinationIdentity&>(each));
-  }
+  OutputIdentity all = parse_lines_of_key(key);
+  std::erase_if(all, is_released_owner);
   return all;
 }
 
@@ -486,11 +494,6 @@ std::vector<std::vector<size_t>> find_heirs(std::span<const std::string> former_
       next_left[each].push_back(output);
   }
   for (const Rule each : rules_of(rule)) match_by(each, former_left, next_left, heirs);
-  for (size_t reader = 0; reader < heirs.size() && rule != Inheritance::by_command; ++reader) {
-    std::erase_if(heirs[reader], [&](size_t output) {
-      return has_other_owner_on_the_way(former_keys[reader], {&next[output].key, 1});
-    });
-  }
   return heirs;
 }
 

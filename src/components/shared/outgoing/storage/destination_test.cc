@@ -2,7 +2,9 @@
 
 #include <doctest/doctest.h>
 
+#include "components/shared/outgoing/storage/owners.h"
 #include "components/shared/outgoing/storage/served_by.h"
+#include "components/shared/outgoing/storage/withholding.h"
 
 namespace alloy::outgoing {
 namespace {
@@ -175,24 +177,48 @@ TEST_CASE("the backlog of a processor follows the destinations behind its output
   CHECK(heirs_of({{for_a}}, {{for_b}, {for_a, destination_at("http://y")}}) == "1");
 }
 
-TEST_CASE("a backlog stays behind if an owner on its way is replaced") {
-  const DestinationIdentity ann = account_on_the_way("ann");
-  const DestinationIdentity bob = account_on_the_way("bob");
-  CHECK(heirs_of({{for_a, ann}}, {{for_a, bob}}) == "-");
-  CHECK(heirs_of({{for_a, ann}}, {{for_a, bob}}, Inheritance::same_destination) == "-");
-  CHECK(heirs_of({{for_a, ann}}, {{for_b, ann}}) == "-");
-  CHECK(heirs_of({{for_a, ann}}, {{for_a, ann, bob}}) == "0");
-  CHECK(heirs_of({{for_a, ann, bob}}, {{for_a, bob}}) == "0");
-  CHECK(heirs_of({{for_a}}, {{for_a, ann}}) == "0");
-  const DestinationIdentity unknown = account_on_the_way(owner_to_come_in("/user"));
-  CHECK(heirs_of({{for_a, unknown}}, {{for_a, ann, bob}}) == "0");
-  CHECK(heirs_of({{for_a, ann, bob}}, {{for_a, ann, unknown}}) == "0");
-  CHECK(is_served_by(reader_key_of({for_a, ann}), std::vector{reader_key_of({for_a})}));
-  CHECK_FALSE(is_served_by(reader_key_of({for_a, ann}), std::vector{reader_key_of({for_a, bob})}));
-  CHECK(heirs_of({join_outputs({{for_a, ann}, {for_b}})},
-                 {join_outputs({{for_a, bob}, {for_b}})}) == "0");
-  CHECK(describe_reader(reader_key_of({destination_at("http://x"), tenant_on_the_way("a")})) ==
+TEST_CASE("a backlog stays behind if a further owner is replaced") {
+  const auto with = [](DestinationIdentity destination, const std::vector<std::string>& owners) {
+    for (const std::string& owner : owners) add_stage_tenant(destination, owner);
+    return destination;
+  };
+  const DestinationIdentity ann = with(for_a, {"ann"});
+  const DestinationIdentity bob = with(for_a, {"bob"});
+  CHECK(heirs_of({{ann}}, {{bob}}) == "-");
+  CHECK(heirs_of({{ann}}, {{bob}}, Inheritance::same_destination) == "-");
+  CHECK(heirs_of({{ann}}, {{with(for_b, {"ann"})}}) == "-");
+  CHECK(heirs_of({{ann}}, {{with(ann, {"bob"})}}) == "0");
+  CHECK(heirs_of({{with(ann, {"bob"})}}, {{bob}}) == "0");
+  CHECK(heirs_of({{for_a}}, {{ann}}) == "0");
+  CHECK(is_served_by(reader_key_of({ann}), std::vector{reader_key_of({for_a})}));
+  CHECK_FALSE(is_served_by(reader_key_of({ann}), std::vector{reader_key_of({bob})}));
+  CHECK(heirs_of({{ann, for_b}}, {{bob, for_b}}) == "0");
+  CHECK(number_of(ann) != number_of(bob));
+  CHECK(changes_owner({ann, for_b}, {bob, for_b}));
+  CHECK_FALSE(changes_owner({for_a, for_b}, {ann, with(for_b, {"bob"})}));
+  CHECK(describe_reader(reader_key_of({with(destination_at("http://x"), {"a"})})) ==
         "http://x for the tenant a");
+  const OutputIdentity released = {for_a, {.name = "~owner", .tenant = "ann"}};
+  CHECK(heirs_of({released}, {{ann}}) == "0");
+  CHECK(heirs_of({released}, {{bob}}) == "-");
+}
+
+TEST_CASE("the levels of failover keep their backlog until an account is replaced") {
+  const DestinationIdentity standby{.name = "standby", .address = "s"};
+  const auto levels = [&](std::string address, std::string account, std::string token = "") {
+    return with_shared_owners(
+        {{"first", std::move(address), "", std::move(account), std::move(token)}, standby});
+  };
+  CHECK(heirs_of({levels("x", "ann")}, {levels("x", "bob")}) == "-");
+  CHECK(heirs_of({levels("x", "ann", "1")}, {levels("y", "ann", "2")}) == "0");
+  CHECK(heirs_of({levels("x", "", "1")}, {levels("y", "", "2")}) == "-");
+  CHECK(heirs_of({levels("x", "", "1")}, {levels("x", "", "2")}) == "0");
+  CHECK(heirs_of({levels("x", "", "1")}, {levels("y", "", "1")}) == "0");
+  CHECK(heirs_of({levels("x", owner_to_come_in("/user"))}, {levels("x", "ann")}) == "0");
+  CHECK(heirs_of({levels("x", "ann")}, {levels("x", owner_to_come_in("/user"))}) == "0");
+  const OutputIdentity released = {{"first", "x", "", "ann"}, standby, {"~owner", "", "", "ann 0"}};
+  CHECK(heirs_of({released}, {levels("x", "ann")}) == "0");
+  CHECK(heirs_of({released}, {levels("x", "bob")}) == "-");
 }
 
 TEST_CASE("a command gives a backlog to whom the user names") {

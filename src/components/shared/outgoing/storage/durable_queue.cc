@@ -7,6 +7,7 @@
 
 #include "base/contains.h"
 #include "base/formats/url_credentials.h"
+#include "components/shared/outgoing/storage/owners.h"
 #include "components/shared/outgoing/storage/served_by.h"
 #include "services/cost/meter.h"
 
@@ -19,9 +20,14 @@ constexpr size_t refused_text_bytes_max = 2 << 10;
 std::vector<NextOutput> next_outputs_of(const std::vector<DurableQueue::Output>& outputs) {
   std::vector<OutputIdentity> identities;
   for (const DurableQueue::Output& output : outputs) identities.push_back(output.identity);
+  const std::vector<std::string> keys = reader_keys_of(identities);
+  for (OutputIdentity& each : identities) each = without_owners(std::move(each));
   std::vector<NextOutput> next;
-  for (std::string& key : reader_keys_of(identities))
-    next.push_back({std::move(key), outputs[next.size()].released_keys});
+  for (std::string& released : reader_keys_of(identities)) {
+    next.push_back({keys[next.size()], outputs[next.size()].released_keys});
+    // Earlier releases told outputs that differ only in their further owners apart by their order.
+    if (!contains(keys, released)) next.back().released_keys.push_back(std::move(released));
+  }
   return next;
 }
 
@@ -208,7 +214,6 @@ void DurableQueue::decide_backlogs() {
       for (const auto& log : logs)
         for (const std::string& newcomer : newcomers) store_->finish(log, newcomer);
     } else if (!heirs.empty()) {
-      if (!has_records) shared_.leave_undivided(key);
       for (const std::string& heir : heirs) former_keys[heir].push_back(key);
     } else if (has_records) {
       keep_without_owner(key);

@@ -7,9 +7,28 @@
 
 #include "components/shared/outgoing/storage/served_by.h"
 #include "components/shared/outgoing/storage/stored_data.h"
+#include "components/shared/outgoing/storage/withholding.h"
 
 namespace alloy::outgoing {
 namespace {
+
+// An entry with this name has a tenant of a stage, and the number of its writer as the account.
+constexpr const char* stage_name = "~stage";
+
+LineRoute::Writers writers_in(const OutputIdentity& all) {
+  const auto is_stage = [](const auto& each) {
+    return each.name == stage_name && each.address.empty();
+  };
+  LineRoute::Writers writers;
+  for (const DestinationIdentity& writer : all) {
+    if (is_stage(writer)) continue;
+    std::set<std::string>& tenants = writers[writer];
+    for (const DestinationIdentity& each : all)
+      if (is_stage(each) && each.account == std::to_string(number_of(writer)))
+        tenants.insert(each.tenant);
+  }
+  return writers;
+}
 
 OutputIdentity destinations_behind(const LineRoute::Next& next) {
   std::set<DestinationIdentity> all;
@@ -18,17 +37,25 @@ OutputIdentity destinations_behind(const LineRoute::Next& next) {
     if (leading != nullptr)
       std::ranges::move(leading->line_destinations(), std::inserter(all, all.end()));
   }
-  for (const std::string& tenant : next.tenants) all.insert(tenant_on_the_way(tenant));
+  if (next.tenants.empty()) return {all.begin(), all.end()};
+  for (const auto& [writer, further_on] : writers_in({all.begin(), all.end()}))
+    for (const std::string& tenant : next.tenants)
+      all.insert(
+          {.name = stage_name, .tenant = tenant, .account = std::to_string(number_of(writer))});
   return {all.begin(), all.end()};
 }
 
 // A stage's tenant overrides the writer's, so it becomes part of the writer's identity. Adding or
 // removing such a stage therefore also replaces the destination.
 std::string route_key_of(const OutputIdentity& all) {
-  OutputIdentity writers = without_owners_on_the_way(all);
+  OutputIdentity writers;
+  std::set<std::string> tenants;
+  for (auto& [writer, own] : writers_in(all)) {
+    writers.push_back(writer);
+    tenants.merge(own);
+  }
   for (DestinationIdentity& writer : writers)
-    for (const DestinationIdentity& each : all)
-      if (is_owner_on_the_way(each)) writer.add_tenant(each.tenant);
+    for (const std::string& tenant : tenants) writer.add_tenant(tenant);
   return reader_key_of(writers);
 }
 
@@ -52,6 +79,8 @@ OutputIdentity LineRoute::destinations() const {
   lock.unlock();
   return destinations_behind(next);
 }
+
+LineRoute::Writers LineRoute::writers() const { return writers_in(destinations()); }
 
 std::string LineRoute::key() const { return route_key_of(destinations()); }
 

@@ -2,6 +2,8 @@
 // front of it, belong to these destinations and must not reach one that takes their place.
 #pragma once
 
+#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -36,8 +38,11 @@ class LineRoute {
   // be able to forward lines during the call.
   void announce(const Next& next) const;
   void set(Next next);
-  // A tenant that a stage sets appears in the result as an owner on the way (served_by.h).
+  // Beside the writers, the result has an entry for each tenant that a stage sets for one of them.
   OutputIdentity destinations() const;
+  // Returns each writer with the tenants that stages set for it.
+  using Writers = std::map<DestinationIdentity, std::set<std::string>>;
+  Writers writers() const;
   // Returns the destinations in the form in which they are stored; see has_replacement().
   std::string key() const;
   // Tells whether another destination has taken the place of one in a stored key. An empty one is

@@ -21,16 +21,9 @@ bool has_replacement(const std::vector<std::string>& former, const std::vector<s
 // data that a processor still holds may go to any other successor.
 bool changes_owner(const OutputIdentity& former, const OutputIdentity& next);
 
-// Some owners don't show in any one destination: a stage may set the tenant, and any level of
-// `failover` may get the whole backlog. Such an owner is listed beside the destinations. It makes
-// no output an heir, and an output in which another has taken its place inherits nothing.
-DestinationIdentity tenant_on_the_way(std::string tenant);
-DestinationIdentity account_on_the_way(std::string account);
-bool is_owner_on_the_way(const DestinationIdentity& each);
-OutputIdentity without_owners_on_the_way(OutputIdentity destinations);
-// Returns the destinations of outputs that share a backlog. An owner on the way to one of them must
-// not keep it from the others.
-OutputIdentity join_outputs(std::vector<OutputIdentity> outputs);
+// Returns destinations of which any may get the whole backlog, as the levels of `failover` do. All
+// of them count as replaced if a tenant changes, or if any account takes the place of another.
+OutputIdentity with_shared_owners(OutputIdentity destinations);
 
 // These functions return a placeholder for a tenant or account whose file is missing or empty. Data
 // goes to the first owner that the file names. While the file is missing, nothing is sent, so a
@@ -52,7 +45,7 @@ inline constexpr const char* keeps_owners_mark = "keeps_owners";
 std::string reader_key_of(const OutputIdentity& output);
 // Returns the destinations of a reader, or none for the names that earlier releases gave.
 OutputIdentity destinations_of_reader(std::string_view key);
-// Returns the first destination of a reader. Writers and exporters have only one per reader.
+// Returns the only destination of a writer's or an exporter's reader, without further owners.
 DestinationIdentity destination_of_reader(std::string_view key);
 
 // A stored destination may contain values of references that only an earlier run knew, so they

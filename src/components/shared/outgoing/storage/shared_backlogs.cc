@@ -2,9 +2,8 @@
 
 #include <algorithm>
 
-#include <fmt/format.h>
-
 #include "base/contains.h"
+#include "components/shared/outgoing/storage/owners.h"
 #include "components/shared/outgoing/storage/served_by.h"
 
 namespace alloy::outgoing {
@@ -50,14 +49,6 @@ std::string_view exporter_of(const DestinationIdentity& destination) {
 
 }  // namespace
 
-uint64_t number_of(const DestinationIdentity& destination) {
-  const auto& [name, address, tenant, account, secret] = destination;
-  // A password says nothing beside an account, and a token in a file is renewed at any time.
-  const std::string token = account.empty() ? secret.substr(0, secret.find(token_file_mark)) : "";
-  return queue::checksum(
-      fmt::format("{}\n{}\n{}\n{}", address.empty() ? name : address, tenant, account, token));
-}
-
 SharedBacklogs::SharedBacklogs(const std::vector<std::string>& former,
                                const std::vector<std::string>& next) {
   for (const std::string& key : next) next_.merge(numbers_in(key));
@@ -68,21 +59,13 @@ SharedBacklogs::SharedBacklogs(const std::vector<std::string>& former,
   for (const DestinationIdentity& each : before) keys.push_back(reader_key_of({each}));
   for (const DestinationIdentity& each : after) outputs.push_back({reader_key_of({each}), {}});
   const auto heirs = find_heirs(keys, outputs, Inheritance::same_owner);
-  OutputIdentity left;
-  std::set<std::string_view> staying_exporters;
   for (size_t i = 0; i < before.size(); ++i) {
     const uint64_t number = number_of(before[i]);
     for (const size_t heir : heirs[i]) predecessors_.emplace(number_of(after[heir]), number);
     if (next_.contains(number)) predecessors_.emplace(number, number);
-    if (!heirs[i].empty() || next_.contains(number) || before[i].address.empty()) {
-      staying_exporters.insert(exporter_of(before[i]));
-    } else {
-      left.push_back(before[i]);
-    }
+    if (heirs[i].empty() && !next_.contains(number) && !before[i].address.empty())
+      gone_.insert(number);
   }
-  // An exporter gives a record to all of its writers or to none.
-  for (const DestinationIdentity& each : left)
-    if (!staying_exporters.contains(exporter_of(each))) gone_.insert(number_of(each));
   for (const DestinationIdentity& each : gone_.empty() ? OutputIdentity() : after) {
     const bool was_only_named =
         contains(before, DestinationIdentity{.name = std::string(exporter_of(each))});
@@ -103,6 +86,11 @@ std::vector<queue::Withheld> SharedBacklogs::withheld_by(
     slowest = earlier_of(slowest, log.position_of(key));
     for (const queue::Withheld& each : log.withheld_by(key)) until[each.destination] = each.until;
   }
+  // Earlier releases numbered a destination without its further owners.
+  for (const DestinationIdentity& each : destinations_of_reader(heir))
+    if (const auto found = until.find(number_of(without_owners({each}).front()));
+        found != until.end())
+      until.try_emplace(number_of(each), found->second);
   // If such a destination returns, it gets these records from its own reader.
   for (const uint64_t number : gone_) until[number] = log.end();
   for (const uint64_t number : numbers_in(heir)) {
@@ -124,7 +112,7 @@ std::vector<queue::Withheld> SharedBacklogs::withheld_by(
 }
 
 std::string SharedBacklogs::split_off(queue::Log& log, const std::string& former) const {
-  if (gone_.empty() || undivided_.contains(former)) return {};
+  if (gone_.empty()) return {};
   OutputIdentity gone = destinations_of_reader(former);
   std::erase_if(gone, [&](const auto& each) { return !gone_.contains(number_of(each)); });
   const std::string key = reader_key_of(gone);
@@ -147,8 +135,9 @@ void SharedBacklogs::withhold_from_others(queue::Log& log, const std::string& ke
   std::vector<queue::Withheld> withheld = log.withheld_by(key);
   std::set<uint64_t> others = next_;
   // Among several destinations, a new route may be the only way for a part of the backlog. And the
-  // successor of a writer behind an exporter's input may look like a newcomer.
-  if (own.size() == 1 && !destination_of_reader(key).name.ends_with(".input"))
+  // writers behind an exporter's input look like newcomers if only its name was stored.
+  const DestinationIdentity first = destination_of_reader(key);
+  if (own.size() == 1 && !(first.address.empty() && first.name.ends_with(".input")))
     others.insert(any_newcomer);
   for (const uint64_t number : others) {
     if (own.contains(number)) continue;

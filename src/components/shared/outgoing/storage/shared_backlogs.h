@@ -11,12 +11,10 @@
 #include <vector>
 
 #include "components/shared/outgoing/storage/destination.h"
+#include "components/shared/outgoing/storage/withholding.h"
 #include "queue/log.h"
 
 namespace alloy::outgoing {
-
-// Returns the number under which records are withheld from a destination. A new label keeps it.
-uint64_t number_of(const DestinationIdentity& destination);
 
 class SharedBacklogs {
  public:
@@ -31,14 +29,11 @@ class SharedBacklogs {
   // Adds a reader for the destinations that a former reader loses, and returns its name. The name
   // is empty if nothing waits for such a destination.
   std::string split_off(queue::Log& log, const std::string& former) const;
-  // Nothing is split off a reader that only has the batch that was being gathered.
-  void leave_undivided(const std::string& former) { undivided_.insert(former); }
   // Keeps a backlog that loses its owner from the remaining destinations, since it may return to
   // an output that leads to them too.
   void withhold_from_others(queue::Log& log, const std::string& key) const;
 
  private:
-  std::set<std::string> undivided_;
   // These hold the results of number_of().
   std::multimap<uint64_t, uint64_t> predecessors_;
   std::set<uint64_t> next_;

@@ -1,0 +1,78 @@
+#include "components/shared/outgoing/storage/owners.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/file.h"
+#include "base/text.h"
+#include "net/tls/certificate_names.h"
+#include "net/url.h"
+#include "text/digest.h"
+
+namespace alloy::outgoing {
+namespace {
+
+constexpr char stage_tenant_mark = '=';
+
+bool has_all_owners(const Owners& list, const Owners& wanted) {
+  std::set<std::string_view> names;
+  for (const std::string& owner : list)
+    for (const std::string_view name : split(owner, ':')) names.insert(name);
+  return std::ranges::all_of(wanted, [&](const std::string& owner) {
+    return std::ranges::any_of(split(owner, ':'), [&](auto name) { return names.contains(name); });
+  });
+}
+
+}  // namespace
+
+void add_owner(DestinationIdentity& destination, std::initializer_list<std::string_view> names) {
+  std::vector<std::string> digests;
+  for (const std::string_view name : names)
+    if (!name.empty()) digests.push_back(sha256_hex(name).substr(0, 10));
+  if (!digests.empty()) add_owners(destination, {fmt::format("{}", fmt::join(digests, ":"))});
+}
+
+void add_owners(DestinationIdentity& destination, Owners owners) {
+  owners.merge(take_owners(destination));
+  for (const std::string& owner : owners) destination.secret.insert(0, owner + owner_end);
+}
+
+void add_stage_tenant(DestinationIdentity& destination, std::string_view tenant) {
+  if (!tenant.empty()) add_owners(destination, {stage_tenant_mark + net::escape_query(tenant)});
+}
+
+std::string describe_stage_tenants(const Owners& owners) {
+  std::string text;
+  for (const std::string& owner : owners)
+    if (owner.starts_with(stage_tenant_mark))
+      text += " for the tenant " + net::unescape_query(owner.substr(1)).value_or("");
+  return text;
+}
+
+std::string subject_in(const std::string& pem, const std::string& path) {
+  constexpr size_t chain_bytes_max = 1 << 20;
+  return net::certificate_subject(path.empty() ? pem
+                                               : read_file(path, chain_bytes_max).value_or(""));
+}
+
+Owners take_owners(DestinationIdentity& destination) {
+  Owners owners;
+  std::string& secret = destination.secret;
+  for (size_t end = 0; (end = secret.find(owner_end)) != std::string::npos;
+       secret.erase(0, end + 1))
+    owners.insert(secret.substr(0, end));
+  return owners;
+}
+
+OutputIdentity without_owners(OutputIdentity destinations) {
+  for (DestinationIdentity& each : destinations) take_owners(each);
+  return destinations;
+}
+
+bool replaces_owner(const Owners& former, const Owners& next) {
+  return !has_all_owners(former, next) && !has_all_owners(next, former);
+}
+
+}  // namespace alloy::outgoing

@@ -1,0 +1,50 @@
+// The further owners of a destination: whatever chooses the recipient beside its tenant and
+// account. Examples are the issuer of its tokens, the subject of its client certificate, a tenant
+// that a stage sets, and the other levels of a `failover`.
+//
+// A destination stays the same if owners are only added or only removed. So a name that was stored
+// with fewer of them still matches, and so does one that is made while a certificate is missing.
+// They stand in front of DestinationIdentity::secret, where earlier releases see a new password.
+#pragma once
+
+#include <initializer_list>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "components/shared/outgoing/storage/destination.h"
+
+namespace alloy::outgoing {
+
+using Owners = std::set<std::string>;
+// Each stored owner ends in this character, and colons separate its names.
+inline constexpr char owner_end = ',';
+
+// An owner stays the same while it keeps one of its names. Only their digests are stored.
+void add_owner(DestinationIdentity& destination, std::initializer_list<std::string_view> names);
+void add_owners(DestinationIdentity& destination, Owners owners);
+// Unlike other owners, this one is shown in messages.
+void add_stage_tenant(DestinationIdentity& destination, std::string_view tenant);
+std::string describe_stage_tenants(const Owners& owners);
+// A client id only names an account together with the server that issues its tokens.
+void add_token_issuer(DestinationIdentity& destination, std::string_view url,
+                      const auto& parameters) {
+  DestinationIdentity issuer;
+  issuer.add_url(url);
+  for (const auto& [name, value] : parameters) issuer.add_header(name, value);
+  add_owner(destination, {issuer.address.substr(issuer.address.find(':') + 1)});
+  add_owner(destination, {issuer.tenant});
+}
+
+// Returns the subject of a certificate, which a renewal keeps. It is empty if there is none.
+std::string subject_in(const std::string& pem, const std::string& path);
+void add_certificate(DestinationIdentity& destination, const auto& tls) {
+  add_owner(destination, {subject_in(tls.cert_pem, tls.cert_file)});
+}
+
+// Removes the owners from a destination, and returns them.
+Owners take_owners(DestinationIdentity& destination);
+OutputIdentity without_owners(OutputIdentity destinations);
+bool replaces_owner(const Owners& former, const Owners& next);
+
+}  // namespace alloy::outgoing

@@ -1,0 +1,46 @@
+#include "components/shared/outgoing/storage/withholding.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/contains.h"
+#include "components/shared/outgoing/storage/owners.h"
+#include "components/shared/outgoing/storage/served_by.h"
+#include "queue/record.h"
+#include "signals/otlp/batch.h"
+
+namespace alloy::outgoing {
+namespace {
+
+constinit thread_local const Withholding* innermost = nullptr;
+
+}  // namespace
+
+uint64_t number_of(const DestinationIdentity& destination) {
+  const auto& [name, address, tenant, account, secret] = destination;
+  // A password says nothing beside an account, and a token in a file is renewed at any time.
+  const size_t end = account.empty() ? secret.find(token_file_mark) : secret.rfind(owner_end) + 1;
+  return queue::checksum(fmt::format("{}\n{}\n{}\n{}", address.empty() ? name : address, tenant,
+                                     account, secret.substr(0, end)));
+}
+
+Withholding::Withholding(std::vector<uint64_t> destinations)
+    : destinations_(std::move(destinations)), outer_(std::exchange(innermost, this)) {}
+
+Withholding::~Withholding() { innermost = outer_; }
+
+bool Withholding::is_active() { return innermost != nullptr && !innermost->destinations_.empty(); }
+
+bool Withholding::excludes(const DestinationIdentity& destination) {
+  return is_active() && contains(innermost->destinations_, number_of(destination));
+}
+
+std::shared_ptr<const otlp::ClientContext> Withholding::client() {
+  if (!is_active()) return nullptr;
+  auto client = std::make_shared<otlp::ClientContext>();
+  client->withheld_from = innermost->destinations_;
+  return client;
+}
+
+}  // namespace alloy::outgoing

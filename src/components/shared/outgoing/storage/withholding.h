@@ -1,0 +1,38 @@
+// Tells writers which destinations must not get a batch (see SharedBacklogs). Lines and samples
+// have no place for that, so it travels beside the plain calls that pass them on.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "components/shared/outgoing/storage/destination.h"
+
+namespace alloy::otlp {
+struct ClientContext;
+}
+
+namespace alloy::outgoing {
+
+// Returns the number under which records are withheld from a destination. A new label keeps it.
+uint64_t number_of(const DestinationIdentity& destination);
+
+// While this exists, what this thread passes on is withheld from these destinations and no others.
+class Withholding {
+ public:
+  explicit Withholding(std::vector<uint64_t> destinations = {});
+  ~Withholding();
+  Withholding(const Withholding&) = delete;
+  Withholding& operator=(const Withholding&) = delete;
+
+  static bool is_active();
+  static bool excludes(const DestinationIdentity& destination);
+  // Returns the client for a batch that becomes OTLP again. It is null if nothing is withheld.
+  static std::shared_ptr<const otlp::ClientContext> client();
+
+ private:
+  const std::vector<uint64_t> destinations_;
+  const Withholding* const outer_;
+};
+
+}  // namespace alloy::outgoing
