@@ -206,6 +206,35 @@ TEST_CASE("Doors: every guard is tried on every way in") {
                   " is missing in tests/e2e/doors.txt");
 }
 
+TEST_CASE("Accounts: every argument of a sender that may choose an account is classified") {
+  const std::string text = read_file(ALLOY_SOURCE_DIR "/tests/account_arguments.txt").value();
+  std::map<std::string_view, std::set<std::string_view>> lists;
+  for (const std::string_view line : split(text, '\n'))
+    for (const std::string_view word : split(line, ' '))
+      lists[line.substr(0, line.find(':'))].insert(word);
+  size_t checked = 0;
+  for (const ComponentType* type : built_in_components()) {
+    bool is_sender = type->name.starts_with("otelcol.auth.") || type->name.ends_with("write");
+    visit_fields(*type->arguments, "", {}, [&](const std::string& path, const Field&) {
+      is_sender |= path.contains("/sending_queue/");
+    });
+    visit_fields(*type->arguments, "", {}, [&](const std::string& path, const Field& field) {
+      using enum MemberKind;
+      const MemberKind kind = innermost(*field.type).kind;
+      const auto is_in_name = [&](std::string_view word) { return field.name.contains(word); };
+      if (!is_sender || kind == boolean || kind == integer || kind == duration ||
+          path.contains("/tpm/") || std::ranges::none_of(lists["words"], is_in_name))
+        return;
+      ++checked;
+      CHECK_MESSAGE(
+          (lists[type->name].contains(field.name) || lists["renewable"].contains(field.name) ||
+           lists["other"].contains(field.name)),
+          type->name, path, " is missing in tests/account_arguments.txt");
+    });
+  }
+  CHECK(checked > 150);
+}
+
 TEST_CASE("the runtime, the plan and the services name no component outside of comments") {
   size_t files = 0;
   for (const char* folder : {"runtime", "app/plan", "services"}) {

@@ -15,7 +15,6 @@
 #include "components/otelcol/shared/exporting/exporter.h"
 #include "components/otelcol/shared/exporting/piecewise_sender.h"
 #include "components/otelcol/shared/order_of_parts.h"
-#include "components/shared/outgoing/storage/owners.h"
 #include "net/http/body_codec.h"
 #include "signals/otlp/messages.h"
 #include "text/json/json_builder.h"
@@ -252,7 +251,7 @@ class DatadogExporter final : public ExporterComponent<Arguments> {
                                     &arguments.metrics.endpoint, &arguments.logs.endpoint})
       destination.add_url(*part);
     destination.add_secret(arguments.api.api_key.value);
-    if (const auto& tls = arguments.client.tls) add_certificate(destination, tls->settings);
+    arguments.client.identify(destination);
   }
 
   Result<BoundedSender> make_sender(const Arguments& arguments) override {

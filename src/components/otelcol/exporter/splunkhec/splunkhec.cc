@@ -10,7 +10,6 @@
 #include "components/otelcol/shared/exporting/exporter.h"
 #include "components/otelcol/shared/exporting/piecewise_sender.h"
 #include "components/otelcol/shared/order_of_parts.h"
-#include "components/shared/outgoing/storage/owners.h"
 #include "net/http/body_codec.h"
 #include "net/url.h"
 
@@ -208,7 +207,7 @@ class SplunkHecExporter final : public ExporterComponent<Arguments> {
     destination.add_url(arguments.client.endpoint);
     destination.add_tenant(arguments.splunk.index);
     destination.add_secret(arguments.splunk.token.value);
-    if (const auto& tls = arguments.client.common.tls) add_certificate(destination, tls->settings);
+    arguments.client.common.identify(destination);
   }
 
   Result<BoundedSender> make_sender(const Arguments& arguments) override {

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "components/otelcol/shared/exporting/otlp_answer.h"
 #include "components/shared/outgoing/http_destination.h"
+#include "components/shared/outgoing/storage/owners.h"
 #include "net/http/client/retry_after.h"
 
 namespace alloy::otelcol {
@@ -24,6 +25,15 @@ Result<net::HttpClientOptions> VendorClientArguments::options(std::string user_a
   options.user_agent = std::move(user_agent);
   if (disable_keep_alives) options.headers.add("Connection", "close");
   return options;
+}
+
+// Earlier releases stored nothing of the headers, so what they name counts as further owners.
+void VendorClientArguments::identify(outgoing::DestinationIdentity& destination) const {
+  outgoing::DestinationIdentity named;
+  for (const auto& [name, value] : headers) named.add_header(name, value.value);
+  add_owner(destination, {named.tenant});
+  add_owner(destination, {named.account});
+  if (tls) add_certificate(destination, tls->settings);
 }
 
 Refusal refusal_of(const Error& error) { return {.message = error.message()}; }

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "components/otelcol/shared/arguments/tls_arguments.h"
+#include "components/shared/outgoing/storage/destination.h"
 #include "net/http/client/http_client.h"
 #include "schema/fields.h"
 #include "services/identity.h"
@@ -62,6 +63,7 @@ struct VendorClientArguments {
   bool operator==(const VendorClientArguments&) const = default;
 
   Result<net::HttpClientOptions> options(std::string user_agent) const;
+  void identify(outgoing::DestinationIdentity& destination) const;
 };
 
 // Returns the reason for a request without a response. It is temporary.
