@@ -1,4 +1,5 @@
 """A backlog keeps to its owners behind converters, routes and failover, and whatever names the account."""
+import itertools
 import unittest
 
 from certificates import NAMES, issue
@@ -8,6 +9,7 @@ from simulated_graph import block, output
 from stores import EXPORTER, FLAGS, SIGNAL_OF, Client, StoreStory, endpoint, exporter, for_tenant, processor
 
 ITEMS = 3
+SERIALS = itertools.count()
 BATCH, FORK, SAMPLING = (f"otelcol.processor.{name}" for name in ("batch", "attributes", "tail_sampling"))
 TO_LOKI, TO_PROMETHEUS = "otelcol.exporter.loki", "otelcol.exporter.prometheus"
 ROUTING, FAILOVER = "otelcol.connector.routing", "otelcol.connector.failover"
@@ -130,6 +132,47 @@ class Removals(Backlogs):
         self.reload(config("stays", "site"))
         self.check_arrivals(dict.fromkeys(("stays", "site"), self.client.acknowledged))
 
+    def test_an_open_batch_waits_for_no_level_of_failover(self):
+        self.client, self.backend.status = Client("points"), 200
+
+        def config(*labels):
+            levels = "".join(f"priority_level {{\n{output('metrics', [f'{EXPORTER}.{each}.input'])}\n}}\n" for each in labels)
+            return self.batch("1h", f"{FAILOVER}.f") + block(FAILOVER, "f", levels) + "".join(
+                exporter(each, self.backend.url(each).replace("//", f"//{each}:secret@")) for each in labels)
+        self.start(config("first", "stays", "last"))
+        self.client.send(ITEMS)
+        self.reload(config("stays"))
+        self.assertEqual(self.check_arrivals({"stays": self.client.acknowledged}), 0)
+        self.assertEqual(self.listed(), {})
+
+    def test_traces_stay_undecided_if_no_route_is_removed(self):
+        self.client, self.backend.status = Client("spans"), 200
+
+        def config(*tenants):
+            return (self.client.receiver(f"{SAMPLING}.s") + processor(SAMPLING, "s", "spans", [f"{FORK}.p"]).replace("20ms", "1h")
+                    + processor(FORK, "p", "spans", [f"{EXPORTER}.{each}" for each in tenants])
+                    + "".join(for_tenant(exporter(each, self.backend.url("site")), each) for each in tenants))
+        self.start(config("a", "b"))
+        self.client.send(ITEMS)
+        self.reload(config("a"))
+        self.client.send(ITEMS)
+        self.assertEqual(sum(value for name, value in self.alloy.metrics().items() if "count_traces_sampled" in name), 0)
+
+    def test_spans_that_are_in_totals_do_not_wait_to_be_counted_again(self):
+        self.client, kind = Client("spans"), "prometheus.remote_write"
+
+        def config(*sites):
+            return (self.batch("1h", "otelcol.connector.spanmetrics.m")
+                    + block("otelcol.connector.spanmetrics", "m",
+                            "histogram {\nexplicit {}\n}\n" + output("metrics", [f"{TO_PROMETHEUS}.p.input"]))
+                    + block(TO_PROMETHEUS, "p", f"forward_to = [{kind}.w.receiver]")
+                    + block(kind, "w", "".join(endpoint(kind, self.backend.url(each)) for each in sites)))
+        self.start(config("stays", "site"))
+        self.client.send(ITEMS)
+        self.kill_and_start(config("stays"))
+        eventually(lambda: self.flow("waiting", BATCH) == 0, what="the backlog to be counted")
+        self.assertEqual(self.flow("lost_total"), 0)
+
 
 class Accounts(Backlogs):
 
@@ -152,11 +195,11 @@ class Accounts(Backlogs):
         self.restart(config("ann"))
         self.check_arrivals({"lines": lines.acknowledged, "points": points.acknowledged})
 
-    def test_a_certificate_names_an_account_by_its_subject(self):
+    def test_a_certificate_names_an_account_by_its_file_and_subject(self):
         def logins(account):
-            made = issue(self.folder, account, NAMES)  # Each call renews it.
+            made = issue(self.folder, account, NAMES, subject=f"{account}-{next(SERIALS)}")  # Each call renews it.
             return (f'tls_config {{\ncert_file = "{made.cert}"\nkey_file = "{made.key}"\n}}',
-                    f'tls {{\ncert_pem = `{made.cert.read_text()}`\nkey_pem = `{made.key.read_text()}`\n}}', "")
+                    f'tls {{\ncert_file = "{made.cert}"\nkey_file = "{made.key}"\n}}', "")
         self.check(logins)
 
     def test_a_client_id_names_another_account_in_another_realm(self):
@@ -167,7 +210,8 @@ class Accounts(Backlogs):
         tokens = self.enter(Server(Tokens))
 
         def logins(realm):
-            login = f'client_id = "alloy"\nclient_secret = "s"\ntoken_url = "http://{tokens.address}/realms/{realm}/token"'
+            url = f"http://{tokens.address}/realms/{realm}/token{next(SERIALS)}"  # Each call corrects it.
+            login = f'client_id = "alloy"\nclient_secret = "s"\ntoken_url = "{url}"'
             return f"oauth2 {{\n{login}\n}}", "auth = otelcol.auth.oauth2.o.handler", block("otelcol.auth.oauth2", "o", login)
         self.check(logins)
 

@@ -10,6 +10,7 @@
 #include "components/otelcol/shared/branch_number.h"
 #include "components/otelcol/shared/processing/batch_parts.h"
 #include "components/shared/outgoing/storage/stored_data.h"
+#include "components/shared/outgoing/storage/way_notes.h"
 #include "components/shared/outgoing/storage/withholding.h"
 #include "wire/otlp_json.h"
 
@@ -228,7 +229,8 @@ outgoing::OutputIdentity Outputs::destinations(otlp::Signal signal) const {
     for (const ConsumerPointer& consumer : next_of(made))
       std::ranges::move(destinations_of(*consumer, made), std::back_inserter(all));
   }
-  return all;
+  // A batch that came again for one output of a connector would count twice in the totals of all.
+  return has(signal) || !has(otlp::Signal::metrics) ? all : as_one_backend(all);
 }
 
 void publish(const LiveDebugging::Channel& channel, const otlp::Batch& batch) {

@@ -8,6 +8,7 @@
 #include "base/contains.h"
 #include "components/otelcol/shared/branch_number.h"
 #include "components/otelcol/shared/processing/flow_signal.h"
+#include "components/shared/outgoing/storage/way_notes.h"
 #include "components/shared/outgoing/storage/withholding.h"
 
 namespace alloy::otelcol::connector_routing {
@@ -44,6 +45,7 @@ struct RouteTable::Route {
   std::optional<DestinationNumbers> gone;   // Only a former route has these.
   std::optional<RouteCondition> condition;  // The last route has none.
   Action action = Action::move;
+  uint64_t number = 0;  // It stays while the route moves the same items, and is 0 if it moves none.
   uint64_t selection = 0;  // Routes of two tables that agree in this get the same part of a batch.
 };
 
@@ -61,6 +63,9 @@ Result<> RouteTable::add(const KnownRoute& known) {
   if (known.is_former()) route->gone = known.gone;
   route->action = known.action;
   const auto& [context, condition, statement] = known.source;
+  if (known.action == Action::move)
+    route->number =
+        std::hash<std::string>()(options_.global_id() + context + "\n" + condition + statement);
   conditions_.add(fmt::format("{}\n{}\n{}\n{}", context, condition, statement, known.is_former()));
   route->selection = conditions_.add(static_cast<uint64_t>(known.action)).hash();
   routes_.push_back(std::move(route));
@@ -88,9 +93,12 @@ otlp::ClientKeys RouteTable::client_keys() const {
 
 outgoing::OutputIdentity RouteTable::destinations(Signal signal) const {
   outgoing::OutputIdentity all;
-  for (const auto& route : routes_)
-    if (!route->gone && route->outputs.has(signal))
-      std::ranges::move(route->outputs.destinations(signal), std::back_inserter(all));
+  for (const auto& route : routes_) {
+    if (route->gone || !route->outputs.has(signal)) continue;
+    outgoing::OutputIdentity own = route->outputs.destinations(signal);
+    if (route->number != 0) own = behind_route(route->number, std::move(own));
+    std::ranges::move(own, std::back_inserter(all));
+  }
   return all;
 }
 

@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/contains.h"
 #include "components/otelcol/shared/batches/batcher.h"
 #include "components/otelcol/shared/exporting/queue_room.h"
 #include "components/shared/outgoing/storage/owners.h"
 #include "components/shared/outgoing/storage/served_by.h"
+#include "components/shared/outgoing/storage/way_notes.h"
 #include "components/shared/outgoing/write_behind.h"
 #include "services/stop_either.h"
 
@@ -24,11 +24,6 @@ outgoing::OutputIdentity destinations_in(
   for (const auto& output : outputs)
     all.insert(all.end(), output.identity.begin(), output.identity.end());
   return all;
-}
-
-size_t count_backends(const outgoing::OutputIdentity& all) {
-  const auto is_backend = [](const auto& each) { return !each.address.empty(); };
-  return static_cast<size_t>(std::ranges::count_if(std::set(all.begin(), all.end()), is_backend));
 }
 
 // Earlier releases didn't look beyond the inputs of otelcol.exporter.loki and .prometheus, and
@@ -169,12 +164,11 @@ bool SignalQueue::follow(Graph graph) {
 
 bool SignalQueue::is_replacement(const Settings& settings) const {
   const outgoing::OutputIdentity next = destinations_in(outputs_of(settings));
-  outgoing::OutputIdentity former = destinations_;
+  if (outgoing::changes_owner(destinations_, next)) return true;
   // Further on, a destination that stays may get the undecided traces of a route that is removed.
-  if (options_.replaced != nullptr && options_.signal == otlp::Signal::traces &&
-      settings.outputs.size() == outlets_.size() && count_backends(next) < count_backends(former))
-    std::erase_if(former, [&](const auto& each) { return contains(next, each); });
-  return outgoing::changes_owner(former, next);
+  return options_.replaced != nullptr && options_.signal == otlp::Signal::traces &&
+         settings.outputs.size() == outlets_.size() &&
+         outgoing::changes_owner(gone_with_route(destinations_, next), next);
 }
 
 bool SignalQueue::replaces_tenant(const Settings& settings) const {
@@ -223,8 +217,11 @@ void SignalQueue::set_outputs(const std::vector<outgoing::DurableQueue::Output>&
   const SendingQueueArguments& queue = settings_.queue;
   using enum outgoing::DurableQueue::Gathering;
   const outgoing::OutputIdentity former = std::exchange(destinations_, destinations_in(outputs));
-  // An open batch is part of the backlog of a backend that goes without a successor.
-  if (batcher_ && count_backends(destinations_) < count_backends(former)) batcher_->close_all();
+  // An open batch is part of the backlog of a backend that goes without a successor, or with its
+  // route.
+  if (batcher_ && (count_backends(destinations_) < count_backends(former) ||
+                   !gone_with_route(former, destinations_).empty()))
+    batcher_->close_all();
   outlets_ = queue_.set_outputs(outputs, batcher_ && batcher_->has_open() ? a_batch : nothing);
   for (size_t i = 0; i < outlets_.size(); ++i) {
     auto transport = std::make_shared<RequestTransport>(RequestTransport::Options{

@@ -16,6 +16,7 @@
 #include "base/text.h"
 #include "components/shared/outgoing/storage/owners.h"
 #include "components/shared/outgoing/storage/served_by.h"
+#include "components/shared/outgoing/storage/way_notes.h"
 #include "net/url.h"
 #include "text/base64.h"
 #include "text/digest.h"
@@ -352,7 +353,7 @@ OutputIdentity with_shared_owners(OutputIdentity destinations) {
     each.tenant = fmt::format("{}", fmt::join(tenants, ", "));
     add_owners(each, owners);
   }
-  return destinations;
+  return as_one_backend(std::move(destinations));
 }
 
 std::string owner_to_come_in(std::string_view missing_file) {
@@ -387,7 +388,8 @@ void add_token_file(DestinationIdentity& destination, const std::string& path) {
 std::vector<std::string> reader_keys_of(std::span<const OutputIdentity> outputs) {
   std::vector<std::string> keys;
   std::map<std::string, size_t> copies;
-  for (const OutputIdentity& output : outputs) {
+  for (OutputIdentity output : outputs) {
+    for (DestinationIdentity& each : output) each.name.erase(0, size_of_notes(each));
     std::string lines;
     for (const DestinationIdentity& each : std::set(output.begin(), output.end())) {
       lines += fmt::format("\n{}\t{}\t{}\t{}\t{}", net::escape_query(each.name),
@@ -453,9 +455,7 @@ bool changes_owner(const OutputIdentity& former, const OutputIdentity& next) {
   return false;
 }
 
-std::string reader_key_of(const OutputIdentity& output) {
-  return reader_keys_of({&output, 1}).front();
-}
+std::string reader_key_of(const OutputIdentity& output) { return reader_keys_of({&output, 1})[0]; }
 
 OutputIdentity destinations_of_reader(std::string_view key) {
   OutputIdentity all = parse_lines_of_key(key);

@@ -199,7 +199,8 @@ SharedBacklogs DurableQueue::shared_backlogs(const StoredData::Keys& keys) const
   const bool is_redirected = context_.stored != nullptr && context_.stored->sends_by_command() &&
                              !std::ranges::all_of(keys.former, is_served);
   if (!divides_backlogs_ || is_redirected) return {};
-  return {keys.former, keys.next};
+  using enum SharedBacklogs::Content;
+  return {keys.former, keys.next, place_.inner.ends_with("metrics") ? metrics : other};
 }
 
 void DurableQueue::decide_backlogs() {
@@ -214,6 +215,7 @@ void DurableQueue::decide_backlogs() {
       for (const auto& log : logs)
         for (const std::string& newcomer : newcomers) store_->finish(log, newcomer);
     } else if (!heirs.empty()) {
+      if (!has_records) shared_.leave_undivided(key);
       for (const std::string& heir : heirs) former_keys[heir].push_back(key);
     } else if (has_records) {
       keep_without_owner(key);

@@ -51,10 +51,22 @@ std::string describe_stage_tenants(const Owners& owners) {
   return text;
 }
 
-std::string subject_in(const std::string& pem, const std::string& path) {
+std::string_view realm_in(std::string_view token_url) {
+  constexpr size_t parts_before_path = 3;
+  const std::vector<std::string_view> parts = split(token_url, '/');
+  for (size_t i = parts_before_path; i + 1 < parts.size(); ++i)
+    if (parts[i] == "realms" || parts[i] == "tenants") return parts[i + 1];
+  const bool is_first =
+      parts.size() > parts_before_path + 1 && parts[parts_before_path + 1] == "oauth2";
+  return is_first ? parts[parts_before_path] : "";
+}
+
+void add_certificate_file(DestinationIdentity& destination, const std::string& path) {
   constexpr size_t chain_bytes_max = 1 << 20;
-  return net::certificate_subject(path.empty() ? pem
-                                               : read_file(path, chain_bytes_max).value_or(""));
+  if (path.empty()) return;
+  const std::string subject =
+      net::certificate_subject(read_file(path, chain_bytes_max).value_or(""));
+  if (!subject.empty()) add_owner(destination, {subject, path});
 }
 
 Owners take_owners(DestinationIdentity& destination) {

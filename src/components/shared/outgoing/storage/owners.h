@@ -1,5 +1,5 @@
 // The further owners of a destination: whatever chooses the recipient beside its tenant and
-// account. Examples are the issuer of its tokens, the subject of its client certificate, a tenant
+// account. Examples are the realm of its tokens, the subject of its client certificate, a tenant
 // that a stage sets, and the other levels of a `failover`.
 //
 // A destination stays the same if owners are only added or only removed. So a name that was stored
@@ -26,20 +26,24 @@ void add_owners(DestinationIdentity& destination, Owners owners);
 // Unlike other owners, this one is shown in messages.
 void add_stage_tenant(DestinationIdentity& destination, std::string_view tenant);
 std::string describe_stage_tenants(const Owners& owners);
-// A client id only names an account together with the server that issues its tokens.
+// Returns NAME for /realms/NAME (Keycloak), /tenants/NAME and /NAME/oauth2 (Entra ID), or nothing.
+std::string_view realm_in(std::string_view token_url);
+// A client id only names an account within a realm. As with a backend, the rest of the URL may be
+// corrected or move.
 void add_token_issuer(DestinationIdentity& destination, std::string_view url,
                       const auto& parameters) {
   DestinationIdentity issuer;
   issuer.add_url(url);
   for (const auto& [name, value] : parameters) issuer.add_header(name, value);
-  add_owner(destination, {issuer.address.substr(issuer.address.find(':') + 1)});
+  add_owner(destination, {realm_in(issuer.address)});
   add_owner(destination, {issuer.tenant});
 }
 
-// Returns the subject of a certificate, which a renewal keeps. It is empty if there is none.
-std::string subject_in(const std::string& pem, const std::string& path);
+// A subject may have a serial number or the name of a pod. So only another subject in another file
+// is another owner, and a certificate that is given as text names none.
+void add_certificate_file(DestinationIdentity& destination, const std::string& path);
 void add_certificate(DestinationIdentity& destination, const auto& tls) {
-  add_owner(destination, {subject_in(tls.cert_pem, tls.cert_file)});
+  add_certificate_file(destination, tls.cert_file);
 }
 
 // Removes the owners from a destination, and returns them.

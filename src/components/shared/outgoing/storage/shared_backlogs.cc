@@ -50,7 +50,7 @@ std::string_view exporter_of(const DestinationIdentity& destination) {
 }  // namespace
 
 SharedBacklogs::SharedBacklogs(const std::vector<std::string>& former,
-                               const std::vector<std::string>& next) {
+                               const std::vector<std::string>& next, Content content) {
   for (const std::string& key : next) next_.merge(numbers_in(key));
   const OutputIdentity before = changed_destinations(former, next);
   const OutputIdentity after = changed_destinations(next, former);
@@ -59,13 +59,23 @@ SharedBacklogs::SharedBacklogs(const std::vector<std::string>& former,
   for (const DestinationIdentity& each : before) keys.push_back(reader_key_of({each}));
   for (const DestinationIdentity& each : after) outputs.push_back({reader_key_of({each}), {}});
   const auto heirs = find_heirs(keys, outputs, Inheritance::same_owner);
+  OutputIdentity left;
+  std::set<std::string_view> with_totals;
   for (size_t i = 0; i < before.size(); ++i) {
     const uint64_t number = number_of(before[i]);
     for (const size_t heir : heirs[i]) predecessors_.emplace(number_of(after[heir]), number);
     if (next_.contains(number)) predecessors_.emplace(number, number);
-    if (heirs[i].empty() && !next_.contains(number) && !before[i].address.empty())
-      gone_.insert(number);
+    if (heirs[i].empty() && !next_.contains(number) && !before[i].address.empty()) {
+      left.push_back(before[i]);
+    } else if (content == Content::other &&
+               before[i].name.contains("otelcol.exporter.prometheus.")) {
+      with_totals.insert(exporter_of(before[i]));
+    }
   }
+  // Spans and logs reach these writers as totals, in which a backlog that returns would count
+  // twice.
+  for (const DestinationIdentity& each : left)
+    if (!with_totals.contains(exporter_of(each))) gone_.insert(number_of(each));
   for (const DestinationIdentity& each : gone_.empty() ? OutputIdentity() : after) {
     const bool was_only_named =
         contains(before, DestinationIdentity{.name = std::string(exporter_of(each))});
@@ -112,7 +122,7 @@ std::vector<queue::Withheld> SharedBacklogs::withheld_by(
 }
 
 std::string SharedBacklogs::split_off(queue::Log& log, const std::string& former) const {
-  if (gone_.empty()) return {};
+  if (gone_.empty() || undivided_.contains(former)) return {};
   OutputIdentity gone = destinations_of_reader(former);
   std::erase_if(gone, [&](const auto& each) { return !gone_.contains(number_of(each)); });
   const std::string key = reader_key_of(gone);

@@ -18,10 +18,13 @@ namespace alloy::outgoing {
 
 class SharedBacklogs {
  public:
+  enum class Content : unsigned char { metrics, other };
+
   // Without a change, nothing is withheld.
   SharedBacklogs() = default;
   // Takes the names of all readers before and after the change.
-  SharedBacklogs(const std::vector<std::string>& former, const std::vector<std::string>& next);
+  SharedBacklogs(const std::vector<std::string>& former, const std::vector<std::string>& next,
+                 Content content = Content::metrics);
 
   // Returns what `heir` withholds once it has taken over from the `former` readers of this log.
   std::vector<queue::Withheld> withheld_by(const queue::Log& log, const std::string& heir,
@@ -29,11 +32,14 @@ class SharedBacklogs {
   // Adds a reader for the destinations that a former reader loses, and returns its name. The name
   // is empty if nothing waits for such a destination.
   std::string split_off(queue::Log& log, const std::string& former) const;
+  // Nothing is split off a reader that only has the batch that was being gathered.
+  void leave_undivided(const std::string& former) { undivided_.insert(former); }
   // Keeps a backlog that loses its owner from the remaining destinations, since it may return to
   // an output that leads to them too.
   void withhold_from_others(queue::Log& log, const std::string& key) const;
 
  private:
+  std::set<std::string> undivided_;
   // These hold the results of number_of().
   std::multimap<uint64_t, uint64_t> predecessors_;
   std::set<uint64_t> next_;

@@ -1,0 +1,21 @@
+// Notes about the way to a destination tell a queue whether a change concerns what it still
+// gathers. They stand in front of the destination's name, and are never stored.
+#pragma once
+
+#include <cstdint>
+
+#include "components/shared/outgoing/storage/destination.h"
+
+namespace alloy::outgoing {
+
+inline size_t size_of_notes(const DestinationIdentity& each) { return each.name.rfind('\0') + 1; }
+
+// While one of these destinations stays, nothing that is gathered has to wait for the others.
+OutputIdentity as_one_backend(OutputIdentity destinations);
+size_t count_backends(const OutputIdentity& destinations);
+
+OutputIdentity behind_route(uint64_t route, OutputIdentity destinations);
+// Returns the former destinations that are gone together with a route to them.
+OutputIdentity gone_with_route(OutputIdentity former, const OutputIdentity& next);
+
+}  // namespace alloy::outgoing
