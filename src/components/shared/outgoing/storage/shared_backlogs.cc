@@ -58,7 +58,17 @@ SharedBacklogs::SharedBacklogs(const std::vector<std::string>& former,
   std::vector<NextOutput> outputs;
   for (const DestinationIdentity& each : before) keys.push_back(reader_key_of({each}));
   for (const DestinationIdentity& each : after) outputs.push_back({reader_key_of({each}), {}});
-  const auto heirs = find_heirs(keys, outputs, Inheritance::same_owner);
+  auto heirs = find_heirs(keys, outputs, Inheritance::same_owner);
+  // The standby of two failovers appears twice, with the owners of each. Earlier releases had it
+  // once.
+  for (size_t heir = 0; heir < after.size(); ++heir) {
+    if (std::ranges::any_of(heirs, [&](const auto& each) { return contains(each, heir); }))
+      continue;
+    const OutputIdentity plain = without_owners({after[heir]});
+    const auto found = std::ranges::find(before, plain.front());
+    if (found != before.end() && !next_.contains(number_of(*found)))
+      heirs[static_cast<size_t>(found - before.begin())].push_back(heir);
+  }
   OutputIdentity left;
   std::set<std::string_view> with_totals;
   for (size_t i = 0; i < before.size(); ++i) {

@@ -98,6 +98,19 @@ class RegroupedQueue {
   std::vector<std::string> keys_;
 };
 
+TEST_CASE("a standby that was stored without owners goes on in both of its failovers") {
+  const DestinationIdentity ann{"a", "a", "", "ann"};
+  const DestinationIdentity bob{"b", "b", "", "bob"};
+  const DestinationIdentity standby{"s", "s"};
+  const std::string former = reader_key_of({ann, bob, standby});
+  queue::MemoryFileSystem files;
+  const auto log = queue::Log::open({.folder = "q", .files = &files}).value();
+  log->add_reader(former);
+  log->append({.counts = {1, 0, 0, 0}}, "x");
+  const std::vector next{with_shared_owners({ann, standby}), with_shared_owners({bob, standby})};
+  CHECK(SharedBacklogs({former}, reader_keys_of(next)).split_off(*log, former).empty());
+}
+
 TEST_CASE("each tenant gets its own records once, however the outputs are joined and divided") {
   for (unsigned seed = 0; seed < 200; ++seed) {
     CAPTURE(seed);
