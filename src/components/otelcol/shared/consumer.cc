@@ -10,7 +10,7 @@
 #include "components/otelcol/shared/branch_number.h"
 #include "components/otelcol/shared/processing/batch_parts.h"
 #include "components/shared/outgoing/storage/stored_data.h"
-#include "components/shared/outgoing/storage/way_notes.h"
+#include "components/shared/outgoing/storage/ways.h"
 #include "components/shared/outgoing/storage/withholding.h"
 #include "wire/otlp_json.h"
 

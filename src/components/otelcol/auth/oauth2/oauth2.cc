@@ -97,7 +97,7 @@ outgoing::Owners owners_of(const net::OAuth2& options, const net::OAuth2Details&
   outgoing::DestinationIdentity login;
   add_token_issuer(login, options.token_url, details.parameters);
   add_certificate(login, options.tls);
-  return take_owners(login);
+  return login.owners;
 }
 
 class Handler final : public AuthHandler {
@@ -117,7 +117,7 @@ class Handler final : public AuthHandler {
 
   void identify(outgoing::DestinationIdentity& destination) const override {
     client_file_ ? client_file_->identify(destination) : destination.add_account(client_id_);
-    add_owners(destination, owners_);
+    destination.owners.insert(owners_.begin(), owners_.end());
   }
   Task<Result<>> authorize(net::Headers& headers, OutgoingRequest, StopToken stop) override {
     auto authorization = co_await boost::asio::co_spawn(

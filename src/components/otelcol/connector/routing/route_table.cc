@@ -8,7 +8,7 @@
 #include "base/contains.h"
 #include "components/otelcol/shared/branch_number.h"
 #include "components/otelcol/shared/processing/flow_signal.h"
-#include "components/shared/outgoing/storage/way_notes.h"
+#include "components/shared/outgoing/storage/ways.h"
 #include "components/shared/outgoing/storage/withholding.h"
 
 namespace alloy::otelcol::connector_routing {

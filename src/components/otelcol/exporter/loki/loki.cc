@@ -10,7 +10,6 @@
 #include "components/shared/outgoing/storage/line_route.h"
 #include "components/shared/outgoing/storage/owners.h"
 #include "components/shared/outgoing/storage/stored_data.h"
-#include "components/shared/outgoing/storage/way_notes.h"
 #include "components/shared/outgoing/storage/withholding.h"
 #include "signals/log_batch_builder.h"
 #include "signals/otlp/batch_cost.h"
@@ -74,7 +73,7 @@ class Input final : public ExportedReceiver<otlp::Batch>, public LeadsToDestinat
   // It gets the name of this input, which is all that earlier releases have stored of it.
   outgoing::DestinationIdentity destination_of(outgoing::DestinationIdentity writer,
                                                const std::set<std::string>& tenants) const {
-    writer.name.replace(size_of_notes(writer), std::string::npos, name());
+    writer.name = name();
     for (const std::string& tenant : tenants) add_stage_tenant(writer, tenant);
     return writer;
   }

@@ -8,7 +8,7 @@
 #include "components/otelcol/shared/exporting/queue_room.h"
 #include "components/shared/outgoing/storage/owners.h"
 #include "components/shared/outgoing/storage/served_by.h"
-#include "components/shared/outgoing/storage/way_notes.h"
+#include "components/shared/outgoing/storage/ways.h"
 #include "components/shared/outgoing/write_behind.h"
 #include "services/stop_either.h"
 

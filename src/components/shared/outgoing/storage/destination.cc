@@ -16,7 +16,7 @@
 #include "base/text.h"
 #include "components/shared/outgoing/storage/owners.h"
 #include "components/shared/outgoing/storage/served_by.h"
-#include "components/shared/outgoing/storage/way_notes.h"
+#include "components/shared/outgoing/storage/ways.h"
 #include "net/url.h"
 #include "text/base64.h"
 #include "text/digest.h"
@@ -54,7 +54,6 @@ std::string without_credentials(net::Url url) {
 struct KnownDestination : DestinationIdentity {
   bool is_released = false;
   std::string token_in_file = {};  // The digest is empty if there is no token file.
-  Owners owners = {};
   auto operator<=>(const KnownDestination&) const = default;
 };
 
@@ -69,10 +68,11 @@ OutputIdentity parse_lines_of_key(std::string_view key) {
   for (const std::string_view line : std::span(lines).subspan(1)) {
     DestinationIdentity& each = destinations.emplace_back();
     const std::vector<std::string_view> fields = split(line, '\t');
-    const std::array members = {&each.name, &each.address, &each.tenant, &each.account};
+    const std::array members = {&each.name, &each.address, &each.tenant, &each.account,
+                                &each.secret};
     for (size_t i = 0; i < std::min(fields.size(), members.size()); ++i)
       *members[i] = net::unescape_query(fields[i]).value_or("");
-    if (fields.size() > members.size()) each.secret = fields[members.size()];
+    for (size_t i = members.size(); i < fields.size(); ++i) each.owners.emplace(fields[i]);
   }
   return destinations;
 }
@@ -99,7 +99,6 @@ std::vector<KnownDestination> parse_reader_key(std::string_view key) {
       add_stage_tenant(each, owner.tenant);
       if (!owner.account.contains(owner_to_come_mark)) add_owner(each, {owner.account});
     }
-    each.owners = take_owners(each);
     if (const size_t mark = each.secret.find(token_file_mark); mark != std::string::npos) {
       each.token_in_file = each.secret.substr(mark + 1);
       each.secret.resize(mark);
@@ -328,10 +327,8 @@ void DestinationIdentity::add_account(std::string_view user) { append_to_list(ac
 // The digest is too short to give the secret away.
 void DestinationIdentity::add_secret(std::string_view text) {
   if (text.empty()) return;
-  Owners owners = take_owners(*this);
   const std::string before = secret.substr(0, secret.find(token_file_mark));
   secret.replace(0, before.size(), sha256_hex(before + std::string(text)).substr(0, 10));
-  add_owners(*this, std::move(owners));
 }
 
 OutputIdentity with_shared_owners(OutputIdentity destinations) {
@@ -340,7 +337,7 @@ OutputIdentity with_shared_owners(OutputIdentity destinations) {
   // Equal accounts are numbered, since another may take the place of one of them.
   std::map<std::string, size_t> copies;
   for (DestinationIdentity each : destinations) {
-    add_owners(all, take_owners(each));
+    all.owners.merge(each.owners);
     if (!each.account.empty() && !each.account.contains(owner_to_come_mark))
       add_owner(all, {fmt::format("{} {}", each.account, copies[each.account]++)});
     if (!each.secret.empty()) add_owner(all, {each.address, each.account, each.secret});
@@ -348,10 +345,9 @@ OutputIdentity with_shared_owners(OutputIdentity destinations) {
     for (const std::string_view name : names_in_path(each.address))
       if (each.tenant.empty()) add_owner(all, {name});
   }
-  const Owners owners = take_owners(all);
   for (DestinationIdentity& each : destinations) {
     each.tenant = fmt::format("{}", fmt::join(tenants, ", "));
-    add_owners(each, owners);
+    each.owners = all.owners;
   }
   return as_one_backend(std::move(destinations));
 }
@@ -389,12 +385,13 @@ std::vector<std::string> reader_keys_of(std::span<const OutputIdentity> outputs)
   std::vector<std::string> keys;
   std::map<std::string, size_t> copies;
   for (OutputIdentity output : outputs) {
-    for (DestinationIdentity& each : output) each.name.erase(0, size_of_notes(each));
+    for (DestinationIdentity& each : output) each.way = {};
     std::string lines;
     for (const DestinationIdentity& each : std::set(output.begin(), output.end())) {
       lines += fmt::format("\n{}\t{}\t{}\t{}\t{}", net::escape_query(each.name),
                            net::escape_query(each.address), net::escape_query(each.tenant),
                            net::escape_query(each.account), each.secret);
+      for (const std::string& owner : each.owners) lines += '\t' + owner;
     }
     keys.push_back(fmt::format("{}{}{}", key_mark, copies[lines]++, lines));
   }
@@ -465,7 +462,7 @@ OutputIdentity destinations_of_reader(std::string_view key) {
 
 DestinationIdentity destination_of_reader(std::string_view key) {
   const std::vector<KnownDestination> all = parse_reader_key(key);
-  return all.empty() ? DestinationIdentity() : static_cast<const DestinationIdentity&>(all.front());
+  return all.empty() ? DestinationIdentity() : without_owners({all.front()}).front();
 }
 
 std::vector<std::vector<size_t>> find_heirs(std::span<const std::string> former_keys,

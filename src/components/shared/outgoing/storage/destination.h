@@ -3,12 +3,25 @@
 // at a reload and at a start.
 #pragma once
 
+#include <cstdint>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace alloy::outgoing {
+
+// These choose the recipient beside its tenant and account; see owners.h.
+using Owners = std::set<std::string>;
+
+// How data gets from a queue to a destination; see ways.h. It is never stored.
+struct Way {
+  std::vector<uint64_t> routes;
+  bool is_alternative = false;  // Another destination of its group stands for it.
+
+  auto operator<=>(const Way&) const = default;
+};
 
 // A backend, as far as the configuration tells it from others. It contains no secret.
 struct DestinationIdentity {
@@ -17,6 +30,8 @@ struct DestinationIdentity {
   std::string tenant;
   std::string account;
   std::string secret;  // A short digest of the other credentials, headers and parameters.
+  Owners owners = {};
+  Way way = {};
 
   // Adds a URL with its credentials and parameters. Some backends have several URLs.
   void add_url(std::string_view url);

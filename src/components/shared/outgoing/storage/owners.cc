@@ -31,16 +31,11 @@ void add_owner(DestinationIdentity& destination, std::initializer_list<std::stri
   std::vector<std::string> digests;
   for (const std::string_view name : names)
     if (!name.empty()) digests.push_back(sha256_hex(name).substr(0, 10));
-  if (!digests.empty()) add_owners(destination, {fmt::format("{}", fmt::join(digests, ":"))});
-}
-
-void add_owners(DestinationIdentity& destination, Owners owners) {
-  owners.merge(take_owners(destination));
-  for (const std::string& owner : owners) destination.secret.insert(0, owner + owner_end);
+  if (!digests.empty()) destination.owners.insert(fmt::format("{}", fmt::join(digests, ":")));
 }
 
 void add_stage_tenant(DestinationIdentity& destination, std::string_view tenant) {
-  if (!tenant.empty()) add_owners(destination, {stage_tenant_mark + net::escape_query(tenant)});
+  if (!tenant.empty()) destination.owners.insert(stage_tenant_mark + net::escape_query(tenant));
 }
 
 std::string describe_stage_tenants(const Owners& owners) {
@@ -69,17 +64,8 @@ void add_certificate_file(DestinationIdentity& destination, const std::string& p
   if (!subject.empty()) add_owner(destination, {subject, path});
 }
 
-Owners take_owners(DestinationIdentity& destination) {
-  Owners owners;
-  std::string& secret = destination.secret;
-  for (size_t end = 0; (end = secret.find(owner_end)) != std::string::npos;
-       secret.erase(0, end + 1))
-    owners.insert(secret.substr(0, end));
-  return owners;
-}
-
 OutputIdentity without_owners(OutputIdentity destinations) {
-  for (DestinationIdentity& each : destinations) take_owners(each);
+  for (DestinationIdentity& each : destinations) each.owners.clear();
   return destinations;
 }
 

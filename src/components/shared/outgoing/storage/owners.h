@@ -4,11 +4,9 @@
 //
 // A destination stays the same if owners are only added or only removed. So a name that was stored
 // with fewer of them still matches, and so does one that is made while a certificate is missing.
-// They stand in front of DestinationIdentity::secret, where earlier releases see a new password.
 #pragma once
 
 #include <initializer_list>
-#include <set>
 #include <string>
 #include <string_view>
 
@@ -16,13 +14,8 @@
 
 namespace alloy::outgoing {
 
-using Owners = std::set<std::string>;
-// Each stored owner ends in this character, and colons separate its names.
-inline constexpr char owner_end = ',';
-
 // An owner stays the same while it keeps one of its names. Only their digests are stored.
 void add_owner(DestinationIdentity& destination, std::initializer_list<std::string_view> names);
-void add_owners(DestinationIdentity& destination, Owners owners);
 // Unlike other owners, this one is shown in messages.
 void add_stage_tenant(DestinationIdentity& destination, std::string_view tenant);
 std::string describe_stage_tenants(const Owners& owners);
@@ -46,8 +39,6 @@ void add_certificate(DestinationIdentity& destination, const auto& tls) {
   add_certificate_file(destination, tls.cert_file);
 }
 
-// Removes the owners from a destination, and returns them.
-Owners take_owners(DestinationIdentity& destination);
 OutputIdentity without_owners(OutputIdentity destinations);
 bool replaces_owner(const Owners& former, const Owners& next);
 

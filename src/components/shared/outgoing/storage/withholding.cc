@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "base/contains.h"
-#include "components/shared/outgoing/storage/owners.h"
 #include "components/shared/outgoing/storage/served_by.h"
 #include "queue/record.h"
 #include "signals/otlp/batch.h"
@@ -18,11 +17,12 @@ constinit thread_local const Withholding* innermost = nullptr;
 }  // namespace
 
 uint64_t number_of(const DestinationIdentity& destination) {
-  const auto& [name, address, tenant, account, secret] = destination;
+  const auto& [name, address, tenant, account, secret, owners, way] = destination;
   // A password says nothing beside an account, and a token in a file is renewed at any time.
-  const size_t end = account.empty() ? secret.find(token_file_mark) : secret.rfind(owner_end) + 1;
-  return queue::checksum(fmt::format("{}\n{}\n{}\n{}", address.empty() ? name : address, tenant,
-                                     account, secret.substr(0, end)));
+  std::string login = account.empty() ? secret.substr(0, secret.find(token_file_mark)) : "";
+  for (const std::string& owner : owners) login += '\t' + owner;
+  return queue::checksum(
+      fmt::format("{}\n{}\n{}\n{}", address.empty() ? name : address, tenant, account, login));
 }
 
 Withholding::Withholding(std::vector<uint64_t> destinations)

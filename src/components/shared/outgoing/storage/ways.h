@@ -1,5 +1,4 @@
-// Notes about the way to a destination tell a queue whether a change concerns what it still
-// gathers. They stand in front of the destination's name, and are never stored.
+// The ways to its destinations tell a queue whether a change concerns what it still gathers.
 #pragma once
 
 #include <cstdint>
@@ -7,8 +6,6 @@
 #include "components/shared/outgoing/storage/destination.h"
 
 namespace alloy::outgoing {
-
-inline size_t size_of_notes(const DestinationIdentity& each) { return each.name.rfind('\0') + 1; }
 
 // While one of these destinations stays, nothing that is gathered has to wait for the others.
 OutputIdentity as_one_backend(OutputIdentity destinations);

@@ -1,23 +1,16 @@
-#include "components/shared/outgoing/storage/way_notes.h"
+#include "components/shared/outgoing/storage/ways.h"
 
 #include <algorithm>
 #include <set>
 #include <utility>
 
-#include "base/text.h"
 #include "components/shared/outgoing/storage/withholding.h"
 
 namespace alloy::outgoing {
 namespace {
 
-constexpr char uncounted_note = '+';  // Any other note is the number of a route.
-
-std::string_view notes_of(const DestinationIdentity& each) {
-  return std::string_view(each.name).substr(0, size_of_notes(each));
-}
-
 bool is_counted(const DestinationIdentity& each) {
-  return !each.address.empty() && !notes_of(each).contains(uncounted_note);
+  return !each.address.empty() && !each.way.is_alternative;
 }
 
 }  // namespace
@@ -25,8 +18,7 @@ bool is_counted(const DestinationIdentity& each) {
 OutputIdentity as_one_backend(OutputIdentity destinations) {
   bool has_one = false;
   for (DestinationIdentity& each : destinations)
-    if (is_counted(each) && std::exchange(has_one, true))
-      each.name = std::string{uncounted_note, '\0'} + each.name;
+    if (is_counted(each) && std::exchange(has_one, true)) each.way.is_alternative = true;
   return destinations;
 }
 
@@ -39,21 +31,20 @@ size_t count_backends(const OutputIdentity& destinations) {
 
 OutputIdentity behind_route(uint64_t route, OutputIdentity destinations) {
   for (DestinationIdentity& each : destinations)
-    if (!each.address.empty()) each.name.insert(0, std::to_string(route) + '\0');
+    if (!each.address.empty()) each.way.routes.push_back(route);
   return destinations;
 }
 
 OutputIdentity gone_with_route(OutputIdentity former, const OutputIdentity& next) {
   std::set<uint64_t> numbers;
-  std::set<std::string_view> notes = {"", {&uncounted_note, 1}};
+  std::set<uint64_t> routes;
   for (const DestinationIdentity& each : next) {
     numbers.insert(number_of(each));
-    for (const std::string_view note : split(notes_of(each), '\0')) notes.insert(note);
+    routes.insert(each.way.routes.begin(), each.way.routes.end());
   }
-  const auto stays = [&](std::string_view note) { return notes.contains(note); };
+  const auto stays = [&](uint64_t route) { return routes.contains(route); };
   std::erase_if(former, [&](const DestinationIdentity& each) {
-    return numbers.contains(number_of(each)) ||
-           std::ranges::all_of(split(notes_of(each), '\0'), stays);
+    return numbers.contains(number_of(each)) || std::ranges::all_of(each.way.routes, stays);
   });
   return former;
 }
