@@ -249,6 +249,9 @@ class Sources(Story):
         before = len(markers(False))
         eventually(lambda: len(markers(False)) > before + 3, 60, "the results under the new name")
         self.assertNotIn(True, markers(False))
+        coarser = summed.replace('["pod"', '["job", "pod"')
+        self.assertEqual(alloy.reload(coarser)[0], 200)
+        eventually(lambda: True in markers(False)[:-1], 60, "the marker of the result, and one with other labels")
         self.assertEqual(alloy.reload(raw)[0], 200)
         eventually(lambda: markers(False)[-1], 60, "the marker of the result")
 

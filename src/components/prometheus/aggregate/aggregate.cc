@@ -40,15 +40,31 @@ struct DebugInfo {
   }
 };
 
-bool mentions(const Value& value, const std::set<std::string, std::less<>>& texts) {
-  if (value.is_array()) {
-    for (size_t i = 0; i < value.as_array()->size(); ++i)
-      if (mentions(value.as_array()->at(i), texts)) return true;
-  } else if (value.is_object()) {
-    for (const auto& [name, member] : value.as_object()->members())
-      if (mentions(member, texts)) return true;
+// These are the settings of a rule that decide which results it has, as names and values.
+using RuleShape = std::set<std::pair<std::string, std::string>>;
+
+RuleShape shape_of(const RuleArguments& rule) {
+  RuleShape shape = {{"match", rule.match}};
+  for (const std::string& label : rule.by ? *rule.by : *rule.without)
+    shape.emplace(rule.by ? "by" : "without", label);
+  return shape;
+}
+
+// Searches the arguments of another component, which are only known as a value.
+bool has_rule_like(const Value& value, const std::set<RuleShape>& shapes) {
+  for (size_t i = 0; value.is_array() && i < value.as_array()->size(); ++i)
+    if (has_rule_like(value.as_array()->at(i), shapes)) return true;
+  if (!value.is_object()) return false;
+  RuleShape shape;
+  for (const auto& [name, member] : value.as_object()->members()) {
+    if (name == "rule") return has_rule_like(member, shapes);
+    if (name == "match" && member.is_string()) shape.emplace(name, member.as_string());
+    if ((name != "by" && name != "without") || !member.is_array()) continue;
+    for (size_t i = 0; i < member.as_array()->size(); ++i)
+      if (const Value& label = member.as_array()->at(i); label.is_string())
+        shape.emplace(name, label.as_string());
   }
-  return value.is_string() && texts.contains(value.as_string());
+  return shapes.contains(shape);
 }
 
 class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
@@ -84,7 +100,7 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
   bool has_found_totals_ = false;
   // A stop from then on leaves the open intervals on the disk, which has shown that it lasts.
   SteadyTime relies_on_disk_from_ = SteadyTime::max();
-  std::set<std::string, std::less<>> matches_;
+  std::set<RuleShape> rule_shapes_;
   bool ends_input_ = false;
   std::string hidden_rule_;  // The match of a rule that can never apply.
   std::set<std::pair<std::string, bool>> logged_guesses_;
@@ -117,9 +133,11 @@ Task<Result<>> Aggregate::update(Arguments arguments) {
   hidden_rule_.clear();
   next_check_ = {};
   ends_input_ = std::ranges::any_of(arguments.rules, &RuleArguments::end_input);
-  matches_.clear();
+  rule_shapes_.clear();
+  std::set<std::string_view> matches;
   for (const RuleArguments& rule : arguments.rules) {
-    if (matches_.insert(rule.match).second) continue;
+    rule_shapes_.insert(shape_of(rule));
+    if (matches.insert(rule.match).second) continue;
     hidden_rule_ = rule.match;
     logger().warn("a rule gets no samples, because an earlier one has the same match",
                   {{"match", rule.match}});
@@ -230,7 +248,7 @@ Task<> Aggregate::run(StopToken stop) {
   aggregator_->shut_down();
 }
 
-// Tells whether another component has one of the selectors, as after a rename.
+// Tells whether another component has one of the rules, as after a rename.
 bool Aggregate::has_successor() const {
   const auto* const meter = options().services.find<cost::Meter>();
   if (meter == nullptr) return false;
@@ -238,7 +256,7 @@ bool Aggregate::has_successor() const {
     for (const ComponentInfo& info : components_within(*directory, "")) {
       if (info.name != "prometheus.aggregate") continue;
       const auto values = directory->values_of(info.global_id());
-      if (values && mentions(values->arguments, matches_)) return true;
+      if (values && has_rule_like(values->arguments, rule_shapes_)) return true;
     }
   }
   return false;
