@@ -16,6 +16,7 @@
 #include "base/text.h"
 #include "components/shared/outgoing/storage/owners.h"
 #include "components/shared/outgoing/storage/served_by.h"
+#include "components/shared/outgoing/storage/stored_data.h"
 #include "components/shared/outgoing/storage/ways.h"
 #include "net/url.h"
 #include "text/base64.h"
@@ -324,13 +325,6 @@ void DestinationIdentity::add_tenant(std::string_view text) { append_to_list(ten
 
 void DestinationIdentity::add_account(std::string_view user) { append_to_list(account, user); }
 
-// The digest is too short to give the secret away.
-void DestinationIdentity::add_secret(std::string_view text) {
-  if (text.empty()) return;
-  const std::string before = secret.substr(0, secret.find(token_file_mark));
-  secret.replace(0, before.size(), sha256_hex(before + std::string(text)).substr(0, 10));
-}
-
 OutputIdentity with_shared_owners(OutputIdentity destinations) {
   DestinationIdentity all;
   std::set<std::string> tenants;
@@ -407,6 +401,12 @@ std::string describe_reader(std::string_view key) {
     texts.back() += describe_stage_tenants(each.owners);
   }
   return fmt::format("{}", fmt::join(texts, " and "));
+}
+
+std::string shown_reader(const StoredData* stored, std::string_view key) {
+  const std::string any(any_stored_destination);
+  const std::string shown = stored != nullptr ? stored->masked(any) : any;
+  return shown == any ? describe_reader(key) : shown;
 }
 
 std::string released_reader_key(std::string_view name, std::string_view url, size_t copy) {

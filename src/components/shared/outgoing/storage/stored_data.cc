@@ -31,12 +31,6 @@ size_t count_equal_ids(std::string_view left, std::string_view right) {
 
 }  // namespace
 
-std::string shown_reader(const StoredData* stored, std::string_view key) {
-  const std::string any(any_stored_destination);
-  const std::string shown = stored != nullptr ? stored->masked(any) : any;
-  return shown == any ? describe_reader(key) : shown;
-}
-
 void StoredData::Claim::end() {
   const SerialLock lock(mutex_);
   has_ended_ = true;
