@@ -160,6 +160,22 @@ class MatchedFiles(Story):
         self.assertEqual(alloy.stop(), 0)
         self.expect("one", "earlier", "last words")
 
+    def test_an_exclusion_holds_for_a_rest_although_its_pattern_finds_nothing_else(self):
+        ended = self.log.with_name("z.txt")
+        ended.write_text("other\n")
+        self.append("one")
+        alloy = self.start("*")
+        self.expect("one", "other")
+        self.assertEqual(alloy.stop(), 0)
+        self.append("excluded")
+        self.log = ended
+        self.append("rest")
+        alloy.config_path.write_text(alloy.config_path.read_text().replace('/*"', '/*.log"').replace("*.gz", "a.log"))
+        alloy.start()
+        self.expect("one", "other", "rest")
+        self.assertEqual(alloy.stop(), 0)
+        self.expect("one", "other", "rest")
+
     def test_patterns_that_come_late_hide_nothing_that_happened_during_a_stop(self):
         names = ("crashed", "deleted", "ended", "rotated")
         logs = {name: self.log.parent / name / "0.log" for name in names}
@@ -190,9 +206,10 @@ class MatchedFiles(Story):
         alloy.config_path.write_text(config())
         alloy.start()
         alloy.reload(config("crashed", "rotated"))
-        expected = dict.fromkeys([*names, "third run", "rest of ended", "rest of rotated"], 2)
-        eventually(lambda: self.sink.lines == expected, 60, "each line from both sources")
-        eventually(lambda: alloy.metric_sum("loki_source_file_vanished_files_total") == 4, what="two files in each source")
+        expected = dict.fromkeys([*names, "third run", "rest of rotated"], 2) | {"rest of ended": 1}
+        eventually(lambda: self.sink.lines == expected, 60, "the lines of both sources")
+        eventually(lambda: alloy.metric_sum("loki_source_file_vanished_files_total") == 5,
+                   what="two files in each source, and the rest that file_match leaves")
 
     def test_a_file_with_two_names_is_read_once(self):
         self.append("one")

@@ -243,8 +243,9 @@ std::vector<Glob> TailedTargets::exclusions_of(const FileSearch& search) const {
       for (const Target& target : patterns) {
         const std::string_view text = target.get(exclude_label);
         if (text.empty() || texts.contains(text)) continue;
+        const auto pattern = Glob::parse(target.get(path_label));
         const auto is_its = [&, labels = public_labels(target).describe()](const auto& entry) {
-          return entry.first.labels == labels && has_pattern_for(target, entry.first.path);
+          return entry.first.labels == labels && pattern && pattern->matches(entry.first.path);
         };
         const MutexLock lock(mutex_);
         if (std::ranges::any_of(tails_, is_its) || std::ranges::any_of(retired_, is_its) ||

@@ -224,7 +224,8 @@ void TailedTargets::begin_removed(const PositionKey& key, const FileInfo& file) 
   const auto& settings = settings_of(key.path);
   const auto excludes = [&](const Glob& pattern) { return pattern.matches(key.path); };
   if (std::ranges::any_of(settings->excluded, excludes)) return;
-  if (!labels || !is_there || has_other_tenant) {
+  // A pattern may have been removed together with the stages that masked its lines.
+  if (!labels || !is_there || has_other_tenant || previous_->searches_itself()) {
     ++losses_.vanished;
     options_.logger.warn("a removed target was not read to its end", {{"path", key.path}});
     return;

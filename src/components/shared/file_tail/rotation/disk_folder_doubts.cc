@@ -51,6 +51,8 @@ std::optional<Generation> generation_of(std::string_view log, std::string_view n
   Generation found{.place =
                        static_cast<size_t>(std::ranges::mismatch(log, name).in1 - log.begin())};
   if (!log.substr(found.place).starts_with('0')) return std::nullopt;
+  if (found.place > 0 && log[found.place - 1] >= '0' && log[found.place - 1] <= '9')
+    return std::nullopt;
   const char* const end = name.data() + name.size();
   const auto [rest, error] = std::from_chars(name.data() + found.place, end, found.number);
   const bool fits =
