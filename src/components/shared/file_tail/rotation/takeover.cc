@@ -303,8 +303,9 @@ bool has_to_await(const std::shared_ptr<Tail>& log, const FoundFile& found, Turn
     growth.forget_look();
     return true;
   }
+  // An old file that has waited as a copy of the log must be seen by it after the truncation.
   const bool is_old =
-      found.info.changed_ns < turn.marks().new_since_ns() &&
+      !growth.awaits_log && found.info.changed_ns < turn.marks().new_since_ns() &&
       std::ranges::none_of(turn.marks().find_inode(found.info.inode), &ReadMark::is_possible_copy);
   if (is_old || growth.is_seen_by(*log, found.info)) return false;
   turn.environment.wake(log);
