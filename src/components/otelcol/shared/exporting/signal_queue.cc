@@ -219,9 +219,13 @@ void SignalQueue::set_outputs(const std::vector<outgoing::DurableQueue::Output>&
   const outgoing::OutputIdentity former = std::exchange(destinations_, destinations_in(outputs));
   // An open batch is part of the backlog of a backend that goes without a successor, or with its
   // route.
-  if (batcher_ && (count_backends(destinations_) < count_backends(former) ||
-                   !gone_with_route(former, destinations_).empty()))
+  if (batcher_ && batcher_->has_open() &&
+      (count_backends(destinations_) < count_backends(former) ||
+       !gone_with_route(former, destinations_).empty())) {
+    // The senders wait for open_log(), or one that ends could pass on what also stays its backlog.
+    for (const auto& outlet : outlets_) outlet.sender->hold();
     batcher_->close_all();
+  }
   outlets_ = queue_.set_outputs(outputs, batcher_ && batcher_->has_open() ? a_batch : nothing);
   for (size_t i = 0; i < outlets_.size(); ++i) {
     auto transport = std::make_shared<RequestTransport>(RequestTransport::Options{
