@@ -60,16 +60,6 @@ TEST_CASE("a log that is rotated by date and size keeps the files behind a day's
   CHECK(Run(folder).read() == "two three ");
 }
 
-TEST_CASE("the first copy of an empty log is counted if only its name suggests a rotation") {
-  const TestFolder folder;
-  folder.write("");
-  Run(folder).read();
-  run_steps(folder, {"echo one > a.log", "cp a.log a.1.log", "echo two > a.log"});
-  Run run(folder);
-  CHECK(run.read() == "two ");
-  CHECK(run.tail->counters().lost_bytes == 4);
-}
-
 TEST_CASE("the open log of a second Java process isn't taken for a copy of the first one's") {
   const TestFolder folder;
   const auto read = [&] {

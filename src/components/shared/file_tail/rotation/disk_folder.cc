@@ -435,8 +435,7 @@ void DiskFolder::count_unattributed(const KnownFile& last, const Window& window,
       if (info.born_ns > window.before_ns) return false;
       if (info.changed_ns > info.modified_ns || have_same_scheme(name, hint)) return true;
       // Worker logs have names such as app.2.log, so the content must suggest a copy too.
-      const bool may_hide_copy = last.is_untouched() && has_counter_between_dots(name, *this);
-      return (may_hide_copy || is_unusual(file.path) || has_content_of(file, last.identity)) &&
+      return (is_unusual(file.path) || has_content_of(file, last.identity)) &&
              looks_like_copy(file);
     };
     std::ranges::move(open_all(turn_.environment.directories, folder_of(path), pick, is_in_window),
