@@ -1,4 +1,4 @@
-// The places that a full budget lends to the results of new rules.
+// A full budget lends places to the results of new rules, since alerts read them at once.
 #include <algorithm>
 #include <set>
 

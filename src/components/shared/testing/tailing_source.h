@@ -1,4 +1,4 @@
-// A component that tails files, for tests of the program's table of files.
+// Tests of the table of files use this stand-in for a component that tails files.
 #pragma once
 
 #include <thread>

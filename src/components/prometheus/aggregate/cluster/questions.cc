@@ -1,4 +1,4 @@
-// What a node asks the other members about their components.
+// A node asks the other members whether they run the component, and whether they still answer.
 #include "components/prometheus/aggregate/cluster/sharing.h"
 #include "services/cluster/cluster_service.h"
 
