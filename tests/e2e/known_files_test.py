@@ -154,6 +154,23 @@ class KnownFiles(Story):
         self.expected["line 1"] += 1
         self.check()
 
+    def test_tail_from_end_keeps_the_lines_that_end_a_silence(self):
+        search = 'ignore_older_than = "1h"\nsync_period = "100ms"\n'
+        own_search = self.source("a", "a*", "tail_from_end = true").replace("{ enabled", "{\n" + search + "enabled").replace("true }", "true\n}")
+        self.shell("echo old | tee a1 a2 b1 > b2; touch -d '2 hours ago' a1 a2 b1 b2; touch a3 b3")
+        self.start(own_search + f"""local.file_match "m" {{\npath_targets = [{{__path__ = "{self.logs}/b*"}}]\n{search}}}
+            loki.source.file "b" {{
+              targets       = local.file_match.m.targets
+              tail_from_end = true
+              forward_to    = [loki.write.sink.receiver]
+            }}\n""")
+        eventually(lambda: self.alloy.metric_sum("loki_source_file_files_active_total") == 2, what="both searches")
+        for name in "ab":
+            self.write(name + "1")
+            self.shell(f"echo {name} > {name}2")
+            self.expected[name] += 1
+        self.check()
+
     def test_a_log_that_is_compressed_under_its_own_name_is_read_to_its_end(self):
         self.write()
         self.start(self.source("a", "*.log"))

@@ -14,6 +14,7 @@ PAGES = pathlib.Path(__file__).parents[2] / "docs/components"  # They are genera
 # These sources get their lines from senders, or read nothing more for arguments that they no longer have.
 WITHOUT_TARGETS = {f"loki.source.{name}" for name in """api awsfirehose azure_event_hubs cloudflare gcplog gelf heroku journal kafka
     kubernetes_events syslog windowsevent""".split()}
+SMALL_QUEUE = 'batch_size = "1KiB"\nqueue_config { capacity = "2KiB" }\nbatch_wait'
 
 
 class Logs(Server):
@@ -206,8 +207,7 @@ class Files(Tenants):
     @for_each(FILES)
     def the_rest_of_a_file_that_was_removed_earlier_is_not_read_for_it_either(self, source):
         def config(name, tenant):
-            small_queue = 'batch_size = "1KiB"\nqueue_config { capacity = "2KiB" }\nbatch_wait'
-            return self.config(source, name, "a", tenant).replace("batch_wait", small_queue)
+            return self.config(source, name, "a", tenant).replace("batch_wait", SMALL_QUEUE)
 
         (self.folder / "long.log").write_text("".join(f"long {number} {'x' * 100}\n" for number in range(30_000)))
         self.sinks["a"].status = 503
@@ -239,6 +239,39 @@ class Files(Tenants):
         eventually(lambda: self.lines_of("b", "second"), what="the next file")
         self.assertEqual(self.alloy.stop(), 0)
         self.assertEqual(self.lines_of("b", "long")[:1], [])
+
+    def check_removed_masking(self, source, change):
+        """`change` gets a configuration that lacks both a file and the stage that masks it."""
+        mask = 'stage.replace {\nexpression = "(secret)"\nreplace = "hidden"\n}'
+        operator = 'operators = [{type = "add", field = "body", value = "long hidden "}]\nstart_at'
+
+        def config(name, is_masked):
+            text = self.config(source, name, "a", "a").replace("batch_wait", SMALL_QUEUE)
+            if source is filelog:
+                return text.replace("start_at", operator) if is_masked else text
+            return text.replace("loki.write.out.receiver", "loki.process.mask.receiver") + f'''
+                loki.process "mask" {{\nforward_to = [loki.write.out.receiver]\n{mask if is_masked else ""}\n}}'''
+
+        (self.folder / "long.log").write_text("".join(f"long secret {number} {'x' * 100}\n" for number in range(30_000)))
+        self.sinks["a"].status = 503
+        self.alloy = self.enter(Alloy(self.folder, config("long", True), ["--stability.level=experimental"]))
+        eventually(lambda: self.alloy.metric_sum("alloy_writer_received_entries_total"), what="the first lines")
+        change(config("second", False))
+        self.sinks["a"].status = 204
+        eventually(lambda: "a removed target" in self.alloy.log() or self.lines_of("a", "secret"))
+        eventually(lambda: self.lines_of("a", "second"), what="the file that has stayed")
+        self.assertEqual(self.lines_of("a", "secret")[:1], [])
+
+    @for_each(FILES)
+    def a_file_that_is_removed_with_its_masking_is_not_read_on(self, source):
+        self.check_removed_masking(source, lambda config: self.assertEqual(self.alloy.reload(config)[0], 200))
+
+    def test_a_restart_does_not_unmask_a_removed_file_either(self):
+        def restart(config):
+            self.alloy.kill()
+            self.alloy = self.enter(Alloy(self.folder, config, ["--stability.level=experimental"]))
+
+        self.check_removed_masking(matched_file, restart)
 
     def test_a_reload_after_the_new_tenant_leaves_nothing_unread(self):
         late = self.folder / "late.log"

@@ -365,10 +365,15 @@ Result<std::vector<std::string>> find_files(const FileQuery& query) {
     if (S_ISDIR(info.st_mode)) continue;
     const auto changed = std::chrono::sys_time<Duration>(std::chrono::seconds(info.st_mtim.tv_sec) +
                                                          Duration(info.st_mtim.tv_nsec));
-    if (query.ignore_older_than != Duration::zero() && changed < now - query.ignore_older_than)
-      continue;
+    const bool is_too_old =
+        query.ignore_older_than != Duration::zero() && changed < now - query.ignore_older_than;
+    if (is_too_old && !query.on_too_old) continue;
     std::error_code error;
-    files.push_back(std::filesystem::absolute(path, error).lexically_normal().string());
+    std::string absolute = std::filesystem::absolute(path, error).lexically_normal().string();
+    if (is_too_old)
+      query.on_too_old(absolute, info.st_size);
+    else
+      files.push_back(std::move(absolute));
   }
   return files;
 }

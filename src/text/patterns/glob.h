@@ -58,6 +58,7 @@ struct FileQuery {
   PathFilter is_off_limits = {};
   UnreadableHandler on_unreadable = {};  // It hears nothing of what is excluded.
   FolderHandler on_folder = {};
+  std::function<void(const std::string& path, int64_t size)> on_too_old = {};
 };
 
 // The absolute paths of the files (no directories) that match. Blocks.

@@ -100,9 +100,10 @@ Task<> FileMatch::run(StopToken stop) {
     const auto arguments = arguments_;
     if (arguments != seen) former = {};
     Found found = co_await run_blocking(options().executor.blocking(), [=, this] {
-      return search(
-          {.patterns = arguments->path_targets, .ignore_older_than = arguments->ignore_older_than},
-          former, mounts_.look());
+      return search({.patterns = arguments->path_targets,
+                     .ignore_older_than = arguments->ignore_older_than,
+                     .table = options().services.find<file_tail::FileTable>()},
+                    former, mounts_.look());
     });
     if (arguments != arguments_) continue;
     if (found.is_incomplete()) {  // The previous result is used until the next search.

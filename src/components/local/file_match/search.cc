@@ -18,7 +18,7 @@ Found search_once(const Query& query, const TargetList& former,
   LabelBuilder builder;
   size_t long_bytes = 0;
   for (const Target& target : query.patterns) {
-    const FileQuery files_of{
+    FileQuery files_of{
         .pattern = std::string(target.get(path_label)),
         .exclude = std::string(target.get(exclude_label)),
         .ignore_older_than = query.ignore_older_than,
@@ -26,6 +26,8 @@ Found search_once(const Query& query, const TargetList& former,
         .on_unreadable = [&found](const std::string&,
                                   const Error& error) { found.unreadable.insert(error.message()); },
         .on_folder = found.folders.recorder()};
+    if (query.table != nullptr)
+      files_of.on_too_old = std::bind_front(&file_tail::FileTable::note_quiet, query.table);
     const auto files = find_files(files_of);
     if (!files) {
       found.errors.emplace_back(files_of.pattern, files.error());

@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "components/shared/file_tail/mount_watch.h"
+#include "components/shared/file_tail/rotation/file_table.h"
 #include "components/shared/file_tail/searched_folders.h"
 #include "signals/targets.h"
 
@@ -16,6 +17,7 @@ namespace alloy::local::file_match {
 struct Query {
   TargetList patterns;
   Duration ignore_older_than = Duration::zero();
+  file_tail::FileTable* table = nullptr;  // It learns of the files that are too old.
 };
 
 // The targets of a search and what went wrong in it.

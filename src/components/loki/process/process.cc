@@ -114,7 +114,8 @@ Result<> Process::update(Arguments arguments) {
                                    store_, clock(), options().services.find<MemoryBudget>()));
     stages_ = std::move(stages);
   }
-  outgoing::LineRoute::Next next{.receivers = std::move(arguments.forward_to)};
+  outgoing::LineRoute::Next next{.receivers = std::move(arguments.forward_to),
+                                 .rules = outgoing::digests_of(stages_->stages)};
   add_tenants(stages_->stages, next.tenants);
   processor_->configure(std::move(pipeline), std::move(next));
   wake_->notify();

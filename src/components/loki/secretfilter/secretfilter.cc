@@ -112,7 +112,9 @@ class Receiver final : public LinesRelay {
         random_(std::random_device()()) {}
 
   void configure(Arguments arguments, std::shared_ptr<const Detector> detector) {
-    set_next({arguments.forward_to});
+    auto receivers = std::exchange(arguments.forward_to, {});
+    set_next(
+        {.receivers = std::move(receivers), .rules = outgoing::digests_of<Arguments>({arguments})});
     const MutexLock lock(mutex_);
     detector_ = std::move(detector);
     arguments_ = std::move(arguments);

@@ -7,6 +7,7 @@ namespace alloy::loki {
 LinesRelay::LinesRelay(const Options& component)
     : LogsRelay(component.global_id() + ".receiver"),
       stored_(component.services.find<outgoing::StoredData>()),
+      readers_(component.services.find<LogReaders>()),
       route_(stored_) {}
 
 void LinesRelay::set_next(outgoing::LineRoute::Next next, const std::function<void()>& change) {
@@ -16,6 +17,7 @@ void LinesRelay::set_next(outgoing::LineRoute::Next next, const std::function<vo
       return self && self->send_held();
     });
   }
+  const auto pause = readers_ != nullptr && route_.loses_rule(next) ? readers_->pause() : nullptr;
   route_.announce(next);
   if (change) change();
   fanout().set_receivers(next.receivers);

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "component/component.h"
+#include "component/log_readers.h"
 #include "components/shared/outgoing/storage/line_route.h"
 
 namespace alloy::loki {
@@ -19,6 +20,7 @@ class LinesRelay : public LogsRelay,
   explicit LinesRelay(const Options& component);
 
   outgoing::OutputIdentity line_destinations() const final { return route_.destinations(); }
+  outgoing::LineRules line_rules() const final { return route_.rules(); }
 
  protected:
   // `change` is called when the lines that were held for the former receivers have left.
@@ -33,7 +35,8 @@ class LinesRelay : public LogsRelay,
   // place of one. Returns whether there were any. It is called on any thread.
   virtual bool send_held() = 0;
 
-  outgoing::StoredData* const stored_;  // May be null.
+  outgoing::StoredData* const stored_;  // These two may be null.
+  LogReaders* const readers_;
   outgoing::LineRoute route_;
   std::shared_ptr<void> holding_;  // See StoredData::hold_lines().
 };

@@ -159,7 +159,8 @@ bool LogFile::has_moved() const {
   return real_path_hash_ != std::hash<std::string>()(real_path_of(file_.get()));
 }
 
-Result<> LogFile::skip_lines() {
+Result<> LogFile::skip_lines(int64_t bytes) {
+  bytes = std::min(bytes, size_);
   constexpr int64_t step = int64_t{64} << 10;
   const auto go_on_at = [this](int64_t position) {
     skip_to(position);
@@ -167,12 +168,13 @@ Result<> LogFile::skip_lines() {
     set_print(Print::of_file(file_.get(), position_));
   };
   if (piece_bytes_ > 0) {
-    if (size_ > position_) go_on_at(size_);
+    if (bytes > position_) go_on_at(bytes);
     return {};
   }
   std::string text(step, '\0');
   const auto unit = static_cast<int64_t>(encoding_.newline().size());
-  for (int64_t end = size_without_last_hole(file_.get(), size_) / unit * unit; end > position_;) {
+  for (int64_t end = std::min(bytes, size_without_last_hole(file_.get(), size_)) / unit * unit;
+       end > position_;) {
     const int64_t begin = std::max(position_, end - step);
     TRY(const size_t size,
         source().read(begin, std::span(text).first(static_cast<size_t>(end - begin))));

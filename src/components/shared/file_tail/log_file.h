@@ -102,8 +102,8 @@ class LogFile {
   // before the search for the file's copies.
   Result<> open(FoundFile found, const ReadSettings& settings);
   bool is_open() const { return static_cast<bool>(file_); }
-  // Skips to the end of the last complete line. Call it only right after open().
-  Result<> skip_lines();
+  // Skips to the end of the last complete line within `bytes`. Call it only right after open().
+  Result<> skip_lines(int64_t bytes);
   // Continues in a copy of the file at the same offset. The mark still names the original.
   void continue_in(Descriptor copy);
   // Closes a file that was read to its end and has left its path. Its identity is kept for

@@ -52,6 +52,15 @@ std::optional<int64_t> unpacked_offset(Turn& turn, const FoundFile& file, int64_
   return ends_line ? number : behind_lines.value_or(number);
 }
 
+// Returns how much of the file was written before the program first saw it.
+int64_t old_bytes(Turn& turn, const FileInfo& file) {
+  const FileTable* table = turn.environment.table;
+  if (table == nullptr) return file.size;
+  const int64_t size =
+      table->quiet_size(turn.key.path, turn.marks().new_since_ns()).value_or(file.size);
+  return size <= file.size ? size : 0;  // A shorter file has been truncated since.
+}
+
 }  // namespace
 
 int64_t published_position(const PositionsFile& positions, const PositionKey& key) {
@@ -112,8 +121,9 @@ std::optional<StartPosition> find_start_position(Turn& turn, const FoundFile& fo
     return bytes ? std::optional(StartPosition{.offset = *bytes}) : std::nullopt;
   }
   offset = std::min(offset, file.size);
-  return StartPosition{
-      .offset = offset, .skips_lines = offset == 0 && is_from_end, .is_new = is_new};
+  return StartPosition{.offset = offset,
+                       .skipped_bytes = offset == 0 && is_from_end ? old_bytes(turn, file) : 0,
+                       .is_new = is_new};
 }
 
 }  // namespace alloy::file_tail

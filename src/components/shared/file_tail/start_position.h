@@ -16,8 +16,8 @@ int64_t stored_position(const Turn& turn);
 // Says where to begin the first file of a target that has no marks.
 struct StartPosition {
   int64_t offset = 0;
-  bool skips_lines = false;  // Reading begins after the last complete line.
-  bool is_new = false;       // Recently rotated files are read too.
+  int64_t skipped_bytes = 0;  // Reading begins after the last complete line within these.
+  bool is_new = false;        // Recently rotated files are read too.
 };
 // Returns nothing if the file must be left alone, because its position can't be understood.
 std::optional<StartPosition> find_start_position(Turn& turn, const FoundFile& found);

@@ -23,12 +23,6 @@ bool is_missed_by(const FileSearch& search, const PositionKey& key, const FileIn
   return search.find_pattern(key, table).has_value();
 }
 
-bool is_older_than(const std::string& path, Duration age) {
-  const auto info = inspect(path);
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return info && Duration(info->modified_ns) < now - age;
-}
-
 }  // namespace
 
 TailedTargets::TailedTargets(TargetsOptions options)
@@ -162,6 +156,7 @@ bool TailedTargets::reconcile(const FileSearch& search) {
     }
   }
   finish_removed(hanging);
+  if (is_first) save_route();
   return is_complete_ && !awaits_mount_ && awaited_.empty();
 }
 
@@ -182,13 +177,15 @@ void TailedTargets::leave_out_quiet(Labels& wanted, Duration age_max,
   if (age_max == Duration::zero()) return;
   std::erase_if(wanted, [&](const auto& entry) {
     const PositionKey& key = entry.first;
-    if (hanging.concern(key.path) || !is_older_than(key.path, age_max)) return false;
-    if (!find_target(key)) return !has_unread_rest(key);
+    if (hanging.concern(key.path)) return false;
     const auto file = inspect(key.path);
+    if (!file || Duration(file_time_now() - file->modified_ns) <= age_max) return false;
+    if (options_.table != nullptr) options_.table->note_quiet(key.path, file->size);
+    if (!find_target(key)) return !has_unread_rest(key);
     const MutexLock lock(mutex_);
     const auto tail = tails_.find(key);
     return tail == tails_.end() ||
-           (file && tail->second->durable() == Tail::Durable{file->inode, file->size});
+           tail->second->durable() == Tail::Durable{file->inode, file->size};
   });
 }
 
@@ -210,7 +207,7 @@ void TailedTargets::retire_others(const Labels& wanted, const HangingMounts& han
       if (wanted.contains(key) || !is_removed(key))
         tail->route().come_back();
       else if (!inspect(key.path))
-        tail->route().leave();
+        tail->route().leave(cause_of_removal(key.path));
     }
   }
   for (auto entry = tails_.begin(); entry != tails_.end();) {
@@ -230,7 +227,8 @@ void TailedTargets::retire_others(const Labels& wanted, const HangingMounts& han
       ++entry;
       continue;
     }
-    if (!is_wanted && is_removed(entry->first)) entry->second->route().leave();
+    if (!is_wanted && is_removed(entry->first))
+      entry->second->route().leave(cause_of_removal(path));
     const auto excludes = [&](const Glob& pattern) { return pattern.matches(path); };
     if (!there && there.error().kind() == ErrorKind::not_found && !is_wanted)
       entry->second->linger();

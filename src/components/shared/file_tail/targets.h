@@ -143,6 +143,8 @@ class TailedTargets {
   bool awaits_targets() const;
   void note_followed(std::span<const PositionKey> former, const HangingMounts& hanging);
   void save_route();
+  static outgoing::ReaderRoute::Cause cause_of_removal(const std::string& path);
+  bool has_lost_rule() const;
   void leave_rest(Tail& tail);
   bool is_removed(const PositionKey& key) const;
   void finish_removed(const HangingMounts& hanging);
@@ -238,6 +240,7 @@ class TailedTargets {
   mutable Losses losses_ GUARDED_BY(mutex_);  // The losses of removed targets.
   // The key of the route in the data folder. It stays the last run's until removed_ is settled.
   std::string saved_route_ GUARDED_BY(mutex_);
+  std::optional<std::string> saved_rules_ GUARDED_BY(mutex_);
   bool keeps_route_ GUARDED_BY(mutex_) = true;
 };
 

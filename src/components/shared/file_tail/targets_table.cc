@@ -1,8 +1,11 @@
 // This part of TailedTargets deals with the program's table of files.
 #include <algorithm>
 
+#include <fmt/ranges.h>
+
 #include "base/file.h"
 #include "base/system/private_storage.h"
+#include "base/text.h"
 #include "components/shared/cursors/position_labels.h"
 #include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/start_position.h"
@@ -22,9 +25,13 @@ bool is_known(const std::string& path, const TargetsOptions& component) {
 // A container gets 2 s to stop after its pod was deleted by force, and the kubelet may be slow.
 constexpr Duration last_words_time = 10s;
 
-bool is_of_running_container(const std::string& path) {
+bool is_of_container(const std::string& path) {
   static const Glob layout = *Glob::parse("/**/pods/*_*_*/*/[0-9]*.log");
-  if (!layout.matches(behind_links(path))) return false;
+  return layout.matches(behind_links(path));
+}
+
+bool is_of_running_container(const std::string& path) {
+  if (!is_of_container(path)) return false;
   const auto file = open_file(path);
   return file && has_writer(file->get()) != false;
 }
@@ -183,14 +190,30 @@ void TailedTargets::count_gone(std::vector<PositionKey> logs) {
 void TailedTargets::save_route() {
   const outgoing::LineOwner owner = options_.route.owner();
   if (!owner) return;
+  const std::string rules = fmt::to_string(fmt::join(options_.route.rules(), "\n"));
   MutexLock lock(mutex_);
-  if (keeps_route_ || *owner == saved_route_) return;
+  if (keeps_route_ || (*owner == saved_route_ && rules == saved_rules_)) return;
   const Retired retired = retired_;
   lock.unlock();
   // Otherwise, the next start would finish them for this route.
   for (const auto& [key, tail] : retired) leave_rest(*tail);
   lock.lock();
   if (replace_private_file(options_.data_folder + "/route", *owner)) saved_route_ = *owner;
+  if (replace_private_file(options_.data_folder + "/rules", rules)) saved_rules_ = rules;
+}
+
+// Tells whether a stage of the last run is gone or changed. If that run hasn't said which it had,
+// any may be.
+bool TailedTargets::has_lost_rule() const {
+  const auto former = read_file(options_.data_folder + "/rules");
+  return !former ||
+         (!former->empty() && !std::ranges::includes(options_.route.rules(), split(*former, '\n'),
+                                                     std::less<std::string_view>()));
+}
+
+outgoing::ReaderRoute::Cause TailedTargets::cause_of_removal(const std::string& path) {
+  using enum outgoing::ReaderRoute::Cause;
+  return is_of_container(path) && !is_of_running_container(path) ? has_ended : may_be_unwanted;
 }
 
 // A search misses a file during its rotation. The table also has the patterns of other sources.
@@ -209,8 +232,10 @@ void TailedTargets::leave_rest(Tail& tail) {
   tail.give_up();
   lock.unlock();
   if (!is_behind && (mounts_.hanging().concern(key.path) || !has_unread_rest(key))) return;
-  options_.logger.warn("the rest of a removed target is left, since its destination is gone",
-                       {{"path", key.path}});
+  if (options_.table != nullptr && options_.table->is_awaited(key.path)) return;
+  options_.logger.warn(
+      "the rest of a removed target is left, since its destination or a stage is gone",
+      {{"path", key.path}});
   lock.lock();
   ++losses_.vanished;
 }
@@ -220,12 +245,14 @@ void TailedTargets::begin_removed(const PositionKey& key, const FileInfo& file) 
   const bool is_there = inspect(key.path).has_value();
   const bool has_other_tenant =
       options_.route.replaces(read_file(options_.data_folder + "/route").value_or(""));
+  // A target may have been removed together with the stages that masked its lines.
+  const bool may_be_unmasked =
+      cause_of_removal(key.path) != outgoing::ReaderRoute::Cause::has_ended && has_lost_rule();
   MutexLock lock(mutex_);
   const auto& settings = settings_of(key.path);
   const auto excludes = [&](const Glob& pattern) { return pattern.matches(key.path); };
   if (std::ranges::any_of(settings->excluded, excludes)) return;
-  // A pattern may have been removed together with the stages that masked its lines.
-  if (!labels || !is_there || has_other_tenant || previous_->searches_itself()) {
+  if (!labels || !is_there || has_other_tenant || may_be_unmasked || previous_->searches_itself()) {
     ++losses_.vanished;
     options_.logger.warn("a removed target was not read to its end", {{"path", key.path}});
     return;

@@ -4,6 +4,7 @@
 
 #include "base/formats/unicode.h"
 #include "base/text.h"
+#include "component/log_readers.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "components/shared/line_joiner.h"
 #include "schema/encode.h"
@@ -77,6 +78,13 @@ Result<> RecordMaker::update(const Arguments& arguments) {
   TRY(rules->attributes, compile_all(arguments.attributes));
   TRY(rules->resource, compile_all(arguments.resource));
   rules->has_memory = rules->pattern || rules->chain->flush_interval();
+  for (const auto& each : arguments.operators) {
+    Arguments alone;
+    alone.operators = {each};
+    rules->digests.merge(outgoing::digests_of<Arguments>({alone}));
+  }
+  auto* const readers = options_.services.find<LogReaders>();
+  const auto pause = given_ && readers != nullptr ? readers->pause() : nullptr;
   given_ = std::move(given);
   RulesPointer former;
   Sources sources;

@@ -30,6 +30,7 @@ class RecordMaker final : public LogsReceiver, public outgoing::LeadsLinesToDest
   outgoing::OutputIdentity line_destinations() const override {
     return forwarder_->destinations(otlp::Signal::logs);
   }
+  outgoing::LineRules line_rules() const override { return rules()->digests; }
 
   // Fails for arguments that can't be; the old ones hold then.
   Result<> update(const Arguments& arguments);
@@ -47,6 +48,7 @@ class RecordMaker final : public LogsReceiver, public outgoing::LeadsLinesToDest
   // The immutable settings from the arguments.
   struct Rules {
     Arguments arguments;
+    outgoing::LineRules digests;
     std::unique_ptr<FileInspector> inspector;
     std::unique_ptr<operators::Chain> chain;
     std::optional<operators::RecordPattern> pattern;

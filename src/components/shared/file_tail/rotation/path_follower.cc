@@ -160,8 +160,8 @@ void PathFollower::begin_first(FoundFile found) {
   int64_t begun = std::max(folder_.changed_ns().value_or(0), found.info.born_ns);
   if (begun < folder_.now_ns()) ++begun;  // No new file can get that timestamp any more.
   if (!files_.add(std::move(found), start->offset, begun)) return;
-  if (start->skips_lines && !is_archive(files_.last().descriptor())) {
-    if (const auto skipped = files_.last().skip_lines(); !skipped)
+  if (start->skipped_bytes > 0 && !is_archive(files_.last().descriptor())) {
+    if (const auto skipped = files_.last().skip_lines(start->skipped_bytes); !skipped)
       turn_.report_once("failed to find the last line", skipped.error().message());
   }
   taking.unlock();

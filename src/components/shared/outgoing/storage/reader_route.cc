@@ -1,5 +1,7 @@
 #include "components/shared/outgoing/storage/reader_route.h"
 
+#include <algorithm>
+
 #include "component/log_readers.h"
 #include "components/shared/outgoing/storage/served_by.h"
 #include "components/shared/outgoing/storage/stored_data.h"
@@ -44,13 +46,17 @@ SourceRoute::Followed SourceRoute::follow() {
   if (version && version == version_) return {owner_};
   version_.reset();
   std::string present = route_.key();
-  if (is_undecided() && has_replacement({*owner_}, {present})) {
+  LineRules rules = route_.rules();
+  const bool has_lost_rule = !std::ranges::includes(rules, rules_);
+  if (is_undecided() && (has_lost_rule || has_replacement({*owner_}, {present}))) {
     const SteadyTime now = real_clock().steady();
     if (!waiting_since_) waiting_since_ = now;
-    if (now - *waiting_since_ < wait_max) return {.owner = owner_, .is_replaced = true};
+    if (now - *waiting_since_ < wait_max)
+      return {.owner = owner_, .is_replaced = true, .has_lost_rule = has_lost_rule};
   }
   waiting_since_.reset();
   version_ = version;
+  rules_ = std::move(rules);
   if (present != *owner_) owner_ = std::make_shared<std::string>(std::move(present));
   return {owner_};
 }
@@ -87,10 +93,15 @@ Task<Result<LineOwner>> ReaderRoute::await_owner(StopToken stop) const {
   co_return found;
 }
 
-void ReaderRoute::leave() {
-  LineOwner present = source_.follow().owner;
+void ReaderRoute::leave(Cause cause) {
+  // Every route counts as a replacement of this one.
+  static const LineOwner nobody =
+      std::make_shared<std::string>(reader_key_of({{.tenant = "~nobody"}}));
+  const SourceRoute::Followed followed = source_.follow();
   const MutexLock lock(mutex_);
-  if (!last_owner_) last_owner_ = std::move(present);
+  if (!last_owner_)
+    last_owner_ =
+        followed.has_lost_rule && cause == Cause::may_be_unwanted ? nobody : followed.owner;
 }
 
 void ReaderRoute::come_back() {

@@ -1,6 +1,6 @@
 // Keeps the lines of a target from the tenant that a reload gives to other targets. A reload
 // changes a writer before the source in front of it. So the readers of logs wait after a tenant
-// has been replaced, until their source has applied the targets of that reload.
+// has been replaced or a stage removed, until their source has applied the targets of that reload.
 #pragma once
 
 #include <functional>
@@ -42,6 +42,7 @@ class SourceRoute {
   void end() { subscription_.reset(); }
   std::string key() const { return route_.key(); }
   bool replaces(const std::string& former_key) const { return route_.replaces(former_key); }
+  LineRules rules() const { return route_.rules(); }
 
   // Returns whom lines belong to that are read now, or null if the readers have to wait.
   LineOwner owner();
@@ -53,7 +54,7 @@ class SourceRoute {
 
   // Tells whether the readers may be those of a former configuration.
   bool is_undecided() const;
-  // Tells whether they wait for that reason, because a destination has been replaced.
+  // Tells whether they wait for that reason, because a destination or a rule has been replaced.
   bool awaits_targets() { return follow().is_replaced; }
 
  private:
@@ -61,6 +62,7 @@ class SourceRoute {
   struct Followed {
     LineOwner owner;
     bool is_replaced = false;
+    bool has_lost_rule = false;
   };
   Followed follow();
 
@@ -72,6 +74,7 @@ class SourceRoute {
   Mutex mutex_;
   std::vector<LogsReceiverPointer> receivers_ GUARDED_BY(mutex_);
   LineOwner owner_ GUARDED_BY(mutex_) = std::make_shared<std::string>();
+  LineRules rules_ GUARDED_BY(mutex_);  // They change together with the owner.
   // The owner is the present key as long as StoredData has this version of the destinations.
   std::optional<uint64_t> version_ GUARDED_BY(mutex_);
   std::optional<SteadyTime> waiting_since_ GUARDED_BY(mutex_);
@@ -89,7 +92,9 @@ class ReaderRoute {
   // Waits for owner(). Only a stop makes it fail.
   Task<Result<LineOwner>> await_owner(StopToken stop) const;
   // The target is gone, so the rest of its log never follows to another tenant.
-  void leave();
+  // If the user may have removed it, it is also cut off by a rule that goes in the same reload.
+  enum class Cause : unsigned char { has_ended, may_be_unwanted };
+  void leave(Cause cause = Cause::has_ended);
   void come_back();
   // Returns nothing unless the target has left.
   std::optional<std::string> last_owner() const;
