@@ -240,13 +240,20 @@ class Files(Tenants):
         self.assertEqual(self.alloy.stop(), 0)
         self.assertEqual(self.lines_of("b", "long")[:1], [])
 
-    def check_removed_masking(self, source, change):
+    def check_removed_masking(self, source, change, by_processor=False):
         """`change` gets a configuration that lacks both a file and the stage that masks it."""
         mask = 'stage.replace {\nexpression = "(secret)"\nreplace = "hidden"\n}'
+        statement = '`replace_pattern(body, "secret", "hidden")`'
         operator = 'operators = [{type = "add", field = "body", value = "long hidden "}]\nstart_at'
 
         def config(name, is_masked):
             text = self.config(source, name, "a", "a").replace("batch_wait", SMALL_QUEUE)
+            if by_processor:
+                return text.replace("otelcol.exporter.loki.out.input", "otelcol.processor.transform.mask.input") + f'''
+                    otelcol.processor.transform "mask" {{
+                        log_statements {{\ncontext = "log"\nstatements = [{statement if is_masked else ""}]\n}}
+                        output {{ logs = [otelcol.exporter.loki.out.input] }}
+                    }}'''
             if source is filelog:
                 return text.replace("start_at", operator) if is_masked else text
             return text.replace("loki.write.out.receiver", "loki.process.mask.receiver") + f'''
@@ -265,6 +272,9 @@ class Files(Tenants):
     @for_each(FILES)
     def a_file_that_is_removed_with_its_masking_is_not_read_on(self, source):
         self.check_removed_masking(source, lambda config: self.assertEqual(self.alloy.reload(config)[0], 200))
+
+    def test_a_processor_counts_as_masking_too(self):
+        self.check_removed_masking(filelog, lambda config: self.assertEqual(self.alloy.reload(config)[0], 200), by_processor=True)
 
     def test_a_restart_does_not_unmask_a_removed_file_either(self):
         def restart(config):

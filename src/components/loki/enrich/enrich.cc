@@ -105,7 +105,7 @@ class Receiver final : public LinesRelay {
   Receiver(SeriesStore& store, const Options& component) : LinesRelay(component), store_(store) {}
 
   void configure(Arguments arguments) {
-    set_next({arguments.forward_to});
+    set_next({arguments.forward_to}, {});  // It only adds labels.
     const MutexLock lock(mutex_);
     enrichment_ = std::make_shared<Enrichment>(store_, std::move(arguments));
   }

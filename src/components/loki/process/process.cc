@@ -114,10 +114,10 @@ Result<> Process::update(Arguments arguments) {
                                    store_, clock(), options().services.find<MemoryBudget>()));
     stages_ = std::move(stages);
   }
-  outgoing::LineRoute::Next next{.receivers = std::move(arguments.forward_to),
-                                 .rules = outgoing::digests_of(stages_->stages)};
+  outgoing::LineRoute::Next next{.receivers = std::move(arguments.forward_to)};
   add_tenants(stages_->stages, next.tenants);
-  processor_->configure(std::move(pipeline), std::move(next));
+  processor_->configure(std::move(pipeline), std::move(next),
+                        outgoing::digests_of(stages_->stages));
   wake_->notify();
   std::exchange(updated_, StopSource()).request_stop();
   set_exports({.receiver = processor_});

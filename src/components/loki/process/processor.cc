@@ -36,7 +36,8 @@ Processor::Processor(SeriesStore& store, const Options& component)
 
 Processor::~Processor() = default;
 
-void Processor::configure(std::unique_ptr<Pipeline> pipeline, outgoing::LineRoute::Next next) {
+void Processor::configure(std::unique_ptr<Pipeline> pipeline, outgoing::LineRoute::Next next,
+                          outgoing::RuleDigests rules) {
   const auto install = [&] {
     if (pipeline == nullptr) return;
     const MutexLock lock(mutex_);
@@ -51,7 +52,7 @@ void Processor::configure(std::unique_ptr<Pipeline> pipeline, outgoing::LineRout
     installed_->pipeline = std::move(pipeline);
     announced_flush_.reset();
   };
-  set_next(std::move(next), [&] { deferred_.run(install); });
+  set_next(std::move(next), std::move(rules), [&] { deferred_.run(install); });
 }
 
 bool Processor::send_held() {

@@ -24,7 +24,8 @@ class Processor final : public LinesRelay {
 
   // A null pipeline leaves the present one. What the old one still holds back goes to the old
   // receivers, or to the new ones if those refuse it.
-  void configure(std::unique_ptr<Pipeline> pipeline, outgoing::LineRoute::Next next);
+  void configure(std::unique_ptr<Pipeline> pipeline, outgoing::LineRoute::Next next,
+                 outgoing::RuleDigests rules);
   // Passes on lines whose time has come. Errors are those of the receivers, which get the lines
   // again the next time.
   Result<> flush() {

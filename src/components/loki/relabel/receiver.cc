@@ -22,7 +22,7 @@ Receiver::Receiver(SeriesStore& store, const Options& component)
 
 void Receiver::configure(RelabelRulesPointer rules, std::vector<LogsReceiverPointer> forward_to,
                          size_t cache_size_max) {
-  set_next({.receivers = std::move(forward_to), .rules = outgoing::digests_of(rules->rules())});
+  set_next({std::move(forward_to)}, outgoing::digests_of(rules->rules()));
   const MutexLock lock(mutex_);
   cache_size_max_ = cache_size_max;
   if (!rules_ || !(*rules_ == *rules)) {

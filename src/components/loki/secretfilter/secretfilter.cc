@@ -113,8 +113,7 @@ class Receiver final : public LinesRelay {
 
   void configure(Arguments arguments, std::shared_ptr<const Detector> detector) {
     auto receivers = std::exchange(arguments.forward_to, {});
-    set_next(
-        {.receivers = std::move(receivers), .rules = outgoing::digests_of<Arguments>({arguments})});
+    set_next({std::move(receivers)}, outgoing::digests_of<Arguments>({arguments}));
     const MutexLock lock(mutex_);
     detector_ = std::move(detector);
     arguments_ = std::move(arguments);

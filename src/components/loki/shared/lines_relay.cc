@@ -6,18 +6,19 @@ namespace alloy::loki {
 
 LinesRelay::LinesRelay(const Options& component)
     : LogsRelay(component.global_id() + ".receiver"),
+      LineRules(component.services),
       stored_(component.services.find<outgoing::StoredData>()),
-      readers_(component.services.find<LogReaders>()),
       route_(stored_) {}
 
-void LinesRelay::set_next(outgoing::LineRoute::Next next, const std::function<void()>& change) {
+void LinesRelay::set_next(outgoing::LineRoute::Next next, outgoing::RuleDigests rules,
+                          const std::function<void()>& change) {
   if (stored_ != nullptr && !holding_) {
     holding_ = stored_->hold_lines([weak = weak_from_this()] {
       const auto self = weak.lock();
       return self && self->send_held();
     });
   }
-  const auto pause = readers_ != nullptr && route_.loses_rule(next) ? readers_->pause() : nullptr;
+  announce_rules(std::move(rules), next.receivers);
   route_.announce(next);
   if (change) change();
   fanout().set_receivers(next.receivers);

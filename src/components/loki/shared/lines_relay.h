@@ -7,24 +7,25 @@
 #include <string>
 
 #include "component/component.h"
-#include "component/log_readers.h"
 #include "components/shared/outgoing/storage/line_route.h"
+#include "components/shared/outgoing/storage/line_rules.h"
 
 namespace alloy::loki {
 
 // It has to be owned by a shared_ptr.
 class LinesRelay : public LogsRelay,
                    public outgoing::LeadsLinesToDestinations,
+                   public outgoing::LineRules,
                    public std::enable_shared_from_this<LinesRelay> {
  public:
   explicit LinesRelay(const Options& component);
 
   outgoing::OutputIdentity line_destinations() const final { return route_.destinations(); }
-  outgoing::LineRules line_rules() const final { return route_.rules(); }
 
  protected:
   // `change` is called when the lines that were held for the former receivers have left.
-  void set_next(outgoing::LineRoute::Next next, const std::function<void()>& change = nullptr);
+  void set_next(outgoing::LineRoute::Next next, outgoing::RuleDigests rules,
+                const std::function<void()>& change = nullptr);
   Result<> pass_on(const LogBatch& batch) { return fanout().receive(batch); }
   const outgoing::LineRoute& route() const { return route_; }
 
@@ -35,8 +36,7 @@ class LinesRelay : public LogsRelay,
   // place of one. Returns whether there were any. It is called on any thread.
   virtual bool send_held() = 0;
 
-  outgoing::StoredData* const stored_;  // These two may be null.
-  LogReaders* const readers_;
+  outgoing::StoredData* const stored_;  // May be null.
   outgoing::LineRoute route_;
   std::shared_ptr<void> holding_;  // See StoredData::hold_lines().
 };

@@ -8,6 +8,7 @@
 #include "components/otelcol/shared/processing/converter_component.h"
 #include "components/otelcol/shared/processing/item_counts.h"
 #include "components/shared/outgoing/storage/line_route.h"
+#include "components/shared/outgoing/storage/line_rules.h"
 #include "components/shared/outgoing/storage/owners.h"
 #include "components/shared/outgoing/storage/stored_data.h"
 #include "components/shared/outgoing/storage/withholding.h"
@@ -36,10 +37,13 @@ LineFormat format_of(const otlp::Attributes& attributes, const otlp::Attributes&
   return name == "logfmt" ? LineFormat::logfmt : name == "raw" ? LineFormat::raw : LineFormat::json;
 }
 
-class Input final : public ExportedReceiver<otlp::Batch>, public LeadsToDestinations {
+class Input final : public ExportedReceiver<otlp::Batch>,
+                    public LeadsToDestinations,
+                    public outgoing::LineRules {
  public:
   explicit Input(const Options& options)
       : ExportedReceiver(options.global_id() + ".input"),
+        LineRules(options.services),
         store_(options.services.get<SeriesStore>()),
         clock_(options.clock),
         metrics_(options.metrics),
@@ -58,6 +62,7 @@ class Input final : public ExportedReceiver<otlp::Batch>, public LeadsToDestinat
         route_(options.services.find<outgoing::StoredData>()) {}
 
   void configure(Arguments arguments) {
+    announce_rules({}, arguments.forward_to);
     route_.announce({arguments.forward_to});
     fanout_.set_receivers(arguments.forward_to);
     route_.set({std::move(arguments.forward_to)});

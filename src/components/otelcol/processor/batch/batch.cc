@@ -241,10 +241,17 @@ namespace alloy::otelcol {
 template <>
 class ProcessorInput<processor_batch::BatchProcessor> final : public JoiningConsumer,
                                                               public otlp::ReadsClient,
-                                                              public LeadsToDestinations {
+                                                              public LeadsToDestinations,
+                                                              public outgoing::LineRules {
  public:
-  explicit ProcessorInput(std::shared_ptr<processor_batch::BatchProcessor> processor)
-      : processor_(std::move(processor)) {}
+  ProcessorInput(std::shared_ptr<processor_batch::BatchProcessor> processor,
+                 const Services& services)
+      : LineRules(services), processor_(std::move(processor)) {}
+  // Batching changes no line, so its own arguments are no rule.
+  void announce_rules(const outgoing::RuleDigests& /*own*/,
+                      const std::vector<ConsumerPointer>& next) {
+    LineRules::announce_rules({}, next);
+  }
   Result<> receive(const otlp::Batch& batch) override { return processor_->receive_input(batch); }
   otlp::ClientKeys client_keys() const override { return processor_->client_keys(); }
   bool joins_all() const override { return processor_->joins_all(); }

@@ -4,7 +4,6 @@
 
 #include "base/formats/unicode.h"
 #include "base/text.h"
-#include "component/log_readers.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "components/shared/line_joiner.h"
 #include "schema/encode.h"
@@ -51,7 +50,8 @@ void move_cut_character(std::string& line, const operators::Chain& chain,
 }  // namespace
 
 RecordMaker::RecordMaker(const Options& options, std::shared_ptr<Forwarder> forwarder)
-    : options_(options),
+    : LineRules(options.services),
+      options_(options),
       store_(options.services.get<SeriesStore>()),
       forwarder_(std::move(forwarder)),
       ended_early_(options.metrics.counter(
@@ -78,13 +78,9 @@ Result<> RecordMaker::update(const Arguments& arguments) {
   TRY(rules->attributes, compile_all(arguments.attributes));
   TRY(rules->resource, compile_all(arguments.resource));
   rules->has_memory = rules->pattern || rules->chain->flush_interval();
-  for (const auto& each : arguments.operators) {
-    Arguments alone;
-    alone.operators = {each};
-    rules->digests.merge(outgoing::digests_of<Arguments>({alone}));
-  }
-  auto* const readers = options_.services.find<LogReaders>();
-  const auto pause = given_ && readers != nullptr ? readers->pause() : nullptr;
+  std::vector<Arguments> single_operators;
+  for (const auto& each : arguments.operators) single_operators.emplace_back().operators = {each};
+  announce_rules(outgoing::digests_of(single_operators), arguments.output.logs);
   given_ = std::move(given);
   RulesPointer former;
   Sources sources;

@@ -19,18 +19,20 @@
 #include "components/otelcol/shared/receiving/forwarder.h"
 #include "components/shared/line_holds.h"
 #include "components/shared/outgoing/storage/line_route.h"
+#include "components/shared/outgoing/storage/line_rules.h"
 #include "signals/logs_receiver.h"
 
 namespace alloy::otelcol::receiver_filelog {
 
-class RecordMaker final : public LogsReceiver, public outgoing::LeadsLinesToDestinations {
+class RecordMaker final : public LogsReceiver,
+                          public outgoing::LeadsLinesToDestinations,
+                          public outgoing::LineRules {
  public:
   RecordMaker(const Options& options, std::shared_ptr<Forwarder> forwarder);
 
   outgoing::OutputIdentity line_destinations() const override {
     return forwarder_->destinations(otlp::Signal::logs);
   }
-  outgoing::LineRules line_rules() const override { return rules()->digests; }
 
   // Fails for arguments that can't be; the old ones hold then.
   Result<> update(const Arguments& arguments);
@@ -48,7 +50,6 @@ class RecordMaker final : public LogsReceiver, public outgoing::LeadsLinesToDest
   // The immutable settings from the arguments.
   struct Rules {
     Arguments arguments;
-    outgoing::LineRules digests;
     std::unique_ptr<FileInspector> inspector;
     std::unique_ptr<operators::Chain> chain;
     std::optional<operators::RecordPattern> pattern;

@@ -6,6 +6,7 @@
 #include "components/otelcol/shared/processing/converter_component.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "components/shared/outgoing/storage/line_route.h"
+#include "components/shared/outgoing/storage/line_rules.h"
 #include "components/shared/outgoing/storage/withholding.h"
 #include "signals/otlp/messages.h"
 #include "signals/otlp/request_budget.h"
@@ -32,14 +33,19 @@ struct Exports {
 };
 
 class Converter final : public ExportedReceiver<LogBatch>,
-                        public outgoing::LeadsLinesToDestinations {
+                        public outgoing::LeadsLinesToDestinations,
+                        public outgoing::LineRules {
  public:
   explicit Converter(const Options& options)
       : ExportedReceiver(options.global_id() + ".receiver"),
+        LineRules(options.services),
         store_(options.services.get<SeriesStore>()),
         clock_(options.clock),
         outputs_(options) {}
-  void configure(const Arguments& arguments) { outputs_.set(arguments.output); }
+  void configure(const Arguments& arguments) {
+    announce_rules({}, arguments.output.logs);
+    outputs_.set(arguments.output);
+  }
   outgoing::OutputIdentity line_destinations() const override {
     return outputs_.destinations(otlp::Signal::logs);
   }

@@ -18,6 +18,7 @@
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/processing/data_error.h"
 #include "components/otelcol/shared/processing/item_counts.h"
+#include "components/shared/outgoing/storage/line_rules.h"
 #include "signals/otlp/batch_cost.h"
 #include "signals/otlp/client_keys.h"
 
@@ -136,10 +137,13 @@ Result<> Processor<ArgumentsType>::pass(const otlp::Batch& batch) {
 
 // A processor exports this consumer, which passes telemetry to it.
 template <class ProcessorType>
-class ProcessorInput final : public Consumer, public otlp::ReadsClient, public LeadsToDestinations {
+class ProcessorInput final : public Consumer,
+                             public otlp::ReadsClient,
+                             public LeadsToDestinations,
+                             public outgoing::LineRules {
  public:
-  explicit ProcessorInput(std::shared_ptr<ProcessorType> processor)
-      : processor_(std::move(processor)) {}
+  ProcessorInput(std::shared_ptr<ProcessorType> processor, const Services& services)
+      : LineRules(services), processor_(std::move(processor)) {}
   Result<> receive(const otlp::Batch& batch) override { return processor_->receive_input(batch); }
   otlp::ClientKeys client_keys() const override { return processor_->client_keys(); }
   outgoing::OutputIdentity destinations(otlp::Signal signal) const override {
@@ -162,9 +166,11 @@ class ProcessorComponent final
   explicit ProcessorComponent(Options options)
       : ComponentWith<Arguments, ConsumerExports>(std::move(options)),
         processor_(std::make_shared<ProcessorType>(this->options())),
-        input_(std::make_shared<ProcessorInput<ProcessorType>>(processor_)) {}
+        input_(std::make_shared<ProcessorInput<ProcessorType>>(processor_,
+                                                               this->options().services)) {}
 
   Result<> update(Arguments arguments) override {
+    announce_rules(arguments);
     TRY(processor_->configure(arguments));
     processor_->set_outputs(arguments.output);
     processor_->on_configured();
@@ -179,8 +185,17 @@ class ProcessorComponent final
   }
 
  private:
+  // All arguments but the outputs count as one rule.
+  void announce_rules(Arguments& arguments) {
+    auto output = std::exchange(arguments.output, {});
+    outgoing::RuleDigests rules;
+    if (!output.logs.empty()) rules = {outgoing::digest_of_rule(schema_of<Arguments>, &arguments)};
+    input_->announce_rules(std::move(rules), output.logs);
+    arguments.output = std::move(output);
+  }
+
   const std::shared_ptr<ProcessorType> processor_;
-  const ConsumerPointer input_;
+  const std::shared_ptr<ProcessorInput<ProcessorType>> input_;
 };
 
 }  // namespace alloy::otelcol

@@ -21,6 +21,20 @@ std::string read_both(Run& run, Tail& other) {
 
 }  // namespace
 
+TEST_CASE("a link that replaces a removed target doesn't read its open file again") {
+  const TestFolder folder;
+  folder.write("one\n");
+  run_steps(folder, {"ln -s . link"});
+  Run run(folder);
+  run.read();
+  run.tail->retire(*inspect(folder.log));
+  const auto next = run.make_tail(PositionKey{folder.path + "/link/a.log", "{}"});
+  run.read_with(*next);
+  for (ReadBuffers buffers; !run.tail->work(buffers).is_over;) run.clock.advance(1s);
+  folder.write("two\n");
+  CHECK(run.read_with(*next) == "one two ");
+}
+
 TEST_CASE("a file that is renamed to the path of another target is read on there") {
   const TestFolder folder;
   const std::string draft = folder.log + ".tmp~";

@@ -362,7 +362,8 @@ Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, Gro
   if (is_draft || awaits_its_log(found, turn, growth)) return {.has_to_wait = true};
   if (const auto other = turn.environment.open_files.find_other(found, turn.tail)) {
     // Each link to a file is read separately. Both paths are checked, to rule out a recent rename.
-    if (other->is_at_path(inode) && turn.state.is_at_path(inode)) return {};
+    // A link that has just taken the place of another one goes on where that one ends.
+    if (!other->is_retired() && other->is_at_path(inode) && turn.state.is_at_path(inode)) return {};
     other->ask_for(inode);
     turn.environment.wake(other);
     return {.has_to_wait = true};

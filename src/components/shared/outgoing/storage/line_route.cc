@@ -8,8 +8,6 @@
 #include "components/shared/outgoing/storage/served_by.h"
 #include "components/shared/outgoing/storage/stored_data.h"
 #include "components/shared/outgoing/storage/withholding.h"
-#include "schema/json.h"
-#include "text/digest.h"
 
 namespace alloy::outgoing {
 namespace {
@@ -61,32 +59,7 @@ std::string route_key_of(const OutputIdentity& all) {
   return reader_key_of(writers);
 }
 
-LineRules rules_behind(const LineRoute::Next& next) {
-  LineRules all = next.rules;
-  for (const LogsReceiverPointer& receiver : next.receivers)
-    if (const auto* leading = dynamic_cast<const LeadsLinesToDestinations*>(receiver.get()))
-      all.merge(leading->line_rules());
-  return all;
-}
-
 }  // namespace
-
-std::string digest_of_rule(const Schema& schema, const void* rule) {
-  std::string text;
-  (void)append_body_json(text, schema, rule);  // The text before an infinite number will do.
-  return sha256_hex(text);
-}
-
-LineRules LineRoute::rules() const {
-  MutexLock lock(mutex_);
-  const Next next = next_;
-  lock.unlock();
-  return rules_behind(next);
-}
-
-bool LineRoute::loses_rule(const Next& next) const {
-  return !std::ranges::includes(rules_behind(next), rules());
-}
 
 void LineRoute::announce(const Next& next) const {
   if (stored_ != nullptr && has_replacement({key()}, {route_key_of(destinations_behind(next))}))

@@ -9,23 +9,11 @@
 
 #include "base/mutex.h"
 #include "components/shared/outgoing/storage/destination.h"
-#include "schema/fields.h"
 #include "signals/logs_receiver.h"
 
 namespace alloy::outgoing {
 
 class StoredData;
-
-// These digests stand for the stages and rules that work on lines. Any of them may mask or drop
-// text.
-using LineRules = std::set<std::string>;
-std::string digest_of_rule(const Schema& schema, const void* rule);
-template <Structure Rule>
-LineRules digests_of(const std::vector<Rule>& rules) {
-  LineRules digests;
-  for (const Rule& rule : rules) digests.insert(digest_of_rule(schema_of<Rule>, &rule));
-  return digests;
-}
 
 // Writers implement this interface, and so do receivers that forward log lines.
 class LeadsLinesToDestinations {
@@ -33,8 +21,6 @@ class LeadsLinesToDestinations {
   virtual ~LeadsLinesToDestinations() = default;
   // The result may be empty. The function is thread-safe.
   virtual OutputIdentity line_destinations() const = 0;
-  // Returns the rules on the way to them. The function is thread-safe.
-  virtual LineRules line_rules() const { return {}; }
 };
 
 // The class is thread-safe.
@@ -43,7 +29,6 @@ class LineRoute {
   struct Next {
     std::vector<LogsReceiverPointer> receivers;
     std::vector<std::string> tenants = {};  // The component may assign these tenants to lines.
-    LineRules rules = {};
   };
 
   // `stored` may be null.
@@ -55,9 +40,6 @@ class LineRoute {
   void set(Next next);
   // Beside the writers, the result has an entry for each tenant that a stage sets for one of them.
   OutputIdentity destinations() const;
-  LineRules rules() const;
-  // Tells whether lines would pass fewer or other rules with `next`.
-  bool loses_rule(const Next& next) const;
   // Returns each writer with the tenants that stages set for it.
   using Writers = std::map<DestinationIdentity, std::set<std::string>>;
   Writers writers() const;

@@ -22,6 +22,7 @@ void SourceRoute::set_receivers(std::vector<LogsReceiverPointer> receivers, Pend
   lock.unlock();
   const auto pause = reroutes && readers_ != nullptr ? readers_->pause() : nullptr;
   if (change) change();
+  way_.announce_rules({}, receivers);
   route_.set({receivers});
   fanout_.set_receivers(receivers);
   lock.lock();
@@ -46,7 +47,7 @@ SourceRoute::Followed SourceRoute::follow() {
   if (version && version == version_) return {owner_};
   version_.reset();
   std::string present = route_.key();
-  LineRules rules = route_.rules();
+  RuleDigests rules = this->rules();
   const bool has_lost_rule = !std::ranges::includes(rules, rules_);
   if (is_undecided() && (has_lost_rule || has_replacement({*owner_}, {present}))) {
     const SteadyTime now = real_clock().steady();

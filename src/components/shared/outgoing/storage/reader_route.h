@@ -13,10 +13,7 @@
 #include "base/task.h"
 #include "component/services.h"
 #include "components/shared/outgoing/storage/line_route.h"
-
-namespace alloy {
-class LogReaders;
-}
+#include "components/shared/outgoing/storage/line_rules.h"
 
 namespace alloy::outgoing {
 
@@ -42,7 +39,7 @@ class SourceRoute {
   void end() { subscription_.reset(); }
   std::string key() const { return route_.key(); }
   bool replaces(const std::string& former_key) const { return route_.replaces(former_key); }
-  LineRules rules() const { return route_.rules(); }
+  RuleDigests rules() const { return way_.rules_on_the_way(); }
 
   // Returns whom lines belong to that are read now, or null if the readers have to wait.
   LineOwner owner();
@@ -70,11 +67,12 @@ class SourceRoute {
   LogReaders* const readers_;
   const PendingTargets pending_ = std::make_shared<char>();  // The source holds its copies.
   LogsFanout fanout_;
-  LineRoute route_{nullptr};  // No component is in front of a source.
+  LineRoute route_{nullptr};   // No component is in front of a source.
+  LineRules way_{Services()};  // set_receivers() pauses the readers by itself.
   Mutex mutex_;
   std::vector<LogsReceiverPointer> receivers_ GUARDED_BY(mutex_);
   LineOwner owner_ GUARDED_BY(mutex_) = std::make_shared<std::string>();
-  LineRules rules_ GUARDED_BY(mutex_);  // They change together with the owner.
+  RuleDigests rules_ GUARDED_BY(mutex_);  // They change together with the owner.
   // The owner is the present key as long as StoredData has this version of the destinations.
   std::optional<uint64_t> version_ GUARDED_BY(mutex_);
   std::optional<SteadyTime> waiting_since_ GUARDED_BY(mutex_);

@@ -1,0 +1,58 @@
+// Tells which stages, rules and processors work on log lines from a component on. Any of them may
+// mask or drop text, so a file that is removed together with one is not read to its end.
+#pragma once
+
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/mutex.h"
+#include "component/services.h"
+#include "schema/fields.h"
+
+namespace alloy {
+class LogReaders;
+}
+
+namespace alloy::outgoing {
+
+using RuleDigests = std::set<std::string>;
+
+std::string digest_of_rule(const Schema& schema, const void* rule);
+
+template <Structure Rule>
+RuleDigests digests_of(const std::vector<Rule>& rules) {
+  RuleDigests digests;
+  for (const Rule& rule : rules) digests.insert(digest_of_rule(schema_of<Rule>, &rule));
+  return digests;
+}
+
+// This is a base of the receivers that pass lines on. It is thread-safe.
+class LineRules {
+ public:
+  explicit LineRules(const Services& services) : readers_(services.find<LogReaders>()) {}
+  virtual ~LineRules() = default;
+
+  // A component calls this before it applies its rules. If one may be gone, the call waits for the
+  // batches that readers have under way.
+  template <class Receiver>
+  void announce_rules(RuleDigests own, const std::vector<std::shared_ptr<Receiver>>& receivers) {
+    Links next;
+    for (const auto& receiver : receivers)
+      if (auto link = std::dynamic_pointer_cast<const LineRules>(receiver)) next.insert(link);
+    replace(std::move(own), std::move(next));
+  }
+  RuleDigests rules_on_the_way() const;
+
+ private:
+  using Links = std::set<std::weak_ptr<const LineRules>, std::owner_less<>>;
+  void replace(RuleDigests own, Links next);
+
+  LogReaders* const readers_;  // It is null without a program.
+  mutable Mutex rules_mutex_;
+  RuleDigests own_ GUARDED_BY(rules_mutex_);
+  Links next_ GUARDED_BY(rules_mutex_);
+};
+
+}  // namespace alloy::outgoing
