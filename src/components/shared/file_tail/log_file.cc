@@ -75,6 +75,7 @@ Result<> LogFile::open(FoundFile found, const ReadSettings& settings) {
   if (head_.empty() && (has_text || compression_ != Compression::none))
     set_head(Head::of_file(file_.get(), compression_ == Compression::none ? position_ : size_));
   if (print_.bits() == 0 && has_text) set_print(Print::of_file(file_.get(), position_));
+  if (has_text) note_whole_text(position_);
   watch_changes();
   return {};
 }

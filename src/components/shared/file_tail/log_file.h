@@ -219,6 +219,12 @@ class LogFile {
     bool is_outdated = false;
   };
 
+  // Each run of a job may write a small log with the same beginning, end and size.
+  struct WholeText {
+    int64_t size = 0;
+    size_t hash = 0;
+  };
+
   // Describes a run of zeros with text behind it, when it was first seen, and the file's size then.
   struct Gap {
     int64_t begin = 0;
@@ -259,6 +265,8 @@ class LogFile {
   static void remove_padding(LogBatchBuilder& batch);
   Progress fail_with(const Error& error);
   bool is_content_of(int descriptor) const;
+  void note_whole_text(int64_t end);
+  bool has_other_middle() const;
   bool may_be_in_header() const { return position_ < header_bytes_max || is_untouched(); }
   void look_before_search();
   bool is_modified_since_check() const;
@@ -282,7 +290,8 @@ class LogFile {
   Compression compression_ = Compression::none;
   Print text_print_;
   Head head_;
-  Print print_;           // Describes the last bytes that were read.
+  Print print_;  // Describes the last bytes that were read.
+  std::optional<WholeText> whole_;
   int64_t begun_ns_ = 0;  // The time of the first read, or 0 if an earlier run did it.
   int64_t position_;      // All data before this offset was passed on at least once.
   int64_t scanned_;       // There is no newline between position_ and this offset.

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <unistd.h>
 
+#include "components/shared/file_tail/decoding/zero_runs.h"
 #include "components/shared/file_tail/log_file.h"
 
 namespace alloy::file_tail {
@@ -11,6 +12,18 @@ namespace {
 // the maximum time, because the writing may never pause.
 constexpr Duration rewrite_timeout = 100ms;
 constexpr Duration rewrite_time_max = 1s;
+// A log that is downloaded over itself may stall for so long, and take so long in all.
+constexpr Duration transfer_timeout = 5s;
+constexpr Duration transfer_time_max = 60s;
+
+// Returns nothing if the file is shorter, or has holes, which may be punched or filled at any time.
+std::optional<size_t> hash_of_beginning(int descriptor, int64_t size) {
+  std::string text(static_cast<size_t>(size), '\0');
+  if (::pread(descriptor, text.data(), text.size(), 0) != size ||
+      size_before_zeros(text, 1) < text.size())
+    return std::nullopt;
+  return std::hash<std::string>()(text);
+}
 
 }  // namespace
 
@@ -34,7 +47,7 @@ LogFile::Check LogFile::check() {
     has_ended_ = false;
   } else {
     // A shorter file has lost the end of the read part, and may have been written again.
-    is_same = is_same && size_ >= position_;
+    is_same = is_same && size_ >= position_ && !has_other_middle();
     if (is_same) {
       other_since_.reset();
       // The time isn't stored for an unread file, which may have lost earlier content.
@@ -49,13 +62,29 @@ LogFile::Check LogFile::check() {
 
 bool LogFile::is_being_rewritten() const {
   const SteadyTime now = environment_.clock.steady();
-  if (!other_since_ || now - grown_at_ >= rewrite_timeout) return false;
+  if (!other_since_) return false;
+  if (size_ < position_ && is_distinctive() && (size_ == 0 || head_.matches(file_.get())) &&
+      now - grown_at_ < transfer_timeout && now - *other_since_ < transfer_time_max &&
+      has_writer(file_.get()) != false)
+    return true;
+  if (now - grown_at_ >= rewrite_timeout) return false;
   // A shortened file is only expected to regain its content if enough of it was read.
   if (size_ < position_)
     return is_distinctive() && (size_ < head_.size() || head_.matches(file_.get())) &&
            now - *other_since_ < rewrite_time_max;
   const bool has_old_end = print_.bits() != 0 && print_.agrees(file_.get());
-  return has_old_end || now - *other_since_ < rewrite_time_max;
+  return now - *other_since_ < (has_old_end ? transfer_time_max : rewrite_time_max);
+}
+
+void LogFile::note_whole_text(int64_t end) {
+  const bool has_middle = end > int64_t{Head::size_max} && end <= header_bytes_max;
+  const auto hash = has_middle ? hash_of_beginning(file_.get(), end) : std::nullopt;
+  whole_ = hash ? std::optional(WholeText{end, *hash}) : std::nullopt;
+}
+
+bool LogFile::has_other_middle() const {
+  return whole_ &&
+         hash_of_beginning(file_.get(), whole_->size).value_or(whole_->hash) != whole_->hash;
 }
 
 bool LogFile::is_whole(const FileInfo& now) const {
@@ -120,6 +149,7 @@ bool LogFile::is_confirmed(Range range, std::string_view text) {
     set_head(*grown);
   }
   if (delivered_.empty()) set_print(Print::of(text, range.end));
+  note_whole_text(range.end);
   if (checked_ && range.begin < header_bytes_max)
     mark_.set_modified_ns(checked_->modified_ns);
   else if (info)

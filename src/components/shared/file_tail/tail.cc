@@ -210,7 +210,8 @@ void Tail::announce_pause() {
     LogFile& file = files_[i];
     if (file.is_open() && !file.has_ended() && !is_gone) {
       file.look();
-      const bool is_behind = turn_.is_compressed() || file.position() < file.text_size();
+      const bool is_behind =
+          is_held_back_ || turn_.is_compressed() || file.position() < file.text_size();
       // After a rotation, a container runtime may be about to open the next file.
       const bool is_rotated = !is_at_path(file.open_inode());
       if (is_behind)

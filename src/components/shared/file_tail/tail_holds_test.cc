@@ -130,6 +130,12 @@ TEST_CASE("at a stop, a line is left in its file only if that may go on") {
     folder.write("more");
     state = SourceState::paused_behind;
   }
+  SUBCASE("with refused text") {
+    folder.write("more\n");
+    holding.run.collector->is_full = true;
+    holding.run.read();
+    state = SourceState::paused_behind;
+  }
   holding.run.tail->announce_pause();
   CHECK(source_state(holding.holder->holds.at(0)) == state);
   // The collector has the line already, so a block would reach it twice.

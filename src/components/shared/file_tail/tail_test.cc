@@ -25,6 +25,43 @@ TEST_CASE("a file that was copied, truncated, written to and renamed unseen is r
   }
 }
 
+TEST_CASE("a job's log is read again if only its middle has changed") {
+  const TestFolder folder;
+  const std::string frame(2000, 'x');
+  folder.write(frame + "\npass\n" + frame + "\n");
+  Run run(folder);
+  const std::string first = run.read();
+  run_steps(folder, {"touch a.log"});
+  CHECK(run.read() == first);
+  folder.write(frame + "\nfail\n" + frame + "\n", std::ios::trunc);
+  CHECK(run.read() == first + frame + " fail " + frame + " ");
+}
+
+TEST_CASE("a log that is downloaded over itself goes on where it was") {
+  const TestFolder folder;
+  const std::string line = std::string(2000, 'x') + "\n";
+  folder.write(line + line + line);
+  Run run(folder);
+  const std::string first = run.read();
+  std::ofstream download(folder.log);
+  for (const std::string& part : {line, line, line + "new\n"}) {
+    run.read();
+    run.clock.advance(3s);
+    run.read();
+    download << part << std::flush;
+  }
+  CHECK(run.read() == first + "new ");
+}
+
+TEST_CASE("archives without an ending are unpacked") {
+  const TestFolder folder;
+  folder.write("one\n");
+  Run(folder).read();
+  run_steps(folder, {"echo two >> a.log", "gzip < a.log > a.log.2; rm a.log", "echo three > a.log",
+                     "gzip < a.log > a.log.1; rm a.log", "echo four > a.log"});
+  CHECK(Run(folder).read() == "two three four ");
+}
+
 TEST_CASE("a kill after the new content of a truncated file got its mark loses none of the old") {
   const TestFolder folder;
   folder.write("one\n");

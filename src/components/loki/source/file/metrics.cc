@@ -1,5 +1,7 @@
 #include "components/loki/source/file/metrics.h"
 
+#include "base/text.h"
+
 namespace alloy::loki::source_file {
 
 void collect(const file_tail::TailedTargets& targets, MetricFamilies& families) {
@@ -28,7 +30,8 @@ void collect(const file_tail::TailedTargets& targets, MetricFamilies& families) 
       continue;
     }
     previous = state.key.path;
-    const MetricLabels labels = {{"path", state.key.path}};
+    // Prometheus refuses a page with invalid UTF-8, and escapes keep such names apart.
+    const MetricLabels labels = {{"path", is_utf8(previous) ? previous : quote(previous)}};
     line_samples.push_back({std::string(lines), labels, read});
     add(read_bytes, "Number of bytes read.", MetricType::gauge)
         .push_back({std::string(read_bytes), labels, static_cast<double>(state.position)});

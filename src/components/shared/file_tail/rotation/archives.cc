@@ -15,9 +15,11 @@ namespace {
 struct Ending {
   std::string_view text;
   Compression compression;
+  std::string_view first_bytes;
 };
-constexpr std::array endings = {Ending{".gz", Compression::gz}, Ending{".bz2", Compression::bz2},
-                                Ending{".zst", Compression::zstd}};
+constexpr std::array endings = {Ending{".gz", Compression::gz, "\x1f\x8b\x08"},
+                                Ending{".bz2", Compression::bz2, "BZh"},
+                                Ending{".zst", Compression::zstd, "\x28\xb5\x2f\xfd"}};
 
 bool has_name(const Listing& listing, std::string_view name) {
   return std::ranges::binary_search(listing, name, {}, &DirectoryEntry::name);
@@ -25,7 +27,7 @@ bool has_name(const Listing& listing, std::string_view name) {
 
 // Splits a file name into the name without the compression suffix, and the format.
 std::pair<std::string_view, Compression> split_ending(std::string_view name) {
-  for (const auto& [ending, compression] : endings)
+  for (const auto& [ending, compression, first_bytes] : endings)
     if (name.ends_with(ending)) return {name.substr(0, name.size() - ending.size()), compression};
   return {name, Compression::none};
 }
@@ -64,7 +66,10 @@ int64_t latest_change(const FileInfo& info) {
 // Tells whether the archive's original still exists. The content is compared, because a plain file
 // with that name may be left over from before compression was enabled.
 bool is_beside_its_original(const FoundFile& archive) {
-  const auto plain = open_file(std::string(split_ending(archive.path).first));
+  std::string original(split_ending(archive.path).first);
+  if (archive.path.ends_with(".s")) original.back() = 'u';  // This is the way of svlogd.
+  if (original == archive.path) return false;
+  const auto plain = open_file(original);
   if (!plain) return false;
   if (has_writer(archive.file.get()) == true) return true;
   ArchiveReader reader(archive);
@@ -107,14 +112,14 @@ std::vector<Archive> find_archives(const RotationContext& around, int64_t writte
     const auto pick = [&](const Listing& listing) {
       return around.pick(listing, name, [&](std::string_view other) {
         const auto [original, compression] = split_ending(other);
-        return compression != Compression::none &&
-               (original == name || around.fits(name, original));
+        if (compression == Compression::none) return is_clearly_rotated_name(name, other);
+        return original == name || around.fits(name, original);
       });
     };
     const auto is_wanted = [&](const FoundFile& file) {
       return (latest_change(file.info) > written_after_ns ||
               file.info.born_ns > or_made_after_ns) &&
-             !is_beside_its_original(file);
+             compression_of(file) != Compression::none && !is_beside_its_original(file);
     };
     for (FoundFile& file : open_all(around.directories, folder, pick, is_wanted)) {
       const auto is_it = [&](const Archive& other) {
@@ -122,7 +127,7 @@ std::vector<Archive> find_archives(const RotationContext& around, int64_t writte
       };
       if (std::ranges::any_of(found, is_it)) continue;
       file.info.modified_ns = latest_change(file.info);
-      const Compression compression = compression_by_name(file.path);
+      const Compression compression = compression_of(file);
       found.push_back({std::move(file), compression});
     }
   }
@@ -221,6 +226,16 @@ std::string_view name_before_compression(std::string_view path) {
 
 Compression compression_by_name(std::string_view path) { return split_ending(path).second; }
 
+Compression compression_of(const FoundFile& file) {
+  // A draft is ignored until it has its final name.
+  const Compression named = compression_by_name(file.path);
+  if (named != Compression::none || file.path.ends_with(".tmp") || !is_archive(file.file.get()))
+    return named;
+  for (const Ending& ending : endings)
+    if (Head::of(ending.first_bytes).matches(file.file.get())) return ending.compression;
+  return Compression::none;
+}
+
 bool is_archive(int descriptor) {
   using namespace std::string_view_literals;
   constexpr std::array beginnings = {"\x1f\x8b\x08"sv, "\xfd\x37zXZ\0"sv, "\x28\xb5\x2f\xfd"sv,
@@ -256,7 +271,7 @@ ArchiveReader::ArchiveReader(Archive archive)
 
 ArchiveReader::ArchiveReader(const FoundFile& file)
     : ArchiveReader(Archive{{file.path, Descriptor(::dup(file.file.get())), file.info},
-                            compression_by_name(file.path)}) {}
+                            compression_of(file)}) {}
 
 // Returns the available data. It is shorter at the end of the file or if it is damaged.
 std::string ArchiveReader::inflate(int64_t position, size_t size) {

@@ -41,6 +41,8 @@ size_t count_rotated(Directories& directories, const std::string& path);
 // Returns the name of the file without an ending such as .gz.
 std::string_view name_before_compression(std::string_view path);
 Compression compression_by_name(std::string_view path);
+// Also looks at the first bytes, since svlogd and others give their archives no ending.
+Compression compression_of(const FoundFile& file);
 
 // Tells whether a file begins like one in a common compression format.
 bool is_archive(int descriptor);

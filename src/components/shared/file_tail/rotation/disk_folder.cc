@@ -20,14 +20,13 @@ bool has_counter_between_dots(std::string_view name, const Folder& folder) {
          stem.substr(0, stem.find_last_not_of("0123456789") + 1).ends_with('.');
 }
 
-bool is_packed(const FoundFile& file) {
-  return compression_by_name(file.path) != Compression::none;
-}
+bool is_packed(const FoundFile& file) { return compression_of(file) != Compression::none; }
 
-// Removes unfinished archives, whose .tmp name may look like a plain file awaiting compression.
-std::vector<FoundFile> without_archives(std::vector<FoundFile> files) {
-  std::erase_if(files, [](const FoundFile& file) {
-    return file.path.ends_with(".tmp") && is_archive(file.file.get());
+// Removes the archives that are named like plain files. Those with .tmp are unfinished.
+std::vector<FoundFile> without_archives(const Turn& turn, std::vector<FoundFile> files) {
+  std::erase_if(files, [&](const FoundFile& file) {
+    return file.path.ends_with(".tmp") ? is_archive(file.file.get())
+                                       : !turn.is_compressed() && is_packed(file);
   });
   return files;
 }
@@ -202,12 +201,12 @@ std::optional<FoundFile> DiskFolder::find_copy(
 }
 
 std::vector<FoundFile> DiskFolder::find_between(int64_t after_ns, int64_t before_ns) {
-  return without_archives(file_tail::find_between(around(), after_ns, before_ns));
+  return without_archives(turn_, file_tail::find_between(around(), after_ns, before_ns));
 }
 
 std::vector<FoundFile> DiskFolder::find_similar(int64_t after_ns, int64_t before_ns) {
   return without_archives(
-      file_tail::find_between(around().with_similar_names(), after_ns, before_ns));
+      turn_, file_tail::find_between(around().with_similar_names(), after_ns, before_ns));
 }
 
 bool DiskFolder::is_read_elsewhere(const FoundFile& found) {

@@ -225,7 +225,7 @@ bool DiskFolder::is_named_unlike_rotation(const FoundFile& found) const {
     return std::ranges::any_of(
         paths_, [&](const std::string& own) { return name_in(path).starts_with(name_in(own)); });
   };
-  if (compression_by_name(found.path) != Compression::none || has_whole_name(found.path) ||
+  if (compression_of(found) != Compression::none || has_whole_name(found.path) ||
       found.info.changed_ns > found.info.modified_ns || has_proven_form(name_in(found.path), *this))
     return false;
   const std::vector<ReadMark> marks = turn_.marks().find(turn_.key);
@@ -249,7 +249,7 @@ void DiskFolder::note_unreadable(const Window& window) {
   for (const FoundFile& file : list_rotated()) {
     const FileInfo& info = file.info;
     const bool is_in_window =
-        compression_by_name(file.path) == Compression::none
+        compression_of(file) == Compression::none
             ? info.born_ns >= window.begun_ns && info.born_ns <= window.before_ns
             : info.modified_ns >= window.written_ns;
     if (!is_in_window || info.size == 0) continue;

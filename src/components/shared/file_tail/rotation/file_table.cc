@@ -13,7 +13,7 @@ std::string path_before_compression(const std::string& path) {
 
 // Returns the marks of the file or, for an archive, those of the file that it was made of.
 std::vector<ReadMark> marks_of(const FoundFile& file, ReadMarks& marks) {
-  if (compression_by_name(file.path) == Compression::none) {
+  if (compression_of(file) == Compression::none) {
     std::vector<ReadMark> found = marks.find_inode(file.info.inode);
     std::erase_if(found, [&](ReadMark mark) { return !is_same_file(file, mark.identity()); });
     return found;
