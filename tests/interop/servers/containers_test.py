@@ -295,6 +295,9 @@ class Docker(ContainerStory):
         eventually(lambda: len(self.backend.lines(name="/bar")) > 3, what="the first steps", step=1)
         self.assertEqual(alloy.stop(), 0)
         alloy.start()
+        # The engine's follower falls behind by several files.
+        self.container("burst", "sleep 3; seq 50000" + stay, "--log-opt=max-size=200k", "--log-opt=max-file=30")
+        self.check([str(n) for n in range(1, 50001)], name="/burst")
         self.check(counted(20, 1) + ["#" * 20000], name="/bar")
         self.check(counted(12000, 100), name="/rotating")
         self.check(counted(60, 40000) + ["#" * 20000], name="/both")

@@ -1,6 +1,5 @@
 #include "components/loki/source/docker/container_tail.h"
 
-#include <cmath>
 #include <tuple>
 
 #include <boost/asio/this_coro.hpp>
@@ -14,7 +13,6 @@ namespace {
 
 constexpr Duration restart_interval = 5s;
 constexpr Duration poll_interval = 1s;
-constexpr Duration stall_max = 5s;
 constexpr int last_attempts_max = 12;  // They outlast a restart of the engine.
 // The engine is expected to send what it has of an open line within this time.
 constexpr Duration backlog_time_max = 30s;
@@ -54,14 +52,6 @@ void move_behind(const LogLine& line, Place& reached) {
   if (line.timestamp_ns > place.timestamp_ns) place = {.timestamp_ns = line.timestamp_ns};
   if (!line.is_open) ++place.count;
   place.open_bytes = line.is_open ? place.open_bytes + line.text.size() : 0;
-}
-
-// Reads a size in the engine's options, such as "1.5m" or "200 KiB". All units are decimal.
-double bytes_of(const std::string& text) {
-  constexpr std::string_view units = "kKmMgGtTpP";
-  const size_t unit = units.find_first_of(text);
-  const size_t power = unit == units.npos ? 0 : unit / 2 + 1;
-  return std::strtod(text.c_str(), nullptr) * std::pow(1000, power);
 }
 
 bool is_old_docker(const DockerEngine& engine) {
@@ -151,7 +141,7 @@ Task<> ContainerTail::run(std::shared_ptr<ContainerTail> self, StopToken stop) {
         if (!is_last) co_await clock.sleep(restart_interval, reading);
       }
     }
-    const Duration pause = self->rotation_.needs_polling ? poll_interval : restart_interval;
+    const Duration pause = self->is_polled_ ? poll_interval : restart_interval;
     if (!self->is_leaving_) co_await clock.sleep(pause, reading);
   }
   if (self->is_given_up_ && self->end_read_.empty()) {
@@ -169,6 +159,7 @@ Task<> ContainerTail::run(std::shared_ptr<ContainerTail> self, StopToken stop) {
 Task<> ContainerTail::let_go(StopToken stop) {
   if (!answer_) co_return;
   std::vector<LogLine> pieces;
+  answer_->log.observe(nullptr);
   answer_->log.cut_off(pieces);
   if (!co_await hand_on(std::move(pieces), stop)) co_return;
   pieces = {std::exchange(answer_->held[0], {}), std::exchange(answer_->held[1], {})};
@@ -180,10 +171,11 @@ Task<> ContainerTail::let_go(StopToken stop) {
 
 void ContainerTail::begin_answer(LogStream::Form form) {
   auto engine = engine_->is_podman() ? LogStream::Engine::podman : LogStream::Engine::docker;
-  if (is_old_docker(*engine_) && !rotation_.needs_polling) engine = LogStream::Engine::old_follower;
+  if (is_old_docker(*engine_) && !is_polled_) engine = LogStream::Engine::old_follower;
   const auto former = std::exchange(
       answer_, std::make_unique<Answer>(LogStream(form, environment_.memory, engine), place_));
   std::vector<LogLine> pieces;
+  if (former) former->log.observe(nullptr);
   if (former) former->log.cut_off(pieces);
   for (LogLine& piece : pieces) {
     if (!former->remove_known(piece) || !piece.is_open) continue;
@@ -194,7 +186,9 @@ void ContainerTail::begin_answer(LogStream::Form form) {
   for (size_t i = 0; former && i < former->held.size(); ++i)
     if (!answer_->held[i].text.starts_with(former->held[i].text))
       answer_->held[i] = std::move(former->held[i]);
-  stalled_for_ = {};
+  answer_->log.observe([this](int64_t time_ns, size_t bytes) {
+    if (check_) check_->note_record(time_ns, bytes);
+  });
 }
 
 Task<> ContainerTail::leave(std::shared_ptr<ContainerTail> self, StopToken stop) {
@@ -215,32 +209,48 @@ Task<> ContainerTail::leave(std::shared_ptr<ContainerTail> self, StopToken stop)
 // Before version 23, the engine's follower skips a file if one is compressed before it has left it,
 // or rotated while it sends a backlog. So backlogs are polled, and so are files of up to a
 // megabyte, for which that is cheap. Only a follower gets the end of a container with --rm.
-ContainerTail::Rotation ContainerTail::rotation_of(JsonNode host_config) const {
-  const bool is_local = host_config["LogConfig"]["Type"].text() == "local";
-  const JsonNode options = host_config["LogConfig"]["Config"];
-  const std::string_view files = options["max-file"].text();
-  const std::string_view compress = options["compress"].text();
-  const bool compresses = compress.empty() ? is_local : compress.find_first_of("tT1") == 0;
-  const bool is_small =
-      options["max-size"] && bytes_of(std::string(options["max-size"].text())) <= 1 << 20;
-  return {.keeps_files = files.empty() ? is_local : files != "1",
-          .compresses = compresses,
-          .needs_polling = ((compresses && is_small) || next_from_) &&
-                           engine_->has_api_before("1.42") && !host_config["AutoRemove"].boolean()};
+void ContainerTail::note_rotation(JsonNode host_config) {
+  rotation_ = read_rotation(host_config["LogConfig"]);
+  const bool is_small = rotation_.file_bytes > 0 && rotation_.file_bytes <= 1 << 20;
+  is_polled_ = ((rotation_.compresses && is_small) || next_from_) &&
+               engine_->has_api_before("1.42") && !host_config["AutoRemove"].boolean();
 }
 
-// The engine's follower goes from its file to the newest one, however many have come in between.
-// The log of a removed container is only left in the open answer.
-Task<bool> ContainerTail::may_have_skipped_files(Duration stall, StopToken stop) {
-  if (stall >= stall_max / 10) stalled_for_ += stall;
-  // Before version 23, a new follower is more likely to skip a file than the one that has stalled.
-  if (!rotation_.keeps_files || engine_->has_api_before("1.42") || stalled_for_ < stall_max)
-    co_return false;
-  stalled_for_ = {};
-  const auto about = co_await engine_->get(fmt::format("/containers/{}/json", container_id_), stop);
-  if (!about) co_return about.error().kind() != ErrorKind::not_found;
-  const std::string_view status = about->root()["State"]["Status"].text();
-  co_return status != "removing" && status != "dead";
+void ContainerTail::begin_check(LogStream::Form form, bool is_alive) {
+  const int64_t backlog_ns = std::max<int64_t>(environment_.clock.wall().time_since_epoch().count(),
+                                               check_ ? check_->backlog_ns() : 0);
+  check_.reset();
+  if (!is_alive || is_polled_ || !rotation_.keeps_files || rotation_.file_bytes <= 0) return;
+  check_.emplace(rotation_.file_bytes, backlog_ns,
+                 [this, form](size_t records, int64_t since_ns, StopToken stop) {
+                   return fetch_times(engine_.get(), logs_path(since_ns, records), form,
+                                      std::move(stop));
+                 });
+}
+
+// Returns nothing at the deadline, or when the answer is stuck and the next request is due.
+Task<Result<std::optional<std::string>>> ContainerTail::await_bytes(
+    net::AnswerStream* stream, std::optional<SteadyTime> deadline, StopToken stop) {
+  Clock& clock = environment_.clock;
+  while (!next_from_) {
+    const SteadyTime now = clock.steady();
+    const bool checks = check_ && check_->deadline(now) < deadline.value_or(SteadyTime::max());
+    auto next =
+        co_await stream->read_until(&clock, checks ? check_->deadline(now) : deadline, stop);
+    if (check_) check_->note_wait(clock.steady() - now);
+    if (!checks || !next || *next) co_return next;
+    if (co_await check_->is_stuck(stop)) CO_TRY(ask_again(From::place));
+  }
+  co_return std::nullopt;
+}
+
+Task<bool> ContainerTail::has_skipped_files(StopToken stop) {
+  const auto verdict = co_await check_->judge(std::move(stop));
+  if (verdict == FollowerCheck::Verdict::lost) {
+    count_gap(environment_.metrics, "removed");
+    logger_.warn("a container was removed while its reader was behind, so lines may be missing");
+  }
+  co_return verdict == FollowerCheck::Verdict::ask_again;
 }
 
 // An answer begins with the last known line, as long as the engine has that.
@@ -249,33 +259,31 @@ bool ContainerTail::begins_behind_place(const std::vector<LogLine>& lines) const
          lines.front().timestamp_ns > place_.latest().timestamp_ns;
 }
 
-// An answer that began too late must not leave its open lines, which would move the place.
+// An answer that lacks lines must not leave its open lines, which would move the place.
 Result<> ContainerTail::ask_again(From from) {
   next_from_ = from;
   due_ = environment_.clock.steady() + open_line_wait;
-  if (from == From::beginning) {
-    std::vector<LogLine> dropped;
-    answer_->log.finish(dropped);
-  }
+  std::vector<LogLine> dropped;
+  answer_->log.finish(dropped);
   return {};
 }
 
-std::string ContainerTail::logs_path() const {
+std::string ContainerTail::logs_path(int64_t since_ns, std::optional<size_t> last_records) const {
   // Podman reads the time as a floating-point number, and sends only what is later.
   const int64_t margin_ns = engine_->is_podman() ? 1000 : 0;
-  const int64_t since_ns =
-      from_ == From::beginning ? 0 : std::max<int64_t>(place_.since_ns - margin_ns, 0);
+  since_ns = std::max<int64_t>(since_ns - margin_ns, 0);
   std::string since = seconds_text(since_ns);
   if (const int64_t rest = since_ns % second_ns; rest != 0) since += fmt::format(".{:09}", rest);
   return fmt::format(
-      "/containers/{}/logs?follow={:d}&since={}&stderr=1&stdout=1&tail=&timestamps=1",
-      container_id_, !rotation_.needs_polling, since);
+      "/containers/{}/logs?follow={:d}&since={}&stderr=1&stdout=1&tail={}&timestamps=1",
+      container_id_, !is_polled_ && !last_records, since,
+      last_records ? std::to_string(*last_records) : "");
 }
 
 // Once through the logs, until they end.
 Task<Result<>> ContainerTail::follow(StopToken stop) {
   auto inspected = co_await engine_->get(fmt::format("/containers/{}/json", container_id_), stop);
-  if (inspected) rotation_ = rotation_of(inspected->root()["HostConfig"]);
+  if (inspected) note_rotation(inspected->root()["HostConfig"]);
   from_ = std::exchange(next_from_, std::nullopt).value_or(From::place);
   has_rest_ |= is_leaving_ && end_read_.empty() && !inspected &&
                inspected.error().kind() != ErrorKind::not_found;
@@ -291,7 +299,8 @@ Task<Result<>> ContainerTail::follow(StopToken stop) {
   if (is_alive && is_leaving_) co_return Result<>();
   end_read_.clear();
   set_running(true);
-  CO_TRY(std::string url, co_await engine_->url_of(logs_path(), stop));
+  const int64_t since_ns = from_ == From::beginning ? 0 : place_.since_ns;
+  CO_TRY(std::string url, co_await engine_->url_of(logs_path(since_ns, std::nullopt), stop));
   TaskGroup filling(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
   const auto stream = std::make_shared<net::AnswerStream>(StreamRoom::unread_bytes_min);
   StopSource give_up;
@@ -300,12 +309,13 @@ Task<Result<>> ContainerTail::follow(StopToken stop) {
   filling.spawn(
       net::AnswerStream::fill(stream, engine_->client(), std::move(request), give_up.get_token()));
   const auto form = has_terminal ? LogStream::Form::terminal : LogStream::Form::frames;
+  begin_check(form, is_alive);
   const auto read = co_await this->read(stream, form, is_alive, give_up.get_token());
   // With 501, the log driver keeps nothing. With 409, the container is being removed.
   const auto code = stream->status();
   has_rest_ = !read && code != 501 &&
               (has_rest_ || code == 200 || (is_leaving_ && code != 404 && code != 409));
-  has_rest_ |= next_from_ || (is_alive && rotation_.needs_polling);
+  has_rest_ |= next_from_ || (is_alive && is_polled_);
   if (read && !is_alive && !answer_ && !next_from_) end_read_ = finished;
   if (answer_ && !answer_->log.holds_text() && !answer_->has_held()) answer_.reset();
   give_up.request_stop();
@@ -322,9 +332,9 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
     if (backlog_end) CO_TRY(co_await make_room(&seat, stream.get(), stop));
     std::optional<SteadyTime> deadline = answer_ ? std::optional(due_) : std::nullopt;
     if (backlog_end && !answer_->has_held()) deadline = answer_->log.deadline();
-    CO_TRY(const auto next, co_await stream->read_until(&environment_.clock, deadline, stop));
+    CO_TRY(const auto next, co_await await_bytes(stream.get(), deadline, stop));
     seat.begin_delivery();
-    if (!next && !backlog_end) co_return Result<>();
+    if (!next && (!backlog_end || next_from_)) co_return Result<>();
     if (!next) {
       std::vector<LogLine> pieces;
       answer_->log.flush(answer_->has_held() ? SteadyTime::max() : *deadline, pieces);
@@ -343,7 +353,7 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
     const SteadyTime now = environment_.clock.steady();
     if (!backlog_end) {
       backlog_end = now + backlog_time_max;
-      const bool was_broken = !rotation_.needs_polling && from_ == From::place;
+      const bool was_broken = !is_polled_ && from_ == From::place;
       if (was_broken && answer_ && answer_->has_held()) co_await let_go(stop);
       begin_answer(form);
     }
@@ -356,13 +366,14 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
       return line.timestamp_ns < skipped.of(line.output).timestamp_ns;
     };
     if (std::ranges::any_of(lines, is_known)) backlog_end = now + backlog_time_max;
-    if (bytes.empty() && rotation_.needs_polling) log.take_rest(lines);
+    if (bytes.empty() && is_polled_) log.take_rest(lines);
     // An engine that shuts down ends its answers properly, and may leave its containers running.
     const bool stays_open = bytes.empty() && is_alive && fed && log.is_within_long_line();
     if (bytes.empty() && !stays_open) log.finish(lines);
     // If its oldest archive is older than the time asked for, the engine leaves out all archives.
     if (rotation_.compresses && from_ == From::place && begins_behind_place(lines))
       co_return ask_again(From::beginning);
+    if (check_ && co_await has_skipped_files(stop)) co_return ask_again(From::place);
     set_error("");
     note_untimed(log.take_untimed());
     CO_TRY(co_await hand_on(std::move(lines), stop));
@@ -370,8 +381,6 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
     CO_TRY(fed);
     if (stays_open) co_return Result<>();
     if (bytes.empty()) break;
-    if (is_alive && co_await may_have_skipped_files(environment_.clock.steady() - now, stop))
-      co_return ask_again(From::place);
   }
   co_await let_go(stop);
   co_return Result<>();

@@ -10,8 +10,10 @@
 #include "component/component.h"
 #include "components/loki/shared/forwarder.h"
 #include "components/loki/shared/stream_room.h"
+#include "components/loki/source/docker/follower_check.h"
 #include "components/loki/source/docker/log_stream.h"
 #include "components/loki/source/docker/places.h"
+#include "components/loki/source/docker/rotation.h"
 #include "components/shared/docker_engine.h"
 #include "components/shared/outgoing/storage/reader_route.h"
 #include "net/http/client/answer_stream.h"
@@ -81,16 +83,14 @@ class ContainerTail {
     bool has_held() const { return !held[0].text.empty() || !held[1].text.empty(); }
   };
 
-  // Says how the engine rotates the log, which decides what its answers may leave out.
-  struct Rotation {
-    bool keeps_files = false;
-    bool compresses = false;
-    bool needs_polling = false;
-  };
   enum class From : unsigned char { place, beginning };
 
-  Rotation rotation_of(JsonNode host_config) const;
-  Task<bool> may_have_skipped_files(Duration stall, StopToken stop);
+  void note_rotation(JsonNode host_config);
+  void begin_check(LogStream::Form form, bool is_alive);
+  Task<Result<std::optional<std::string>>> await_bytes(net::AnswerStream* stream,
+                                                       std::optional<SteadyTime> deadline,
+                                                       StopToken stop);
+  Task<bool> has_skipped_files(StopToken stop);
   bool begins_behind_place(const std::vector<LogLine>& lines) const;
   Result<> ask_again(From from);
   Task<Result<>> follow(StopToken stop);
@@ -102,7 +102,8 @@ class ContainerTail {
   Task<> let_go(StopToken stop);
   void begin_answer(LogStream::Form form);
   SeriesRef series_of(std::string_view output, const RelabelRulesPointer& rules) const;
-  std::string logs_path() const;
+  // Without a number, it asks for all records.
+  std::string logs_path(int64_t since_ns, std::optional<size_t> last_records) const;
   void limit_skipping(OutputPlace& known, size_t held_bytes) const;
   void note_untimed(uint64_t lines);
   void set_running(bool is_running);
@@ -122,9 +123,10 @@ class ContainerTail {
   std::unique_ptr<Answer> answer_;
   SteadyTime due_ = {};  // They wait until then at most.
   Rotation rotation_;
-  Duration stalled_for_ = {};      // The receivers have held up the present answer for so long.
-  From from_ = From::place;        // The present request asks from here.
-  std::optional<From> next_from_;  // If it is set, the next request is due at once.
+  bool is_polled_ = false;
+  std::optional<FollowerCheck> check_;  // Only a followed log with rotated files needs it.
+  From from_ = From::place;             // The present request asks from here.
+  std::optional<From> next_from_;       // If it is set, the next request is due at once.
   StopSource reading_;
   bool is_leaving_ = false;
   bool has_rest_ = false;

@@ -60,14 +60,17 @@ TEST_CASE_FIXTURE(RotatedLog, "a compressed log without its last known line is r
   CHECK(docker.metric("loki_source_docker_log_gaps_total") == (is_kept ? 0 : 1));
 }
 
-TEST_CASE_FIXTURE(RotatedLog, "a log is requested again after its receivers have stalled") {
-  engine.keep_open();     // So only the stall can lead to a second request.
-  collector->refuse(10);  // Each refusal lasts for at least one step of the clock.
+TEST_CASE_FIXTURE(RotatedLog, "a log is requested again if its follower has left lines out") {
+  // These are written after the request has begun.
+  const auto later = [](int n) { return fmt::format("2200-01-01T00:00:0{0}Z {0}\n", n); };
+  engine.set_logs("a", later(1) + later(2) + later(3));
+  engine.keep_open();  // So only the check can lead to a second request.
+  SUBCASE("it has skipped a file") { engine.set_next_answer(later(1) + later(3)); }
+  SUBCASE("it is silent in a rotated file") { engine.set_next_answer(later(1)); }
+  collector->refuse(10);
   docker.start();
-  REQUIRE(docker.wait_until([&] { return engine.sinces().size() == 1; }));
-  engine.set_logs("a", logged(1) + logged(2));
-  CHECK((first_sinces(3) == Texts{"0", "1", "2"}));
-  CHECK((collector->lines() == Texts{received(1), received(2)}));
+  first_sinces(3);
+  CHECK((collector->lines() == Texts{received(1), received(2), received(3)}));
   CHECK(docker.metric("loki_source_docker_log_gaps_total") == 0);
 }
 

@@ -134,6 +134,7 @@ void LogStream::take_part(Output output, std::string_view part, std::vector<LogL
   const auto timed = split_timestamp(part);
   if (timed && engine_ == Engine::old_follower && is_repeated(output, timed->timestamp_ns, part))
     return;
+  if (timed && observer_) observer_(timed->timestamp_ns, part.size());
   // The writer of the open line has ended without a line break.
   if (line && timed && !line->is_split) end_line(output, {}, lines);
   if (!line)

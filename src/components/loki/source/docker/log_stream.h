@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -36,6 +37,10 @@ class LogStream {
   // of one write the same time, and splits a line wherever a read of it has ended.
   enum class Engine : unsigned char { docker, old_follower, podman };
   explicit LogStream(Form form, MemoryBudget* memory = nullptr, Engine engine = Engine::docker);
+
+  // The observer is told of each line or part of a line, also of empty ones.
+  using Observer = std::function<void(int64_t timestamp_ns, size_t bytes)>;
+  void observe(Observer observer) { observer_ = std::move(observer); }
 
   // Appends the lines that are complete now. Fails when it is no such stream, or the engine tells
   // of an error; it is of no use afterwards.
@@ -83,6 +88,7 @@ class LogStream {
 
   const Form form_;
   const Engine engine_;
+  Observer observer_;
   std::string unframed_;  // The beginning of a frame, or of a terminal's part.
   LineJoiner<Output, std::monostate> joiner_;
   std::optional<OpenLine> open_[2];

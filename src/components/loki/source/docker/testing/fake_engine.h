@@ -41,6 +41,10 @@ class FakeEngine {
     const MutexLock lock(mutex_);
     archives_ = std::move(lines);
   }
+  void set_next_answer(std::string text) {
+    const MutexLock lock(mutex_);
+    next_answer_ = std::move(text);
+  }
   // The next answer ends only when end_answer() is called.
   void keep_open() { keeps_open_ = true; }
   void end_answer() { may_end_.notify(); }
@@ -60,7 +64,7 @@ class FakeEngine {
     const MutexLock lock(mutex_);
     return looks_;
   }
-  // The `since` of each request for logs.
+  // The `since` of each request for a whole log.
   std::vector<std::string> sinces() const {
     const MutexLock lock(mutex_);
     return sinces_;
@@ -89,9 +93,11 @@ class FakeEngine {
                             self->is_local_ ? "local" : "json-file")};
       }
       if (request.path != fmt::format("/v1.44/containers/{}/logs", id)) continue;
+      if (!request.query.contains("&tail=&")) co_return net::ServerResponse{.body = logs};
       const size_t begin = request.query.find("since=") + 6;
       self->sinces_.push_back(request.query.substr(begin, request.query.find('&', begin) - begin));
-      const std::string text = self->sinces_.back() == "0" ? self->archives_ + logs : logs;
+      std::string text = self->sinces_.back() == "0" ? self->archives_ + logs : logs;
+      if (!self->next_answer_.empty()) text = std::exchange(self->next_answer_, {});
       if (!self->keeps_open_.exchange(false)) co_return net::ServerResponse{.body = text};
       net::ServerResponse response;
       response.stream = [self, text](std::shared_ptr<net::BodyWriter> writer) {
@@ -117,6 +123,7 @@ class FakeEngine {
   mutable Mutex mutex_;
   std::string archives_ GUARDED_BY(mutex_);
   std::map<std::string, std::string> logs_ GUARDED_BY(mutex_);
+  std::string next_answer_ GUARDED_BY(mutex_);
   std::string finished_ GUARDED_BY(mutex_);
   size_t looks_ GUARDED_BY(mutex_) = 0;
   std::vector<std::string> sinces_ GUARDED_BY(mutex_);

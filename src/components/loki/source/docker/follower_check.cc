@@ -1,0 +1,106 @@
+#include "components/loki/source/docker/follower_check.h"
+
+#include <algorithm>
+
+namespace alloy::loki::source_docker {
+namespace {
+
+constexpr double slices_per_file = 16;
+constexpr double bytes_per_nanosecond_max = 0.5;  // No engine writes a log faster.
+constexpr Duration jitter_max = 50ms;
+constexpr Duration silence_max = 1s;
+// The engine decodes only the records that are asked for, so the cost follows the reader's lag.
+constexpr size_t record_counts[] = {16, 256, 4096, 65536};
+constexpr size_t answer_bytes_max = 8 << 20;
+constexpr Duration request_timeout = 30s;
+
+}  // namespace
+
+Task<Result<std::vector<int64_t>>> fetch_times(DockerEngine* engine, std::string path,
+                                               LogStream::Form form, StopToken stop) {
+  CO_TRY(std::string url, co_await engine->url_of(std::move(path), stop));
+  std::vector<int64_t> times;
+  LogStream log(form);
+  log.observe([&times](int64_t time_ns, size_t) {
+    if (times.empty() || time_ns > times.back()) times.push_back(time_ns);
+  });
+  int status = 0;
+  size_t size = 0;
+  net::Request request{.url = std::move(url), .timeout = request_timeout, .body_size_max = 0};
+  request.on_head = [&status](const net::Response& head) {
+    status = head.status;
+    return Result<>();
+  };
+  request.on_body = [&](std::string_view bytes) -> Result<> {
+    std::vector<LogLine> lines;
+    TRY(log.feed(bytes, lines));
+    log.flush(SteadyTime::max(), lines);
+    size += bytes.size();
+    return size < answer_bytes_max ? Result<>() : fail("the answer is long enough");
+  };
+  (void)co_await engine->client()->fetch(std::move(request), std::move(stop));
+  if (status == 200) co_return times;
+  // With 409, the container is being removed.
+  co_return fail("the engine didn't send the log",
+                 status == 404 || status == 409 ? ErrorKind::not_found : ErrorKind::failed);
+}
+
+// A pause is suspect if it is long for the log's pace, or if the reader hasn't waited through it.
+void FollowerCheck::note_record(int64_t time_ns, size_t bytes) {
+  if (latest_ns_ == 0) latest_ns_ = slice_began_ns_ = std::max<int64_t>(time_ns, 0);
+  if (time_ns > latest_ns_) {
+    const Duration pause(time_ns - latest_ns_);
+    const Duration unseen = pause - std::exchange(waited_, {});
+    const Duration slice =
+        std::max(last_slice_.value_or(0s), Duration(latest_ns_ - slice_began_ns_));
+    const bool fits_file =
+        static_cast<double>(pause.count()) * bytes_per_nanosecond_max >= file_bytes_;
+    if (time_ns > backlog_ns_ && fits_file && (pause > slice || unseen > jitter_max))
+      suspects_.push_back({latest_ns_, time_ns, last_slice_ && unseen / 4 > slice});
+    latest_ns_ = time_ns;
+  }
+  awaited_ns_ = 0;
+  slice_bytes_ += static_cast<double>(bytes);
+  if (slice_bytes_ * slices_per_file < file_bytes_) return;
+  last_slice_ = Duration(latest_ns_ - std::exchange(slice_began_ns_, latest_ns_));
+  slice_bytes_ = 0;
+  checks_silence_ = true;
+}
+
+bool FollowerCheck::is_real(const Pause& pause) const {
+  const auto to = std::ranges::upper_bound(real_times_, pause.from_ns);
+  return to != real_times_.begin() && to != real_times_.end() && *to == pause.to_ns;
+}
+
+Task<FollowerCheck::Verdict> FollowerCheck::judge(StopToken stop) {
+  Verdict verdict = Verdict::whole;
+  for (const Pause& pause : std::exchange(suspects_, {})) {
+    for (const size_t records : record_counts) {
+      if (is_removed_ || is_real(pause)) break;
+      auto times = co_await fetch_(records, pause.from_ns, stop);
+      // The log of a removed container is only left in the open answer.
+      is_removed_ = !times && times.error().kind() == ErrorKind::not_found;
+      if (!times) break;
+      real_times_ = *std::move(times);
+      if (!real_times_.empty() && real_times_.front() < pause.to_ns) break;
+    }
+    if (is_real(pause)) continue;
+    if (!is_removed_) co_return Verdict::ask_again;
+    if (pause.is_likely_file && !std::exchange(has_lost_, true)) verdict = Verdict::lost;
+  }
+  if (!real_times_.empty() && real_times_.back() <= latest_ns_)
+    real_times_ = std::vector<int64_t>();
+  co_return verdict;
+}
+
+SteadyTime FollowerCheck::deadline(SteadyTime now) const {
+  return checks_silence_ && latest_ns_ > 0 ? now + silence_max : SteadyTime::max();
+}
+
+Task<bool> FollowerCheck::is_stuck(StopToken stop) {
+  const auto times = co_await fetch_(1, latest_ns_, std::move(stop));
+  checks_silence_ = times && !times->empty() && times->back() > std::max(latest_ns_, backlog_ns_);
+  co_return checks_silence_&& std::exchange(awaited_ns_, times->back()) != 0;
+}
+
+}  // namespace alloy::loki::source_docker

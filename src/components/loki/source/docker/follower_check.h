@@ -1,0 +1,70 @@
+// Finds out whether the engine leaves rotated files out of an answer that follows a log.
+//
+// Its follower goes from its file to the newest one, however many have come in between. Before
+// version 23, it may also miss a rotation and stay silent until the next one. Either leaves a
+// pause. An answer that doesn't follow has neither fault, so it shows whether the pause is real.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "base/clock.h"
+#include "components/loki/source/docker/log_stream.h"
+#include "components/shared/docker_engine.h"
+
+namespace alloy::loki::source_docker {
+
+// Returns the rising times of the records in an answer, or the first ones if it is large.
+Task<Result<std::vector<int64_t>>> fetch_times(DockerEngine* engine, std::string path,
+                                               LogStream::Form form, StopToken stop);
+
+// It serves one answer.
+class FollowerCheck {
+ public:
+  // Returns the times of the log's last records, without those before `since_ns`.
+  using Fetch = std::function<Task<Result<std::vector<int64_t>>>(size_t records, int64_t since_ns,
+                                                                 StopToken)>;
+  // What was written until `backlog_ns` doesn't come from the follower.
+  FollowerCheck(double file_bytes, int64_t backlog_ns, Fetch fetch)
+      : file_bytes_(file_bytes), backlog_ns_(backlog_ns), fetch_(std::move(fetch)) {}
+
+  void note_wait(Duration wait) { waited_ += wait; }
+  void note_record(int64_t time_ns, size_t bytes);
+
+  // With `lost`, a file is probably missing, and the engine can't be asked.
+  enum class Verdict : unsigned char { whole, ask_again, lost };
+  // Judges the records since the last call, which must not be passed on before.
+  Task<Verdict> judge(StopToken stop);
+  // If the answer is silent from now until then, is_stuck() has to be called.
+  SteadyTime deadline(SteadyTime now) const;
+  Task<bool> is_stuck(StopToken stop);
+  // The next answer's backlog reaches at least this far.
+  int64_t backlog_ns() const { return std::max({backlog_ns_, latest_ns_, awaited_ns_}); }
+
+ private:
+  struct Pause {
+    int64_t from_ns;
+    int64_t to_ns;
+    bool is_likely_file;
+  };
+  bool is_real(const Pause& pause) const;
+
+  const double file_bytes_;
+  const int64_t backlog_ns_;
+  const Fetch fetch_;
+  int64_t latest_ns_ = 0;
+  Duration waited_{};  // The reader has waited for so long since the latest record.
+  // The pace of the log is measured in slices, which are a fixed share of a file.
+  int64_t slice_began_ns_ = 0;
+  double slice_bytes_ = 0;
+  std::optional<Duration> last_slice_;
+  std::vector<Pause> suspects_;
+  std::vector<int64_t> real_times_;
+  bool checks_silence_ = true;
+  int64_t awaited_ns_ = 0;  // A record with this time may still be on its way.
+  bool has_lost_ = false;
+  bool is_removed_ = false;
+};
+
+}  // namespace alloy::loki::source_docker

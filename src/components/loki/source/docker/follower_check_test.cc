@@ -1,0 +1,80 @@
+#include "components/loki/source/docker/follower_check.h"
+
+#include <doctest/doctest.h>
+
+#include "base/executor.h"
+
+namespace alloy::loki::source_docker {
+namespace {
+
+using enum FollowerCheck::Verdict;
+
+// A file of this log holds 1,000 records.
+struct FollowedLog {
+  template <typename T>
+  T result_of(Task<T> task) {
+    T result{};
+    executor.run([](Task<T> from, T* to) -> Task<> { *to = co_await std::move(from); }(
+                                             std::move(task), &result));
+    return result;
+  }
+  void write(int count, Duration step) {
+    for (int i = 0; i < count; ++i) times.push_back(now_ns += step.count());
+  }
+  FollowerCheck::Verdict follow(size_t from, size_t to) {
+    for (size_t i = from; i < to; ++i) check.note_record(times[i], 1000);
+    return result_of(check.judge({}));
+  }
+  Task<Result<std::vector<int64_t>>> fetch(size_t records, int64_t since_ns, StopToken) {
+    ++requests;
+    if (is_removed) co_return fail("no such container", ErrorKind::not_found);
+    std::vector<int64_t> last;
+    for (size_t i = times.size() - std::min(records, times.size()); i < times.size(); ++i)
+      if (times[i] >= since_ns) last.push_back(times[i]);
+    co_return last;
+  }
+
+  Executor executor{1};
+  std::vector<int64_t> times;
+  int64_t now_ns = 1;
+  int requests = 0;
+  bool is_removed = false;
+  FollowerCheck check{1e6, 0, std::bind_front(&FollowedLog::fetch, this)};
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(FollowedLog, "a file that Docker skips in a burst is asked for or counted") {
+  write(3000, 10us);
+  CHECK(follow(0, 1000) == whole);
+  CHECK(requests == 0);
+  SUBCASE("the container exists") {}
+  SUBCASE("it is removed") { is_removed = true; }
+  CHECK(follow(2000, 3000) == (is_removed ? lost : ask_again));
+}
+
+TEST_CASE_FIXTURE(FollowedLog, "the real pauses of a Docker log cost few requests") {
+  for (size_t i = 0; i < 2000; ++i) {
+    write(1, 1s);
+    check.note_wait(1s);
+    REQUIRE(follow(i, i + 1) == whole);
+  }
+  CHECK(requests == 1);
+  write(200, 1s);  // The receivers are full meanwhile.
+  CHECK(follow(2000, 2200) == whole);
+  CHECK(requests == 3);
+}
+
+TEST_CASE_FIXTURE(FollowedLog, "a silent Docker answer is stuck if the log has later records") {
+  write(100, 10us);
+  follow(0, 100);
+  CHECK_FALSE(result_of(check.is_stuck({})));
+  CHECK(check.deadline({}) == SteadyTime::max());
+  write(1000, 10us);
+  follow(100, 1000);
+  CHECK(check.deadline({}) == SteadyTime(1s));
+  CHECK_FALSE(result_of(check.is_stuck({})));  // They may be on their way.
+  CHECK(result_of(check.is_stuck({})));
+}
+
+}  // namespace alloy::loki::source_docker
