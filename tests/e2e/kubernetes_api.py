@@ -95,6 +95,9 @@ class KubernetesApi(Server):
             return self.say(handler, {"gitVersion": "v1.31.0"})
         if path.endswith("/log"):
             pod, since = path.split("/")[-2], query.get("sinceTime", "")[:19]
+            if "limitBytes" in query:
+                lines = self.logs.get(pod) or [""]
+                return self.say(handler, lines[-1 if "tailLines" in query else 0].encode()[:int(query["limitBytes"])])
             return self.stream(handler, lambda: self.logs.get(pod, []),
                                lambda line: line if line[:19] >= since else "")
         if query.get("sendInitialEvents"):
@@ -127,7 +130,7 @@ class KubernetesApi(Server):
         return self.say(handler, answer)
 
     def say(self, handler, thing, status=200):
-        body = json.dumps(thing).encode()
+        body = thing if isinstance(thing, bytes) else json.dumps(thing).encode()
         handler.send_response(status)
         handler.send_header("Content-Type", "application/json")
         handler.send_header("Content-Length", str(len(body)))

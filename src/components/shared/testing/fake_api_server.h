@@ -86,7 +86,13 @@ class FakeApiServer {
   // Adds a line, "<time> <text>", to the log at a path ("/api/v1/namespaces/d/pods/p/log").
   void add_log_line(const std::string& path, const std::string& line) {
     MutexLock lock(mutex_);
-    logs_[path].push_back(line + "\n");
+    if (logs_[path].empty()) logs_[path].emplace_back();
+    logs_[path].back().push_back(line + "\n");
+  }
+  // Begins a new file. Open answers stay in theirs, as with a kubelet that misses the rotation.
+  void rotate_log(const std::string& path) {
+    MutexLock lock(mutex_);
+    logs_[path].emplace_back();
   }
   // Sends a bookmark event, which advances the version without changing an object.
   void bookmark(const std::string& path) {
@@ -159,16 +165,7 @@ class FakeApiServer {
       response.body = text->second;
       co_return response;
     }
-    if (self->logs_.contains(request.path)) {
-      net::ServerResponse response;
-      // The log of a previous run ends, as one does after disconnect().
-      response.stream = [self, path = request.path, since = query["sinceTime"],
-                         generation = self->generation_ - (query["previous"] == "true" ? 1U : 0U),
-                         stop = request.stop](std::shared_ptr<net::BodyWriter> writer) {
-        return follow_log(self, path, since, generation, stop, std::move(writer));
-      };
-      co_return response;
-    }
+    if (self->logs_.contains(request.path)) co_return self->log(request, query);
     if (query["watch"] != "true") co_return self->list(request.path, query);
     if (self->failing_watches_ > 0) {
       --self->failing_watches_;
@@ -205,6 +202,25 @@ class FakeApiServer {
       return watch(self, wanted, stop, std::move(writer));
     };
     co_return response;
+  }
+
+  net::ServerResponse log(const net::ServerRequest& request,
+                          std::map<std::string, std::string> query) REQUIRES(mutex_) {
+    net::ServerResponse response;
+    const auto& files = logs_[request.path];
+    if (query.contains("limitBytes")) {
+      if (const auto& lines = files.back(); !lines.empty())
+        response.body = query.contains("tailLines") ? lines.back() : lines.front();
+      return response;
+    }
+    // The log of a previous run ends, as one does after disconnect().
+    response.stream = [this, path = request.path, file = files.size() - 1,
+                       since = query["sinceTime"],
+                       generation = generation_ - (query["previous"] == "true" ? 1U : 0U),
+                       stop = request.stop](std::shared_ptr<net::BodyWriter> writer) {
+      return follow_log(this, path, file, since, generation, stop, std::move(writer));
+    };
+    return response;
   }
 
   static net::ServerResponse status(int code, std::string_view message) {
@@ -275,15 +291,15 @@ class FakeApiServer {
   }
 
   // Sends the log lines from the second `since` on, and then new ones until disconnect() is called.
-  static Task<Result<>> follow_log(FakeApiServer* self, std::string path, std::string since,
-                                   unsigned generation, StopToken stop,
+  static Task<Result<>> follow_log(FakeApiServer* self, std::string path, size_t file,
+                                   std::string since, unsigned generation, StopToken stop,
                                    std::shared_ptr<net::BodyWriter> writer) {
     size_t next = 0;
     while (!stop.stop_requested() && !self->stop_.stop_requested()) {
       std::string text;
       {
         MutexLock lock(self->mutex_);
-        const auto& lines = self->logs_[path];
+        const auto& lines = self->logs_[path][file];
         for (; next < lines.size(); ++next)
           if (since.empty() || lines[next].substr(0, 19) >= since.substr(0, 19))
             text += lines[next];
@@ -302,7 +318,7 @@ class FakeApiServer {
   mutable Mutex mutex_;
   std::map<std::string, std::map<std::string, std::string>> objects_ GUARDED_BY(mutex_);
   std::map<std::string, std::string> texts_ GUARDED_BY(mutex_);
-  std::map<std::string, std::vector<std::string>> logs_ GUARDED_BY(mutex_);
+  std::map<std::string, std::vector<std::vector<std::string>>> logs_ GUARDED_BY(mutex_);
   std::vector<EventLine> events_ GUARDED_BY(mutex_);
   std::vector<std::string> requests_ GUARDED_BY(mutex_);
   unsigned version_ GUARDED_BY(mutex_) = 100;

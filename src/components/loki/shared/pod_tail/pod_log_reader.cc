@@ -13,6 +13,8 @@ namespace {
 
 // Longer lines are handed on in pieces of this length.
 constexpr size_t line_bytes_max = size_t{1} << 20;
+constexpr size_t file_starts_max = 16;
+constexpr size_t hashed_bytes_max = 1024;
 constexpr int64_t microsecond_ns = 1000;
 
 std::optional<int64_t> time_of_line(std::string_view line) {
@@ -115,6 +117,8 @@ void PodLogReader::begin_line(std::string_view line, int64_t now_ns) {
     return;
   }
   time_bytes_ = line.find(' ') + 1;
+  if (!first_ns_) first_ns_ = time;
+  note_file_start(line, *time);
   const Known known = replayed_until_ ? replay(*time) : Known::no;
   if (known == Known::in_part) line_ns_ = time;
   if (known != Known::no) return;
@@ -131,6 +135,22 @@ void PodLogReader::begin_line(std::string_view line, int64_t now_ns) {
                  .lines_at_last = *time == position_.last_ns ? position_.lines_at_last + 1 : 1};
   }
   line_ns_ = time;
+}
+
+// A kubelet that has skipped files sends the newest one again for each of them.
+void PodLogReader::note_file_start(std::string_view line, int64_t time_ns) {
+  const auto hash = [&] { return std::hash<std::string_view>()(line.substr(0, hashed_bytes_max)); };
+  if (time_ns > position_.last_ns) {
+    if (time_ns == first_ns_ || Duration(time_ns - position_.last_ns) < file_life_min) return;
+    if (file_starts_.size() == file_starts_max) file_starts_.erase(file_starts_.begin());
+    file_starts_.push_back(hash());
+    return;
+  }
+  // Equal lines may share the latest time, and a repetition may contain further pauses.
+  const bool is_replaying = replayed_until_ && replayed_until_->lines_at_last > 0;
+  if (time_ns < position_.last_ns && !is_replaying &&
+      std::ranges::find(file_starts_, hash()) != file_starts_.end())
+    replayed_until_ = position_;
 }
 
 // The place of a line in the log says whether it has gone on before. Its time alone doesn't.

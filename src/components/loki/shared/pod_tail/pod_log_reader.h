@@ -8,11 +8,18 @@
 #include <string_view>
 #include <vector>
 
+#include "base/duration.h"
+
 namespace alloy::loki {
 
 // Two tasks of the container's runtime write standard output and standard error into one log, so
 // that a line may be a little older than the one before it.
 inline constexpr int64_t disorder_max_ns = 1'000'000'000;
+
+// Two rotations are further apart than this: containerLogMonitorInterval is at least three seconds.
+inline constexpr Duration file_life_min = 2500ms;
+// This is the time of the first and the last line of an empty file.
+inline constexpr int64_t no_line_ns = INT64_MAX;
 
 // Up to where a log has been handed on: the latest time, and how many lines with just that time
 // there were. Without such a count, as from Grafana Alloy, the time stands for its microsecond.
@@ -49,6 +56,8 @@ class PodLogReader {
 
   // After the lines that were read.
   const PodLogPosition& position() const { return position_; }
+  // Returns the first time in the answer.
+  std::optional<int64_t> first_ns() const { return first_ns_; }
   // Returns the number of lines that were dropped because they are much older than a previous one.
   uint64_t take_dropped() { return std::exchange(dropped_, 0); }
   // Tells once that the answer began behind the position, without the line that was read last.
@@ -60,6 +69,7 @@ class PodLogReader {
  private:
   void add(std::string_view line, int64_t now_ns, std::vector<PodLogLine>& lines);
   void begin_line(std::string_view line, int64_t now_ns);
+  void note_file_start(std::string_view line, int64_t time_ns);
   enum class Known : unsigned char { no, wholly, in_part };
   Known replay(int64_t time_ns);
 
@@ -72,7 +82,9 @@ class PodLogReader {
   size_t time_bytes_ = 0;   // and so much of it is the time.
   uint64_t dropped_ = 0;
   bool has_gap_ = false;
-  std::optional<int64_t> line_ns_;  // The time of the last line, unless it was left out.
+  std::optional<int64_t> first_ns_;
+  std::vector<size_t> file_starts_;  // These are hashes of the latest lines that followed a pause.
+  std::optional<int64_t> line_ns_;   // The time of the last line, unless it was left out.
   std::string server_error_;
   // In a whole log, a line without a time counts as read now, as in Grafana Alloy.
   int64_t untimed_ns_ = 0;

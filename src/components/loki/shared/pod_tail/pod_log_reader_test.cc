@@ -43,6 +43,16 @@ TEST_CASE("lines much older than those before them are dropped and counted") {
   CHECK(reader.take_dropped() == 0);
 }
 
+TEST_CASE("a file that the kubelet sends twice after skipping one goes on once") {
+  const std::string file =
+      "2024-01-01T00:00:20Z b\n2024-01-01T00:00:30Z c\n2024-01-01T00:00:31Z d\n";
+  PodLogReader reader({});
+  CHECK(
+      read(reader, "2024-01-01T00:00:01Z a\n" + file + file + file + "2024-01-01T00:00:31Z e\n") ==
+      std::vector<std::string>{"a\n", "b\n", "c\n", "d\n", "e\n"});
+  CHECK(reader.take_dropped() == 0);
+}
+
 TEST_CASE("standard output and standard error may overtake each other") {
   const std::string text = "2024-01-01T00:00:01.2Z out\n2024-01-01T00:00:01.1Z err\n";
   PodLogReader reader({});

@@ -27,6 +27,7 @@ struct ContainerStatus {
   int64_t restart_count;
   std::string_view waiting_reason;  // The document owns it.
   std::optional<int64_t> started_ns;
+  std::optional<int64_t> previous_started_ns;
   std::optional<int64_t> previous_ended_ns;
 };
 
@@ -42,6 +43,8 @@ ContainerStatus read_status(JsonNode node, ContainerKind kind) {
       .waiting_reason = state["waiting"]["reason"].text(),
       .started_ns =
           kubernetes::parse_time((terminated ? terminated : state["running"])["startedAt"].text()),
+      .previous_started_ns =
+          kubernetes::parse_time(node["lastState"]["terminated"]["startedAt"].text()),
       .previous_ended_ns =
           kubernetes::parse_time(node["lastState"]["terminated"]["finishedAt"].text())};
   if (state["waiting"]) {
@@ -107,6 +110,8 @@ std::optional<ContainerRuns> read_container_runs(std::string_view pod_json,
       .restart_count = status->restart_count,
       .is_about_to_run = is_waiting || will_restart(*status, pod["spec"]["restartPolicy"].text()),
       .started_ns = status->started_ns,
+      .ended_ns = status->finished_ns,
+      .previous_started_ns = status->previous_started_ns,
       .previous_ended_ns = status->previous_ended_ns,
       .has_stopped = status->state == ContainerState::terminated || awaits_restart,
       .previous_run = status->restart_count - (awaits_restart ? 0 : 1)};

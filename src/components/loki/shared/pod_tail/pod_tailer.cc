@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/backoff.h"
-#include "components/loki/shared/pod_tail/pod_state.h"
+#include "components/loki/shared/pod_tail/answer_gap.h"
 #include "components/shared/kubernetes/api/informer.h"
 #include "components/shared/kubernetes/times.h"
 #include "net/url.h"
@@ -18,8 +18,6 @@ constexpr Duration pod_timeout = 30s;
 constexpr Duration backoff_min = 10ms;
 constexpr Duration backoff_max = 45s;
 constexpr double backoff_jitter = 0.3;
-// The kubelet rotates a log no more often than this, unless it is told otherwise.
-constexpr Duration rotation_interval = 10s;
 // The pause is shorter for a container that is about to run: its log may be rotated soon after.
 constexpr Duration start_pause_max = 1500ms;
 // The kubelet restarts a container at once after its first crash, and may remove that log a second
@@ -30,8 +28,6 @@ constexpr Duration first_run_wait = 30s;
 constexpr Duration crash_age_max = 60s;
 // One that ends earlier, without a line, is repeated ever more seldom.
 constexpr Duration connection_lasts = 10s;
-// A stream is checked this often for lines that have stopped arriving.
-constexpr Duration silence_interval = 1s;
 constexpr size_t error_bytes_max = size_t{256} << 10;
 constexpr Duration open_line_wait = 60s;
 
@@ -49,6 +45,17 @@ struct PodTailer::Batch {
   std::string text;
   std::vector<PodLogLine> lines;
   std::vector<LogEntry> entries;
+};
+
+// The state of one answer of the server.
+struct PodTailer::Answer {
+  Run run;
+  PodLogReader reader;
+  FollowerWatch watch;
+  WallTime asked;
+  bool is_next_file;  // The last answer was stuck, and no file can have come in between.
+  bool has_begun = false;
+  std::string rest = {};  // This line is still open.
 };
 
 PodTailer::PodTailer(const PodTailEnvironment& environment, PodTailSettings settings,
@@ -226,10 +233,13 @@ Task<PodTailer::Name> PodTailer::look_up_name(StopToken stop) {
   co_return Name::ours;
 }
 
+std::string PodTailer::log_path() const {
+  return kubernetes::core_path(target_.name_space, "pods", target_.pod) +
+         "/log?container=" + net::escape_query(target_.container);
+}
+
 std::string PodTailer::log_url(Run run) const {
-  std::string url = settings_.client->url() +
-                    kubernetes::core_path(target_.name_space, "pods", target_.pod) +
-                    "/log?container=" + net::escape_query(target_.container);
+  std::string url = settings_.client->url() + log_path();
   if (run == Run::previous) url += "&previous=true";
   if (run == Run::current && !finishing_.stop_requested()) url += "&follow=true";
   if (position_) {
@@ -258,10 +268,22 @@ Task<Result<>> PodTailer::tail(Run run, StopToken stop) {
   TaskGroup fetching(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
   fetching.spawn(net::AnswerStream::fill(stream, {settings_.client, &settings_.client->http()},
                                          std::move(request), give_up.get_token()));
-  rhythm_.pause();
   const SteadyTime began = environment_.clock.steady();
   const auto former = position_;
-  auto result = co_await read(stream.get(), run, give_up.get_token());
+  Answer answer{
+      .run = run,
+      .reader = PodLogReader(position_.value_or(PodLogPosition{}), settings_.tail_from_end),
+      .watch = {environment_.clock,
+                answer.reader,
+                {.time_of = std::bind_front(fetch_line_time, settings_.client.get(), log_path()),
+                 .misses_rotation = [this] { return settings_.misses_rotation->load(); },
+                 .on_empty = [&] { note_beginning(answer, no_line_ns); }}},
+      .asked = environment_.clock.wall(),
+      .is_next_file = began < next_file_until_};
+  if (run == Run::current) fetching.spawn(answer.watch.run(give_up.get_token()));
+  auto result = co_await read(stream.get(), &answer, give_up.get_token());
+  if (answer.has_begun) next_file_until_ = answer.watch.next_file_until();
+  has_worked_ |= answer.watch.stuck().stop_requested();
   const int status = stream->status();
   // Proxies cut the connections of silent logs.
   if (status == 200 && environment_.clock.steady() - began >= connection_lasts) has_worked_ = true;
@@ -281,27 +303,27 @@ Task<Result<>> PodTailer::tail(Run run, StopToken stop) {
   co_return result;
 }
 
-Task<Result<>> PodTailer::read(net::AnswerStream* stream, Run run, StopToken stop) {
+Task<Result<>> PodTailer::read(net::AnswerStream* stream, Answer* answer, StopToken stop) {
   using enum PodLogReader::Part;
-  Clock& clock = environment_.clock;
   StreamRoom::Seat seat(*environment_.room);
-  PodLogReader reader(position_.value_or(PodLogPosition{}), settings_.tail_from_end);
-  std::string rest;
+  PodLogReader& reader = answer->reader;
+  std::string& rest = answer->rest;
+  const EitherStop reading(stop, answer->watch.stuck());
   Result<std::optional<std::string>> next;
   for (bool goes_on = true; goes_on;) {
-    const bool may_fall_silent = settings_.misses_rotation->load();
-    next = co_await stream->read_until(
-        &clock, may_fall_silent ? clock.steady() + silence_interval : due_, stop);
+    answer->watch.begin_wait(rest.size());
+    next = co_await stream->read_until(&environment_.clock, due_, reading.token());
+    answer->watch.end_wait(next && *next ? (*next)->size() : 0);
     if (!next || *next == "") break;
     seat.begin_delivery();
     if (*next) rest += **next;
     const bool is_log = stream->status() == 200;
-    if (is_log) CO_TRY(co_await hand_on(&reader, &rest, more_to_come, run, stop));
+    if (is_log) CO_TRY(co_await hand_on(answer, more_to_come, stop));
     if (is_log && !co_await seat.admit(stream, rest.size(), stop))
-      CO_TRY(co_await hand_on(&reader, &rest, overdue, run, stop));
-    const bool is_silent = !*next && may_fall_silent && rhythm_.is_broken(clock.steady());
-    goes_on = !is_overdue() && !is_silent && (is_log || rest.size() < error_bytes_max);
+      CO_TRY(co_await hand_on(answer, overdue, stop));
+    goes_on = !is_overdue() && (is_log || rest.size() < error_bytes_max);
   }
+  if (answer->watch.stuck().stop_requested()) next = std::nullopt;
   const int status = stream->status();
   if (status != 200) {
     if (!next) co_return std::unexpected(next.error());
@@ -310,16 +332,19 @@ Task<Result<>> PodTailer::read(net::AnswerStream* stream, Run run, StopToken sto
   }
   is_cut_ = !next || *next != "";
   co_await hold(&reader, std::move(rest), stop);
+  note_losses(*answer);
+  if (!is_cut_ && reader.server_error().empty()) note_beginning(*answer, no_line_ns);
   // Only the answer about a run that was over ends with the log. Others may end with an error text.
-  if (!is_cut_ && (run == Run::previous || !runs_ || runs_->has_stopped)) co_await let_go(stop);
+  if (!is_cut_ && (answer->run == Run::previous || !runs_ || runs_->has_stopped))
+    co_await let_go(stop);
   if (!is_cut_ && !reader.server_error().empty()) co_return fail(reader.server_error());
   if (!next && next.error().kind() != ErrorKind::timeout) co_return std::unexpected(next.error());
   co_return Result<>();
 }
 
-// Leaves the line that is still open in `rest`.
-Task<Result<>> PodTailer::hand_on(PodLogReader* reader, std::string* rest, PodLogReader::Part part,
-                                  Run run, StopToken stop) {
+Task<Result<>> PodTailer::hand_on(Answer* answer, PodLogReader::Part part, StopToken stop) {
+  PodLogReader* reader = &answer->reader;
+  std::string* rest = &answer->rest;
   const auto batch = std::make_shared<Batch>(std::move(*rest));
   const std::string_view text = batch->text;
   const int64_t now_ns = environment_.clock.wall().time_since_epoch().count();
@@ -327,18 +352,19 @@ Task<Result<>> PodTailer::hand_on(PodLogReader* reader, std::string* rest, PodLo
   if (batch->lines.empty() && is_overdue())
     used += reader->read(text.substr(used), PodLogReader::Part::overdue, now_ns, batch->lines);
   *rest = used == 0 ? std::move(batch->text) : std::string(text.substr(used));
-  note_losses(*reader, run);
+  note_losses(*answer);
   if (!batch->lines.empty()) {
     // The server no longer has the line that is held.
     if (held_ && held_->timestamp_ns != batch->lines.front().timestamp_ns) co_await let_go(stop);
     // Further lines of a run that was read whole are the next run's, if the status says it is over.
     if (progress_ && runs_ && !runs_->has_stopped) set_progress({.run = progress_->run});
     has_worked_ = true;
-    rhythm_.note(environment_.clock.steady());
-    const SteadyTime began = environment_.clock.steady();
+    if (answer->run == Run::current &&
+        co_await answer->watch.has_skipped_file(batch->lines, stop)) {
+      environment_.gaps("rotated").add();
+      logger_.warn("the log was rotated while its reader was behind, so lines may be missing");
+    }
     CO_TRY(co_await deliver(batch, reader->position(), stop));
-    if (run == Run::current && environment_.clock.steady() - began >= rotation_interval)
-      co_await note_skipped_files(std::move(stop));
   }
   if (!held_ && (rest->empty() || is_overdue())) due_.reset();
   if (!due_ && !rest->empty()) due_ = environment_.clock.steady() + open_line_wait;
@@ -365,41 +391,45 @@ Task<> PodTailer::let_go(StopToken stop) {
   (void)co_await deliver(batch, held_->behind, std::move(stop));
 }
 
-void PodTailer::note_losses(PodLogReader& reader, Run run) {
+void PodTailer::note_losses(Answer& answer) {
+  PodLogReader& reader = answer.reader;
   if (const uint64_t dropped = reader.take_dropped(); dropped > 0) {
     environment_.dropped_lines.add(static_cast<double>(dropped));
     logger_.warn("dropped lines that are older than those before them", {{"lines", dropped}});
   }
-  if (!reader.take_gap() || !position_) return;
-  // The kubelet may serve the next run before the pod's status tells of it.
-  if (run == Run::current && runs_ && runs_->has_stopped && progress_ && progress_->is_whole)
-    return;
-  if (run == Run::previous && std::exchange(expects_position_, false)) {
-    environment_.gaps("restarted").add();
-    logger_.warn("the end of a run of the container is out of reach, so lines may be missing");
-  } else if (runs_ && runs_->started_ns &&
-             // A run that began after the position can't have that line. Its time is in seconds.
-             (runs_->restart_count == 0 ||
-              Duration(position_->last_ns - *runs_->started_ns) > 1s)) {
-    environment_.gaps("rotated").add();
-    logger_.warn("the log was rotated while it wasn't followed, so lines may be missing");
-  }
+  if (!reader.first_ns()) return;
+  if (reader.take_gap() || !position_) note_beginning(answer, *reader.first_ns());
+  answer.has_begun = true;
 }
 
-// The kubelet's follower goes from its file to the newest one, and no request gets those between.
-Task<> PodTailer::note_skipped_files(StopToken stop) {
-  const auto beginning = co_await settings_.client->get(
-      kubernetes::core_path(target_.name_space, "pods", target_.pod) + "/log?container=" +
-          net::escape_query(target_.container) + "&limitBytes=64&timestamps=true",
-      pod_timeout, std::move(stop));
-  std::vector<PodLogLine> lines;
-  if (beginning)
-    PodLogReader(PodLogPosition{}).read(*beginning, PodLogReader::Part::last, 0, lines);
-  if (lines.empty() || !position_ || lines.front().timestamp_ns <= position_->last_ns) co_return;
-  if (std::exchange(skipped_to_ns_, lines.front().timestamp_ns) == lines.front().timestamp_ns)
-    co_return;
-  environment_.gaps("rotated").add();
-  logger_.warn("the log was rotated while the receivers were full, so lines may be missing");
+// The answer lacks the line that was read last.
+void PodTailer::note_beginning(Answer& answer, int64_t first_ns) {
+  if (std::exchange(answer.has_begun, true) || !runs_) return;
+  if (position_ ? position_->lines_at_last == 0 : settings_.tail_from_end) return;
+  const auto position_ns = position_.transform([](const auto& at) { return at.last_ns; });
+  const AnswerGap gap = find_gap({.position_ns = position_ns,
+                                  .first_ns = first_ns,
+                                  .is_previous = answer.run == Run::previous,
+                                  .follows_end = progress_ && progress_->is_whole,
+                                  .asked_ns = answer.asked.time_since_epoch().count()},
+                                 *runs_);
+  const bool lacks_end = answer.run == Run::previous && position_ && first_ns != no_line_ns &&
+                         std::exchange(expects_position_, false);
+  if (gap == AnswerGap::none && !lacks_end) return;
+  const int64_t at_ns = position_ns.value_or(0);
+  if (answer.is_next_file || (next_file_until_ && Duration(first_ns - at_ns) < file_life_min))
+    return;
+  if (std::exchange(counted_at_ns_, at_ns) == at_ns) return;
+  if (lacks_end) {
+    environment_.gaps("restarted").add();
+    logger_.warn("the end of a run of the container is out of reach, so lines may be missing");
+  } else if (gap == AnswerGap::rotated) {
+    environment_.gaps("rotated").add();
+    logger_.warn("the log was rotated while it wasn't followed, so lines may be missing");
+  } else {
+    environment_.unseen_starts().add();
+    logger_.info("the container was silent at first, or its first file was rotated unread");
+  }
 }
 
 Task<Result<>> PodTailer::deliver(std::shared_ptr<Batch> batch, PodLogPosition behind,
@@ -441,9 +471,12 @@ Task<bool> PodTailer::has_ended(StopToken stop) {
     logger_.warn("could not get pod info; will retry tailing", {{"err", pod.error()}});
     co_return false;
   }
-  // The answer may have been cut off, or been about an earlier run.
+  // The answer may have been cut off, been about an earlier run, or ended in a rotated file.
   const auto runs = read_container_runs(*pod, target_.container);
-  const bool has_rest = is_cut_ || (runs && runs_ && runs->restart_count != runs_->restart_count);
+  const bool has_rest =
+      is_cut_ ||
+      (runs && runs_ &&
+       (runs->restart_count != runs_->restart_count || runs->has_stopped != runs_->has_stopped));
   if (has_rest && !is_another_pod(*pod, target_.uid)) co_return false;
   const auto ended =
       has_container_ended(*pod, target_.container, target_.uid, environment_.clock.wall());

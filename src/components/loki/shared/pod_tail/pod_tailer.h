@@ -11,7 +11,7 @@
 #include "base/metrics.h"
 #include "base/mutex.h"
 #include "components/loki/shared/forwarder.h"
-#include "components/loki/shared/pod_tail/line_rhythm.h"
+#include "components/loki/shared/pod_tail/follower_watch.h"
 #include "components/loki/shared/pod_tail/log_volume.h"
 #include "components/loki/shared/pod_tail/pod_log_reader.h"
 #include "components/loki/shared/pod_tail/pod_state.h"
@@ -38,6 +38,7 @@ struct PodTailEnvironment {
   std::unique_ptr<StreamRoom> room;
   // Returns the counter of places where a log may lack lines that the kubelet no longer serves.
   std::function<Counter&(std::string reason)> gaps;
+  std::function<Counter&()> unseen_starts;
 };
 
 // The settings for reading logs. They are replaced as a whole.
@@ -75,6 +76,7 @@ class PodTailer {
 
  private:
   struct Batch;
+  struct Answer;
   // What an answer had of its last line. The next answer is expected to bring the whole line.
   struct HeldLine {
     int64_t timestamp_ns = 0;
@@ -91,17 +93,17 @@ class PodTailer {
   Duration limit_pause(Duration pause);
   Task<> catch_up(StopToken stop);
   Task<Result<>> tail(Run run, StopToken stop);
-  Task<Result<>> read(net::AnswerStream* stream, Run run, StopToken stop);
-  Task<Result<>> hand_on(PodLogReader* reader, std::string* rest, PodLogReader::Part part, Run run,
-                         StopToken stop);
+  Task<Result<>> read(net::AnswerStream* stream, Answer* answer, StopToken stop);
+  Task<Result<>> hand_on(Answer* answer, PodLogReader::Part part, StopToken stop);
   Task<> hold(PodLogReader* reader, std::string rest, StopToken stop);
   Task<> let_go(StopToken stop);
   Task<Result<>> deliver(std::shared_ptr<Batch> batch, PodLogPosition behind, StopToken stop);
   bool is_overdue() const { return due_ && environment_.clock.steady() >= *due_; }
-  Task<> note_skipped_files(StopToken stop);
-  void note_losses(PodLogReader& reader, Run run);
+  void note_losses(Answer& answer);
+  void note_beginning(Answer& answer, int64_t first_ns);
   Task<bool> has_ended(StopToken stop);
   Task<Name> look_up_name(StopToken stop);
+  std::string log_path() const;
   std::string log_url(Run run) const;
   void save();
   void set_progress(RunProgress progress);
@@ -117,15 +119,15 @@ class PodTailer {
   const Logger logger_;
   outgoing::ReaderRoute route_{environment_.forwarder->route()};
   std::optional<PodLogPosition> position_;  // None: from the beginning.
-  LineRhythm rhythm_;
-  std::optional<ContainerRuns> runs_;  // This is from the last look at the pod.
+  std::optional<ContainerRuns> runs_;       // This is from the last look at the pod.
   std::optional<RunProgress> progress_;
   bool expects_position_ = false;  // The previous run should have the line that was read last.
   // Since the last pause: whether there were lines, or a connection that lasted.
   bool has_worked_ = false;
-  bool is_answer_final_ = false;  // The last request would get the same answer again.
-  int64_t skipped_to_ns_ = 0;     // A gap before the file that begins then has been counted.
-  bool is_cut_ = true;            // The end of the log that was read last hasn't been seen.
+  bool is_answer_final_ = false;               // The last request would get the same answer again.
+  std::optional<int64_t> counted_at_ns_;       // A gap behind this position has been counted.
+  std::optional<SteadyTime> next_file_until_;  // This is from the watch of the last answer.
+  bool is_cut_ = true;  // The end of the log that was read last hasn't been seen.
   std::optional<HeldLine> held_;
   std::optional<SteadyTime> due_;  // An open line waits until then, over all connections.
   Event left_;

@@ -83,6 +83,11 @@ PodTailers::PodTailers(const Options& options, std::shared_ptr<Forwarder> forwar
                      return metrics.counter("loki_source_kubernetes_log_gaps_total",
                                             "Number of places where a log may lack lines.",
                                             {{"reason", std::move(reason)}});
+                   },
+                   .unseen_starts = [&metrics = options.metrics]() -> Counter& {
+                     return metrics.counter(
+                         "loki_source_kubernetes_unseen_starts_total",
+                         "Number of runs that began silently or whose first file was gone.");
                    }},
       tasks_(options.executor.any()) {}
 

@@ -93,16 +93,18 @@ TEST_CASE(
   f.server.add_log_line(log_path, "2024-01-01T00:00:01Z one");
   f.start();
   REQUIRE(f.has_lines(1));
-  const auto is_settled = [&] { return f.source.clock().sleepers() == 2; };
+  const auto is_settled = [&] { return f.source.clock().sleepers() == 3; };
   for (int i = 0; i < 12; ++i) {
-    const size_t connections = f.server.count("/log?");
+    const size_t connections = f.server.count("&follow=true");
     REQUIRE(f.source.wait_until(is_settled));
     f.source.clock().advance(35s);
     REQUIRE(f.source.wait_until(is_settled));
+    const std::string former = f.source.shown_debug_info();
     f.server.disconnect(kubernetes::FakeApiServer::End::abrupt);
-    REQUIRE(f.source.wait_until([&] { return f.source.clock().sleepers() == 3; }));
+    REQUIRE(f.shows(former, false));  // It has the time of the last error.
+    REQUIRE(f.source.wait_until(is_settled));
     f.source.clock().advance(20ms);
-    REQUIRE(f.source.wait_until([&] { return f.server.count("/log?") > connections; }));
+    REQUIRE(f.source.wait_until([&] { return f.server.count("&follow=true") > connections; }));
   }
 }
 
@@ -125,7 +127,7 @@ TEST_CASE("loki.source.kubernetes keeps its place when labels change") {
                   "\"__pod_container_name__\" = \"c\", \"__pod_uid__\" = \"u\", \"x\" = \"y\"}}]\n"
                   "forward_to = [next]\nclient {{\napi_server = \"{}\"\n}}",
                   f.server.url())));
-  REQUIRE(f.source.wait_until([&] { return f.server.count("/log?") == 2; }));
+  REQUIRE(f.source.wait_until([&] { return f.server.count("&follow=true") == 2; }));
   f.server.add_log_line(log_path, "2024-01-01T00:00:01Z two");
   REQUIRE(f.has_lines(2));
   CHECK(f.collector->lines().back() ==
@@ -162,10 +164,10 @@ TEST_CASE("loki.source.kubernetes forgets its place in what has been missing for
     REQUIRE(f.shows("d/p:c", false));
     f.source.clock().advance(2h);
     f.configure("");
-    const size_t requests = f.server.count("/log?");
+    const size_t requests = f.server.count("&follow=true");
     f.configure(Fixture::target());
-    REQUIRE(f.source.wait_until([&] { return f.server.count("/log?") > requests; }));
-    return f.server.count("/log?") - f.server.count("&sinceTime=") == 2;
+    REQUIRE(f.source.wait_until([&] { return f.server.count("&follow=true") > requests; }));
+    return f.server.count("&follow=true") - f.server.count("&sinceTime=") == 2;
   }));
 }
 
@@ -187,9 +189,10 @@ TEST_CASE("loki.source.kubernetes leaves a container alone that has ended") {
   f.start();
   REQUIRE(f.has_lines(1));
   f.server.disconnect();
-  CHECK(f.source.wait_until([&] { return f.server.count("/pods/p") == 2; }));
+  CHECK(f.source.wait_until(
+      [&] { return f.server.count("/pods/p") - f.server.count("&limitBytes=") >= 3; }));
   f.source.stop();
-  CHECK(f.server.count("/log?") == 1);
+  CHECK(f.server.count("&follow=true") == 1);
   // The debug information shows up to which time the log was read.
   CHECK(f.source.shown_debug_info().contains("d/p:c"));
 }
@@ -207,7 +210,7 @@ TEST_CASE("loki.source.kubernetes doesn't read the log of the pod that has taken
     return f.server.count("/pods/p") >= 2;
   }));
   f.source.stop();
-  CHECK(f.server.count("/log?") == 1);
+  CHECK(f.server.count("&follow=true") == 1);
 }
 
 TEST_CASE("loki.source.kubernetes asks every few seconds for a container that is about to run") {
@@ -217,12 +220,14 @@ TEST_CASE("loki.source.kubernetes asks every few seconds for a container that is
                        R"([{"name":"c","state":{"waiting":{"reason":"PodInitializing"}}}]}})");
   f.server.refuse(400, "/log");
   f.start();
-  REQUIRE(f.source.wait_until([&] { return f.server.count("/log?") > 0; }));
+  REQUIRE(f.shows("not now"));
   for (int i = 0; i < 30; ++i) {
     REQUIRE(f.source.wait_until([&] { return f.source.clock().sleepers() == 3; }));
-    const size_t requests = f.server.count("/log?");
+    const size_t requests = f.server.count("&follow=true");
+    const std::string former = f.source.shown_debug_info();
     f.source.clock().advance(i < 10 ? 400ms : 2000ms);
-    REQUIRE(f.source.wait_until([&] { return f.server.count("/log?") > requests; }));
+    REQUIRE(f.shows(former, false));
+    REQUIRE(f.source.wait_until([&] { return f.server.count("&follow=true") > requests; }));
   }
 }
 
@@ -271,19 +276,6 @@ TEST_CASE("loki.source.kubernetes begins with a run that has crashed just before
     REQUIRE(f.source.wait_until([&] { return f.server.count("&follow=true") == 1; }));
     CHECK(f.server.count("&previous=true") == (age == 0s ? 1 : 0));
   }
-}
-
-TEST_CASE("loki.source.kubernetes counts a log that was rotated while its receivers were full") {
-  Fixture f;
-  f.server.add_log_line(log_path, "2024-01-01T00:00:01Z one");
-  f.start();
-  REQUIRE(f.has_lines(1));
-  f.server.answer_with(log_path, "2024-01-01T00:00:09Z nine\n");
-  f.collector->refuse(15);
-  f.server.add_log_line(log_path, "2024-01-01T00:00:02Z two");
-  REQUIRE(f.has_lines(2));
-  CHECK(f.source.wait_until(
-      [&] { return f.source.metric("loki_source_kubernetes_log_gaps_total") == 1; }));
 }
 
 TEST_CASE("loki.source.kubernetes counts a log that was rotated between two connections") {
@@ -411,7 +403,7 @@ TEST_CASE("loki.source.kubernetes asks again for a line that is open while its c
       return condition();
     });
   };
-  REQUIRE(passes_until([&] { return f.server.count("/log?") >= 2; }));
+  REQUIRE(passes_until([&] { return f.server.count("&follow=true") >= 2; }));
   f.server.answer_with(log_path, open + " way\n");
   REQUIRE(passes_until([&] { return !f.collector->lines().empty(); }));
   CHECK(f.collector->lines().front().ends_with("} half way\n"));
@@ -452,13 +444,13 @@ TEST_CASE("a log isn't asked for again while it may be that of another pod") {
   REQUIRE(f.has_lines(1));
   f.server.refuse(500);
   const size_t asked = f.server.count("/pods/p");
-  const size_t followed = f.server.count("/log?");
+  const size_t followed = f.server.count("&follow=true");
   f.server.disconnect(kubernetes::FakeApiServer::End::abrupt);
   REQUIRE(f.source.wait_until([&] {
     f.source.clock().advance(1s);
     return f.server.count("/pods/p") >= asked + 4;
   }));
-  CHECK(f.server.count("/log?") == followed);
+  CHECK(f.server.count("&follow=true") == followed);
 }
 
 TEST_CASE("loki.source.kubernetes counts a run whose end is out of reach, and only once") {

@@ -1,0 +1,69 @@
+// Finds out whether an open answer still follows the current file of a container's log.
+//
+// The kubelet (ReadLogs in k8s.io/cri-client) only watches for a new file once it has reached the
+// end of its first one, and never before Kubernetes 1.29. After an earlier rotation, the answer is
+// silent. When it does change files, it opens the newest one, and no request gets those between.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <span>
+
+#include "base/clock.h"
+#include "components/loki/shared/pod_tail/pod_log_reader.h"
+#include "components/shared/kubernetes/api/api_client.h"
+
+namespace alloy::loki {
+
+enum class FileLine : unsigned char { first, last };
+// Returns the time of a line in the current file, or nothing if the request fails.
+Task<std::optional<int64_t>> fetch_line_time(kubernetes::ApiClient* client, std::string log_path,
+                                             FileLine line, StopToken stop);
+
+// It serves one answer, on the strand of its reader.
+class FollowerWatch {
+ public:
+  struct Server {
+    std::function<Task<std::optional<int64_t>>(FileLine, StopToken)> time_of;
+    std::function<bool()> misses_rotation;
+    std::function<void()> on_empty;  // Both the answer and the file are empty.
+  };
+  FollowerWatch(Clock& clock, const PodLogReader& reader, Server server)
+      : clock_(clock), reader_(reader), server_(std::move(server)) {}
+
+  // Probes the log while the answer is silent, ever more seldom.
+  Task<> run(StopToken stop);
+  // It asks to stop when only a new request gets further lines.
+  StopToken stuck() const { return stuck_.get_token(); }
+  // If the answer is stuck at the end of a file, the next file is the current one until then.
+  std::optional<SteadyTime> next_file_until() const { return next_file_until_; }
+
+  // Only the time in which the reader waits for the server is silence.
+  void begin_wait(size_t open_bytes);
+  void end_wait(size_t new_bytes);
+  // Call it with all lines. Tells whether a file may be missing in front of one of them.
+  Task<bool> has_skipped_file(std::span<const PodLogLine> lines, StopToken stop);
+
+ private:
+  Task<bool> is_stuck(StopToken stop);
+
+  Clock& clock_;
+  const PodLogReader& reader_;
+  const Server server_;
+  const SteadyTime began_ = clock_.steady();
+  SteadyTime checked_at_ = began_;  // Files that were skipped until then are known.
+  int64_t latest_ns_ = reader_.position().last_ns;
+  std::optional<SteadyTime> waits_since_;
+  Duration waited_{};  // The reader has waited for so long since the latest line.
+  // A silence of this length is probed. At first, the kubelet may still search for the position.
+  Duration silence_timeout_ = 8s;
+  uint64_t bytes_ = 0;
+  bool is_within_line_ = false;
+  bool has_caught_up_ = false;        // The answer has been at the end of the current file.
+  std::optional<int64_t> probed_ns_;  // The file ended with this time earlier in this silence.
+  std::optional<SteadyTime> next_file_until_;
+  StopSource first_bytes_;
+  StopSource stuck_;
+};
+
+}  // namespace alloy::loki

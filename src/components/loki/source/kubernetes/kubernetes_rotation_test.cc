@@ -1,0 +1,139 @@
+// Tests loki.source.kubernetes with a kubelet whose answers miss rotations.
+#include <doctest/doctest.h>
+
+#include "component/testing/component_harness.h"
+#include "components/loki/shared/testing/test_collector.h"
+#include "components/shared/testing/fake_api_server.h"
+
+namespace alloy {
+
+extern const ComponentType loki_source_kubernetes;
+
+namespace loki::rotation_test {
+namespace {
+
+constexpr const char* log_path = "/api/v1/namespaces/d/pods/p/log";
+
+struct RotatedPod {
+  RotatedPod() {
+    server.answer_with("/version", R"({"gitVersion":"v1.34.0"})");
+    set_state(R"("running":{)");
+    source.services().add<SeriesStore>(store);
+    source.variables().set("next", encapsulate<LogsReceiver>(collector));
+    REQUIRE(source.update(
+        R"(targets = [{__meta_kubernetes_namespace = "d", __meta_kubernetes_pod_name = "p", )"
+        R"(__meta_kubernetes_pod_container_name = "c", __meta_kubernetes_pod_uid = "u"}])" +
+        fmt::format("\nforward_to = [next]\nclient {{\napi_server = \"{}\"\n}}", server.url())));
+  }
+  void set_state(const std::string& state) {
+    server.answer_with("/api/v1/namespaces/d/pods/p",
+                       R"({"status":{"containerStatuses":[{"name":"c","state":{)" + state +
+                           R"("startedAt":"2024-01-01T00:00:00Z"}}}]}})");
+  }
+  static std::string line(int second) {
+    return fmt::format("2024-01-01T00:00:{0:02}Z {0}", second);
+  }
+  void write(int second) { server.add_log_line(log_path, line(second)); }
+  void start_with(int second) {
+    write(second);
+    source.start();
+    await_lines(1, 0s);
+  }
+  void pass_until(Duration step, const std::function<bool()>& condition) {
+    REQUIRE(source.wait_until([&] {
+      source.clock().advance(step);
+      return condition();
+    }));
+  }
+  void await_lines(size_t count, Duration step = 200ms) {
+    pass_until(step, [&] { return collector->lines().size() >= count; });
+    CHECK(collector->lines().size() == count);
+  }
+  double gaps() { return source.metric("loki_source_kubernetes_log_gaps_total"); }
+
+  kubernetes::FakeApiServer server;
+  SeriesStore store;
+  std::shared_ptr<TestCollector> collector = std::make_shared<TestCollector>(store);
+  ComponentHarness source{loki_source_kubernetes};
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(RotatedPod, "a pod's log that is silent in a rotated file is asked for again") {
+  start_with(0);
+  server.rotate_log(log_path);
+  SUBCASE("with no time for a file between") {
+    write(1);
+    await_lines(2);
+    CHECK(gaps() == 0);
+  }
+  SUBCASE("with time for one") {
+    write(20);
+    await_lines(2, 3s);
+    CHECK(gaps() == 1);
+  }
+  SUBCASE("while the new file is empty") {
+    pass_until(3s, [&] { return gaps() == 1; });
+    write(20);
+    await_lines(2, 0s);
+    CHECK(gaps() == 1);
+  }
+  CHECK(server.count("&follow=true") == 2);
+}
+
+TEST_CASE_FIXTURE(RotatedPod,
+                  "a pod's log that grows while its answer is silent is asked for again") {
+  start_with(0);
+  pass_until(200ms, [&] { return server.count("&tailLines=1") >= 2; });
+  server.rotate_log(log_path);
+  write(1);
+  await_lines(2, 5s);
+}
+
+TEST_CASE_FIXTURE(RotatedPod, "a pod's log that has ended in a rotated file is read to its end") {
+  start_with(0);
+  int second = 1;
+  SUBCASE("with no time for a file between") {}
+  SUBCASE("with time for one") { second = 20; }
+  server.answer_with(log_path, line(second) + "\n");
+  set_state(R"("terminated":{"finishedAt":"2024-01-01T00:00:20Z",)");
+  server.disconnect();
+  await_lines(2, 1ms);
+  CHECK(gaps() == (second == 1 ? 0 : 1));
+}
+
+TEST_CASE_FIXTURE(RotatedPod,
+                  "a pod's log that was rotated while its receivers were full is counted") {
+  start_with(0);
+  int first = 20;
+  SUBCASE("the answer goes on with a later file") {}
+  SUBCASE("but not a pause within one file") { first = 0; }
+  server.refuse(500, "/log");  // No probe may end the answer early.
+  collector->refuse(15);
+  write(1);
+  await_lines(2, 1s);
+  server.answer_with(log_path, line(first));
+  server.refuse(0);
+  write(20);
+  await_lines(3, 0s);
+  CHECK(gaps() == (first == 0 ? 0 : 1));
+}
+
+TEST_CASE_FIXTURE(RotatedPod, "a quiet pod's log is probed ever more seldom") {
+  start_with(0);
+  const SteadyTime end = source.clock().steady() + 1h;
+  pass_until(30s, [&] { return source.clock().steady() >= end; });
+  CHECK(server.count("&limitBytes=") <= 13);
+  CHECK(server.count("&follow=true") == 1);
+  CHECK(gaps() == 0);
+  CHECK(source.metric("loki_source_kubernetes_unseen_starts_total") == 0);
+}
+
+TEST_CASE_FIXTURE(RotatedPod, "a pod's log that begins later than its container is counted") {
+  start_with(5);
+  CHECK(source.metric("loki_source_kubernetes_unseen_starts_total") == 1);
+  CHECK(gaps() == 0);
+}
+
+}  // namespace loki::rotation_test
+}  // namespace alloy
