@@ -266,6 +266,7 @@ class LogFile {
   Progress fail_with(const Error& error);
   bool is_content_of(int descriptor) const;
   void note_whole_text(int64_t end);
+  bool may_regain_text() const;
   bool has_other_middle() const;
   bool may_be_in_header() const { return position_ < header_bytes_max || is_untouched(); }
   void look_before_search();
@@ -292,6 +293,7 @@ class LogFile {
   Head head_;
   Print print_;  // Describes the last bytes that were read.
   std::optional<WholeText> whole_;
+  std::vector<Print> samples_;  // They describe the text before 2, 4, 8 and up to 64 KiB.
   int64_t begun_ns_ = 0;  // The time of the first read, or 0 if an earlier run did it.
   int64_t position_;      // All data before this offset was passed on at least once.
   int64_t scanned_;       // There is no newline between position_ and this offset.

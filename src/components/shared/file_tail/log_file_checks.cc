@@ -63,7 +63,7 @@ LogFile::Check LogFile::check() {
 bool LogFile::is_being_rewritten() const {
   const SteadyTime now = environment_.clock.steady();
   if (!other_since_) return false;
-  if (size_ < position_ && is_distinctive() && (size_ == 0 || head_.matches(file_.get())) &&
+  if (size_ < position_ && is_distinctive() && may_regain_text() &&
       now - grown_at_ < transfer_timeout && now - *other_since_ < transfer_time_max &&
       has_writer(file_.get()) != false)
     return true;
@@ -77,9 +77,17 @@ bool LogFile::is_being_rewritten() const {
 }
 
 void LogFile::note_whole_text(int64_t end) {
+  for (int64_t at = int64_t{2048} << samples_.size(); at <= std::min(end, header_bytes_max); at *= 2)
+    samples_.push_back(Print::of_file(file_.get(), at));
   const bool has_middle = end > int64_t{Head::size_max} && end <= header_bytes_max;
   const auto hash = has_middle ? hash_of_beginning(file_.get(), end) : std::nullopt;
   whole_ = hash ? std::optional(WholeText{end, *hash}) : std::nullopt;
+}
+
+// The next run of a job may begin with the same banner, and must not wait once it has passed that.
+bool LogFile::may_regain_text() const {
+  const auto agrees = [&](const Print& sample) { return sample.agrees(file_.get()); };
+  return size_ == 0 || (head_.matches(file_.get()) && std::ranges::all_of(samples_, agrees));
 }
 
 bool LogFile::has_other_middle() const {

@@ -51,6 +51,10 @@ TEST_CASE("a log that is downloaded over itself goes on where it was") {
     download << part << std::flush;
   }
   CHECK(run.read() == first + "new ");
+  std::ofstream next_run(folder.log);
+  next_run << line << std::string(100, 'y') << " other" << std::endl;
+  run.read();
+  CHECK(run.read().ends_with("other "));
 }
 
 TEST_CASE("archives without an ending are unpacked") {

@@ -202,18 +202,17 @@ void TailedTargets::save_route() {
   if (replace_private_file(options_.data_folder + "/rules", rules)) saved_rules_ = rules;
 }
 
-// Tells whether a stage of the last run is gone or changed. If that run hasn't said which it had,
-// any may be.
+// Tells whether a stage of the last run is gone or changed. Earlier releases noted none.
 bool TailedTargets::has_lost_rule() const {
-  const auto former = read_file(options_.data_folder + "/rules");
-  return !former ||
-         (!former->empty() && !std::ranges::includes(options_.route.rules(), split(*former, '\n'),
-                                                     std::less<std::string_view>()));
+  const std::string former = read_file(options_.data_folder + "/rules").value_or("");
+  return !former.empty() && !std::ranges::includes(options_.route.rules(), split(former, '\n'), std::less<std::string_view>());
 }
 
 outgoing::ReaderRoute::Cause TailedTargets::cause_of_removal(const std::string& path) {
   using enum outgoing::ReaderRoute::Cause;
-  return is_of_container(path) && !is_of_running_container(path) ? has_ended : may_be_unwanted;
+  // The kubelet deletes the links to a container's log together with the container.
+  const bool is_deleted_link = folder_of(path).ends_with("/containers/") && !inspect(path);
+  return is_deleted_link || (is_of_container(path) && !is_of_running_container(path)) ? has_ended : may_be_unwanted;
 }
 
 // A search misses a file during its rotation. The table also has the patterns of other sources.

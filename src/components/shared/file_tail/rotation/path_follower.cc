@@ -351,7 +351,7 @@ void PathFollower::begin_content_anew(WaitMode wait_mode) {
   if (!folder_.prepare_search()) return;
   auto found = reopen_last();
   if (!found) return;
-  if (!last.is_being_rewritten()) wait_mode = WaitMode::none;
+  if (!last.is_being_rewritten() || turn_.state.is_retired()) wait_mode = WaitMode::none;
   Finding finding = after_truncation(files_.history(), *found, wait_mode, folder_);
   if (finding.kind == Finding::Kind::unknown) {
     // A copy that lacks the last lines can't be recognised once it is compressed.
