@@ -368,6 +368,21 @@ TEST_CASE_FIXTURE(Fixture, "a series that gets its place by a restart leaves the
   CHECK(excess->take() == Texts{{"b", "stale"}});
 }
 
+TEST_CASE_FIXTURE(Fixture, "a restart that enforces a budget ends the series that have passed") {
+  REQUIRE(update("max_series = 1\nenforce = false").has_value());
+  harness.start();
+  CHECK(passing("a b") == "a b");
+  harness.stop();
+  Fixture later;
+  std::filesystem::copy(harness.make_options().data_path, later.harness.make_options().data_path);
+  REQUIRE(later.update("max_series = 1").has_value());
+  const BatchTargetScope scope(nullptr, nullptr, {.scrape_interval = 1min});
+  REQUIRE(send(*receiver_of(later.harness), later.store, 2000, {{"a", 1}, {"b", 1}}));
+  CHECK(later.next->take() == Texts{{"a", "1"}, {"b", "stale"}});
+  later.harness.clock().advance(2min);
+  CHECK(later.passing("a c") == "a");
+}
+
 TEST_CASE_FIXTURE(Fixture, "the replicas of a series share a place") {
   const std::string named = "\nreplica_label = \"__replica__\"";
   REQUIRE(update("max_series = 2" + named).has_value());

@@ -11,6 +11,8 @@ namespace {
 
 // This bit of a place's idle seconds says that it is lent. Earlier releases ignore it.
 constexpr uint64_t lent_bit = uint64_t{1} << 31;
+// This value, which no label has, says that the series over the budgets have passed.
+constexpr std::string_view passing_mark = "\xfe";
 
 void append_text(std::string& out, std::string_view text) {
   protobuf::append_varint(out, text.size());
@@ -200,11 +202,13 @@ bool Ledger::is_refused(const Series& series, int64_t time_ms) const {
           (entry.refused_ms != never_refused && time_ms <= entry.refused_ms));
 }
 
-std::vector<Sample> Ledger::note_way(const MetricBatch& batch, Way way) {
+std::vector<Sample> Ledger::note_way(const MetricBatch& batch, Way way, Way presumed) {
+  last_way_ = way;
   std::vector<Sample> markers;
   const auto note = [&](const auto& sample) {
     if (!is_refused(*sample.series)) return;
-    const Way former = std::exchange(entries_[sample.series->slot()].way, way);
+    Way former = std::exchange(entries_[sample.series->slot()].way, way);
+    if (former == Way::none) former = presumed;
     if (former != Way::none && former != way)
       markers.push_back({sample.series, sample.timestamp_ms - 1, stale_marker()});
   };
@@ -244,6 +248,8 @@ std::string Ledger::places(SteadyTime now) const {
   for (const auto& [value, account] : accounts_)
     for (const uint64_t hash : account.admissions.expected())
       append_place(lists[&account], hash, {});
+  const Account mark{.value = std::string(passing_mark)};
+  if (last_way_ == Way::passing) lists[&mark] = "";
   std::string text = join(lists);
   // An empty list says that the value has had series over its budget.
   for (const auto& [value, account] : accounts_) {
@@ -279,6 +285,7 @@ bool Ledger::restore(std::span<const Stored> texts) {
     const bool has_same_label = in.take(in.varint()) == limits_.label;
     while (!in.at_end()) {
       const std::string_view value = in.take(in.varint());
+      if (value == passing_mark) stored_way_ = Way::passing;
       Account& account =
           has_same_label && value != unassigned_.value ? account_of(value) : unassigned_;
       ProtobufReader list(in.take(in.varint()));

@@ -77,7 +77,9 @@ class Ledger {
   // Notes the way on which the batch's series without a place go. Returns a marker for each that
   // has gone the other way until now, and has to end there.
   enum class Way : uint8_t { none, passing, diverted };
-  std::vector<Sample> note_way(const MetricBatch& batch, Way way);
+  // A series that is new here is taken to have gone the way `presumed`.
+  std::vector<Sample> note_way(const MetricBatch& batch, Way way, Way presumed);
+  Way stored_way() const { return stored_way_; }
 
   void release_idle(SteadyTime last_seen_before, SteadyTime now);
   void clear() { release_idle(SteadyTime::max(), SteadyTime::max()); }
@@ -178,6 +180,8 @@ class Ledger {
   std::unordered_map<uint64_t, Reserved> reserved_;  // The key is the series' hash.
   std::unordered_map<uint64_t, Shared> shared_;      // The same.
   Histograms histograms_ = Histograms::arrive_whole;
+  Way last_way_ = Way::none;
+  Way stored_way_ = Way::none;  // Only `passing` is stored, since the overflow ends by itself.
   Samples samples_ = Samples::usual;
   // A result may come late, or from another node. It may still have the place of a series that has
   // been gone since this time.

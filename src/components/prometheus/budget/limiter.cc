@@ -130,8 +130,13 @@ Result<> Limiter::take(const MetricBatch& batch) {
   std::vector<Sample> markers = ledger_.admit_noted(clock_.steady());
   store_new_places();
   using enum Ledger::Way;
+  // A marker for a series that the backend lacks is billed, so later series get none.
+  const bool follows_restart =
+      facts.previous_scrape_ms == 0 && taken_ < created_ + 2 * facts.scrape_interval;
   const std::vector<Sample> switched =
-      all_fit ? std::vector<Sample>() : ledger_.note_way(batch, is_enforced_ ? diverted : passing);
+      all_fit ? std::vector<Sample>()
+              : ledger_.note_way(batch, is_enforced_ ? diverted : passing,
+                                 follows_restart ? ledger_.stored_way() : none);
   if (all_fit || !is_enforced_) {
     lock.unlock();
     markers.insert(markers.end(), switched.begin(), switched.end());

@@ -102,6 +102,7 @@ class Limiter final : public outgoing::SamplesRelay, public remote_write::KnowsA
   const std::string id_;
   const PlaceFile file_;
   Clock& clock_;
+  const SteadyTime created_ = clock_.steady();
   Counter& dropped_;
   SeriesStore& store_;
   Fanout<MetricBatch> overflow_;
