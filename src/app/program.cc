@@ -34,6 +34,7 @@
 #include "component/log_readers.h"
 #include "component/registry.h"
 #include "components/loki/process/own_page_room.h"
+#include "components/prometheus/aggregate/neighbours.h"
 #include "components/prometheus/scrape/scrape_buffers.h"
 #include "components/pyroscope/shared/profiles_thread.h"
 #include "components/shared/exporter/scrape_thread.h"
@@ -108,6 +109,7 @@ class Program {
     services_.add<SeriesStore>(series_);
     services_.add<SharedHttpClients>(http_clients_);
     services_.add<prometheus::scrape::ScrapeBuffers>(scrape_buffers_);
+    services_.add(aggregators_);
     services_.add<LiveDebugging>(live_debugging_);
     services_.add<Identity>(identity_);
     services_.add<OwnLogs>(own_logs_);
@@ -149,7 +151,6 @@ class Program {
   Task<> follow_reloads();
   Task<> finish_one_shot_run();
   static Task<Result<>> reload(Program* self);
-  std::optional<SupportBundleParts> support_bundle();
   const RunOptions& options_;
   const std::string config_path_;
   const OneShotRun* const one_shot_run_;
@@ -185,6 +186,7 @@ class Program {
   ScrapeGate scrape_gate_{real_clock(), memory_, core_count()};
   ProgramMetrics metrics_{build_labels()};
   SeriesStore series_;
+  prometheus::aggregate::Neighbours aggregators_;
   SharedHttpClients http_clients_{core_count()};
   prometheus::scrape::ScrapeBuffers scrape_buffers_{core_count(), real_clock()};
   const std::shared_ptr<void> buffers_are_tidied_ =
@@ -221,7 +223,10 @@ class Program {
        .cluster_transport = std::bind_front(&ClusterService::handle, &cluster_),
        .is_clustered = options_.cluster.enabled,
        .cluster = &cluster_,
-       .support_bundle = support_bundle(),
+       .support_bundle = options_.disable_support_bundle
+                             ? std::optional<SupportBundleParts>()
+                             : bundle_parts({options_, controller_, remote_controller_, cluster_,
+                                             metrics_, *log_sink_}),
        .version = std::string(version().version),
        .graphql = graphql_options(options_),
        .page_files = pages::embedded_files(),
@@ -476,11 +481,6 @@ Task<Result<>> Program::reload(Program* self) {
   Error error(describe_load_failure(loaded.error(), self->config_path_), ErrorKind::invalid);
   self->logger_.error("failed to reload config", {{"err", error}});
   co_return std::unexpected(std::move(error));
-}
-
-std::optional<SupportBundleParts> Program::support_bundle() {
-  if (options_.disable_support_bundle) return std::nullopt;
-  return bundle_parts({options_, controller_, remote_controller_, cluster_, metrics_, *log_sink_});
 }
 
 }  // namespace

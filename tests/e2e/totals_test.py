@@ -237,22 +237,23 @@ class Sources(Story):
         pages, sink = self.enter(Pages(lambda _: "load 5\n")), self.enter(Sink())
         raw = SCRAPE % (pages.targets("a"), "prometheus.remote_write.out", "") + WRITER % sink.write_url
         summed = raw.replace("remote_write.out.", "aggregate.a.") + AGGREGATE.replace("rule {", "rule {\nend_input = true") % ""
+        twin = AGGREGATE.replace('"a"', '"unrelated"').replace('["pod"', '["job", "pod"') % ""
 
         def markers(is_raw):
             with sink.lock:
                 return [value != value for labels, samples in sink.series.items() for _, value in samples
                         if ("__name__", "load") in labels and ("pod" in dict(labels)) == is_raw]
-        alloy = self.enter(Alloy(self.folder, summed, [EXPERIMENTAL]))
+        alloy = self.enter(Alloy(self.folder, summed + twin, [EXPERIMENTAL]))
         eventually(lambda: markers(True) == [True] and markers(False), 60, "the marker of a predecessor's series")
         renamed = summed.replace("aggregate.a.", "aggregate.b.").replace('aggregate "a"', 'aggregate "b"')
-        self.assertEqual(alloy.reload(renamed)[0], 200)
+        self.assertEqual(alloy.reload(renamed + twin)[0], 200)
         before = len(markers(False))
         eventually(lambda: len(markers(False)) > before + 3, 60, "the results under the new name")
         self.assertNotIn(True, markers(False))
         coarser = summed.replace('["pod"', '["job", "pod"')
-        self.assertEqual(alloy.reload(coarser)[0], 200)
+        self.assertEqual(alloy.reload(coarser + twin)[0], 200)
         eventually(lambda: True in markers(False)[:-1], 60, "the marker of the result, and one with other labels")
-        self.assertEqual(alloy.reload(raw)[0], 200)
+        self.assertEqual(alloy.reload(raw + twin)[0], 200)
         eventually(lambda: markers(False)[-1], 60, "the marker of the result")
 
     def test_the_page_cost_takes_a_native_histogram_for_no_gauge(self):
@@ -460,8 +461,13 @@ class Restarts(Story):
         self.value = LIFE
         self.wait_for_totals(1, lambda value: value == LIFE)
         first.reload(renamed + WRITER % self.sink.write_url)
+        self.value = 2 * LIFE
+        self.wait_for_totals(1, lambda value: value == 2 * LIFE)
+        self.value += 1
         first.reload(config + WRITER % self.sink.write_url)
-        self.wait_for_totals(1, lambda value: value == 0)
+        self.wait_for_totals(1, lambda value: value == 2 * LIFE + 1)
+        values = [value for _, value in self.totals()[0]]
+        self.assertEqual(values, sorted(values))
         second = self.node("second", renamed, f"--cluster.join-addresses=127.0.0.1:{first.port}")
         eventually(lambda: all("the same rules under another name" in node.log() for node in (first, second)), 60, "both to wait")
         first.reload(renamed + WRITER % self.sink.write_url)

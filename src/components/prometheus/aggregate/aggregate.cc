@@ -6,7 +6,6 @@
 
 #include "base/contains.h"
 #include "component/component.h"
-#include "component/components_within.h"
 #include "component/load_stop.h"
 #include "component/singleton_host.h"
 #include "components/prometheus/aggregate/aggregator.h"
@@ -40,33 +39,6 @@ struct DebugInfo {
   }
 };
 
-// These are the settings of a rule that decide which results it has, as names and values.
-using RuleShape = std::set<std::pair<std::string, std::string>>;
-
-RuleShape shape_of(const RuleArguments& rule) {
-  RuleShape shape = {{"match", rule.match}};
-  for (const std::string& label : rule.by ? *rule.by : *rule.without)
-    shape.emplace(rule.by ? "by" : "without", label);
-  return shape;
-}
-
-// Searches the arguments of another component, which are only known as a value.
-bool has_rule_like(const Value& value, const std::set<RuleShape>& shapes) {
-  for (size_t i = 0; value.is_array() && i < value.as_array()->size(); ++i)
-    if (has_rule_like(value.as_array()->at(i), shapes)) return true;
-  if (!value.is_object()) return false;
-  RuleShape shape;
-  for (const auto& [name, member] : value.as_object()->members()) {
-    if (name == "rule") return has_rule_like(member, shapes);
-    if (name == "match" && member.is_string()) shape.emplace(name, member.as_string());
-    if ((name != "by" && name != "without") || !member.is_array()) continue;
-    for (size_t i = 0; i < member.as_array()->size(); ++i)
-      if (const Value& label = member.as_array()->at(i); label.is_string())
-        shape.emplace(name, label.as_string());
-  }
-  return shapes.contains(shape);
-}
-
 class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
  public:
   explicit Aggregate(Options options);
@@ -83,7 +55,6 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
   std::string find_doubts(std::span<const std::string> about_results);
   void check_removed_labels();
   Duration overlap() const;
-  bool has_successor() const;
   Task<> restore(Duration interval, Duration stale_after);
   Task<> send(Aggregator::Closed closed, StopToken stop);
   Task<Result<>> save(std::string records);
@@ -100,7 +71,6 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
   bool has_found_totals_ = false;
   // A stop from then on leaves the open intervals on the disk, which has shown that it lasts.
   SteadyTime relies_on_disk_from_ = SteadyTime::max();
-  std::set<RuleShape> rule_shapes_;
   bool ends_input_ = false;
   std::string hidden_rule_;  // The match of a rule that can never apply.
   std::set<std::pair<std::string, bool>> logged_guesses_;
@@ -133,10 +103,8 @@ Task<Result<>> Aggregate::update(Arguments arguments) {
   hidden_rule_.clear();
   next_check_ = {};
   ends_input_ = std::ranges::any_of(arguments.rules, &RuleArguments::end_input);
-  rule_shapes_.clear();
   std::set<std::string_view> matches;
   for (const RuleArguments& rule : arguments.rules) {
-    rule_shapes_.insert(shape_of(rule));
     if (matches.insert(rule.match).second) continue;
     hidden_rule_ = rule.match;
     logger().warn("a rule gets no samples, because an earlier one has the same match",
@@ -150,6 +118,7 @@ Task<Result<>> Aggregate::update(Arguments arguments) {
     co_await restore(arguments.interval, arguments.stale_after);
   if (sharing_) sharing_->configure(arguments, rules_key);
   if (sharing_) sharing_->set_mode(mode());
+  aggregator_->meet_neighbours();
   set_exports({.receiver = aggregator_});
   co_return Result<>();
 }
@@ -212,6 +181,7 @@ Task<> Aggregate::restore(Duration interval, Duration stale_after) {
 Task<> Aggregate::run(StopToken stop) {
   TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
   if (sharing_) tasks.spawn(sharing_->run(stop));
+  const int64_t began_ms = to_unix_milliseconds(clock().wall());
   bool is_away = false;
   while (co_await clock().sleep(1s - clock().wall().time_since_epoch() % 1s, stop) ==
          Wake::elapsed) {
@@ -227,11 +197,13 @@ Task<> Aggregate::run(StopToken stop) {
   moment_ = Moment::stop;
   aggregator_->stop_taking();
   aggregator_->end_missed_switches(Closings::Occasion::stop);
+  const auto* const program = options().services.find<LoadStop>();
+  const bool is_removed = program != nullptr && !program->token.stop_requested();
+  const std::set<uint64_t> moved_rules =
+      aggregator_->leave_neighbours(is_removed ? std::optional(began_ms) : std::nullopt);
   co_await tasks.join();
   if (sharing_) co_await sharing_->leave();
   if (is_away) sharing_->forget_totals();
-  const auto* const program = options().services.find<LoadStop>();
-  const bool is_removed = program != nullptr && !program->token.stop_requested();
   const bool moves = sharing_ && sharing_->is_replaceable();
   if (!sharing_ || sharing_->is_last_writer()) {
     const bool goes_on = !is_removed && !moves && clock().steady() >= relies_on_disk_from_;
@@ -244,22 +216,8 @@ Task<> Aggregate::run(StopToken stop) {
     logger().warn("can't save the totals", {{"err", saved.error().message()}});
   }
   // In a cluster, only those results are still here that no other node has taken.
-  if (is_removed && (is_clustered_ || !moves) && !has_successor()) aggregator_->end_gauge_results();
+  if (is_removed && (is_clustered_ || !moves)) aggregator_->end_gauge_results(moved_rules);
   aggregator_->shut_down();
-}
-
-// Tells whether another component has one of the rules, as after a rename.
-bool Aggregate::has_successor() const {
-  const auto* const meter = options().services.find<cost::Meter>();
-  if (meter == nullptr) return false;
-  for (const ComponentDirectory* directory : meter->components()) {
-    for (const ComponentInfo& info : components_within(*directory, "")) {
-      if (info.name != "prometheus.aggregate") continue;
-      const auto values = directory->values_of(info.global_id());
-      if (values && has_rule_like(values->arguments, rule_shapes_)) return true;
-    }
-  }
-  return false;
 }
 
 // The totals are saved before they are sent. After a crash, they therefore never go on from less

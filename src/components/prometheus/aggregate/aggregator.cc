@@ -28,6 +28,7 @@ Aggregator::Aggregator(const Options& options)
       store_(options.services.get<SeriesStore>()),
       clock_(options.clock),
       memory_(options.services.find<MemoryBudget>()),
+      neighbours_(options.services.find<Neighbours>()),
       live_(options, store_),
       absorbed_(options.metrics.counter("alloy_prometheus_aggregate_replaced_samples_total",
                                         "Samples that a rule has matched and not passed on.",
@@ -71,9 +72,10 @@ void Aggregator::configure(std::vector<RulePointer> rules, const Arguments& argu
     rules_changed_ms_ = now_ms_;
     added_rules_.clear();
     rules_new_until_ms_ = until_first_results;
-    const bool is_reload = inputs_max_ != 0;
+    are_rules_reloaded_ = inputs_max_ != 0;
     for (const RulePointer& rule : rules)
-      if (is_reload && !table_.rules().with_key(rule->key)) added_rules_.insert(rule->key);
+      if (are_rules_reloaded_ && !table_.rules().with_key(rule->key))
+        added_rules_.insert(rule->key);
     table_.set_rules(std::move(rules));
   }
   table_.set_timing({.interval_ms = arguments.interval / 1ms,
@@ -341,7 +343,6 @@ Aggregator::Place Aggregator::look_up(const Series& series) {
     input = table_.add_input(id, number, static_cast<uint32_t>(now_ms_ / 1000));
   table_.input(input).slot = series.slot();
   table_.gathering().set_id(input, gathering_id);
-  if (group.result.get() == &series) group.is_own_input = true;
   if (replica != 0 && series.slot() >= replica_places_.size())
     replica_places_.resize(store_.slots());
   if (series.slot() < replica_places_.size()) replica_places_[series.slot()] = {id, replica, true};
@@ -420,6 +421,8 @@ Counted Aggregator::count_here(InputNumber input, Reading sample, const Buckets*
   if (sample.time_ms > now_ms_ + future_max_ms) return Counted::invalid;
   if (std::isnan(sample.value)) has_ended_inputs_ = true;
   sample.arrived_s = static_cast<uint32_t>(now_ms_ / 1000);
+  if (!contested_.empty() && !std::isnan(sample.value) && table_.group_of(input).is_unchanged())
+    contested_.erase(table_.group_of(input).result->uid());
   return table_.count(input, sample, histogram, replica);
 }
 
@@ -482,16 +485,6 @@ std::string Aggregator::take_samples_for_others() {
 void Aggregator::set_mixed_cluster(bool is_mixed) {
   const MutexLock lock(mutex_);
   table_.set_may_lose_targets(is_mixed, to_unix_milliseconds(clock_.wall()));
-}
-
-void Aggregator::shut_down() {
-  close();
-  const MutexLock lock(mutex_);
-  table_.clear();
-  places_.clear();
-  muted_.clear();
-  switches_.clear();
-  next_.clear();
 }
 
 }  // namespace alloy::prometheus::aggregate

@@ -1,6 +1,11 @@
 // The receiver of prometheus.aggregate. It counts the samples that a rule matches and passes on the
 // others. Closing intervals and sending their results is in aggregator_output.cc, and what follows
-// a change of the rules in former_places.cc.
+// a change of the rules in former_places.cc and neighbours.cc.
+//
+// These hold through each change, and changes_test.cc checks them:
+// - A series counts in one place at each moment. A gauge changes places at the end of an interval.
+// - Labels have one history in the backend. Whoever takes them over goes on with it or begins at
+//   zero. A raw series can do neither, so a total that has its labels also has its values.
 #pragma once
 
 #include <string>
@@ -11,6 +16,7 @@
 #include "base/mutex.h"
 #include "component/component.h"
 #include "components/prometheus/aggregate/guessed_types.h"
+#include "components/prometheus/aggregate/neighbours.h"
 #include "components/prometheus/aggregate/passed_series.h"
 #include "components/prometheus/aggregate/results.h"
 #include "components/prometheus/aggregate/rule_views.h"
@@ -46,7 +52,14 @@ class Aggregator final : public outgoing::SamplesRelay {
   // stops, or their target has moved. It is called each second, and at a stop.
   void end_missed_switches(Closings::Occasion occasion);
   // Ends the results of gauges, whose series are sent raw once the component is removed.
-  void end_gauge_results();
+  void end_gauge_results(const std::set<uint64_t>& spared_rules);
+  // Follows configure() and restore(). Results whose rule has changed components follow it.
+  void meet_neighbours();
+  // A component that is removed says since when it has run. Its results then follow their rules
+  // too, and it gets the keys of the rules that are new in other components.
+  std::set<uint64_t> leave_neighbours(std::optional<int64_t> ran_since_ms = std::nullopt);
+  // Results that other nodes may go on with stay in their component.
+  void set_has_peers(bool has_peers) { has_peers_ = has_peers; }
   std::string state();
   std::vector<GuessedType> guessed_types();
   // Tells whether a rule has matched a series that may go to another node next: a pushed one, or
@@ -145,6 +158,27 @@ class Aggregator final : public outgoing::SamplesRelay {
     bool has_added(const Series& series) const { return added.contains(&sent_series(series)); }
   };
   enum class StartSource : uint8_t { batch, facts };
+  // This result has lost its rule.
+  struct Orphan {
+    SeriesRef result;
+    RecordHead head;
+    bool may_stay = false;  // Its labels don't show whether an edited rule still leads to it.
+  };
+  enum class Loss : uint8_t { rules, component };
+  struct Estate {
+    std::string records = {};
+    std::string replica_label;
+    bool may_lack_markers = false;  // See LostMarkers.
+  };
+
+  std::set<uint64_t> new_rules(int64_t after_ms);
+  std::vector<MetricsReceiverPointer> outlet();
+  void hand_over_to(Aggregator& heir, std::optional<int64_t> ran_since_ms);
+  std::vector<Orphan> find_orphans(Loss loss);
+  std::unordered_set<uint64_t> choose_orphans(std::span<const Orphan> orphans,
+                                              const std::set<uint64_t>& rules);
+  Estate release(const std::unordered_set<uint64_t>& chosen);
+  void inherit(const Estate& estate, const std::unordered_set<uint64_t>& chosen);
 
   Result<> take(const MetricBatch& batch) override;
   void sort_out_descriptions(const MetricBatch& batch, Passed& passed) REQUIRES(mutex_);
@@ -154,6 +188,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   void count_start(const CreatedTimestamp& start, StartSource source) REQUIRES(mutex_);
   void count_known_starts(const MetricBatch& batch) REQUIRES(mutex_);
   void count_new_counters(const MetricBatch& batch, const Scrape& scrape) REQUIRES(mutex_);
+  void follow_own_result(const Series& series, Place former) REQUIRES(mutex_);
   void retire_places() REQUIRES(mutex_);
   int64_t time_of_switch(const Sample& sample) REQUIRES(mutex_);
   bool pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed) REQUIRES(mutex_);
@@ -207,14 +242,15 @@ class Aggregator final : public outgoing::SamplesRelay {
 
   Closed close_with(const Closings& closings) REQUIRES(mutex_);
   bool has_passed(const Series& series) REQUIRES(mutex_);
-  void report_contested() REQUIRES(mutex_);
+  void report_contested(const Group& group) REQUIRES(mutex_);
   std::string withhold_contested(Results& results, const Closings& closings) REQUIRES(mutex_);
   std::string write_state() REQUIRES(mutex_);
   std::string key_of_rules() REQUIRES(mutex_);
 
   SeriesStore& store_;
   Clock& clock_;
-  MemoryBudget* const memory_;  // Null if there is no limit.
+  MemoryBudget* const memory_;    // Null if there is no limit.
+  Neighbours* const neighbours_;  // It may be null.
   const LiveMetrics live_;
   Counter& absorbed_;
   Counter& duplicates_;
@@ -241,6 +277,10 @@ class Aggregator final : public outgoing::SamplesRelay {
   std::unordered_map<uint32_t, Switch> switches_ GUARDED_BY(mutex_);  // The key is the slot.
   PassedSeries passed_series_ GUARDED_BY(mutex_);
   std::atomic<bool> is_held_ = false;
+  std::atomic<bool> has_peers_ = false;
+  // These outputs have gone to a neighbour since the last closing. It contains their uids.
+  std::unordered_set<uint64_t> released_ GUARDED_BY(mutex_);
+  bool are_rules_reloaded_ GUARDED_BY(mutex_) = false;
   std::vector<MetricsReceiverPointer> next_ GUARDED_BY(mutex_);
   // For each metric, these are the names of the labels that its stored results had at the start.
   std::map<std::string, std::set<std::vector<std::string>>, std::less<>> stored_shapes_
@@ -254,6 +294,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   // Says when a series with the labels of a result has last passed. The key is its uid.
   std::unordered_map<uint64_t, int64_t> contested_ GUARDED_BY(mutex_);
   std::string contested_problem_ GUARDED_BY(mutex_);
+  uint64_t contested_uid_ GUARDED_BY(mutex_) = 0;  // The series that this text names.
   size_t inputs_max_ GUARDED_BY(mutex_) = 0;
   int64_t called_ms_ GUARDED_BY(mutex_);  // The last call of close_intervals().
   int64_t closed_ms_ GUARDED_BY(mutex_);  // The last one that returned something.

@@ -47,9 +47,9 @@ std::vector<std::string> doubts_about(Table& table, const Closings& closings) {
                progress.late_until_ms - 4 * timing.interval_ms > progress.sent_ms;
       });
   name_first(
-      "has a counter that its rule doesn't change, and will jump when the rule is removed: "
-      "don't match that series, or give the rule a prefix",
-      [](const Group& group) { return group.is_own_input && group.is_total(); });
+      "has a total with the labels of one of its counters, which will jump when the rule is "
+      "removed: give the rule a prefix",
+      [](const Group& group) { return group.hides_own_input(); });
   name_first(
       "is sent late, because it waits for a series whose last sample is far behind the clock",
       [&](const Group& group) {
@@ -98,9 +98,10 @@ Aggregator::Closed Aggregator::close_with(const Closings& closings) {
   Results results(table_, closings, now_ms_);
   std::string problem = withhold_contested(results, closings);
   if (problem.empty()) problem = rules_problem_;
-  report_contested();
+  released_.clear();
   for (const auto& [counted, samples] : table_.take_outcomes()) note(counted, samples);
   for (Group& group : table_.groups()) {
+    if (group.result && !group.is_here && has_passed(*group.result)) report_contested(group);
     group.asks_type = group.is_guessed() || group.head.is_recalled;
     if (!problem.empty() || group.disputed_s == 0 || !group.rule ||
         group.rule->kind != Kind::unknown)
@@ -136,13 +137,10 @@ bool Aggregator::has_passed(const Series& series) {
 }
 
 // The owner of a result doesn't see the series that pass on other nodes.
-void Aggregator::report_contested() {
-  for (const Group& group : table_.groups()) {
-    if (!group.result || group.is_here || !has_passed(*group.result)) continue;
-    writer_.begin(group.head, *group.result, nullptr);
-    writer_.add_contest();
-    writer_.end(for_others_);
-  }
+void Aggregator::report_contested(const Group& group) {
+  writer_.begin(group.head, *group.result, nullptr);
+  writer_.add_contest();
+  writer_.end(for_others_);
 }
 
 // A result with the labels of a series that passes would mix two histories in the backend.
@@ -151,22 +149,33 @@ std::string Aggregator::withhold_contested(Results& results, const Closings& clo
     mutex_.assume_held();
     return now_ms_ - entry.second > table_.timing().stale_after_ms;
   });
+  // A result that gives way to its own series, or that has ended, loses nothing.
+  std::unordered_set<const Series*> replaced;
   bool is_named = false;
   for (size_t i = 1; i < closings.groups.size(); ++i) {
     if (!closings.groups[i].is_ready) continue;
     Group& group = table_.groups()[i];
+    if (closings.groups[i].may_pass_elsewhere) replaced.insert(group.result.get());
     for (const SeriesRef& series : group.outputs) {
       if (has_passed(*series)) contested_[series->uid()] = now_ms_;
       if (contested_.empty() || !contested_.contains(series->uid())) continue;
-      if (!std::exchange(is_named, true))
+      // The backend has the other series' value, so going on would be a rise of the whole total.
+      group.progress.must_restart = true;
+      if (!closings.groups[i].has_live ||
+          (group.is_unchanged() && series.get() == group.result.get())) {
+        replaced.insert(series.get());
+      } else if (!std::exchange(is_named, true)) {
+        contested_uid_ = series->uid();
         contested_problem_ = fmt::format(
             "the result {} isn't sent, because a series with the same labels "
             "passes: let the rule match that series, or give the rule a prefix",
             store_.describe(*series));
-      // The backend has the other series' value, so going on would be a rise of the whole total.
-      group.progress.must_restart = true;
+      }
     }
   }
+  if (!replaced.empty())
+    results.remove([&](const Series& series) { return replaced.contains(&series); });
+  if (!contested_.contains(contested_uid_)) contested_problem_.clear();
   if (contested_.empty()) return "";
   withheld_.add(static_cast<double>(results.remove([&](const Series& series) {
     mutex_.assume_held();
@@ -323,6 +332,13 @@ std::vector<RuleView> Aggregator::rule_views() {
 }
 
 Result<> Aggregator::send(Results& results) {
+  if (const MutexLock lock(mutex_); !released_.empty()) {
+    // An heir behind this component would take them for further series.
+    results.remove([&](const Series& series) {
+      mutex_.assume_held();
+      return released_.contains(series.uid());
+    });
+  }
   Result<> outcome;
   for (Results::Batch& part : results.batches()) {
     const MetricBatch batch{.samples = part.samples, .histograms = part.histograms};
@@ -342,6 +358,17 @@ Result<> Aggregator::send(Results& results) {
     }
   }
   return outcome;
+}
+
+void Aggregator::shut_down() {
+  close();
+  leave_neighbours();
+  const MutexLock lock(mutex_);
+  table_.clear();
+  places_.clear();
+  muted_.clear();
+  switches_.clear();
+  next_.clear();
 }
 
 }  // namespace alloy::prometheus::aggregate

@@ -6,6 +6,9 @@
 namespace alloy::prometheus::aggregate {
 namespace {
 
+// This is the usual timeout of a scrape.
+constexpr int64_t transit_max_ms = 10'000;
+
 // Describes the inputs of a group that aren't idle.
 struct InputSummary {
   int64_t complete_ms = INT64_MAX;  // Until then, all awaited inputs are known.
@@ -163,10 +166,13 @@ void date_remainder(const Remainder& rest, const Progress& progress, int64_t com
 
 class Closer {
  public:
-  Closer(const Timing& timing, int64_t now_ms, Closings::Occasion occasion)
-      : timing_(timing), now_ms_(now_ms), is_stop_(occasion == Closings::Occasion::stop) {}
+  Closer(Table& table, int64_t now_ms, Closings::Occasion occasion)
+      : table_(table),
+        timing_(table.timing()),
+        now_ms_(now_ms),
+        is_stop_(occasion == Closings::Occasion::stop) {}
 
-  Closing close(const Group& group, const InputSummary& inputs) const {
+  Closing close(const Group& group, const InputSummary& inputs) {
     const Progress& progress = group.progress;
     Closing closing{.from_ms = progress.next_ms(), .until_ms = std::min(inputs.newest_ms, now_ms_)};
     if (inputs.is_waiting() && !is_stop_) {
@@ -184,12 +190,44 @@ class Closer {
       if (inputs.newest_ms == never || timing_.end_from(end_ms) <= now_ms_)
         closing.marker_ms = end_ms;
     }
+    if (table_.may_have_moved(group, std::max(inputs.newest_ms, progress.sent_ms) - inputs.step_ms))
+      follow_rollout(group, inputs, closing);
+    closing.has_live = inputs.has_live;
     closing.is_ready = closing.is_ready || closing.last_ms != never ||
                        (closing.marker_ms != never && progress.is_open);
     return closing;
   }
 
  private:
+  void follow_rollout(const Group& group, const InputSummary& inputs, Closing& closing) {
+    // The results that have taken its gauges only show them from the end of the interval on.
+    if (!group.is_total() && closing.marker_ms != never && group.progress.is_open &&
+        is_aggregated(group))
+      closing.marker_ms = timing_.end_from(closing.marker_ms);
+    if (!group.is_unchanged() || now_ms_ <= (inputs.arrived_s + int64_t{2}) * 1000 + inputs.step_ms)
+      return;
+    // A node with the former rules can't know where the series is, and only a gauge needs an end.
+    closing.may_pass_elsewhere = table_.rules().with_key(group.head.rule_key)
+                                     ? (group.is_total() ? group.ended_ms < group.progress.newest_ms
+                                                         : closing.marker_ms == never)
+                                     : !is_aggregated(group);
+  }
+
+  // Tells whether the present rules have results with the name of this one.
+  bool is_aggregated(const Group& group) {
+    const auto name_of = [&](const Group& one) {
+      return table_.store().label(*one.result, metric_name_label);
+    };
+    if (!names_) {
+      names_.emplace();
+      for (const Group& one : table_.groups())
+        if (one.result && table_.rules().with_key(one.head.rule_key)) names_->insert(name_of(one));
+    }
+    if (names_->contains(name_of(group))) return true;
+    const RulePointer rule = table_.rules().first_match(table_.store().labels_of(*group.result));
+    return rule && rule->keeps_name;
+  }
+
   void close_total(const Progress& progress, const InputSummary& inputs, Closing& closing) const {
     const bool is_over = is_stop_ || !inputs.is_waiting();
     // If all inputs fell silent at the same moment, the total at that moment is known.
@@ -223,12 +261,19 @@ class Closer {
       // The first sum waits until each target has had its turn.
       closing.from_ms = std::max(closing.from_ms, progress.began_ms + std::max(inputs.step_ms, 1U));
     }
+    // The first sample of a gauge that comes from another result may still be on its way.
+    if (inputs.has_live && !is_stop_ && !group.is_unchanged() &&
+        table_.may_have_moved(group, timing_.end_until(closing.until_ms) - inputs.step_ms))
+      closing.until_ms =
+          std::min(closing.until_ms, now_ms_ - std::min(timing_.delay_max_ms, transit_max_ms));
     if (is_stop_ && inputs.newest_ms >= closing.from_ms && inputs.newest_ms <= now_ms_)
       closing.last_ms = inputs.newest_ms;
     closing.is_ready =
         timing_.end_from(std::max(closing.from_ms, progress.began_ms)) <= closing.until_ms;
   }
 
+  Table& table_;
+  std::optional<std::set<std::string_view>> names_;  // The store owns the text.
   const Timing& timing_;
   const int64_t now_ms_;
   const bool is_stop_;
@@ -245,13 +290,14 @@ Closings::Closings(Table& table, int64_t now_ms, Occasion occasion)
   join_parts(table.groups(), std::move(known), summaries);
   std::unordered_map<uint64_t, Remainder> remainders;
   if (occasion == Occasion::stop) remainders = find_remainders(table.groups(), summaries);
+  Closer closer(table, now_ms, occasion);
   for (size_t i = 1; i < groups.size(); ++i) {
     Group& group = table.groups()[i];
     if (!group.result || !group.is_here || !group.has_state) continue;
     const InputSummary& inputs = summaries[i];
     group.step_ms = inputs.step_ms;
     if (inputs.has_live && !inputs.has_histogram) group.form = Group::Form::number;
-    groups[i] = Closer(table.timing(), now_ms, occasion).close(group, inputs);
+    groups[i] = closer.close(group, inputs);
     if (occasion == Occasion::stop && group.is_total() && inputs.is_waiting())
       date_remainder(remainders[family_of(group)], group.progress, inputs.complete_ms,
                      table.timing().interval_ms, now_ms, groups[i]);

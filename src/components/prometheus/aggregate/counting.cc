@@ -199,10 +199,14 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
   // Samples that have waited for a new owner lack the targets of the node that failed.
   // Gauges that move here have had their turn, however long their step is, and have left their
   // former place, so the point at their time is needed in any case.
-  const int64_t began_ms =
+  int64_t began_ms =
       sample.is_moved() ? std::clamp(placed_ms_, sample.time_ms - timing_.lifetime_ms(next.step_ms),
                                      sample.time_ms - next.step_ms)
                         : std::max(sample.time_ms, placed_ms_);
+  // The same holds while rules are rolled out: the other targets are still in their former results.
+  if (sample.is_scraped && !group.has_lost_owner &&
+      may_have_moved(group, sample.time_ms - next.step_ms))
+    began_ms = std::min(began_ms, sample.time_ms - next.step_ms);
   if (!is_total && !next.is_start) group.progress.begin_at(began_ms);
   if (LostMarkers& lost = group.lost_markers;
       !is_total && !sample.is_scraped && lost.adopted_s != 0 && lost.resumed_s == 0) {
@@ -257,8 +261,12 @@ void Table::end_gauge_if_overdue(InputNumber number, uint32_t now_s) {
   const int64_t delay_ms = std::max<int64_t>(timing_.delay_max_ms, 2000);
   const int64_t missed_ms =
       last.is_scraped ? int64_t{last.arrived_s} * 1000 : group.lost_markers.resumed_ms;
-  if (is_overdue(last, group, step_ms, delay_ms, now_s))
-    count_end(number, {.time_ms = std::max(last.time_ms + step_ms, missed_ms)});
+  if (!is_overdue(last, group, step_ms, delay_ms, now_s)) return;
+  // The scrapes of a target that has moved go on in step, however long its last sample has waited.
+  const int64_t scraped_ms = std::min(last.time_ms, (last.arrived_s + int64_t{1}) * 1000);
+  count_end(number, {.time_ms = last.is_scraped && may_have_moved(group, scraped_ms)
+                                    ? scraped_ms + step_ms
+                                    : std::max(last.time_ms + step_ms, missed_ms)});
 }
 
 Counted Table::count_increase(InputNumber number, const Reading& sample, const Buckets* histogram) {
@@ -303,11 +311,14 @@ Counted Table::count_increase(InputNumber number, const Reading& sample, const B
     if (is_reset) ++group_of(number).resets;
     increase.value = std::max(is_reset ? sample.value : sample.value - last.value, 0.0);
     if (std::isinf(increase.value)) return Counted::invalid;
-    // The `_sum` of negative observations falls, which a total can't show.
-    if (is_reset && sample.value < 0) {
-      group_of(number).progress.spread({}, span, timing_);
-      return Counted::invalid;
-    }
+  }
+  if (Group& group = group_of(number); group.has_own_values())
+    group.progress.trace_own(Amount::of(last.value, before), increase.copy(),
+                             Amount::of(sample.value, histogram), span, timing_);
+  // The `_sum` of negative observations falls, which a total can't show.
+  if (before == nullptr && sample.value < std::min(last.value, 0.0)) {
+    group_of(number).progress.spread({}, span, timing_);
+    return Counted::invalid;
   }
   // A predecessor may have counted the samples after the start, but not those of a backlog.
   const bool is_lost =
@@ -327,8 +338,11 @@ void Table::count_value(InputNumber number, const Reading& sample) {
   if (!group.is_total() && time_ms - last.time_ms > reach_ms &&
       group.progress.sent_ms < time_ms - reach_ms / 2)
     group.progress.skip_until(time_ms);
+  const bool was_away =
+      last.is_scraped && may_have_moved(group, last.time_ms) &&
+      sample.time_ms - last.time_ms > int64_t{std::max(last.step_ms, sample.step_ms)} * 3 / 2;
   last.step_ms = sample.step_ms;
-  add_last_value(number, 0, sample.time_ms);
+  add_last_value(number, 0, was_away ? last.time_ms + last.step_ms : sample.time_ms);
 }
 
 void Table::add_last_value(InputNumber number, int64_t from_ms, int64_t until_ms) {

@@ -208,7 +208,7 @@ TEST_CASE("a counter doesn't follow at once on a total with the same labels") {
   bench.pass(400, [&](int second) {
     bench.selector = second >= 10 && second < 20 ? "c_total" : "other";
     bench.configure();
-    bench.push({{"c_total", 1e6 + second}});
+    bench.push({{"c_total", 1e6 + second}, {"c_total,pod=a", second}});
   });
   const History& history = bench.backend->histories.at("c_total");
   const auto raw =

@@ -31,7 +31,6 @@ void Aggregator::find_stored_place(const Series& series) {
   const auto shapes = stored_shapes_.find(value_of(labels_, metric_name_label));
   if (shapes == stored_shapes_.end()) return;
   former_places_.resize(std::max<size_t>(former_places_.size(), store_.slots()));
-  if (former_places_[series.slot()].generation == series.generation()) return;
   std::vector<Label> own = labels_;
   std::erase_if(own, [name = std::string_view(replica_label_)](const Label& label) {
     return label.name == name;
@@ -44,6 +43,13 @@ void Aggregator::find_stored_place(const Series& series) {
     if (table_.input(input).reading.time_ms > table_.input(newest).reading.time_ms) newest = input;
   }
   if (newest == 0 || table_.input(newest).slot != Input::no_slot) return;
+  if (table_.group_of(newest).is_inherited && !table_.input(newest).reading.has_ended) {
+    // If it has passed here, it has only come as far as the neighbour.
+    const Sample end{&series, now_ms_, stale_marker()};
+    passed_series_.note({&end, 1}, now_ms_);
+  } else if (former_places_[series.slot()].generation == series.generation()) {
+    return;
+  }
   table_.input(newest).slot = series.slot();
   former_places_[series.slot()] = {
       .generation = series.generation(), .input = newest & ((1U << 30) - 1), .is_matched = 1};
@@ -75,6 +81,19 @@ void Aggregator::count_into_former_total(const Series& series, Place place, cons
   former_places_[series.slot()].input = 0;
 }
 
+// A series that begins to pass may have the labels of its former result.
+void Aggregator::follow_own_result(const Series& series, Place former) {
+  const Input& input = table_.input(former.input);
+  const Group& group = table_.group_of(former.input);
+  const bool is_own = input.slot == series.slot() && group.result.get() == &series;
+  if (is_own && !group.is_here) report_contested(group);
+  // Right after another total, its value would be a spike. A result that has ended begins at zero.
+  const bool restarts = current_batch_facts().is_aggregated && input.reading.has_ended;
+  if (!former.is_muted() && (!is_own || !group.hides_own_input() || restarts)) return;
+  places_[series.slot()].is_passed = 0;
+  muted_.push_back(store_.share(series));
+}
+
 // The former place ends at the time at which the new one begins, so no sum has the series twice.
 // Returns that time.
 int64_t Aggregator::end_former_place(const Series& series, int64_t time_ms, Passed& passed) {
@@ -83,19 +102,16 @@ int64_t Aggregator::end_former_place(const Series& series, int64_t time_ms, Pass
   if (series.slot() >= former_places_.size()) return time_ms;
   const Place former = std::exchange(former_places_[series.slot()], {});
   if (former.generation != series.generation()) return time_ms;
-  const auto is_own_result = [&](Place one) {
-    mutex_.assume_held();
-    return one.input != 0 && table_.group_of(one.input).result.get() == &series;
-  };
-  // The result's first sample may have the same time.
-  if (former.is_passed && !place.is_passed)
-    passed.samples.push_back({&series, time_ms - (is_own_result(place) ? 1 : 0), stale_marker()});
-  // Right after its own total, the value of a counter would be a spike.
-  if (!place.is_matched &&
-      (former.is_muted() || (is_own_result(former) && table_.group_of(former.input).is_total()))) {
-    places_[series.slot()].is_passed = 0;
-    muted_.push_back(store_.share(series));
+  if (former.is_passed && !place.is_passed) {
+    Group& group = table_.group_of(place.input);
+    if (group.result.get() == &series && group.rule->keeps_name) {
+      // The series goes on as its result, which mustn't send what is left from an earlier time.
+      if (group.is_unchanged()) group.progress.skip_until(time_ms);
+    } else {
+      passed.samples.push_back({&series, time_ms, stale_marker()});
+    }
   }
+  if (!place.is_matched) follow_own_result(series, former);
   if (former.input == 0 || former.input == place.input) return time_ms;
   // All gauges move at one time, when each has had its turn, so that no point has only some.
   const Timing& timing = table_.timing();
@@ -185,6 +201,7 @@ int64_t Aggregator::end_raw_gauge(const Sample& sample, Place place, const Scrap
   if (group.is_total() || group.result.get() == &series || !group.rule->keeps_name) return time_ms;
   // A former place ends by itself.
   if (!scrape.has_source() || is_stale_marker(sample.value) || former_place(series).is_passed ||
+      table_.group_of(former_place(series).input).result.get() == &series ||
       scrape.has_added(series))
     return time_ms;
   const Timing& timing = table_.timing();
@@ -250,13 +267,15 @@ void Aggregator::end_missed_switches(Closings::Occasion occasion) {
   for (const auto& [sender, own] : markers) send_markers(own, {.has_new_rules = true});
 }
 
-void Aggregator::end_gauge_results() {
+void Aggregator::end_gauge_results(const std::set<uint64_t>& spared_rules) {
   std::vector<SeriesRef> ended;
   std::vector<Sample> markers;
   MutexLock lock(mutex_);
   begin_batch();
   for (const Group& group : table_.groups()) {
-    if (!group.progress.is_open || group.is_total() || group.is_own_input) continue;
+    if (!group.progress.is_open || group.is_total() || group.is_own_input ||
+        spared_rules.contains(group.head.rule_key))
+      continue;
     for (const SeriesRef& series : group.outputs) {
       if (contested_.contains(series->uid())) continue;
       markers.push_back({ended.emplace_back(series).get(),

@@ -95,6 +95,31 @@ Counted Progress::spread(Amount increase, Span span, const Timing& timing) {
   return counted;
 }
 
+void Progress::trace_own(Amount before, Amount increase, Amount after, Span span,
+                         const Timing& timing) {
+  if (std::ssize(own_points) >= windows_max)
+    own_points.erase(own_points.begin(), own_points.begin() + windows_max / 2);
+  if (after.histogram && !before.histogram)
+    before.histogram = std::make_unique<Buckets>(after.histogram->emptied());
+  const bool is_reset =
+      after.size() < before.size() || (before.size() > 0 && increase.size() == after.size());
+  int64_t from_ms = std::max(span.from_ms, std::min(span.closed_ms, span.to_ms - 1));
+  const bool is_first = own_points.empty() && !is_open;
+  if (!own_points.empty() && own_points.back().is_provisional) own_points.pop_back();
+  if (is_first || is_reset) own_points.push_back({from_ms, before.copy()});
+  if (is_reset) before = {};
+  const int64_t oldest_ms = std::max(from_ms, span.to_ms - timing.reach_ms(span.step_ms));
+  for (int64_t end_ms = timing.end_from(oldest_ms + 1); end_ms < span.to_ms;
+       end_ms += timing.interval_ms) {
+    before.add(increase.take(share_of(end_ms - from_ms, span.to_ms - from_ms)));
+    before.value = std::min(before.value, after.value);
+    own_points.push_back({end_ms, before.copy()});
+    from_ms = end_ms;
+  }
+  own_points.push_back(
+      {span.to_ms, std::move(after), !is_reset && span.to_ms % timing.interval_ms != 0});
+}
+
 Window& Progress::window_at(int64_t end_ms) {
   auto place = std::ranges::lower_bound(windows, end_ms, {}, &Window::end_ms);
   if (place != windows.end() && place->end_ms == end_ms) return *place;

@@ -45,6 +45,10 @@ struct Amount {
   double value = 0;
   std::unique_ptr<Buckets> histogram = nullptr;
 
+  static Amount of(double value, const Buckets* histogram) {
+    return {value, histogram != nullptr ? std::make_unique<Buckets>(*histogram) : nullptr};
+  }
+  Amount copy() const { return of(value, histogram.get()); }
   // Returns false if the histograms can't be merged.
   bool add(const Amount& other);
   // Splits off a share between 0 and 1. The parts of a whole number add up to exactly that number.
@@ -74,6 +78,13 @@ struct Window {
   InputValues values = {};
 };
 
+// A value of the one counter of a result that has its labels.
+struct OwnPoint {
+  int64_t time_ms = 0;
+  Amount amount;
+  bool is_provisional = false;  // It is the newest sample, and only needed if no other follows.
+};
+
 enum class Counted : uint8_t { yes, late, invalid, duplicate };
 
 struct Progress {
@@ -89,6 +100,9 @@ struct Progress {
 
   // Divides an increase among the intervals of its span.
   Counted spread(Amount increase, Span span, const Timing& timing);
+  // Notes the values of the result's own counter at the ends of the span's intervals, and on both
+  // sides of a reset. They never leave the range of the two samples, so raw ones fit in anywhere.
+  void trace_own(Amount before, Amount increase, Amount after, Span span, const Timing& timing);
   Window& window_at(int64_t end_ms);
   // Removes the windows until this time, and returns the sum of their increases.
   Amount take_until(int64_t time_ms);
@@ -119,12 +133,14 @@ struct Progress {
   bool must_restart = false;  // It isn't known which total the backend has.
   bool is_replaced = false;   // The records of `written_ms` were ahead of what was here.
   bool is_copy = false;       // It comes from copies.h, and gives way to what an owner hands over.
+  bool is_own = false;        // It has the values of its one series, which has the same labels.
   Amount sent;                // The last total.
   // Increases of intervals that were already closed. They are added bit by bit until
   // `late_until_ms`, because all at once they would be a spike.
   Amount late;
   int64_t late_until_ms = 0;
-  std::vector<Window> windows;  // They are sorted by time.
+  std::vector<Window> windows;       // They are sorted by time.
+  std::vector<OwnPoint> own_points;  // So are these. They aren't stored: the next one makes up.
 };
 
 }  // namespace alloy::prometheus::aggregate

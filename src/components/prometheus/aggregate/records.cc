@@ -42,6 +42,7 @@ enum RecordField : uint8_t {
   forgotten_id_field,
   forgotten_value_field,
   delivered_field,
+  own_field,
 };
 
 double read_double(ProtobufReader& in) { return std::bit_cast<double>(in.fixed(8)); }
@@ -171,6 +172,7 @@ void read_progress_field(const ProtobufReader& in, Progress& progress) {
   if (in.field() == newest_field) progress.newest_ms = time_ms;
   if (in.field() == rate_field) progress.rate = in.floating();
   if (in.field() == copy_field) progress.is_copy = true;
+  if (in.field() == own_field) progress.is_own = true;
 }
 
 bool read_field(const ProtobufReader& in, Record& record) {
@@ -291,6 +293,7 @@ void RecordWriter::add_progress(const Progress& progress, int64_t written_ms) {
   }
   protobuf::append_bytes_field(record_, progress_field, field_);
   if (progress.is_copy) protobuf::append_varint_field(record_, copy_field, 1);
+  if (progress.is_own) protobuf::append_varint_field(record_, own_field, 1);
   if (progress.zero_ms != 0)
     protobuf::append_varint_field(record_, zero_time_field, zigzag(progress.zero_ms));
   if (progress.rate != 0)

@@ -123,6 +123,12 @@ void Results::add_group(Subject& subject, const Closing& closing, int64_t now_ms
     }
   }
   if (closing.marker_ms == never || !progress.is_open) return;
+  // The last value of a counter that has left mustn't wait for the end of its interval.
+  if (group.is_total() && group.has_own_values() && !progress.own_points.empty()) {
+    InputValues none;
+    const int64_t last_ms = std::max(progress.own_points.back().time_ms, progress.sent_ms);
+    add_point(subject, last_ms, progress.take_until(INT64_MAX), none);
+  }
   const int64_t marker_ms = std::max(closing.marker_ms, progress.sent_ms + 1);
   if (marker_ms > now_ms) return;
   // Floats may be sent before histograms, so a float marker waits until those have left.
@@ -178,7 +184,12 @@ void Results::add_point(Subject& subject, int64_t time_ms, Amount increase, Inpu
       add(group.outputs[i], time_ms, group.last_values[i]);
     }
   }
-  if (is_total) {
+  const bool is_own = is_total ? group.has_own_values() : group.is_unchanged();
+  if (std::exchange(group.progress.is_own, is_own) && !is_own) group.progress.must_restart = true;
+  if (!is_own) group.progress.own_points.clear();
+  if (is_total && is_own) {
+    add_own_points(group, time_ms, total);
+  } else if (is_total) {
     add_total(subject, time_ms, std::move(increase), total);
   } else {
     // The backend now has another value than a former total, which therefore can't go on.
@@ -188,6 +199,21 @@ void Results::add_point(Subject& subject, int64_t time_ms, Amount increase, Inpu
   group.progress.sent_ms = time_ms;
   group.progress.began_ms = group.progress.before_stop_ms = never;
   group.progress.is_open = true;
+}
+
+void Results::add_own_points(Group& group, int64_t until_ms, const SeriesRef* series) {
+  Progress& progress = group.progress;
+  progress.late = {};
+  auto point = progress.own_points.begin();
+  for (; point != progress.own_points.end() && point->time_ms <= until_ms; ++point) {
+    if (series == nullptr || point->time_ms < progress.next_ms()) continue;
+    const Amount& own = progress.sent = std::move(point->amount);
+    progress.sent_ms = point->time_ms;
+    own.histogram ? add(*series, point->time_ms, *own.histogram)
+                  : add(*series, point->time_ms, own.value);
+    group.last_values[static_cast<size_t>(series - group.outputs.data())] = own.size();
+  }
+  progress.own_points.erase(progress.own_points.begin(), point);
 }
 
 // A total begins with a zero where counting began. It begins again, which queries take for a reset,

@@ -42,6 +42,7 @@ class Results {
   void add_intervals(Subject& subject, const Closing& closing);
   void add_point(Subject& subject, int64_t time_ms, Amount increase, InputValues& values);
   void add_total(Subject& subject, int64_t time_ms, Amount increase, const SeriesRef* series);
+  void add_own_points(Group& group, int64_t until_ms, const SeriesRef* series);
   void add(const SeriesRef& series, int64_t time_ms, double value);
   void add(const SeriesRef& series, int64_t time_ms, const Buckets& histogram);
 

@@ -46,6 +46,8 @@ void join_totals(Progress& ours, const Progress& theirs, const Timing& timing) {
     ours.rate = theirs.rate;
     ours.zero_ms = theirs.zero_ms;
     ours.is_open = theirs.is_open;
+    ours.is_own = theirs.is_own;
+    ours.own_points.clear();
     ours.began_ms = never;
   }
   if (theirs.began_ms != never) ours.begin_at(theirs.began_ms);
@@ -149,6 +151,7 @@ InputNumber Table::add_input(uint64_t id, GroupNumber group, uint32_t now_s) {
   inputs_[number] = {.id = id, .reading = {.arrived_s = now_s}, .group = group};
   input_ids_.insert(id, number);
   ++groups_[group].inputs;
+  if (id == groups_[group].own_id) groups_[group].is_own_input = true;
   return number;
 }
 
@@ -170,6 +173,7 @@ GroupNumber Table::find_or_add_group(std::span<const Label> result) {
   Group& group = groups_[number];
   group.result = store_->intern(result);
   group.hash = hash;
+  group.own_id = stable_hash(result, hash);
   // All parts of a classic histogram have the same owner, so they are counted and sent together.
   group.head.owner_key = histogram_hash(result);
   group.guessed = guess_kind(result);
@@ -249,6 +253,7 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
     group.head.declared = Kind::unknown;
   if (group.head.declared == Kind::unknown) declare(group, record.head.declared, now_ms);
   const Progress& theirs = *record.progress;
+  group.has_lost_owner = theirs.is_copy && !group.has_state;
   if (theirs.is_copy && !needs_copy(group, theirs)) return true;
   if (group.progress.is_copy && !(theirs.is_copy && theirs.written_ms == group.progress.written_ms))
     group.progress = {};
@@ -302,6 +307,10 @@ void Table::adopt_input(const Record& record, const Record::Input& input, int64_
     reading.arrived_s = static_cast<uint32_t>(std::min(reading.arrived_s + away_s, now_ms / 1000));
   keep_histogram(number, input.histogram ? &*input.histogram : nullptr);
   if (input.histogram) group_of(number).take_form_of(*input.histogram);
+  if (Group& group = group_of(number);
+      group.progress.is_own && group.is_total() && !reading.is_start)
+    group.progress.own_points.push_back(
+        {reading.time_ms, Amount::of(reading.value, histogram_of(number)), true});
 }
 
 void Table::write(const OwnerTest& is_chosen, int64_t now_ms, std::string& out) {
@@ -422,6 +431,7 @@ void Table::remove_input(InputNumber number, uint32_t now_s) {
   if (const Input& input = inputs_[number]; input.reading.value > 0 && group_of(number).is_total())
     note_forgotten({input.id, group_of(number).head.owner_key, input.reading.value});
   --group_of(number).inputs;
+  if (inputs_[number].id == group_of(number).own_id) group_of(number).is_own_input = false;
   input_ids_.erase(inputs_[number].id, number);
   histograms_.erase(number);
   if (number < choices_.size()) choices_[number] = {};

@@ -79,6 +79,18 @@ struct Group {
   bool is_total() const {
     return form == Form::number ? kind() == Kind::counter : form == Form::histogram;
   }
+  // Tells whether its only series has the same labels, or had them before it was forgotten.
+  bool is_unchanged() const {
+    return !has_replicas && (inputs == 0 ? progress.is_own : inputs == 1 && is_own_input);
+  }
+  // A total that has begun at zero can't get to the values of its series without a spike.
+  bool has_own_values() const {
+    return is_unchanged() && (progress.is_own || progress.sent_ms == never);
+  }
+  bool hides_own_input() const {
+    return is_own_input && is_total() && !has_replicas && !has_own_values() && rule &&
+           rule->keeps_name;
+  }
   int64_t step_of(const Reading& reading) const {
     return reading.step_ms != 0 ? reading.step_ms : step_ms;
   }
@@ -86,8 +98,9 @@ struct Group {
     form = histogram.is_gauge ? Form::gauge_histogram : Form::histogram;
   }
 
-  SeriesRef result;   // Null if this entry is free.
-  uint64_t hash = 0;  // The stable hash of the result's labels.
+  SeriesRef result;     // Null if this entry is free.
+  uint64_t hash = 0;    // The stable hash of the result's labels.
+  uint64_t own_id = 0;  // An input with these very labels has this id.
   RecordHead head;
   // It may be a former rule or that of another node. It is null if the rule isn't known.
   RulePointer rule;
@@ -101,7 +114,9 @@ struct Group {
   bool is_rule_matched = false;  // A series has led here by `rule` since the rules changed.
   bool asks_type = false;  // The next sample looks whether its sender has named a type by now.
   bool has_replicas = false;
-  bool is_own_input = false;  // A matched series has the labels of the result.
+  bool is_own_input = false;    // A matched series has the labels of the result.
+  bool is_inherited = false;    // It has come from another component.
+  bool has_lost_owner = false;  // Its former owner has failed, and with it some of its samples.
   // While senders disagree about the type, these say when each side was last heard.
   // Otherwise the second is 0.
   uint32_t agreed_s = 0;
@@ -236,14 +251,20 @@ class Table {
     return age_ms > timing_.lifetime_ms(reading.step_ms) ||
            (may_lose_targets_ && groups_[input.group].is_here &&
             groups_[input.group].head.is_shared && reading.step_ms != 0 &&
+            (!reading.is_scraped || groups_[input.group].is_total()) &&
             age_ms >= reading.step_ms + timing_.delay_max_ms);
   }
   // A target that moves to a node without the component ends here without staleness markers, and is
-  // sent raw from there. While that can happen, a series is idle as soon as it is overdue.
+  // sent raw from there. While that can happen, a series is idle as soon as it is overdue. A
+  // scraped gauge ends by itself then.
   void set_may_lose_targets(bool may_lose, int64_t now_ms) {
     if (std::exchange(may_lose_targets_, may_lose) || may_lose) mixed_ms_ = now_ms;
   }
   bool may_lose_targets() const { return may_lose_targets_; }
+  // Tells whether a member with other rules may have had the scrape after the one at this time.
+  bool may_have_moved(const Group& group, int64_t time_ms) const {
+    return mixed_ms_ != 0 && placed_ms_ != 0 && group.head.is_shared && time_ms <= mixed_ms_ + 1000;
+  }
   int64_t mixed_until() const { return mixed_ms_; }
   // Other nodes that count by themselves may get shared targets until this time.
   void set_shared_until(int64_t time_ms) { mixed_ms_ = time_ms; }

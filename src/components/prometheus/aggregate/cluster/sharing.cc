@@ -151,6 +151,7 @@ void Sharing::follow_cluster() {
   if (mode_ == Mode::off && has_other_members()) aggregator_.set_shared_until(now_ms() + 2000);
   const bool was_held = std::exchange(is_held_, follow_isolation(*view));
   aggregator_.set_held(is_held_);
+  aggregator_.set_has_peers(is_replaceable());
   const bool has_changed = mode_ == Mode::clustered &&
                            owners_.follow(workers_.ring(), view->self, component_.clock.steady());
   if (has_changed || was_held != is_held_) set_owners(owners_);

@@ -32,13 +32,24 @@ struct StrictBackend final : MetricsReceiver, remote_write::KnowsActiveSeries {
     const auto found = histories.find(sample_text::name_of(store, series));
     return knows_series && found != histories.end() && !is_stale_marker(found->second.back().value);
   }
+  // Adds up the series `g` as a query at that time does.
+  double gauges_at(int64_t time_ms) const {
+    double sum = 0;
+    for (const auto& [name, history] : histories) {
+      const auto next = std::ranges::upper_bound(history, time_ms, {}, &TimedValue::time_ms);
+      if (name.starts_with('g') && next != history.begin() && !is_stale_marker(next[-1].value))
+        sum += next[-1].value;
+    }
+    return sum;
+  }
   void add(const Series& series, TimedValue point) {
     History& history = histories[sample_text::name_of(store, series)];
     // A backend ignores a sample that it already has.
     if (!history.empty() && history.back().time_ms == point.time_ms && takes_repeated_markers &&
         is_stale_marker(history.back().value) && is_stale_marker(point.value))
       return;
-    REQUIRE((history.empty() || history.back().time_ms < point.time_ms));
+    CHECK_MESSAGE((history.empty() || history.back().time_ms < point.time_ms),
+                  sample_text::name_of(store, series), " ", point.value, " at ", point.time_ms);
     history.push_back(point);
   }
 
@@ -47,6 +58,17 @@ struct StrictBackend final : MetricsReceiver, remote_write::KnowsActiveSeries {
   NativeHistogram last_histogram;
   bool takes_repeated_markers = false;
   bool knows_series = true;  // A writer forgets them at a restart.
+};
+
+// Nothing sleeps on a bench, so time needn't wait for other threads, as that of ManualClock does.
+struct BenchClock final : Clock {
+  WallTime wall() const override { return began + elapsed; }
+  SteadyTime steady() const override { return SteadyTime(elapsed); }
+  Task<Wake> sleep_until(SteadyTime, StopToken) override { co_return Wake::stopped; }
+  void advance(Duration by) { elapsed += by; }
+
+  const WallTime began = ManualClock().wall();
+  Duration elapsed{};
 };
 
 // Gives an aggregator a clock, a disk and a backend. It adds up over the label `pod`.
@@ -116,7 +138,7 @@ class Bench : private ComponentHost {
   }
 
   SeriesStore store;
-  ManualClock clock;
+  BenchClock clock;
   const std::shared_ptr<StrictBackend> backend = std::make_shared<StrictBackend>(store);
   std::string selector = R"({pod!=""})";
   std::vector<std::string> without = {"pod"};

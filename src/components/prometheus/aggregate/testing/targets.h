@@ -45,16 +45,7 @@ struct Targets {
           (time_ms < exact_from_ms ? gauges_at(time_ms) <= 100 : gauges_at(time_ms) == 100),
           (time_ms - begin_ms));
   }
-  // Adds up the series `g` as a query at that time does.
-  double gauges_at(int64_t time_ms) const {
-    double sum = 0;
-    for (const auto& [name, history] : bench.backend->histories) {
-      const auto next = std::ranges::upper_bound(history, time_ms, {}, &TimedValue::time_ms);
-      if (name.starts_with('g') && next != history.begin() && !is_stale_marker(next[-1].value))
-        sum += next[-1].value;
-    }
-    return sum;
-  }
+  double gauges_at(int64_t time_ms) const { return bench.backend->gauges_at(time_ms); }
   void check_results() const {
     const History& gauge = bench.backend->histories.at("g");
     CHECK(gauge.back().time_ms > bench.now_ms() - 240'000);
