@@ -7,7 +7,6 @@
 
 #include "base/file.h"
 #include "base/text.h"
-#include "components/shared/outgoing/storage/served_by.h"
 #include "net/tls/certificate_names.h"
 #include "net/url.h"
 #include "text/digest.h"
@@ -27,13 +26,6 @@ bool has_all_owners(const Owners& list, const Owners& wanted) {
 }
 
 }  // namespace
-
-// The digest is too short to give the secret away.
-void DestinationIdentity::add_secret(std::string_view text) {
-  if (text.empty()) return;
-  const std::string before = secret.substr(0, secret.find(token_file_mark));
-  secret.replace(0, before.size(), sha256_hex(before + std::string(text)).substr(0, 10));
-}
 
 void add_owner(DestinationIdentity& destination, std::initializer_list<std::string_view> names) {
   std::vector<std::string> digests;
