@@ -202,6 +202,15 @@ class Accounts(Backlogs):
                     f'tls {{\ncert_file = "{made.cert}"\nkey_file = "{made.key}"\n}}', "")
         self.check(logins)
 
+    def test_a_certificate_in_the_configuration_names_an_account_by_its_subject(self):
+        made = {"ann": [issue(self.folder, f"ann{i}", NAMES, subject="ann") for i in (1, 2, 2)], "bob": [issue(self.folder, "bob", NAMES)]}
+
+        def logins(account):
+            one = made[account].pop(0)
+            texts = f"cert_pem = `{one.cert.read_text()}`\nkey_pem = `{one.key.read_text()}`"
+            return f"tls_config {{\n{texts}\n}}", f"tls {{\n{texts}\n}}", ""
+        self.check(logins)
+
     def test_a_client_id_names_another_account_in_another_realm(self):
         class Tokens(Quiet):
             def do_POST(self):

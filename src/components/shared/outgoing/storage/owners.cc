@@ -56,11 +56,11 @@ std::string_view realm_in(std::string_view token_url) {
   return is_first ? parts[parts_before_path] : "";
 }
 
-void add_certificate_file(DestinationIdentity& destination, const std::string& path) {
+void add_subject(DestinationIdentity& destination, ClientCertificate certificate) {
   constexpr size_t chain_bytes_max = 1 << 20;
-  if (path.empty()) return;
-  const std::string subject =
-      net::certificate_subject(read_file(path, chain_bytes_max).value_or(""));
+  auto& [pem, path] = certificate;
+  if (!path.empty()) pem = read_file(path, chain_bytes_max).value_or("");
+  const std::string subject = net::certificate_subject(pem);
   if (!subject.empty()) add_owner(destination, {subject, path});
 }
 

@@ -32,11 +32,15 @@ void add_token_issuer(DestinationIdentity& destination, std::string_view url,
   add_owner(destination, {issuer.tenant});
 }
 
-// A subject may have a serial number or the name of a pod. So only another subject in another file
-// is another owner, and a certificate that is given as text names none.
-void add_certificate_file(DestinationIdentity& destination, const std::string& path);
+// Another subject is another owner. But a file may be renewed with a new serial number or name of a
+// pod in its subject, so it keeps its owner as long as it keeps its path.
+struct ClientCertificate {
+  std::string pem;
+  std::string path;
+};
+void add_subject(DestinationIdentity& destination, ClientCertificate certificate);
 void add_certificate(DestinationIdentity& destination, const auto& tls) {
-  add_certificate_file(destination, tls.cert_file);
+  add_subject(destination, {.pem = tls.cert_pem, .path = tls.cert_file});
 }
 
 OutputIdentity without_owners(OutputIdentity destinations);
