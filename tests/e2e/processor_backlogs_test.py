@@ -13,7 +13,7 @@ from stores import (EXPORTER, FLAGS, SIGNAL_OF, SILENCE, SMALL_QUEUE, Client, St
                     processor)
 
 ITEMS = 8
-BATCH = "otelcol.processor.batch"
+BATCH, FORK = "otelcol.processor.batch", "otelcol.processor.attributes"
 
 
 class Processors(StoreStory):
@@ -57,8 +57,6 @@ class Twins(Processors):
     def test_the_other_does_not_take_the_backlog_of_a_removed_one(self):
         self.store_backlog()
         self.restart(self.config(direct=None))
-        eventually(lambda: self.alloy.metric_sum("alloy_storage_unowned_items") == ITEMS - 2, what="the report")
-        self.restart(self.config())
         self.check_backlog()
 
     def test_a_renamed_one_gets_its_backlog_after_a_kill_during_the_reload(self):
@@ -76,6 +74,66 @@ class Twins(Processors):
         self.alloy.start()
         self.backend.status = 200
         eventually(lambda: set(self.backend.taken["site"]) == set(self.client.acknowledged), what="all items")
+
+
+class RemovedBatch(Processors):
+
+    def config(self, chain, tenant="a"):
+        text = exporter("e", self.backend.url("one"), SMALL_QUEUE) + for_tenant(exporter("f", self.backend.url("two"), SMALL_QUEUE), tenant)
+        outputs = [f"{EXPORTER}.e", f"{EXPORTER}.f"]
+        for kind in reversed(chain):
+            text += processor(kind, "p", "points", outputs)
+            outputs = [f"{kind}.p"]
+        return text + self.client.receiver(*outputs)
+
+    def store_backlog(self, *chain):
+        self.client = Client("points")
+        self.start(self.config(chain))
+        self.client.send(ITEMS)
+
+    def test_its_exporters_go_on_in_order_after_restarts(self):
+        self.store_backlog(BATCH)
+        for _ in range(2):
+            self.restart(self.config([]).replace(SMALL_QUEUE, ""))
+            self.client.send(1)
+        self.assertEqual(self.check_arrivals(dict.fromkeys(("one", "two/a"), self.client.acknowledged)), 0)
+        self.assertEqual(self.listed(), {})
+
+    def test_its_exporters_go_on_in_order_after_a_reload(self):
+        self.store_backlog(BATCH)
+        self.reload(self.config([]))
+        self.backend.status = 200
+        eventually(lambda: self.flow("waiting") == 0, what="room in both queues")
+        self.client.send(1)
+        self.assertEqual(self.check_arrivals(dict.fromkeys(("one", "two/a"), self.client.acknowledged)), 0)
+
+    def test_its_backlog_skips_no_processor(self):
+        self.store_backlog(BATCH)
+        self.reload(self.config([BATCH]).replace(f"{EXPORTER}.f.input", f"{FORK}.p.input")
+                    + processor(FORK, "p", "points", [f"{EXPORTER}.f"]))
+        self.restart(self.config([]))
+        eventually(lambda: self.alloy.metric_sum("alloy_storage_unowned_items") == ITEMS - 2, what="the report")
+        self.check_arrivals({"one": self.client.acknowledged, "two/a": self.client.acknowledged[:2]})
+
+    def test_a_new_tenant_gets_nothing_that_was_withheld_from_it(self):
+        self.client, early = Client("points"), Client("points")
+        front = early.receiver(f"{BATCH}.front") + block(BATCH, "front", 'timeout = "1h"\n' + output("metrics", [f"{BATCH}.p.input"]))
+        self.start(self.config([BATCH]) + front)
+        self.client.send(1)
+        early.send(1, "blue")
+        self.alloy.kill()
+        # The new tenant's output is held up by its own points before the backlog of the front arrives.
+        aside = (self.alloy.storage / f"{BATCH}.front").rename(self.folder / "aside")
+        self.alloy.config_path.write_text(self.config([BATCH], "b"))
+        self.alloy.start()
+        self.client.send(ITEMS)
+        aside.rename(self.alloy.storage / f"{BATCH}.front")
+        self.reload(self.config([BATCH], "b") + front)
+        eventually(lambda: f"{BATCH}.front" not in self.listed(), what="the front to be empty")
+        self.restart(self.config([], "b"))
+        self.backend.status = 200
+        eventually(lambda: early.acknowledged[0] in self.backend.taken["one"] and self.flow("waiting") == 0, what="all items")
+        self.assertEqual(self.backend.taken["two/b"], self.client.acknowledged[1:])
 
 
 class Tenants(Processors):

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/contains.h"
 #include "base/protobuf.h"
 #include "components/otelcol/shared/exporting/cut_to_size.h"
 #include "components/otelcol/shared/exporting/queue_record.h"
@@ -103,6 +104,9 @@ Task<outgoing::Answer> RequestTransport::send(Attempt attempt, StopToken stop) c
   const QueueRecord content = decode_queue_record(*attempt.record);
   const auto client = client_of_record(
       options_.withholds ? content.client : otlp::without_withheld(content.client), *withheld_from);
+  // Such a record has come from a removed processor.
+  if (options_.is_exporter && client && contains(client->withheld_from, options_.destination))
+    co_return outgoing::Answer{.verdict = Verdict::delivered, .was_not_sent = true};
   const size_t items =
       attempt.is_empty ? 0 : attempt.record->header.info.counts[record_items_count];
   auto refusal = co_await options_.sender->send(

@@ -46,6 +46,7 @@ class RequestTransport final : public outgoing::Transport, private outgoing::Sen
     // The user wants sources to wait for the backend, so the limits of retries are meant for them.
     bool has_waiting_sources = false;
     bool withholds = false;  // The next components learn which destinations must not get a record.
+    uint64_t destination = 0;  // This is the outgoing::number_of() of an exporter.
   };
   explicit RequestTransport(Options options);
 

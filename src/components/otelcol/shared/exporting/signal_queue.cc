@@ -6,6 +6,7 @@
 
 #include "components/otelcol/shared/batches/batcher.h"
 #include "components/otelcol/shared/exporting/queue_room.h"
+#include "components/otelcol/shared/exporting/removed_batches.h"
 #include "components/shared/outgoing/storage/owners.h"
 #include "components/shared/outgoing/storage/served_by.h"
 #include "components/shared/outgoing/storage/ways.h"
@@ -61,7 +62,11 @@ SignalQueue::SignalQueue(Options options)
                     options_.observer.dropped(options_.signal, counts[record_items_count],
                                               "output_removed");
                   },
-              .settle = [this](outgoing::Settling step) { settle(step); },
+              .settle =
+                  [this](outgoing::Settling step) {
+                    settle(step);
+                    if (step == outgoing::Settling::take_over_backlogs) succeed_removed_batches();
+                  },
               .is_outdated =
                   [this] {
                     const MutexLock lock(mutex_);
@@ -193,6 +198,18 @@ void SignalQueue::settle(outgoing::Settling step) {
   measure();
 }
 
+void SignalQueue::succeed_removed_batches() {
+  const MutexLock lock(mutex_);
+  if (!settings_.sender || settings_.destinations || is_stopping_ ||
+      !take_over_removed_batches(context_, options_.place, options_.signal, outlets_.front().key,
+                                 *queue_.store()))
+    return;
+  // New records go to a new log, behind those that have come.
+  if (batcher_) batcher_->close_all();
+  open_log();
+  measure();
+}
+
 std::vector<outgoing::DurableQueue::Output> SignalQueue::outputs_of(
     const Settings& settings) const {
   std::vector<outgoing::DurableQueue::Output> outputs;
@@ -231,8 +248,8 @@ void SignalQueue::set_outputs(const std::vector<outgoing::DurableQueue::Output>&
     auto transport = std::make_shared<RequestTransport>(RequestTransport::Options{
         options_.signal, settings_.outputs[i].sender, options_.observer, *this, context_.logger,
         settings_.sender != nullptr, !queue.enabled || queue.wait_for_result,
-        outputs[i].copies_to_all &&
-            !(context_.stored != nullptr && context_.stored->sends_by_command())});
+        context_.stored == nullptr || !context_.stored->sends_by_command(),
+        number_of(settings_.destination)});
     static_cast<outgoing::RetryPolicy&>(*transport) = settings_.retry.policy();
     transport->concurrency = queue.concurrency();
     // Backends refuse a point that is older than the last one of its series. Whoever asks for one
@@ -258,6 +275,8 @@ void SignalQueue::open_log() {
     batcher_->close_all();
   }
   const auto logs = queue_.open_logs();
+  for (size_t i = 0; i < logs.size() && settings_.queue.batch && !settings_.sender; ++i)
+    note_if_direct(*context_.files, *logs[i], outlets_[i].key, settings_.outputs[i].name);
   fail_lost_records();
   if (log_ && (logs.empty() || logs.front() != log_)) {
     batcher_->close_all();

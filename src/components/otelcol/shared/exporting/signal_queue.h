@@ -132,6 +132,7 @@ class SignalQueue final : private RecordResults {
   bool follow(Graph graph) REQUIRES(mutex_);
   bool is_replacement(const Settings& settings) const REQUIRES(mutex_);
   void settle(outgoing::Settling step);
+  void succeed_removed_batches();
   std::vector<outgoing::DurableQueue::Output> outputs_of(const Settings& settings) const;
   void set_outputs(const std::vector<outgoing::DurableQueue::Output>& outputs) REQUIRES(mutex_);
   void open_place(const Settings& settings);

@@ -177,13 +177,13 @@ std::set<std::string> QueueStore::pass_on(
   return split_off;
 }
 
-Result<> QueueStore::move_reader(const std::string& key, QueueStore& target) {
+Result<> QueueStore::move_reader(const std::string& key, QueueStore& target, Order order) {
   MutexLock lock(mutex_);
   const std::vector<Entry> entries = entries_;
   lock.unlock();
   for (const Entry& entry : entries) {
     if (entry.log->reader_stats(key).records_pending > 0)
-      TRY(target.receive(*entry.log, entry.number, key));
+      TRY(target.receive(*entry.log, entry.number, key, order));
     entry.log->remove_reader(key);
   }
   lock.lock();
@@ -192,15 +192,21 @@ Result<> QueueStore::move_reader(const std::string& key, QueueStore& target) {
   return {};
 }
 
-// Copies a reader's backlog into a log that sorts before the source, which other readers may still
+// Copies a reader's backlog. By age, it sorts before the source, which other readers may still
 // use. The name is deterministic, so a copy that a crash has interrupted is made again.
-Result<> QueueStore::receive(queue::Log& source, uint64_t number, const std::string& key) {
-  number -= std::min<uint64_t>(number, 1);
+Result<> QueueStore::receive(queue::Log& source, uint64_t number, const std::string& key,
+                             Order order) {
   const uint64_t name = queue::checksum(
       fmt::format("{}\n{}\n{}", source.folder(), source.reader_stats(key).position, key));
-  const queue::Log::Options place = options_of(number, name);
   const MutexLock lock(mutex_);
-  std::erase_if(entries_, [&](const Entry& entry) { return entry.log->folder() == place.folder; });
+  number = order == Order::last ? next_number() : number - std::min<uint64_t>(number, 1);
+  if (const auto begun = std::ranges::find(entries_, name, &Entry::encoding);
+      begun != entries_.end()) {
+    number = begun->number;
+    begun->log->remove_reader(key);
+    entries_.erase(begun);
+  }
+  const queue::Log::Options place = options_of(number, name);
   (void)queue::Log::destroy(*options_.files, place.folder);
   if (auto copied = source.copy_for_reader(key, place.folder); !copied) {
     (void)queue::Log::destroy(*options_.files, place.folder);

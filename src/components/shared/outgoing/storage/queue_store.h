@@ -52,7 +52,9 @@ class QueueStore {
   std::set<std::string> pass_on(const std::map<std::string, std::vector<std::string>>& former_keys,
                                 const SharedBacklogs& shared = {});
   // Moves a reader's unsent records to another store, and removes the reader here.
-  Result<> move_reader(const std::string& key, QueueStore& target);
+  // Records from further up a pipeline are newer than all in the target, whatever their log's age.
+  enum class Order : unsigned char { by_age, last };
+  Result<> move_reader(const std::string& key, QueueStore& target, Order order = Order::by_age);
 
   // Returns the log for readers with this encoding: the present one if it is theirs alone and the
   // newest for each of them, and otherwise a new one. All of them get a reader there. If its folder
@@ -84,7 +86,7 @@ class QueueStore {
   queue::Log::Options options_of(uint64_t number, uint64_t encoding) const;
   uint64_t next_number() const REQUIRES(mutex_);
   void add(Entry entry) REQUIRES(mutex_);
-  Result<> receive(queue::Log& source, uint64_t number, const std::string& key);
+  Result<> receive(queue::Log& source, uint64_t number, const std::string& key, Order order);
   void remove_unread() REQUIRES(mutex_);
   bool suits(const Entry& entry, const std::vector<std::string>& keys) const REQUIRES(mutex_);
 

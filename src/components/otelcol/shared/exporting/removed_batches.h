@@ -1,0 +1,19 @@
+// Lets an exporter go on with what waited for it in a batch processor that is gone.
+#pragma once
+
+#include "components/shared/outgoing/storage/durable_queue.h"
+#include "signals/otlp/batch.h"
+
+namespace alloy::otelcol {
+
+// Notes whether a reader's output is the exporter itself. The reader's name doesn't tell, and no
+// backlog may skip a processor in between, which might filter or redact it.
+void note_if_direct(queue::FileSystem& files, const queue::Log& log, const std::string& key,
+                    std::string_view output_name);
+
+// Is called at the end of a load. Returns true if the store may have got further logs.
+bool take_over_removed_batches(const outgoing::QueueContext& context,
+                               const outgoing::QueuePlace& exporter, otlp::Signal signal,
+                               const std::string& key, outgoing::QueueStore& store);
+
+}  // namespace alloy::otelcol
