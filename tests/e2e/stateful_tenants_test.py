@@ -67,8 +67,8 @@ sending_queue {{\n{queue}\n}}\nretry_on_failure {{\ninitial_interval = "50ms"\nm
     def start(self, config):
         self.alloy = self.enter(Alloy(self.folder, config, ["--stability.level=experimental"]))
 
-    def send(self, content, tenant="none"):
-        request = urllib.request.Request(f"http://127.0.0.1:{self.port}/v1/metrics", json.dumps(content).encode(),
+    def send(self, content, tenant="none", signal="metrics"):
+        request = urllib.request.Request(f"http://127.0.0.1:{self.port}/v1/{signal}", json.dumps(content).encode(),
                                          {"Content-Type": "application/json", HEADER: tenant})
         try:
             with urllib.request.urlopen(request, timeout=60) as answer:
@@ -115,6 +115,72 @@ sending_queue {{\n{queue}\n}}\nretry_on_failure {{\ninitial_interval = "50ms"\nm
                 self.assertEqual(self.send(point(CUMULATIVE, value, start)), 200)
             eventually(lambda one=tenant, wanted=count: len(self.backend.values[one]) >= wanted)
         self.assertEqual(self.backend.values["a"], [2, 4])
+
+    def divided(self, kind, arguments, *tenants, signal="metrics"):
+        """A batch is passed on with its fourth item, or when a tenant goes."""
+        return (self.receiver("otelcol.processor.batch.b.input").replace("metrics", signal)
+                + block("otelcol.processor.batch", "b", 'timeout = "1h"\nsend_batch_size = 4\n' + output(signal, [f"otelcol.{kind}.p.input"]))
+                + block(f"otelcol.{kind}", "p", arguments + output("metrics", [f"otelcol.exporter.otlphttp.{each}.input" for each in tenants]))
+                + "".join(self.for_tenant(each, each) for each in tenants))
+
+    def check_divided_backlogs(self, kind, make_point, expected):
+        """Twice, a tenant is removed while three points wait for it, and returns after the other has got them."""
+        values, sent = self.backend.values, iter(range(1, 15))
+        self.start(self.divided(kind, "", "a", "b"))
+        for _ in range(2):
+            for count in (4, 3):
+                for _ in range(count):
+                    self.assertEqual(self.send(make_point(last := next(sent))), 200)
+                if count == 4:
+                    eventually(lambda one=expected(last): one in values["a"] and one in values["b"])
+            for tenants in ("a", "ab"):
+                self.assertEqual(self.alloy.reload(self.divided(kind, "", *tenants))[0], 200)
+                eventually(lambda one=expected(last), tenant=tenants[-1]: one in values[tenant], what="the backlog")
+        self.assertEqual(values["b"], values["a"])
+        self.assertEqual(values["a"][-13:], [expected(each) for each in range(2, 15)])
+
+    def test_a_backlog_that_returns_gives_the_same_totals(self):
+        self.check_divided_backlogs("processor.deltatocumulative", lambda n: point(DELTA, 2 * n - 1), lambda n: n * n)
+
+    def test_a_backlog_that_returns_gives_the_same_differences(self):
+        self.check_divided_backlogs("processor.cumulativetodelta", lambda n: point(CUMULATIVE, n * n, BEGIN), lambda n: 2 * n - 1)
+
+    def test_a_backlog_that_returns_first_takes_no_points_from_the_other_tenant(self):
+        def config(*tenants):
+            return (self.divided("processor.deltatocumulative", "", *tenants).replace("size = 4", "size = 1")
+                    .replace("sending_queue {", "sending_queue {\nqueue_size = 2"))
+        self.backend.suspended = {"a", "b"}
+        self.start(config("a", "b"))
+        for _ in range(7):
+            self.assertEqual(self.send(point(DELTA, 1)), 200)
+        for tenants in ("a", "ab"):
+            self.assertEqual(self.alloy.reload(config(*tenants))[0], 200)
+        self.backend.suspended = set()
+        self.assertEqual(self.send(point(DELTA, 1)), 200)
+        eventually(lambda: all(8 in self.backend.values[each] for each in "ab"), what="the last total")
+        self.assertEqual(self.backend.values, dict.fromkeys("ab", list(range(1, 9))))
+
+    def check_span_counts(self, temporality, total_of):
+        def config(*tenants):
+            arguments = f'aggregation_temporality = "{temporality}"\nmetrics_flush_interval = "50ms"\nhistogram {{\ndisable = true\nexplicit {{}}\n}}\n'
+            return self.divided("connector.spanmetrics", arguments, *tenants, signal="traces")
+        resource = {"attributes": [{"key": "service.name", "value": {"stringValue": "s"}}]}
+        self.start(config("a", "b"))
+        self.assertEqual(self.send({"resourceSpans": [{"resource": resource, "scopeSpans": [{"spans": [{"name": "n"}] * 3}]}]}, signal="traces"), 200)
+        self.alloy.kill()
+        self.alloy.config_path.write_text(config("a"))
+        self.alloy.start()
+        eventually(lambda: 3 in self.backend.values["a"], what="the first pass")
+        self.assertEqual(self.alloy.reload(config("a", "b"))[0], 200)
+        eventually(lambda: self.alloy.metric_sum("alloy_batch_passed_spans_total") == 6, what="the second pass")
+        self.assertEqual(self.alloy.stop(), 0)
+        self.assertEqual([total_of(self.backend.values[each]) for each in "ab"], [3, 3])
+
+    def test_spans_that_return_are_in_totals_once(self):
+        self.check_span_counts("CUMULATIVE", max)
+
+    def test_spans_that_return_are_in_deltas_once(self):
+        self.check_span_counts("DELTA", sum)
 
     def test_a_suspended_tenant_holds_up_only_itself_behind_a_processor_that_holds_data(self):
         self.backend.suspended = {"x"}

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/mutex.h"
+#include "components/otelcol/shared/processing/backlog_copy.h"
 #include "components/otelcol/shared/processing/connector_output.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/flushing_processor.h"
@@ -188,6 +189,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
   }
 
   Result<> hold(const otlp::Batch& batch) override {
+    if (is_backlog_copy(batch, outputs())) return {};
     const std::string sender = sender_of(batch);
     EditedBatch edited(batch, options().clock);
     const MutexLock lock(mutex_);

@@ -7,6 +7,7 @@
 #include "components/otelcol/connector/spanmetrics/report.h"
 #include "components/otelcol/connector/spanmetrics/series.h"
 #include "components/otelcol/connector/spanmetrics/span_reader.h"
+#include "components/otelcol/shared/processing/backlog_copy.h"
 #include "components/otelcol/shared/processing/connector_output.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/flushing_processor.h"
@@ -104,9 +105,13 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   }
 
   Result<> hold(const otlp::Batch& batch) override {
-    const std::string sender = sender_of(batch);
+    const bool is_copy = is_backlog_copy(batch, outputs());
+    const std::string sender =
+        otlp::with_withheld(sender_of(batch), is_copy ? batch.client.get() : nullptr);
     EditedBatch edited(batch, options().clock);
     const MutexLock lock(mutex_);
+    // Totals have these spans from their other pass. Deltas are made again for who has missed them.
+    if (is_copy && !arguments_.is_delta()) return {};
     const auto cache_size = static_cast<size_t>(arguments_.resource_metrics_cache_size);
     if (sizes_.resources > cache_size &&
         (sizes_.resources - cache_size > surplus_resources_max || sizes_.bytes > bytes_max)) {

@@ -8,8 +8,8 @@
 #include "base/mutex.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/processor.h"
+#include "components/otelcol/shared/processing/series_forks.h"
 #include "components/otelcol/shared/processing/series_owners.h"
-#include "components/otelcol/shared/processing/series_steps.h"
 #include "signals/otlp/merge_points.h"
 #include "text/patterns/search_expression.h"
 
@@ -170,10 +170,10 @@ class CumulativeToDelta final : public Processor<Arguments> {
   // refused.
   Result<> take(const otlp::Batch& batch) override {
     const MutexLock lock(mutex_);
-    const SteadyTime now = options().clock.steady();
-    otlp::Batch watched = batch;
-    const auto attempt = steps_.begin(watched, table_, now);
-    return steps_.end(attempt, pass_differences(watched), table_, now);
+    return forks_.attempt(batch, outputs(), table_, [this](const otlp::Batch& watched) {
+      mutex_.assume_held();
+      return pass_differences(watched);
+    });
   }
 
   Result<> pass_differences(const otlp::Batch& batch) REQUIRES(mutex_) {
@@ -254,15 +254,15 @@ class CumulativeToDelta final : public Processor<Arguments> {
   bool becomes_difference(const ottl::Context& context, const Metric& metric,
                           const Lazy<Point>& point) REQUIRES(mutex_) {
     const otlp::Digest key = key_of(context, metric, point.read());
-    LastPoint* const known =
-        table_.find_or_replace(key, options().clock.steady(), series_max, forgotten_);
+    const uint64_t time = point.read().time_unix_nano;
+    LastPoint* const known = forks_.choose(
+        key, table_.find_or_replace(key, options().clock.steady(), series_max, forgotten_), time);
     if (known == nullptr) return false;
     LastPoint& last = *known;
-    const uint64_t time = point.read().time_unix_nano;
     if (!last.encoded.empty() && time < last.time) return false;
     std::string now;
     point.append_to(now);
-    const LastPoint& before = steps_.step(key, last, {.encoded = std::move(now), .time = time});
+    const LastPoint& before = forks_.step(key, last, {.encoded = std::move(now), .time = time});
     const SeriesOwners::Owner& owner = owners_.present();
     if (before.encoded.empty()) {
       const std::string& initial = settings_->arguments.initial_value;
@@ -295,7 +295,7 @@ class CumulativeToDelta final : public Processor<Arguments> {
   Counter& forgotten_;
   Mutex mutex_;
   std::shared_ptr<const Settings> settings_ GUARDED_BY(mutex_);
-  SeriesSteps<> steps_ GUARDED_BY(mutex_);
+  SeriesForks<LastPoint> forks_ GUARDED_BY(mutex_){options(), SeriesSteps<>()};
   SeriesOwners owners_ GUARDED_BY(mutex_){options()};
   SeriesKeys keys_ GUARDED_BY(mutex_);  // For the current batch.
   SeriesTable<LastPoint> table_ GUARDED_BY(mutex_){options().services.find<MemoryBudget>()};

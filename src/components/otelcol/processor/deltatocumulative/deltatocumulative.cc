@@ -7,8 +7,8 @@
 #include "base/mutex.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/processor.h"
+#include "components/otelcol/shared/processing/series_forks.h"
 #include "components/otelcol/shared/processing/series_owners.h"
-#include "components/otelcol/shared/processing/series_steps.h"
 #include "signals/otlp/merge_points.h"
 
 namespace alloy::otelcol::deltatocumulative {
@@ -80,10 +80,10 @@ class DeltaToCumulative final : public Processor<Arguments> {
   // The lock lasts until the batch is passed on, so that totals go on in the order of their making.
   Result<> take(const otlp::Batch& batch) override {
     const MutexLock lock(mutex_);
-    const SteadyTime now = options().clock.steady();
-    otlp::Batch watched = batch;
-    const auto attempt = steps_.begin(watched, table_, now);
-    return steps_.end(attempt, pass_totals(watched), table_, now);
+    return forks_.attempt(batch, outputs(), table_, [this](const otlp::Batch& watched) {
+      mutex_.assume_held();
+      return pass_totals(watched);
+    });
   }
 
   Result<> pass_totals(const otlp::Batch& batch) REQUIRES(mutex_) {
@@ -149,11 +149,12 @@ class DeltaToCumulative final : public Processor<Arguments> {
     const otlp::Digest key = keys_.of(context, metric, point.read().attributes);
     Total* total = table_.find_or_add(key, options().clock.steady(),
                                       static_cast<size_t>(arguments_.max_streams));
+    const uint64_t time = point.read().time_unix_nano;
+    total = forks_.choose(key, total, time);
     if (total == nullptr) {
       count_error("limit");
       return false;
     }
-    const uint64_t time = point.read().time_unix_nano;
     const bool was_refused = !refused_.empty() && refused_.erase({time, key}) > 0;
     if (!total->encoded.empty()) {
       const Lazy<Point> earlier(context.scratch.keep(std::string_view(total->encoded)),
@@ -190,7 +191,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
     next.time = next_total.read().time_unix_nano;
     next.late_points = total.late_points + (point_time < next.time ? 1 : 0);
     next_total.append_to(next.encoded);
-    steps_.step(key, total, std::move(next), point_time);
+    forks_.step(key, total, std::move(next), point_time);
     points_.add();
   }
 
@@ -207,7 +208,8 @@ class DeltaToCumulative final : public Processor<Arguments> {
   Counter& points_;
   Mutex mutex_;
   Arguments arguments_ GUARDED_BY(mutex_);
-  SeriesSteps<Total> steps_ GUARDED_BY(mutex_){[this](const auto& step) { note_refused(step); }};
+  SeriesForks<Total> forks_ GUARDED_BY(mutex_){
+      options(), SeriesSteps<Total>([this](const auto& step) { note_refused(step); })};
   // No total has these points, since their batches were refused. Each is a time and a series.
   std::set<std::pair<uint64_t, otlp::Digest>> refused_ GUARDED_BY(mutex_);
   SeriesOwners owners_ GUARDED_BY(mutex_){options()};

@@ -143,6 +143,9 @@ std::string SharedBacklogs::split_off(queue::Log& log, const std::string& former
   log.remove_reader(key);
   std::vector<queue::Withheld> withheld = log.withheld_by(former);
   withheld.push_back({any_newcomer, log.end()});
+  const std::set<uint64_t> sharing = numbers_in(former);
+  for (const auto& [heir, predecessor] : predecessors_)
+    if (sharing.contains(predecessor)) withheld.push_back({copy_mark_of(heir), log.end()});
   log.withhold(key, std::move(withheld));
   log.add_reader(key, former);
   log.pass_over(key, first);

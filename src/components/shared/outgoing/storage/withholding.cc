@@ -25,6 +25,10 @@ uint64_t number_of(const DestinationIdentity& destination) {
       fmt::format("{}\n{}\n{}\n{}", address.empty() ? name : address, tenant, account, login));
 }
 
+bool is_copy_for(const std::vector<uint64_t>& withheld, uint64_t destination) {
+  return contains(withheld, destination) && contains(withheld, copy_mark_of(destination));
+}
+
 Withholding::Withholding(std::vector<uint64_t> destinations)
     : destinations_(std::move(destinations)), outer_(std::exchange(innermost, this)) {}
 
@@ -34,6 +38,10 @@ bool Withholding::is_active() { return innermost != nullptr && !innermost->desti
 
 bool Withholding::excludes(const DestinationIdentity& destination) {
   return is_active() && contains(innermost->destinations_, number_of(destination));
+}
+
+bool Withholding::is_copy_for(uint64_t destination) {
+  return is_active() && outgoing::is_copy_for(innermost->destinations_, destination);
 }
 
 std::shared_ptr<const otlp::ClientContext> Withholding::client() {

@@ -16,6 +16,13 @@ namespace alloy::outgoing {
 
 // Returns the number under which records are withheld from a destination. A new label keeps it.
 uint64_t number_of(const DestinationIdentity& destination);
+// A backlog that is split off is also withheld from this number for each destination that stays.
+// The same items pass the components in front of that one another time, earlier or later.
+constexpr uint64_t copy_mark_of(uint64_t destination) { return ~destination; }
+// This stands for the destination of lines that only feed stages.
+inline constexpr uint64_t no_writer = 1;
+// Tells whether a batch that is withheld from these numbers is such a copy.
+bool is_copy_for(const std::vector<uint64_t>& withheld, uint64_t destination);
 
 // While this exists, what this thread passes on is withheld from these destinations and no others.
 class Withholding {
@@ -27,6 +34,7 @@ class Withholding {
 
   static bool is_active();
   static bool excludes(const DestinationIdentity& destination);
+  static bool is_copy_for(uint64_t destination);
   // Returns the client for a batch that becomes OTLP again. It is null if nothing is withheld.
   static std::shared_ptr<const otlp::ClientContext> client();
 

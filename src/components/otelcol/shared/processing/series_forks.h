@@ -1,0 +1,69 @@
+// A divided backlog passes a processor once for the destinations that stay, and as a copy for one
+// that returns, in either order. Both are to give the same results. So each series forks where the
+// backlog begins, and the copy works on the fork.
+#pragma once
+
+#include <numeric>
+
+#include "components/otelcol/shared/processing/backlog_copy.h"
+#include "components/otelcol/shared/processing/series_steps.h"
+
+namespace alloy::otelcol {
+
+// `State` is a LastPoint. The lock of the table guards this object too.
+template <class State>
+class SeriesForks {
+ public:
+  SeriesForks(const Options& options, SeriesSteps<State> steps)
+      : clock_(options.clock),
+        steps_(std::move(steps)),
+        forks_(options.services.find<MemoryBudget>()) {}
+
+  // Calls `pass(batch)`, which makes the steps, and takes these back if the batch comes again.
+  Result<> attempt(otlp::Batch batch, const Outputs& outputs, SeriesTable<State>& table,
+                   const auto& pass) {
+    now_ = clock_.steady();
+    forks_.forget(now_ - 24h);
+    is_copy_ = is_backlog_copy(batch, outputs);
+    const auto* const client = batch.client.get();
+    backlog_ = client != nullptr
+                   ? std::reduce(client->withheld_from.begin(), client->withheld_from.end())
+                   : 0;
+    SeriesTable<State>& changed = is_copy_ ? forks_ : table;
+    const auto begun = steps().begin(batch, changed, now_);
+    return steps().end(begun, pass(batch), changed, now_);
+  }
+  // Takes a series of the table, and returns the state on which its point of this time builds. Null
+  // says that there is no room, in both cases.
+  State* choose(const otlp::Digest& key, State* common, uint64_t time) {
+    constexpr size_t forks_max = 1'000'000;
+    if (common == nullptr || backlog_ == 0 || (!is_copy_ && common->backlog == backlog_))
+      return common;
+    State* fork = forks_.find(key, now_);
+    const bool begins =
+        fork == nullptr ||
+        (is_copy_ ? fork->time < common->time && common->time < time : fork->time < time);
+    if (fork == nullptr) fork = forks_.find_or_add(key, now_, forks_max);
+    if (begins && fork != nullptr) *fork = *common;
+    return is_copy_ ? fork : common;
+  }
+  // See SeriesSteps.
+  const State& step(const otlp::Digest& key, State& last, State next, uint64_t point_time = 0) {
+    next.backlog = backlog_;
+    return steps().step(key, last, std::move(next), point_time);
+  }
+
+ private:
+  SeriesSteps<State>& steps() { return is_copy_ ? fork_steps_ : steps_; }
+
+  Clock& clock_;
+  SeriesSteps<State> steps_;
+  SeriesSteps<State> fork_steps_;
+  SeriesTable<State> forks_;
+  // These three describe the present batch.
+  SteadyTime now_;
+  bool is_copy_ = false;
+  uint64_t backlog_ = 0;
+};
+
+}  // namespace alloy::otelcol
