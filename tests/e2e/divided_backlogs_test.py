@@ -174,6 +174,31 @@ class Removals(Backlogs):
         self.assertEqual(self.flow("lost_total"), 0)
 
 
+class Counts(Backlogs):
+
+    def test_each_stage_counts_the_lines_of_a_backlog_once(self):
+        self.client, self.backend.status = Client("logs"), 200
+
+        def config(timeout, **stages):
+            text = self.batch(timeout, f"{TO_LOKI}.l") + block(
+                TO_LOKI, "l", f"forward_to = [{', '.join(f'loki.process.{each}.receiver' for each in stages)}]")
+            for label, sites in stages.items():
+                counter = f'stage.metrics {{\nmetric.counter {{\nname = "{label}"\nmatch_all = true\naction = "inc"\n}}\n}}\n'
+                text += block("loki.process", label, f"{counter}forward_to = [{', '.join(f'loki.write.{each}.receiver' for each in sites)}]")
+                text += "".join(block("loki.write", each, endpoint("loki.write", self.backend.url(each), f'tenant_id = "{each}"'))
+                                for each in sites)
+            return text
+        whole = {"shared": ["s", "a"], "replaced": ["b"], "removed": ["c"], "unwritten": []}
+        self.start(config("1h", **whole))
+        self.client.send(ITEMS)
+        self.reload(config("10ms", shared=["s"], replaced=["new"], unwritten=[]))
+        eventually(lambda: len(self.backend.taken["s/s"]) == ITEMS, what="the first pass")
+        self.reload(config("10ms", **whole))
+        eventually(lambda: len(self.backend.taken["a/a"]) == ITEMS and self.flow("waiting") == 0, what="the second pass")
+        self.assertEqual({each: self.alloy.metric_sum(f"loki_process_custom_{each}") for each in whole}, dict.fromkeys(whole, ITEMS))
+        self.check_arrivals({f"{each}/{each}": self.client.acknowledged for each in "sabc"})
+
+
 class Accounts(Backlogs):
 
     def check(self, logins):

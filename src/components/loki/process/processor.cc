@@ -2,6 +2,7 @@
 #include "components/loki/process/processor.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include <fmt/format.h>
 
@@ -23,6 +24,15 @@ constexpr Duration refusal_echo = std::chrono::seconds(2);
 // A source that stays away so long has probably given its batch up, or sent it elsewhere. If it
 // does come again, it repeats that batch.
 constexpr Duration retry_wait_max = std::chrono::minutes(5);
+
+// Tells whether the present batch is of a divided backlog, and counts when its other part passes.
+bool is_backlog_copy(const outgoing::LineRoute::Writers& writers) {
+  using outgoing::Withholding;
+  if (writers.empty()) return Withholding::is_copy_for(outgoing::no_writer);
+  const auto all = writers | std::views::keys;
+  return std::ranges::all_of(all, Withholding::excludes) ||
+         std::ranges::any_of(all, Withholding::is_copy_for, outgoing::number_of);
+}
 
 }  // namespace
 
@@ -113,10 +123,11 @@ Result<> Processor::process(const LogBatch& batch, const Suspects& suspects) {
   std::unique_ptr<Run> run;
   std::shared_ptr<Installed> installed;
   Holds holds = Holds::nothing;
+  const bool is_copy = outgoing::Withholding::is_active() && is_backlog_copy(route().writers());
   // Lines that some writers must not get join no others, and are not held beyond this call.
   const bool stays_apart =
       outgoing::Withholding::is_active() &&
-      std::ranges::any_of(route().destinations(), outgoing::Withholding::excludes);
+      (is_copy || std::ranges::any_of(route().destinations(), outgoing::Withholding::excludes));
   {
     const MutexLock lock(mutex_);
     installed = installed_;
@@ -130,6 +141,7 @@ Result<> Processor::process(const LogBatch& batch, const Suspects& suspects) {
     if (live_.is_watched()) show("IN", batch.entries);
     run = take_run(*installed);
     run->begin(batch.delivery);
+    run->is_copy = is_copy;
     run->work_for(suspects, [&] { installed->pipeline->process(batch, *run); });
     if (stays_apart) installed->pipeline->flush(SteadyTime::max(), *run);
     const auto next = installed->pipeline->deadline();

@@ -26,7 +26,7 @@ class Run {
     released.clear();
     suspects = all_suspects = {};
     origin = {};
-    has_delayed_lines = is_held_up = false;
+    has_delayed_lines = is_held_up = is_copy = false;
     scratch.reset();
     budget.begin_batch();
     too_costly = 0;
@@ -90,6 +90,7 @@ class Run {
   LineOrigin origin;                      // It belongs to the line that is in the stages.
   bool has_delayed_lines = false;         // In a flush, an earlier stage has kept lines for later.
   bool is_held_up = false;                // In a flush, the receivers have just refused a batch.
+  bool is_copy = false;                   // These lines are counted on another pass.
 
  private:
   friend class HeldLine;

@@ -259,6 +259,7 @@ class MetricsStage final : public Stage {
 
  private:
   void process(Line& line, Run& run) override {
+    if (run.is_copy) return pass(line, run);
     unusable_.reset();
     for (const MetricPlan& plan : plans_) record(plan, line, run);
     if (unusable_) note_unmatched(line, unusable_->as_text(run.scratch));

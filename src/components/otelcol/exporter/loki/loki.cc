@@ -87,9 +87,14 @@ class Input final : public ExportedReceiver<otlp::Batch>,
   std::vector<uint64_t> excluded_writers(const otlp::Batch& batch) const {
     if (!batch.client || batch.client->withheld_from.empty()) return {};
     std::vector<uint64_t> numbers;
-    for (const auto& [writer, tenants] : route_.writers())
-      if (contains(batch.client->withheld_from, number_of(destination_of(writer, tenants))))
-        numbers.push_back(number_of(writer));
+    for (const auto& [writer, tenants] : route_.writers()) {
+      const uint64_t stored = number_of(destination_of(writer, tenants));
+      if (contains(batch.client->withheld_from, stored)) numbers.push_back(number_of(writer));
+      if (!outgoing::is_copy_for(batch.client->withheld_from, stored)) continue;
+      using outgoing::copy_mark_of, outgoing::no_writer;
+      numbers.insert(numbers.end(),
+                     {copy_mark_of(number_of(writer)), no_writer, copy_mark_of(no_writer)});
+    }
     return numbers;
   }
 
