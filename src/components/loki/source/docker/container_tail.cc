@@ -221,7 +221,7 @@ void ContainerTail::begin_check(LogStream::Form form, bool is_alive) {
                                                check_ ? check_->backlog_ns() : 0);
   check_.reset();
   if (!is_alive || is_polled_ || !rotation_.keeps_files || rotation_.file_bytes <= 0) return;
-  check_.emplace(rotation_.file_bytes, backlog_ns,
+  check_.emplace(environment_.clock, rotation_.file_bytes, backlog_ns,
                  [this, form](size_t records, int64_t since_ns, StopToken stop) {
                    return fetch_times(engine_.get(), logs_path(since_ns, records), form,
                                       std::move(stop));
@@ -249,6 +249,9 @@ Task<bool> ContainerTail::has_skipped_files(StopToken stop) {
   if (verdict == FollowerCheck::Verdict::lost) {
     count_gap(environment_.metrics, "removed");
     logger_.warn("a container was removed while its reader was behind, so lines may be missing");
+  } else if (verdict == FollowerCheck::Verdict::unknown) {
+    count_gap(environment_.metrics, "rotated");
+    logger_.warn("the engine can't confirm a pause in the log, so lines may be missing");
   }
   co_return verdict == FollowerCheck::Verdict::ask_again;
 }
@@ -274,10 +277,11 @@ std::string ContainerTail::logs_path(int64_t since_ns, std::optional<size_t> las
   since_ns = std::max<int64_t>(since_ns - margin_ns, 0);
   std::string since = seconds_text(since_ns);
   if (const int64_t rest = since_ns % second_ns; rest != 0) since += fmt::format(".{:09}", rest);
+  std::string tail = last_records ? std::to_string(*last_records) : "";
+  if (last_records == FollowerCheck::all_records) tail = "all";
   return fmt::format(
       "/containers/{}/logs?follow={:d}&since={}&stderr=1&stdout=1&tail={}&timestamps=1",
-      container_id_, !is_polled_ && !last_records, since,
-      last_records ? std::to_string(*last_records) : "");
+      container_id_, !is_polled_ && !last_records, since, tail);
 }
 
 // Once through the logs, until they end.

@@ -10,9 +10,10 @@ constexpr double bytes_per_nanosecond_max = 0.5;  // No engine writes a log fast
 constexpr Duration jitter_max = 50ms;
 constexpr Duration silence_max = 1s;
 // The engine decodes only the records that are asked for, so the cost follows the reader's lag.
-constexpr size_t record_counts[] = {16, 256, 4096, 65536};
+constexpr size_t record_counts[] = {16, 256, 4096, 65536, FollowerCheck::all_records};
 constexpr size_t answer_bytes_max = 8 << 20;
 constexpr Duration request_timeout = 30s;
+constexpr int rest_per_failed_time = 10;  // Probes that hang may only take a small share of time.
 
 }  // namespace
 
@@ -51,11 +52,12 @@ void FollowerCheck::note_record(int64_t time_ns, size_t bytes) {
   if (time_ns > latest_ns_) {
     const Duration pause(time_ns - latest_ns_);
     const Duration unseen = pause - std::exchange(waited_, {});
+    const Duration probed = std::exchange(probed_, probed_ - std::min(probed_, pause));
     const Duration slice =
         std::max(last_slice_.value_or(0s), Duration(latest_ns_ - slice_began_ns_));
     const bool fits_file =
         static_cast<double>(pause.count()) * bytes_per_nanosecond_max >= file_bytes_;
-    if (time_ns > backlog_ns_ && fits_file && (pause > slice || unseen > jitter_max))
+    if (time_ns > backlog_ns_ && fits_file && (pause > slice || unseen - probed > jitter_max))
       suspects_.push_back({latest_ns_, time_ns, last_slice_ && unseen / 4 > slice});
     latest_ns_ = time_ns;
   }
@@ -72,21 +74,47 @@ bool FollowerCheck::is_real(const Pause& pause) const {
   return to != real_times_.begin() && to != real_times_.end() && *to == pause.to_ns;
 }
 
+Task<Result<std::vector<int64_t>>> FollowerCheck::probe(size_t records, int64_t since_ns,
+                                                        StopToken stop) {
+  const SteadyTime began = clock_.steady();
+  auto times = co_await fetch_(records, since_ns, std::move(stop));
+  const Duration taken = clock_.steady() - began;
+  probed_ += taken;
+  if (!times) retry_at_ = clock_.steady() + rest_per_failed_time * taken;
+  is_removed_ = !times && times.error().kind() == ErrorKind::not_found;
+  co_return times;
+}
+
+// The answer is only given up if the engine shows that it still has what precedes the pause's end.
+Task<FollowerCheck::Verdict> FollowerCheck::judge_pause(Pause pause, StopToken stop) {
+  if (is_real(pause)) co_return Verdict::whole;
+  for (const size_t records : record_counts) {
+    if (is_removed_ || pause.to_ns <= oldest_ns_ || clock_.steady() < retry_at_) break;
+    // With a time, the engine may leave out its archives.
+    const bool is_all = records == all_records;
+    auto times = co_await probe(records, is_all ? 0 : pause.from_ns, stop);
+    if (!times) break;
+    if (times->empty()) continue;
+    real_times_ = *std::move(times);
+    if (is_real(pause)) {
+      has_lost_ = false;
+      co_return Verdict::whole;
+    }
+    if (is_all) oldest_ns_ = real_times_.front();
+    const bool is_cut = !is_all && real_times_.back() <= pause.from_ns;
+    if (!is_cut && real_times_.front() < pause.to_ns) co_return Verdict::ask_again;
+  }
+  if (is_removed_) co_return pause.is_likely_file ? Verdict::lost : Verdict::whole;
+  // A stop must not move the place past lines that the next start can fetch.
+  co_return stop.stop_requested() ? Verdict::ask_again : Verdict::unknown;
+}
+
 Task<FollowerCheck::Verdict> FollowerCheck::judge(StopToken stop) {
   Verdict verdict = Verdict::whole;
   for (const Pause& pause : std::exchange(suspects_, {})) {
-    for (const size_t records : record_counts) {
-      if (is_removed_ || is_real(pause)) break;
-      auto times = co_await fetch_(records, pause.from_ns, stop);
-      // The log of a removed container is only left in the open answer.
-      is_removed_ = !times && times.error().kind() == ErrorKind::not_found;
-      if (!times) break;
-      real_times_ = *std::move(times);
-      if (!real_times_.empty() && real_times_.front() < pause.to_ns) break;
-    }
-    if (is_real(pause)) continue;
-    if (!is_removed_) co_return Verdict::ask_again;
-    if (pause.is_likely_file && !std::exchange(has_lost_, true)) verdict = Verdict::lost;
+    const Verdict found = co_await judge_pause(pause, stop);
+    if (found == Verdict::ask_again) co_return found;
+    if (found != Verdict::whole && !std::exchange(has_lost_, true)) verdict = found;
   }
   if (!real_times_.empty() && real_times_.back() <= latest_ns_)
     real_times_ = std::vector<int64_t>();
@@ -98,7 +126,7 @@ SteadyTime FollowerCheck::deadline(SteadyTime now) const {
 }
 
 Task<bool> FollowerCheck::is_stuck(StopToken stop) {
-  const auto times = co_await fetch_(1, latest_ns_, std::move(stop));
+  const auto times = co_await probe(1, latest_ns_, std::move(stop));
   checks_silence_ = times && !times->empty() && times->back() > std::max(latest_ns_, backlog_ns_);
   co_return checks_silence_&& std::exchange(awaited_ns_, times->back()) != 0;
 }

@@ -22,18 +22,20 @@ Task<Result<std::vector<int64_t>>> fetch_times(DockerEngine* engine, std::string
 // It serves one answer.
 class FollowerCheck {
  public:
+  static constexpr size_t all_records = SIZE_MAX;
   // Returns the times of the log's last records, without those before `since_ns`.
   using Fetch = std::function<Task<Result<std::vector<int64_t>>>(size_t records, int64_t since_ns,
                                                                  StopToken)>;
   // What was written until `backlog_ns` doesn't come from the follower.
-  FollowerCheck(double file_bytes, int64_t backlog_ns, Fetch fetch)
-      : file_bytes_(file_bytes), backlog_ns_(backlog_ns), fetch_(std::move(fetch)) {}
+  FollowerCheck(Clock& clock, double file_bytes, int64_t backlog_ns, Fetch fetch)
+      : clock_(clock), file_bytes_(file_bytes), backlog_ns_(backlog_ns), fetch_(std::move(fetch)) {}
 
   void note_wait(Duration wait) { waited_ += wait; }
   void note_record(int64_t time_ns, size_t bytes);
 
-  // With `lost`, a file is probably missing, and the engine can't be asked.
-  enum class Verdict : unsigned char { whole, ask_again, lost };
+  // With `lost`, a file is probably missing, and the container is removed. With `unknown`, the
+  // engine fails or has deleted that part. Either way, the open answer may be the only copy.
+  enum class Verdict : unsigned char { whole, ask_again, lost, unknown };
   // Judges the records since the last call, which must not be passed on before.
   Task<Verdict> judge(StopToken stop);
   // If the answer is silent from now until then, is_stuck() has to be called.
@@ -49,12 +51,18 @@ class FollowerCheck {
     bool is_likely_file;
   };
   bool is_real(const Pause& pause) const;
+  Task<Verdict> judge_pause(Pause pause, StopToken stop);
+  Task<Result<std::vector<int64_t>>> probe(size_t records, int64_t since_ns, StopToken stop);
 
+  Clock& clock_;
   const double file_bytes_;
   const int64_t backlog_ns_;
   const Fetch fetch_;
   int64_t latest_ns_ = 0;
   Duration waited_{};  // The reader has waited for so long since the latest record.
+  Duration probed_{};  // Probes have kept the reader from waiting through so much of what follows.
+  SteadyTime retry_at_ = SteadyTime::min();
+  int64_t oldest_ns_ = 0;  // The engine has deleted earlier records.
   // The pace of the log is measured in slices, which are a fixed share of a file.
   int64_t slice_began_ns_ = 0;
   double slice_bytes_ = 0;

@@ -23,14 +23,17 @@ struct FollowedLog {
   }
   FollowerCheck::Verdict follow(size_t from, size_t to) {
     for (size_t i = from; i < to; ++i) check.note_record(times[i], 1000);
-    return result_of(check.judge({}));
+    return result_of(check.judge(stop.get_token()));
   }
   Task<Result<std::vector<int64_t>>> fetch(size_t records, int64_t since_ns, StopToken) {
     ++requests;
+    clock.advance(request_time);
+    if (requests >= fails_from) co_return fail("the engine shuts down");
     if (is_removed) co_return fail("no such container", ErrorKind::not_found);
     std::vector<int64_t> last;
     for (size_t i = times.size() - std::min(records, times.size()); i < times.size(); ++i)
-      if (times[i] >= since_ns) last.push_back(times[i]);
+      if (times[i] >= since_ns && i >= deleted && last.size() < records_max)
+        last.push_back(times[i]);
     co_return last;
   }
 
@@ -39,7 +42,13 @@ struct FollowedLog {
   int64_t now_ns = 1;
   int requests = 0;
   bool is_removed = false;
-  FollowerCheck check{1e6, 0, std::bind_front(&FollowedLog::fetch, this)};
+  int fails_from = 1000;
+  size_t deleted = 0;
+  size_t records_max = 10000;
+  Duration request_time{};
+  StopSource stop;
+  ManualClock clock;
+  FollowerCheck check{clock, 1e6, 0, std::bind_front(&FollowedLog::fetch, this)};
 };
 
 }  // namespace
@@ -49,6 +58,11 @@ TEST_CASE_FIXTURE(FollowedLog, "a file that Docker skips in a burst is asked for
   CHECK(follow(0, 1000) == whole);
   CHECK(requests == 0);
   SUBCASE("the container exists") {}
+  SUBCASE("the reader is far behind") { write(70000, 10us); }
+  SUBCASE("a stop ends the probe") {
+    fails_from = 1;
+    stop.request_stop();
+  }
   SUBCASE("it is removed") { is_removed = true; }
   CHECK(follow(2000, 3000) == (is_removed ? lost : ask_again));
 }
@@ -63,6 +77,41 @@ TEST_CASE_FIXTURE(FollowedLog, "the real pauses of a Docker log cost few request
   write(200, 1s);  // The receivers are full meanwhile.
   CHECK(follow(2000, 2200) == whole);
   CHECK(requests == 3);
+}
+
+TEST_CASE_FIXTURE(FollowedLog, "a Docker answer that may be the only copy is kept") {
+  write(100, 1s);
+  request_time = 1s;
+  SUBCASE("its file is deleted") { deleted = 50; }
+  SUBCASE("the probe fails") { fails_from = 1; }
+  SUBCASE("the probe breaks off") {
+    records_max = 1;
+    fails_from = 3;
+  }
+  CHECK(follow(0, 10) == unknown);
+  const int former = requests;
+  CHECK(follow(10, 50) == whole);  // The gap is counted once.
+  CHECK(requests == former);
+  clock.advance(10s);
+  fails_from = 1000;
+  records_max = 1000;
+  CHECK(follow(60, 100) == ask_again);
+}
+
+TEST_CASE_FIXTURE(FollowedLog, "a slow probe of a Docker log causes no further one") {
+  SUBCASE("it ends before the next line") { request_time = 200ms; }
+  SUBCASE("it outlasts several lines") { request_time = 2500ms; }
+  SteadyTime written = clock.steady();
+  for (size_t i = 0; i < 50; ++i) {
+    write(1, 1s);
+    written += 1s;
+    const Duration wait = std::max<Duration>(written - clock.steady(), 0s);
+    clock.advance(wait);
+    check.note_wait(wait);
+    REQUIRE(follow(i, i + 1) == whole);
+    if (i == 20) CHECK_FALSE(result_of(check.is_stuck({})));
+  }
+  CHECK(requests == 2);
 }
 
 TEST_CASE_FIXTURE(FollowedLog, "a silent Docker answer is stuck if the log has later records") {
