@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/backoff.h"
 #include "components/shared/kubernetes/times.h"
 #include "services/stop_either.h"
 
@@ -105,7 +104,7 @@ void FollowerWatch::end_wait(size_t new_bytes) {
 
 // A skipped file leaves a pause between two times. A pause that the reader has waited through, with
 // an answer that has caught up before, is the container's own.
-Task<bool> FollowerWatch::has_skipped_file(std::span<const PodLogLine> lines, StopToken stop) {
+std::optional<int64_t> FollowerWatch::find_suspect(std::span<const PodLogLine> lines) {
   std::optional<int64_t> suspect_ns;
   latest_ns_ = std::max(latest_ns_, reader_.first_ns().value_or(0));
   if (!has_caught_up_) waited_ = {};
@@ -115,9 +114,13 @@ Task<bool> FollowerWatch::has_skipped_file(std::span<const PodLogLine> lines, St
     const Duration unseen = Duration(latest_ns_ - former_ns) - std::exchange(waited_, {});
     if (!suspect_ns && unseen >= file_life_min) suspect_ns = latest_ns_;
   }
-  if (!suspect_ns || clock_.steady() - checked_at_ < file_life_min) co_return false;
+  return clock_.steady() < next_check_ ? std::nullopt : suspect_ns;
+}
+
+Task<bool> FollowerWatch::has_skipped_file(int64_t suspect_ns, StopToken stop) {
   const auto first_ns = co_await server_.time_of(FileLine::first, std::move(stop));
-  checked_at_ = clock_.steady();
+  if (first_ns) failed_checks_.reset();
+  next_check_ = clock_.steady() + (first_ns ? file_life_min : failed_checks_.next());
   co_return first_ns >= suspect_ns;
 }
 

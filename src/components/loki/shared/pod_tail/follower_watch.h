@@ -9,6 +9,7 @@
 #include <optional>
 #include <span>
 
+#include "base/backoff.h"
 #include "base/clock.h"
 #include "components/loki/shared/pod_tail/pod_log_reader.h"
 #include "components/shared/kubernetes/api/api_client.h"
@@ -41,8 +42,9 @@ class FollowerWatch {
   // Only the time in which the reader waits for the server is silence.
   void begin_wait(size_t open_bytes);
   void end_wait(size_t new_bytes);
-  // Call it with all lines. Tells whether a file may be missing in front of one of them.
-  Task<bool> has_skipped_file(std::span<const PodLogLine> lines, StopToken stop);
+  // Call it with all lines. Returns the time of one in front of which a file may be missing.
+  std::optional<int64_t> find_suspect(std::span<const PodLogLine> lines);
+  Task<bool> has_skipped_file(int64_t suspect_ns, StopToken stop);
 
  private:
   Task<bool> is_stuck(StopToken stop);
@@ -51,7 +53,8 @@ class FollowerWatch {
   const PodLogReader& reader_;
   const Server server_;
   const SteadyTime began_ = clock_.steady();
-  SteadyTime checked_at_ = began_;  // Files that were skipped until then are known.
+  SteadyTime next_check_ = began_ + file_life_min;
+  Backoff failed_checks_{1min, 10min};  // A check that hangs holds up the following lines.
   int64_t latest_ns_ = reader_.position().last_ns;
   std::optional<SteadyTime> waits_since_;
   Duration waited_{};  // The reader has waited for so long since the latest line.

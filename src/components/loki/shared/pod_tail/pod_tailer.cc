@@ -359,12 +359,13 @@ Task<Result<>> PodTailer::hand_on(Answer* answer, PodLogReader::Part part, StopT
     // Further lines of a run that was read whole are the next run's, if the status says it is over.
     if (progress_ && runs_ && !runs_->has_stopped) set_progress({.run = progress_->run});
     has_worked_ = true;
-    if (answer->run == Run::current &&
-        co_await answer->watch.has_skipped_file(batch->lines, stop)) {
+    const auto suspect_ns = answer->watch.find_suspect(batch->lines);
+    CO_TRY(co_await deliver(batch, reader->position(), stop));
+    if (suspect_ns && answer->run == Run::current &&
+        co_await answer->watch.has_skipped_file(*suspect_ns, stop)) {
       environment_.gaps("rotated").add();
       logger_.warn("the log was rotated while its reader was behind, so lines may be missing");
     }
-    CO_TRY(co_await deliver(batch, reader->position(), stop));
   }
   if (!held_ && (rest->empty() || is_overdue())) due_.reset();
   if (!due_ && !rest->empty()) due_ = environment_.clock.steady() + open_line_wait;

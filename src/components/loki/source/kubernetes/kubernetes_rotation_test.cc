@@ -13,6 +13,8 @@ namespace loki::rotation_test {
 namespace {
 
 constexpr const char* log_path = "/api/v1/namespaces/d/pods/p/log";
+// Two belong to the component. The third waits for the next probe or the next connection.
+constexpr size_t idle_sleepers = 3;
 
 struct RotatedPod {
   RotatedPod() {
@@ -37,18 +39,51 @@ struct RotatedPod {
   void start_with(int second) {
     write(second);
     source.start();
-    await_lines(1, 0s);
+    await_lines(1);
   }
+  void await_sleepers(size_t count) {
+    REQUIRE(source.wait_until([&] { return source.clock().sleepers() == count; }));
+  }
+  void advance(Duration step) {
+    source.clock().advance(step);
+    source.wait_until([] { return true; });  // Woken sleepers are counted until they have run.
+  }
+  // The clock stands still during probes and lookups.
   void pass_until(Duration step, const std::function<bool()>& condition) {
     REQUIRE(source.wait_until([&] {
-      source.clock().advance(step);
-      return condition();
+      const bool is_idle = source.clock().sleepers() == idle_sleepers;
+      if (condition()) return true;
+      if (is_idle) advance(step);
+      return false;
     }));
   }
-  void await_lines(size_t count, Duration step = 200ms) {
-    pass_until(step, [&] { return collector->lines().size() >= count; });
+  // The pod is looked up before and after each connection.
+  void reconnect(Duration step) {
+    pass_until(step, [&] { return lookups() >= 3; });
+  }
+  void await_probe() {
+    pass_until(200ms, [&] { return probes() > 0; });
+    await_sleepers(idle_sleepers);
+  }
+  void await_lines(size_t count) {
+    REQUIRE(source.wait_until([&] { return collector->lines().size() >= count; }));
     CHECK(collector->lines().size() == count);
   }
+  // The receivers refuse the line for a while. Returns the number of probes before it was offered.
+  size_t write_stalled(int second, Duration stall) {
+    const size_t lines = collector->lines().size();
+    collector->refuse(1);
+    write(second);
+    await_sleepers(idle_sleepers + 1);
+    const size_t count = probes();
+    advance(stall);
+    await_lines(lines + 1);
+    return count;
+  }
+  ptrdiff_t lookups() const {
+    return std::ranges::count(server.requests(), "/api/v1/namespaces/d/pods/p");
+  }
+  size_t probes() const { return server.count("&limitBytes="); }
   double gaps() { return source.metric("loki_source_kubernetes_log_gaps_total"); }
 
   kubernetes::FakeApiServer server;
@@ -64,18 +99,21 @@ TEST_CASE_FIXTURE(RotatedPod, "a pod's log that is silent in a rotated file is a
   server.rotate_log(log_path);
   SUBCASE("with no time for a file between") {
     write(1);
+    reconnect(200ms);
     await_lines(2);
     CHECK(gaps() == 0);
   }
   SUBCASE("with time for one") {
     write(20);
-    await_lines(2, 3s);
+    reconnect(3s);
+    await_lines(2);
     CHECK(gaps() == 1);
   }
   SUBCASE("while the new file is empty") {
+    reconnect(3s);
     pass_until(3s, [&] { return gaps() == 1; });
     write(20);
-    await_lines(2, 0s);
+    await_lines(2);
     CHECK(gaps() == 1);
   }
   CHECK(server.count("&follow=true") == 2);
@@ -84,10 +122,11 @@ TEST_CASE_FIXTURE(RotatedPod, "a pod's log that is silent in a rotated file is a
 TEST_CASE_FIXTURE(RotatedPod,
                   "a pod's log that grows while its answer is silent is asked for again") {
   start_with(0);
-  pass_until(200ms, [&] { return server.count("&tailLines=1") >= 2; });
+  await_probe();
   server.rotate_log(log_path);
   write(1);
-  await_lines(2, 5s);
+  reconnect(5s);
+  await_lines(2);
 }
 
 TEST_CASE_FIXTURE(RotatedPod, "a pod's log that has ended in a rotated file is read to its end") {
@@ -98,7 +137,9 @@ TEST_CASE_FIXTURE(RotatedPod, "a pod's log that has ended in a rotated file is r
   server.answer_with(log_path, line(second) + "\n");
   set_state(R"("terminated":{"finishedAt":"2024-01-01T00:00:20Z",)");
   server.disconnect();
-  await_lines(2, 1ms);
+  REQUIRE(source.wait_until([&] { return lookups() == 2; }));
+  reconnect(20ms);
+  await_lines(2);
   CHECK(gaps() == (second == 1 ? 0 : 1));
 }
 
@@ -108,22 +149,32 @@ TEST_CASE_FIXTURE(RotatedPod,
   int first = 20;
   SUBCASE("the answer goes on with a later file") {}
   SUBCASE("but not a pause within one file") { first = 0; }
-  server.refuse(500, "/log");  // No probe may end the answer early.
-  collector->refuse(15);
-  write(1);
-  await_lines(2, 1s);
+  write_stalled(1, 15s);
   server.answer_with(log_path, line(first));
-  server.refuse(0);
-  write(20);
-  await_lines(3, 0s);
+  CHECK(write_stalled(20, 1s) == 0);
+  CHECK(write_stalled(21, 1s) == 1);
   CHECK(gaps() == (first == 0 ? 0 : 1));
+}
+
+TEST_CASE_FIXTURE(RotatedPod, "a pod's log isn't probed for a while after a probe has failed") {
+  start_with(0);
+  server.refuse(500, "/log");
+  write_stalled(1, 15s);
+  for (const int second : {10, 20, 30}) write_stalled(second, 15s);
+  CHECK(write_stalled(31, 30s) == 1);
+  write_stalled(40, 1s);
+  CHECK(write_stalled(41, 1s) == 2);
 }
 
 TEST_CASE_FIXTURE(RotatedPod, "a quiet pod's log is probed ever more seldom") {
   start_with(0);
+  await_probe();
   const SteadyTime end = source.clock().steady() + 1h;
   pass_until(30s, [&] { return source.clock().steady() >= end; });
-  CHECK(server.count("&limitBytes=") <= 13);
+  await_sleepers(idle_sleepers);
+  // These are the counts with the longest and the shortest pauses that the jitter allows.
+  CHECK(probes() >= 9);
+  CHECK(probes() <= 12);
   CHECK(server.count("&follow=true") == 1);
   CHECK(gaps() == 0);
   CHECK(source.metric("loki_source_kubernetes_unseen_starts_total") == 0);
