@@ -136,6 +136,35 @@ class KnownFiles(Story):
         self.write()
         self.start(self.source("new"))
 
+    def test_logs_of_which_grafana_alloy_has_read_nothing_keep_their_rotated_files(self):
+        positions = self.folder / "storage/loki.source.file.a/positions.yml"
+        positions.parent.mkdir(parents=True)
+        text = "positions:\n"
+        for number in range(len(ROTATIONS)):
+            self.shell("echo sent > app.log.2; sleep 0.03; touch app.log; sleep 0.03", f"empty{number}")
+            text += f"""  ? path: {self.logs}/empty{number}/app.log\n    labels: '{{job="a"}}'\n  : '0'\n"""
+        positions.write_text(text)
+        for (number, rotation), kind in itertools.product(enumerate(ROTATIONS), ("new", "empty")):
+            self.shell("true", f"{kind}{number}")
+            self.write(f"{kind}{number}/app.log")
+            self.shell(rotation.format("app.log.1"), f"{kind}{number}")
+            self.write(f"{kind}{number}/app.log")
+        self.start(self.source("a", "*/app.log"))
+        self.stop()
+
+    def test_the_deleted_runs_of_a_container_count_if_it_began_during_a_stop(self):
+        def start_beside(pod):
+            self.shell(f"mkdir -p pods/n_{pod}_1/c")
+            for run in 2, 3:
+                self.write(f"pods/n_{pod}_1/c/{run}.log")
+            self.shell("true")
+            self.start(self.source("a", "pods/*/*/*.log"))
+            vanished = self.alloy.metric_sum("loki_source_file_vanished_files_total")
+            self.stop()
+            return vanished
+
+        self.assertEqual([start_beside("old"), start_beside("new")], [0, 2])
+
     def test_a_quiet_file_stays_with_its_reader(self):
         first = f"""local.file_match "m" {{
               path_targets      = [{{__path__ = "{self.logs}/*"}}]

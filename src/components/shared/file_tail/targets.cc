@@ -141,6 +141,7 @@ bool TailedTargets::reconcile(const FileSearch& search) {
   }
   relabel_unmatched(inherited);
   if (!inherited.empty()) begin_rotated_away(inherited, hanging, vanished);
+  for (const auto& tail : fresh) count_earlier_runs(tail->key().path);
   for (const auto& tail : fresh) tail->load();
   for (const auto& tail : vanished) {
     tail->load();

@@ -149,6 +149,7 @@ class TailedTargets {
   bool is_removed(const PositionKey& key) const;
   void finish_removed(const HangingMounts& hanging);
   void count_gone(std::vector<PositionKey> logs);
+  void count_earlier_runs(const std::string& path);
   void begin_removed(const PositionKey& key, const FileInfo& file);
   void relabel(const Labels& wanted);
   bool move_reader(const PositionKey& former, const LabelSet& labels);

@@ -1,5 +1,6 @@
 // This part of TailedTargets deals with the program's table of files.
 #include <algorithm>
+#include <charconv>
 
 #include <fmt/ranges.h>
 
@@ -187,6 +188,29 @@ void TailedTargets::count_gone(std::vector<PositionKey> logs) {
       {{"files", logs.size()}, {"first", logs.front().path}});
 }
 
+// The kubelet names a container's logs by the number of the run, and only keeps the last two. A
+// container that was created during a stop has no marks that would show the loss of earlier ones.
+void TailedTargets::count_earlier_runs(const std::string& path) {
+  if (!options_.marks->find_path(path).empty() || !is_of_container(path)) return;
+  const std::string log = behind_links(path);
+  const auto is_from_stop = [this](const std::string& each) {
+    const auto info = inspect(each);
+    return info && info->is_birth_known && info->born_ns > options_.marks->unwatched_since_ns() &&
+           info->born_ns < begun_ns_;
+  };
+  const std::string_view name = name_in(log);
+  uint32_t run = 0;
+  std::from_chars(name.data(), name.data() + name.size(), run);
+  const std::string folder = folder_of(log);
+  if (run == 0 || !is_from_stop(folder) || !is_from_stop(log) ||
+      inspect(fmt::format("{}{}.log", folder, run - 1)))
+    return;
+  options_.logger.warn("the logs of a container's first runs were deleted during the stop",
+                       {{"path", path}, {"runs", run}});
+  const MutexLock lock(mutex_);
+  losses_.vanished += run;
+}
+
 void TailedTargets::save_route() {
   const outgoing::LineOwner owner = options_.route.owner();
   if (!owner) return;
@@ -205,14 +229,17 @@ void TailedTargets::save_route() {
 // Tells whether a stage of the last run is gone or changed. Earlier releases noted none.
 bool TailedTargets::has_lost_rule() const {
   const std::string former = read_file(options_.data_folder + "/rules").value_or("");
-  return !former.empty() && !std::ranges::includes(options_.route.rules(), split(former, '\n'), std::less<std::string_view>());
+  return !former.empty() && !std::ranges::includes(options_.route.rules(), split(former, '\n'),
+                                                   std::less<std::string_view>());
 }
 
 outgoing::ReaderRoute::Cause TailedTargets::cause_of_removal(const std::string& path) {
   using enum outgoing::ReaderRoute::Cause;
   // The kubelet deletes the links to a container's log together with the container.
   const bool is_deleted_link = folder_of(path).ends_with("/containers/") && !inspect(path);
-  return is_deleted_link || (is_of_container(path) && !is_of_running_container(path)) ? has_ended : may_be_unwanted;
+  return is_deleted_link || (is_of_container(path) && !is_of_running_container(path))
+             ? has_ended
+             : may_be_unwanted;
 }
 
 // A search misses a file during its rotation. The table also has the patterns of other sources.

@@ -67,6 +67,12 @@ std::optional<KnownFile> find_owner(const Inherited& position, Turn& turn, DiskF
   };
   std::vector<FoundFile> older = folder.find_similar(0, saved);
   std::erase_if(older, is_other);
+  // No text was read, so only the log's inode can be found again.
+  if (offset == 0) {
+    const bool is_found =
+        position.is_replaced && !older.empty() && older.back().info.modified_ns > saved;
+    return is_found ? std::optional(own_plain(older.back())) : std::nullopt;
+  }
   // The log has either grown since, or was most likely read to its end.
   const auto is_likely = [&](const FoundFile& file) {
     return (file.info.modified_ns > saved || file.info.size == offset) &&
@@ -106,12 +112,13 @@ std::optional<KnownFile> find_owner(const Inherited& position, Turn& turn, DiskF
 }
 
 // A log may also be newer than its position because both were copied, for example to a new disk.
+// If nothing was read, any other log gets a mark, so that its rotated files are searched for.
 bool is_same_log(const FoundFile& file, int64_t offset, int64_t saved_ns) {
-  if (file.info.born_ns < saved_ns + second_ns) return true;
+  if (offset > 0 && file.info.born_ns < saved_ns + second_ns) return true;
   const auto folder = inspect(folder_of(file.path));
   const bool is_copy =
       file.info.modified_ns < file.info.born_ns || (folder && folder->born_ns > saved_ns);
-  return is_copy && ends_line_at(file, offset);
+  return is_copy && (offset == 0 || ends_line_at(file, offset));
 }
 
 }  // namespace
@@ -119,7 +126,10 @@ bool is_same_log(const FoundFile& file, int64_t offset, int64_t saved_ns) {
 bool mark_inherited_position(Turn& turn, const FoundFile* at_path, DiskFolder& folder) {
   const int64_t offset = stored_position(turn);
   const int64_t saved = turn.marks().inherited_ns();
-  if (offset == 0 || saved == 0 || turn.is_compressed()) return false;
+  // With `tail_from_end`, Grafana Alloy takes 0 for no position.
+  const bool has_position = offset > 0 || (turn.environment.positions.get(turn.key) == "0" &&
+                                           !turn.settings->tail_from_end);
+  if (!has_position || saved == 0 || turn.is_compressed()) return false;
   // A file that has come from another target's path has a mark already.
   if (at_path != nullptr && (!at_path->info.is_birth_known ||
                              turn.environment.open_files.find_other(*at_path, turn.tail)))

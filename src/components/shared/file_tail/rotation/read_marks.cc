@@ -258,6 +258,16 @@ Result<> ReadMarks::copy(ReadMarks& other, const std::vector<ReadMark>& marks,
   return {};
 }
 
+// At the first start, the time since another program's last save counts like a stop of this one.
+void ReadMarks::note_positions_time(int64_t time) {
+  if (is_unchanged_) return;
+  ReadMark::store(header().modified_ns, ReadMark::as_bits(time));
+  if (first_run_ns_ < opened_ns_ || time <= 0 || time >= first_run_ns_) return;
+  unwatched_since_ns_ = last_run_ns_ = first_run_ns_ = time;
+  ReadMark::store(header().begun_ns, ReadMark::as_bits(time));
+  ReadMark::store(header().seen_ns, ReadMark::as_bits(time));
+}
+
 void ReadMarks::succeed(ReadMarks& other) {
   if (first_run_ns_ < opened_ns_) return;
   first_run_ns_ = other.first_run_ns_.load();

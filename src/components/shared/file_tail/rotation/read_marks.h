@@ -241,9 +241,7 @@ class ReadMarks {
   int64_t unwatched_since_ns() const { return unwatched_since_ns_; }
   // Returns when another program wrote positions.yml, or 0. This program's saves don't change it.
   int64_t inherited_ns() { return static_cast<int64_t>(ReadMark::load(header().modified_ns)); }
-  void note_positions_time(int64_t time) {
-    if (!is_unchanged_) ReadMark::store(header().modified_ns, ReadMark::as_bits(time));
-  }
+  void note_positions_time(int64_t time);
   // Notes that the component is running now.
   void note_running() { ReadMark::store(header().seen_ns, ReadMark::as_bits(file_time_now())); }
 
