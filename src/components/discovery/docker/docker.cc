@@ -44,7 +44,7 @@ struct Arguments {
 
 using Networks = std::vector<std::pair<std::string_view, JsonNode>>;
 
-// Targets are published after a delay, which must not swallow those of a short job.
+// Targets may be published after a delay, which must not swallow those of a short job.
 constexpr Duration target_life_min = 3s;
 constexpr Duration event_pause = 20ms;
 
@@ -212,6 +212,7 @@ Task<Result<>> Docker::refresh_at_events(std::shared_ptr<net::AnswerStream> even
     CO_TRY(const auto news, co_await events->read_until(&clock, again, stop));
     if (news && news->empty()) co_return Result<>();
     if (events->status() != 200) continue;
+    sink->publish_promptly();
     if (auto groups = co_await refresh(stop)) sink->replace(*std::move(groups));
     again = news ? std::optional(clock.steady() + target_life_min) : std::nullopt;
     co_await clock.sleep(event_pause, stop);

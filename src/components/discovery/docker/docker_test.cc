@@ -68,6 +68,32 @@ TEST_CASE("discovery.docker sees a job that only an event shows") {
   }));
 }
 
+TEST_CASE("discovery.docker exports at once after an event") {
+  FakeServer server;
+  answer_ping(server);
+  server.set("/v1.44/networks", "[]");
+  server.set("/v1.44/events", R"({"Type":"container","Action":"start"})");
+  LogReaders readers;
+  ComponentHarness harness(discovery_docker);
+  harness.services().add(readers);
+  const auto list = [&](std::string id) {
+    server.set("/v1.44/containers/json", R"([{"Id":")" + id + R"(","Names":["/n"],
+        "NetworkSettings":{"Networks":{"bridge":{}}}}])");
+  };
+  list("former");
+  REQUIRE(
+      harness.update(fmt::format("host = \"{}\"\nrefresh_interval = \"10000h\"", server.url())));
+  harness.start();
+  REQUIRE(harness.wait_until([&] {
+    harness.clock().advance(1s);
+    return targets_of(harness).contains("former");
+  }));
+  list("job");
+  readers.docker_sources = 1;
+  harness.clock().advance(1s);
+  CHECK(harness.wait_until([&] { return targets_of(harness).contains("job"); }));
+}
+
 TEST_CASE("discovery.docker says what the engine says when it fails") {
   FakeServer server;
   answer_ping(server, "9.99");  // Newer than we know: we ask for what we know.

@@ -10,6 +10,8 @@ namespace {
 // The delay between the first change and the publication of a list. It combines many changes into
 // one.
 constexpr Duration publish_delay = 1s;
+// A prompt publication is followed by this pause instead.
+constexpr Duration prompt_pause = 250ms;
 
 DiscoveryContext make_context(const Options& options, Summaries& summaries) {
   const auto* identity = options.services.find<Identity>();
@@ -52,6 +54,7 @@ void TargetSink::report(Result<> result) {
 void TargetSink::begin() {
   MutexLock lock(mutex_);
   is_beginning_ = true;
+  is_prompt_ = false;
 }
 
 std::vector<Target> TargetSink::list() const {
@@ -100,7 +103,8 @@ Task<> DiscoveryRunner::publish_changes(StopToken stop) {
   std::optional<TargetList> published;
   bool was_failing = false;
   while (co_await sink_.changed().wait(stop) == Wake::notified) {
-    if (!sink_.take_first_list() &&
+    const bool is_prompt = sink_.is_prompt();
+    if (!sink_.take_first_list() && !is_prompt &&
         co_await context_.clock.sleep(publish_delay, stop) != Wake::elapsed)
       co_return;
     std::vector<Target> found = sink_.list();
@@ -121,6 +125,7 @@ Task<> DiscoveryRunner::publish_changes(StopToken stop) {
     } else if (std::exchange(was_failing, false)) {
       set_health_("found targets");
     }
+    if (is_prompt) co_await context_.clock.sleep(prompt_pause, stop);
   }
 }
 

@@ -10,6 +10,7 @@
 // RefreshDiscoverer (refresh.h) is the base class for discoverers that search at an interval.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
@@ -38,11 +39,14 @@ class TargetSink {
   void replace(std::vector<TargetGroup> groups);
   // Reports the result of the last attempt. The targets stay unchanged.
   void report(Result<> result);
+  // This discoverer's targets may be short-lived, so a change after a quiet time doesn't wait.
+  void publish_promptly() { is_prompt_ = true; }
 
   // The rest is for the component. What comes next is from another discoverer: with its first
   // groups, those of the one before go.
   void begin();
   Event& changed() { return changed_; }
+  bool is_prompt() const { return is_prompt_; }
   // The first complete list is to be published at once: no more news can follow soon.
   void hasten() {
     MutexLock lock(mutex_);
@@ -63,6 +67,7 @@ class TargetSink {
   bool is_hasty_ GUARDED_BY(mutex_) = false;
   bool has_first_list_ GUARDED_BY(mutex_) = false;
   std::optional<Error> problem_ GUARDED_BY(mutex_);
+  std::atomic<bool> is_prompt_ = false;
   Event changed_;
 };
 
