@@ -84,6 +84,11 @@ bool is_sidecar(JsonNode pod, std::string_view container) {
   return false;
 }
 
+// The kubelet knows a static pod by another uid than the API server, which has a mirror of it.
+std::string_view static_uid(JsonNode meta) {
+  return meta["annotations"]["kubernetes.io/config.mirror"].text();
+}
+
 bool has_job_ended(JsonNode pod, const ContainerStatus& status, WallTime now) {
   if (status.state != ContainerState::terminated) return false;
   if (pod["metadata"]["deletionTimestamp"]) return true;
@@ -102,7 +107,10 @@ std::optional<ContainerRuns> read_container_runs(std::string_view pod_json,
   if (!document) return std::nullopt;
   const JsonNode pod = document->root();
   const auto status = find_status(pod, container);
-  if (!status) return ContainerRuns{.is_about_to_run = !pod["spec"]["nodeName"].text().empty()};
+  const bool is_static = !static_uid(pod["metadata"]).empty();
+  if (!status)
+    return ContainerRuns{.is_about_to_run = !pod["spec"]["nodeName"].text().empty(),
+                         .is_static = is_static};
   const bool is_waiting = status->state == ContainerState::waiting &&
                           std::ranges::find(stuck, status->waiting_reason) == std::end(stuck);
   const bool awaits_restart = status->state == ContainerState::waiting && status->previous_ended_ns;
@@ -114,15 +122,17 @@ std::optional<ContainerRuns> read_container_runs(std::string_view pod_json,
       .previous_started_ns = status->previous_started_ns,
       .previous_ended_ns = status->previous_ended_ns,
       .has_stopped = status->state == ContainerState::terminated || awaits_restart,
-      .previous_run = status->restart_count - (awaits_restart ? 0 : 1)};
+      .previous_run = status->restart_count - (awaits_restart ? 0 : 1),
+      .has_status = true,
+      .is_static = is_static,
+      .pod_created_ns = kubernetes::parse_time(pod["metadata"]["creationTimestamp"].text())};
 }
 
 bool is_another_pod(std::string_view pod_json, std::string_view uid) {
   const auto document = JsonDocument::parse(pod_json);
   if (!document) return false;
   const JsonNode meta = document->root()["metadata"];
-  // The kubelet knows a static pod by another uid than the API server, which has a mirror of it.
-  if (meta["annotations"]["kubernetes.io/config.mirror"].text() == uid) return false;
+  if (static_uid(meta) == uid) return false;
   const std::string_view its_uid = meta["uid"].text();
   return !its_uid.empty() && its_uid != uid;
 }

@@ -26,6 +26,9 @@ struct ContainerRuns {
   bool has_stopped = false;  // Its latest run has ended, so that log is complete.
   // While it waits for a restart, the kubelet serves its latest run as the previous one too.
   int64_t previous_run = -1;
+  bool has_status = false;
+  bool is_static = false;  // The API server only has a mirror of the pod.
+  std::optional<int64_t> pod_created_ns = std::nullopt;
 };
 // Returns nothing if the pod can't be read.
 std::optional<ContainerRuns> read_container_runs(std::string_view pod_json,

@@ -24,8 +24,6 @@ constexpr Duration start_pause_max = 1500ms;
 // later. So a new container is asked for more often, for a while.
 constexpr Duration first_run_pause_max = 300ms;
 constexpr Duration first_run_wait = 30s;
-// A container that is new to us is read from its previous run on, if that has ended so recently.
-constexpr Duration crash_age_max = 60s;
 // One that ends earlier, without a line, is repeated ever more seldom.
 constexpr Duration connection_lasts = 10s;
 constexpr size_t error_bytes_max = size_t{256} << 10;
@@ -59,14 +57,15 @@ struct PodTailer::Answer {
 };
 
 PodTailer::PodTailer(const PodTailEnvironment& environment, PodTailSettings settings,
-                     PodTarget target)
+                     PodTarget target, std::optional<int64_t> unread_since_ns)
     : environment_(environment),
       settings_(std::move(settings)),
       target_(std::move(target)),
       key_(target_.position_key()),
       labels_(environment.store.intern(target_.labels.labels())),
       began_(environment.clock.steady()),
-      logger_(environment.logger.with({{"target", target_.id()}})) {
+      logger_(environment.logger.with({{"target", target_.id()}})),
+      unread_since_ns_(unread_since_ns) {
   if (const auto stored = find_position(*environment.positions, key_)) {
     position_ = stored->position;
     progress_ = stored->progress;
@@ -136,21 +135,7 @@ Task<> PodTailer::await_leaving(StopSource reading) {
 
 Task<> PodTailer::follow(StopToken stop) {
   Backoff backoff(backoff_min, backoff_max);
-  // The container may have crashed already. Once its next run has moved the position, it is too
-  // late to ask for that log.
-  const Name first = co_await look_up_name(stop);
-  // Targets that are written by hand may have any uid, and mean the pod with their name.
-  // They may have the labels of discovery that are needed, but the phase isn't one of those.
-  const bool is_discovered = target_.discovered.get("__meta_kubernetes_pod_uid") == target_.uid &&
-                             !target_.discovered.get("__meta_kubernetes_pod_phase").empty();
-  const int64_t recent_ns = (environment_.clock.wall() - crash_age_max).time_since_epoch().count();
-  if (!position_ && runs_ && runs_->previous_ended_ns.value_or(0) < recent_ns)
-    set_progress({.run = runs_->restart_count});
-  Name name = first == Name::taken && is_discovered ? first : Name::ours;
-  if (name == Name::taken) {
-    report(environment_.clock.wall(), "another pod has taken its name");
-    logger_.warn("a target is not read, since another pod has taken its name");
-  }
+  Name name = co_await find_beginning(stop);
   for (bool is_last = false; !is_last && !stop.stop_requested() && name != Name::taken;) {
     is_last = finishing_.stop_requested();
     if (name == Name::free || is_overdue()) co_await let_go(stop);
@@ -230,6 +215,7 @@ Task<PodTailer::Name> PodTailer::look_up_name(StopToken stop) {
   if (!pod) co_return pod.error().kind() == ErrorKind::not_found ? Name::free : Name::ours;
   if (is_another_pod(*pod, target_.uid)) co_return Name::taken;
   if (const auto runs = read_container_runs(*pod, target_.container)) runs_ = runs;
+  if (runs_ && runs_->started_ns) run_started_ns_ = *runs_->started_ns;
   co_return Name::ours;
 }
 

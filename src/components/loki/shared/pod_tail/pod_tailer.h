@@ -39,6 +39,9 @@ struct PodTailEnvironment {
   // Returns the counter of places where a log may lack lines that the kubelet no longer serves.
   std::function<Counter&(std::string reason)> gaps;
   std::function<Counter&()> unseen_starts;
+  // These are PodTailers::has_namesake() and PodTailers::take_over().
+  std::function<bool(const PodTarget&)> has_namesake;
+  std::function<Task<std::optional<StoredPosition>>(PodTarget, int64_t, StopToken)> take_over;
 };
 
 // The settings for reading logs. They are replaced as a whole.
@@ -58,8 +61,9 @@ class PodTailer {
     WallTime last_entry{};  // Or when the last error was.
   };
 
-  // Finds out where to begin.
-  PodTailer(const PodTailEnvironment& environment, PodTailSettings settings, PodTarget target);
+  // Finds out where to begin. Nobody has read a pod that was created after `unread_since_ns`.
+  PodTailer(const PodTailEnvironment& environment, PodTailSettings settings, PodTarget target,
+            std::optional<int64_t> unread_since_ns);
 
   // Until asked to stop, or the container has ended. On a strand.
   Task<> run(StopToken stop);
@@ -71,6 +75,8 @@ class PodTailer {
   const outgoing::ReaderRoute& route() const { return route_; }
   // From any thread.
   Status status() const;
+  // Returns when the latest run that it knows began, or 0. From any thread.
+  int64_t run_started_ns() const { return run_started_ns_; }
   // Returns the load for a cluster, once it has been measured. From any thread.
   std::optional<uint64_t> load();
 
@@ -88,6 +94,8 @@ class PodTailer {
 
   enum class Run : unsigned char { current, previous };
 
+  Task<Name> find_beginning(StopToken stop);
+  Task<Name> continue_static_pod(StopToken stop);
   Task<> follow(StopToken stop);
   Task<> await_leaving(StopSource reading);
   Duration limit_pause(Duration pause);
@@ -117,6 +125,8 @@ class PodTailer {
   const SeriesRef labels_;
   const SteadyTime began_;
   const Logger logger_;
+  const std::optional<int64_t> unread_since_ns_;
+  std::atomic<int64_t> run_started_ns_ = 0;
   outgoing::ReaderRoute route_{environment_.forwarder->route()};
   std::optional<PodLogPosition> position_;  // None: from the beginning.
   std::optional<ContainerRuns> runs_;       // This is from the last look at the pod.

@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "base/backoff.h"
+#include "base/linux/file_info.h"
 #include "components/shared/kubernetes/api/informer.h"
 #include "services/http/component_json.h"
 #include "text/json_document.h"
@@ -19,6 +20,8 @@ constexpr Duration gone_interval = 10min;
 // Discovery usually names the containers of the last run within this time.
 constexpr Duration discovery_wait = 3s;
 constexpr Duration look_timeout = 30s;
+// Targets that come later than this after the first one weren't missed because of a stop.
+constexpr Duration first_targets_wait = 1min;
 // An entry with this in front of a position's path says that the log is being read, and for
 // which destinations.
 constexpr std::string_view open_prefix = "cursor-open:";
@@ -35,6 +38,19 @@ std::vector<PodTarget> find_open(const PositionsFile& positions) {
       open.push_back(*std::move(target));
   }
   return open;
+}
+
+// Returns the paths of this container in other pods that have had the name of its pod.
+std::set<std::string> find_namesakes(const PositionsFile& positions, const PodTarget& target) {
+  const std::string own = target.position_key().path;
+  const std::string prefix = own.substr(0, own.size() - target.uid.size());
+  std::set<std::string> paths;
+  for (const auto& [key, value] : positions.all()) {
+    std::string_view path = key.path;
+    if (path.starts_with(open_prefix)) path.remove_prefix(open_prefix.size());
+    if (path.starts_with(prefix) && path != own) paths.emplace(path);
+  }
+  return paths;
 }
 
 }  // namespace
@@ -88,8 +104,11 @@ PodTailers::PodTailers(const Options& options, std::shared_ptr<Forwarder> forwar
                      return metrics.counter(
                          "loki_source_kubernetes_unseen_starts_total",
                          "Number of runs that began silently or whose first file was gone.");
-                   }},
-      tasks_(options.executor.any()) {}
+                   },
+                   .has_namesake = std::bind_front(&PodTailers::has_namesake, this),
+                   .take_over = std::bind_front(&PodTailers::take_over, this)},
+      tasks_(options.executor.any()),
+      positions_path_(options.data_path + "/positions.yml") {}
 
 PodTailers::~PodTailers() = default;
 
@@ -120,6 +139,10 @@ void PodTailers::update(WantedPods wanted) {
 }
 
 Task<> PodTailers::run(StopToken stop) {
+  // Each new target changes the file. The time of a pod's creation is rounded down to seconds.
+  const auto saved =
+      co_await run_blocking(executor_.blocking(), [this] { return inspect(positions_path_); });
+  if (saved) stopped_ns_ = saved->modified_ns - Duration(1s).count();
   TaskGroup saving(strand_, TaskGroup::Strands::shared);
   saving.spawn(keep_saving(environment_.positions, executor_, environment_.clock, stop));
   saving.spawn(look_again(stop));
@@ -226,7 +249,8 @@ Task<> PodTailers::end_unwanted(std::map<Key, const PodTarget*> wanted, std::set
 
 void PodTailers::start(const PodTarget& target, StopToken stop) {
   auto running = std::make_unique<Running>();
-  running->tailer = std::make_unique<PodTailer>(environment_, settings_, target);
+  running->tailer =
+      std::make_unique<PodTailer>(environment_, settings_, target, take_unread_since(target));
   if (stop.stop_requested()) return;
   environment_.positions->put(open_key(target.position_key()),
                               environment_.forwarder->route().key());
@@ -234,6 +258,62 @@ void PodTailers::start(const PodTarget& target, StopToken stop) {
   auto& place = running_[target.position_key()];
   place = std::move(running);
   tasks_.spawn(follow(place.get(), std::move(stop)));
+}
+
+// Answers once per container. In a cluster, other nodes have been reading during the stop.
+std::optional<int64_t> PodTailers::take_unread_since(const PodTarget& target) {
+  const SteadyTime now = environment_.clock.steady();
+  if (!first_target_at_) first_target_at_ = now;
+  if (wanted_.is_clustered || settings_.tail_from_end ||
+      now - *first_target_at_ > first_targets_wait) {
+    stopped_ns_.reset();
+    first_paths_.clear();
+  }
+  return stopped_ns_ && first_paths_.insert(target.position_key().path).second ? stopped_ns_
+                                                                               : std::nullopt;
+}
+
+bool PodTailers::has_namesake(const PodTarget& target) const {
+  return !find_namesakes(*environment_.positions, target).empty();
+}
+
+// Returns how far a static pod's container, which has existed since `since_ns`, was read under
+// other uids. The kubelet never runs two static pods of one name, so later lines were this one's.
+Task<std::optional<StoredPosition>> PodTailers::take_over(PodTarget target, int64_t since_ns,
+                                                          StopToken stop) {
+  // Their open requests outlive the mirror.
+  for (std::vector<StopSource> readers;
+       !(readers = find_former_readers(target, since_ns)).empty();) {
+    for (StopSource& reader : readers) reader.request_stop();
+    if (co_await environment_.clock.sleep(10ms, stop) != Wake::elapsed) co_return std::nullopt;
+  }
+  PositionsFile& positions = *environment_.positions;
+  std::optional<StoredPosition> furthest;
+  for (const std::string& path : find_namesakes(positions, target)) {
+    const Key key{path, target.position_key().labels};
+    const auto stored = find_position(positions, key);
+    if (!stored || stored->position.last_ns < since_ns) continue;
+    if (!furthest || stored->position.last_ns > furthest->position.last_ns) furthest = stored;
+    if (!is_running(key)) positions.remove(open_key(key));
+  }
+  co_return furthest;
+}
+
+std::vector<StopSource> PodTailers::find_former_readers(const PodTarget& target,
+                                                        int64_t since_ns) const {
+  std::vector<StopSource> readers;
+  const MutexLock lock(mutex_);
+  for (const auto& [key, running] : running_) {
+    const PodTarget& other = running->tailer->target();
+    if (!running->is_leaving || running->has_ended || other.uid == target.uid ||
+        other.id() != target.id())
+      continue;
+    const auto stored = find_position(*environment_.positions, key);
+    if (stored ? stored->position.last_ns >= since_ns
+               : running->tailer->run_started_ns() >= since_ns)
+      readers.push_back(running->stop);
+  }
+  return readers;
 }
 
 std::map<PodTailers::Key, PodTailers::Running*> PodTailers::all_running() const {

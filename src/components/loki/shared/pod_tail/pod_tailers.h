@@ -39,6 +39,7 @@ struct WantedPods {
   // containers come back to us.
   std::set<std::string> elsewhere;
   outgoing::PendingTargets pending = nullptr;
+  bool is_clustered = false;
 };
 
 class PodTailers {
@@ -78,6 +79,11 @@ class PodTailers {
   void start(const PodTarget& target, StopToken stop);
   void forget_gone(const std::map<Key, const PodTarget*>& wanted,
                    const std::set<std::string>& elsewhere);
+  std::optional<int64_t> take_unread_since(const PodTarget& target);
+  // These three may be called from any thread.
+  bool has_namesake(const PodTarget& target) const;
+  Task<std::optional<StoredPosition>> take_over(PodTarget target, int64_t since_ns, StopToken stop);
+  std::vector<StopSource> find_former_readers(const PodTarget& target, int64_t since_ns) const;
   void note_route();
   void forget(const Key& key);
   // Only the strand removes any, so it may use them without the lock.
@@ -103,6 +109,11 @@ class PodTailers {
   TaskGroup tasks_;                 // Each on a strand of its own.
   Event changed_;
   Event ended_;
+
+  const std::string positions_path_;
+  std::optional<int64_t> stopped_ns_;  // No earlier run has seen a pod that was created later.
+  std::optional<SteadyTime> first_target_at_;
+  std::set<std::string> first_paths_;
 
   mutable Mutex mutex_;
   std::map<Key, std::unique_ptr<Running>> running_ GUARDED_BY(mutex_);

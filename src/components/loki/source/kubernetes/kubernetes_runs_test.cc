@@ -25,21 +25,30 @@ constexpr const char* deleted = "unable to retrieve container logs for container
 
 // One start of the component, with the positions of the one before.
 struct Start {
-  Start(Start* former, int restarts, std::string_view state) {
+  Start(Start* former, int restarts, std::string_view state, std::string_view meta = "",
+        std::string_view uid = "u") {
     server.answer_with("/version", R"({"gitVersion":"v1.31.0"})");
-    server.answer_with(
-        "/api/v1/namespaces/d/pods/p",
-        fmt::format(R"({{"status":{{"containerStatuses":[{{"name":"c","restartCount":{},{}}}]}}}})",
-                    restarts, state));
+    set_pod(restarts, state, meta);
     source.services().add<SeriesStore>(store);
     source.variables().set("next", encapsulate<LogsReceiver>(collector));
     std::filesystem::create_directories(source.make_options().data_path);
     if (former != nullptr)
       std::filesystem::copy(former->source.make_options().data_path,
                             source.make_options().data_path);
+    set_target(uid);
+  }
+  void set_pod(int restarts, std::string_view state, std::string_view meta) {
+    server.answer_with(
+        "/api/v1/namespaces/d/pods/p",
+        fmt::format(R"({{"metadata":{{{}}},)"
+                    R"("status":{{"containerStatuses":[{{"name":"c","restartCount":{},{}}}]}}}})",
+                    meta, restarts, state));
+  }
+  void set_target(std::string_view uid, std::string_view more = "") {
     REQUIRE(source.update(
         R"(targets = [{__meta_kubernetes_namespace = "d", __meta_kubernetes_pod_name = "p", )"
-        R"(__meta_kubernetes_pod_container_name = "c", __meta_kubernetes_pod_uid = "u"}])" +
+        R"(__meta_kubernetes_pod_container_name = "c", )" +
+        fmt::format("__meta_kubernetes_pod_uid = \"{}\"}}]\n{}", uid, more) +
         fmt::format("\nforward_to = [next]\nclient {{\napi_server = \"{}\"\n}}", server.url())));
   }
   // Runs until the current log has been read, and returns the number of gaps.
@@ -89,6 +98,47 @@ TEST_CASE("loki.source.kubernetes counts once each run that was deleted during a
     Start next(each.former, each.restarts, each.state);
     CHECK(next.gaps_with(each.log) == each.gaps);
     CHECK(Start(&next, each.restarts, each.state).gaps_with(each.log) == 0);
+  }
+}
+
+TEST_CASE("loki.source.kubernetes counts the lost runs of a pod that was created during a stop") {
+  constexpr std::string_view young = R"("creationTimestamp":"2200-01-01T00:00:00Z")";
+  constexpr std::string_view old = R"("creationTimestamp":"2001-01-01T00:00:00Z")";
+  Start first(nullptr, 2, running, young);
+  CHECK(first.gaps_with(later_line) == 0);
+  Start next(&first, 3, running, young, "v");
+  CHECK(next.gaps_with(later_line) == 2);
+  CHECK(Start(&next, 3, running, young, "v").gaps_with(later_line) == 0);
+  CHECK(Start(&first, 1, running, young, "v").gaps_with(later_line) == 0);
+  CHECK(Start(&first, 3, running, old, "v").gaps_with(later_line) == 0);
+  Start clustered(&first, 3, running, young);
+  clustered.set_target("v", "clustering { enabled = true }");
+  CHECK(clustered.gaps_with(later_line) == 0);
+}
+
+TEST_CASE("loki.source.kubernetes continues a static pod whose mirror returns with another uid") {
+  const std::string mirror = R"(,"annotations":{"kubernetes.io/config.mirror":"h"})";
+  constexpr std::string_view same = R"("state":{"running":{"startedAt":"2024-01-01T00:00:01Z"}})";
+  constexpr std::string_view anew = R"("state":{"running":{"startedAt":"2024-01-01T00:00:02Z"}})";
+  const struct {
+    std::string_view state;
+    std::string annotations;
+    bool continues;
+  } cases[] = {{same, mirror, true}, {anew, mirror, false}, {same, "", false}};
+  for (const auto& each : cases) {
+    CAPTURE(&each - cases);
+    Start start(nullptr, 0, same, R"("uid":"u")" + each.annotations);
+    start.server.add_log_line(log_path, first_line);
+    start.source.start();
+    REQUIRE(start.source.wait_until(
+        [&] { return start.source.shown_debug_info().contains("2024-01-01"); }));
+    start.set_pod(0, each.state, R"("uid":"v")" + each.annotations);
+    start.set_target("v");
+    REQUIRE(start.source.wait_until([&] {
+      start.source.clock().advance(10ms);
+      return start.server.count("&follow=true") >= 2;
+    }));
+    CHECK((start.server.count("&follow=true&sinceTime=") > 0) == each.continues);
   }
 }
 

@@ -245,6 +245,7 @@ void SourcePodLogs::reconcile(const kubernetes::ObjectWatch& cluster) {
   }
   WantedPods wanted = distribute(std::move(targets));
   wanted.pending = std::exchange(pending_, nullptr);
+  wanted.is_clustered = setup_->arguments.clustering.enabled;
   tailers_.update(std::move(wanted));
   const MutexLock lock(mutex_);
   infos_ = std::move(infos);

@@ -1,0 +1,60 @@
+// Decides where a tailer begins with a container that has no position.
+#include "components/loki/shared/pod_tail/pod_tailer.h"
+
+namespace alloy::loki {
+namespace {
+
+// A container that is new to us is read from its previous run on, if that has ended so recently.
+constexpr Duration crash_age_max = 60s;
+// A new mirror has no status until the kubelet's next report.
+constexpr Duration status_wait = 30s;
+constexpr Duration status_pause = 300ms;
+
+}  // namespace
+
+Task<PodTailer::Name> PodTailer::find_beginning(StopToken stop) {
+  // The container may have crashed already. Once its next run has moved the position, it is too
+  // late to ask for that log.
+  Name first = co_await look_up_name(stop);
+  if (!position_ && runs_ && runs_->is_static && environment_.has_namesake(target_))
+    first = co_await continue_static_pod(stop);
+  // Targets that are written by hand may have any uid, and mean the pod with their name.
+  // They may have the labels of discovery that are needed, but the phase isn't one of those.
+  const bool is_discovered = target_.discovered.get("__meta_kubernetes_pod_uid") == target_.uid &&
+                             !target_.discovered.get("__meta_kubernetes_pod_phase").empty();
+  const int64_t recent_ns = (environment_.clock.wall() - crash_age_max).time_since_epoch().count();
+  if (!position_ && runs_) {
+    // The age of a mirror says nothing about its containers.
+    if (unread_since_ns_ && runs_->pod_created_ns > unread_since_ns_ && !runs_->is_static) {
+      set_progress({.run = 0});
+    } else if (runs_->previous_ended_ns.value_or(0) < recent_ns) {
+      set_progress({.run = runs_->restart_count});
+    }
+  }
+  const Name name = first == Name::taken && is_discovered ? first : Name::ours;
+  if (name == Name::taken) {
+    report(environment_.clock.wall(), "another pod has taken its name");
+    logger_.warn("a target is not read, since another pod has taken its name");
+  }
+  co_return name;
+}
+
+// The mirror of a static pod may return with another uid while its containers keep running.
+Task<PodTailer::Name> PodTailer::continue_static_pod(StopToken stop) {
+  while (!runs_->has_status && !finishing_.stop_requested() &&
+         environment_.clock.steady() - began_ < status_wait) {
+    if (co_await environment_.clock.sleep(status_pause, stop) != Wake::elapsed) break;
+    if (co_await look_up_name(stop) == Name::taken) co_return Name::taken;
+  }
+  const auto since_ns = runs_->previous_started_ns ? runs_->previous_started_ns : runs_->started_ns;
+  // A run that failed to start may have the time 0.
+  if (since_ns.value_or(0) <= 0) co_return Name::ours;
+  if (const auto stored = co_await environment_.take_over(target_, *since_ns, stop)) {
+    position_ = stored->position;
+    progress_ = stored->progress;
+    save();
+  }
+  co_return Name::ours;
+}
+
+}  // namespace alloy::loki
