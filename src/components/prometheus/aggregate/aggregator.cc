@@ -394,7 +394,10 @@ void Aggregator::count_sample(const Series& series, Place place, Reading sample,
     group.asks_type = false;
     table_.declare(group, declared_kind(series), now_ms_);
   }
-  sample.is_start = std::exchange(sample.time_ms, begins_ms) < begins_ms;
+  // A budget dates its marker just before the scrape whose sample it sends in another way.
+  const bool is_diverted = is_stale_marker(sample.value) && scrape.time_ms != never &&
+                           sample.time_ms == scrape.time_ms - 1;
+  sample.is_start = std::exchange(sample.time_ms, begins_ms) < begins_ms || is_diverted;
   note(count_or_keep(place.input, sample, histogram, replica_of(series)));
 }
 

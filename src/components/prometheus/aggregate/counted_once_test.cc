@@ -66,6 +66,29 @@ TEST_CASE_FIXTURE(ScrapedTarget, "what a scrape has led past the aggregation isn
   CHECK(lives_of(bench, "c_total") == (is_outage ? Lives{80} : Lives{lag_ms == 0 ? 9 : 6.5, 10}));
 }
 
+TEST_CASE_FIXTURE(ScrapedTarget,
+                  "what was led past after a marker isn't made up for by a restart") {
+  int restart_second = 100;
+  int64_t marker_lag_ms = 0;
+  Lives expected = {9, 10};
+  SUBCASE("if it was that of a failed scrape") {}
+  SUBCASE("if it was that of a budget") {
+    marker_lag_ms = 1;
+    restart_second = 12;
+  }
+  SUBCASE("but a failure that outlasts the restart is") {
+    restart_second = 55;
+    expected = {110};
+  }
+  bench.pass(130, [&](int second) {
+    if (second == restart_second) restart();
+    lag_ms = second == 10 ? marker_lag_ms : 0;
+    if (second <= 10 || second >= 100)
+      scrape({{"c_total,pod=a", second == 10 ? stale_marker() : std::min(second, 110)}});
+  });
+  CHECK(lives_of(bench, "c_total") == expected);
+}
+
 TEST_CASE("what a source has pushed past the aggregation isn't made up for") {
   Bench bench(1s);
   // Each bucket has a shard. They leave these seconds out, or send them another way.

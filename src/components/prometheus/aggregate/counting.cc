@@ -101,13 +101,17 @@ void Table::finish_gathering(const OwnerTest& is_chosen) {
 // rules, or by the former process, if that ran on without it.
 bool Table::was_sent_otherwise(InputNumber number, const Reading& sample) {
   const Reading& last = inputs_[number].reading;
-  if (last.has_ended) return last.arrived_s == 0 && sample.time_ms > last.time_ms;
+  if (last.has_ended && last.arrived_s == 0) return sample.time_ms > last.time_ms;
   // The scrape interval may have been longer until now.
   const int64_t step_ms = std::max<int64_t>(sample.step_ms, last.is_scraped ? last.step_ms : 0);
   if (sample.step_ms == 0 || last.time_ms > sample.time_ms - step_ms * 3 / 2 || last.is_start ||
       !group_of(number).is_total())
     return false;
-  if (group_of(number).head.is_shared && std::max(last.time_ms, int64_t{0}) < mixed_ms_)
+  // A series that has ended and is back with the start has hardly been failing until just then.
+  if (last.has_ended && sample.time_ms > owned_since_ms_ + step_ms + timing_.delay_max_ms)
+    return false;
+  if (!last.has_ended && group_of(number).head.is_shared &&
+      std::max(last.time_ms, int64_t{0}) < mixed_ms_)
     return true;
   return placed_ms_ == 0 &&
          owned_since_ms_ - int64_t{last.arrived_s} * 1000 > step_ms + timing_.delay_max_ms;
