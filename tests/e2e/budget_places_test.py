@@ -1,4 +1,5 @@
 """Tests that a backend sees no more series than prometheus.budget allows when the budget moves in a cluster."""
+import math
 import shutil
 import time
 import unittest
@@ -51,6 +52,19 @@ class Places(Story):
         shutil.rmtree(self.folder / "second/storage/prometheus.budget.b", ignore_errors=True)
         second.start()
         self.check_flood()
+
+    def test_series_that_move_into_the_overflow_of_another_node_end(self):
+        pages = self.enter(Pages(lambda _: "placed 1\nrefused 1\n"))
+        config = (SCRAPE % (pages.targets("a"), "prometheus.budget.b", "clustering { enabled = true }")
+                  + 'prometheus.relabel "excess" { forward_to = [] }\nprometheus.budget "b" {\nlabel = "job"\nmax_series = %d\n'
+                  'forward_to = [prometheus.remote_write.out.receiver]\noverflow_to = [prometheus.relabel.excess.receiver]\n}\n')
+        first = self.node("first", config % 1)
+        eventually(lambda: self.sink.values("placed"), 120, "a scrape")
+        self.node("second", config % 0, f"--cluster.join-addresses=127.0.0.1:{first.port}")
+        eventually(lambda: (self.folder / "second/storage/alloy_copies").exists(), 120, "the copy")
+        first.stop()
+        eventually(lambda: any(map(math.isnan, self.sink.values("placed"))), 120, "the marker")
+        self.assertEqual(self.sink.values("refused"), [])
 
 
 if __name__ == "__main__":

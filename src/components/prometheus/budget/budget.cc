@@ -100,6 +100,9 @@ Task<> Budget::run(StopToken stop) {
       limiter_->release_idle();
       log_overflows();
     }
+    if (limiter_->has_news_of_peers())
+      co_await run_blocking(options().executor.blocking(),
+                            [this] { limiter_->read_news_of_peers(); });
     if (now >= next_save && limiter_->needs_saving() && !co_await save())
       next_save = now + save_retry_interval;
   }

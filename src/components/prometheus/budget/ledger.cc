@@ -4,6 +4,7 @@
 
 #include "base/contains.h"
 #include "base/protobuf.h"
+#include "signals/batch_target.h"
 #include "signals/metrics/series_grouping.h"
 
 namespace alloy::prometheus::budget {
@@ -202,15 +203,24 @@ bool Ledger::is_refused(const Series& series, int64_t time_ms) const {
           (entry.refused_ms != never_refused && time_ms <= entry.refused_ms));
 }
 
-std::vector<Sample> Ledger::note_way(const MetricBatch& batch, Way way, Way presumed) {
+std::vector<Sample> Ledger::note_way(const MetricBatch& batch, Way way, Way presumed,
+                                     const MoveTest& has_moved) {
   last_way_ = way;
   std::vector<Sample> markers;
   const auto note = [&](const auto& sample) {
     if (!is_refused(*sample.series)) return;
-    Way former = std::exchange(entries_[sample.series->slot()].way, way);
+    Entry& entry = entries_[sample.series->slot()];
+    Way former = std::exchange(entry.way, way);
     if (former == Way::none) former = presumed;
-    if (former != Way::none && former != way)
+    if (former != Way::none && former != way) {
       markers.push_back({sample.series, sample.timestamp_ms - 1, stale_marker()});
+    } else if (has_moved && entry.standing == Standing::over && has_moved(entry.hash)) {
+      // The other node may have sent this very sample, if it has a timestamp of its own.
+      const auto reports = current_batch_facts().reports;
+      const bool is_fresh = !reports.empty() && reports.front().timestamp_ms == sample.timestamp_ms;
+      if (sample.timestamp_ms == INT64_MAX) return;
+      markers.push_back({sample.series, sample.timestamp_ms + (is_fresh ? -1 : 1), stale_marker()});
+    }
   };
   std::ranges::for_each(batch.samples, note);
   std::ranges::for_each(batch.histograms, note);
@@ -249,7 +259,10 @@ std::string Ledger::places(SteadyTime now) const {
     for (const uint64_t hash : account.admissions.expected())
       append_place(lists[&account], hash, {});
   const Account mark{.value = std::string(passing_mark)};
-  if (last_way_ == Way::passing) lists[&mark] = "";
+  const auto lacks_marker = [&](const Entry& entry) {
+    return entry.standing == Standing::over && entry.way == Way::passing && !entry.is_gone(now);
+  };
+  if (last_way_ == Way::passing || std::ranges::any_of(entries_, lacks_marker)) lists[&mark] = "";
   std::string text = join(lists);
   // An empty list says that the value has had series over its budget.
   for (const auto& [value, account] : accounts_) {
@@ -310,6 +323,20 @@ bool Ledger::restore(std::span<const Stored> texts) {
   for (Entry& entry : entries_)
     if (entry.standing == Standing::over) remove(entry);
   return is_whole;
+}
+
+void Ledger::for_each_place(std::string_view places,
+                            const std::function<void(uint64_t hash, Duration idle)>& visit) {
+  ProtobufReader in(places);
+  in.take(in.varint());
+  while (!in.at_end()) {
+    in.take(in.varint());
+    for (ProtobufReader list(in.take(in.varint())); !list.at_end();) {
+      const uint64_t hash = list.fixed(8);
+      const std::chrono::seconds idle(list.varint() & INT32_MAX);
+      if (!list.is_broken()) visit(hash, idle);
+    }
+  }
 }
 
 // Series from before a change of the label are still billed, but their values aren't known until

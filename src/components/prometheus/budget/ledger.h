@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <functional>
 #include <map>
 #include <string>
 #include <unordered_map>
@@ -78,7 +79,10 @@ class Ledger {
   // has gone the other way until now, and has to end there.
   enum class Way : uint8_t { none, passing, diverted };
   // A series that is new here is taken to have gone the way `presumed`.
-  std::vector<Sample> note_way(const MetricBatch& batch, Way way, Way presumed);
+  // If `has_moved` is set, it tells by a series' hash whether that has to end for another node.
+  using MoveTest = std::function<bool(uint64_t hash)>;
+  std::vector<Sample> note_way(const MetricBatch& batch, Way way, Way presumed,
+                               const MoveTest& has_moved = {});
   Way stored_way() const { return stored_way_; }
 
   void release_idle(SteadyTime last_seen_before, SteadyTime now);
@@ -94,6 +98,8 @@ class Ledger {
   };
   // Adds places to those that are here. Returns false if a text is malformed.
   bool restore(std::span<const Stored> texts);
+  static void for_each_place(std::string_view places,
+                             const std::function<void(uint64_t hash, Duration idle)>& visit);
 
   const std::map<std::string, Account, std::less<>>& accounts() const { return accounts_; }
   Places places_in(const Account& account) const;

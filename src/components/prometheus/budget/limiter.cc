@@ -17,6 +17,9 @@ constexpr Duration save_interval_max = 1min;
 constexpr Duration note_age_max = 24h * 365;
 constexpr Duration clock_lead_max = 10min;
 constexpr size_t accounts_shown_max = 100;
+constexpr size_t told_bytes_max = 4 << 20;
+// This pause keeps the reading of other nodes' places at about 1% of a core.
+constexpr Duration pause_per_read_place = 10us;
 
 // Metadata has no time, so it follows the newest sample of its series.
 int64_t time_of(const auto& item) {
@@ -66,6 +69,7 @@ Result<> Arguments::validate() const {
 Limiter::Limiter(const Options& options)
     : SamplesRelay(options),
       id_(options.global_id()),
+      peers_(options.services.find<StateCopies>()),
       file_(options.data_path),
       clock_(options.clock),
       dropped_(options.metrics.counter("alloy_prometheus_budget_dropped_samples_total",
@@ -80,6 +84,7 @@ void Limiter::configure(const Arguments& arguments) {
   const MutexLock lock(mutex_);
   next_ = arguments.forward_to;
   is_enforced_ = arguments.enforce;
+  if (arguments.overflow_to.empty()) shares_targets_ = false;
   stale_after_ = arguments.stale_after;
   is_stored_ = false;
   ledger_.set_limits({arguments.label,
@@ -108,6 +113,7 @@ void Limiter::end() {
 void Limiter::release_idle() {
   const MutexLock lock(mutex_);
   ledger_.release_idle(clock_.steady() - stale_after_, clock_.steady());
+  moved_.forget_before(moved_since_ms());
 }
 
 void Limiter::clear() {
@@ -121,6 +127,10 @@ Result<> Limiter::take(const MetricBatch& batch) {
   taken_ = clock_.steady();
   using enum Ledger::Histograms;
   const BatchFacts& facts = current_batch_facts();
+  if (facts.is_shared && !shares_targets_ && peers_ != nullptr && overflow_.has_receivers()) {
+    shares_targets_ = true;
+    is_stored_ = false;
+  }
   using enum Ledger::Samples;
   ledger_.begin_batch(facts.may_be_partial ? may_arrive_apart : arrive_whole,
                       facts.is_aggregated ? (facts.has_new_rules ? results_of_new_rules : results)
@@ -136,7 +146,7 @@ Result<> Limiter::take(const MetricBatch& batch) {
   const std::vector<Sample> switched =
       all_fit ? std::vector<Sample>()
               : ledger_.note_way(batch, is_enforced_ ? diverted : passing,
-                                 follows_restart ? ledger_.stored_way() : none);
+                                 follows_restart ? ledger_.stored_way() : none, move_test());
   if (all_fit || !is_enforced_) {
     lock.unlock();
     markers.insert(markers.end(), switched.begin(), switched.end());
@@ -266,8 +276,58 @@ void Limiter::store_new_places() {
   const std::string note = Note{now_ms(), std::move(places)}.encode();
   if (!file_.append(note)) is_stored_ = false;
   if (later_notes_) *later_notes_ += note;
-  if (copies_ != nullptr && !copies_->append(id_, note))
-    copies_->replace(id_, note_of_all(), stale_after_ + 2 * save_interval());
+  if (!copy_further(note)) copy_all(note_of_all());
+}
+
+void Limiter::copy_all(const std::string& note) {
+  if (copies_ != nullptr) return copies_->replace(id_, note, stale_after_ + 2 * save_interval());
+  if (!shares_targets_) return;
+  told_bytes_ = note.size();
+  if (told_bytes_ <= told_bytes_max) peers_->replace(passed_id_, note, MovedSeries::age_max);
+}
+
+// Returns false if there is no copy to append to.
+bool Limiter::copy_further(const std::string& note) {
+  if (copies_ != nullptr) return copies_->append(id_, note);
+  if (!shares_targets_) return true;
+  told_bytes_ += note.size();
+  return told_bytes_ > told_bytes_max || peers_->append(passed_id_, note);
+}
+
+// A node that has no targets yet must be ready for its first one.
+bool Limiter::has_news_of_peers() {
+  const MutexLock lock(mutex_);
+  return peers_ != nullptr && clock_.steady() >= next_reading_ &&
+         peers_->news_of(passed_id_) != read_news_;
+}
+
+void Limiter::read_news_of_peers() {
+  MutexLock lock(mutex_);
+  read_news_ = peers_->news_of(passed_id_);
+  const int64_t since_ms = moved_since_ms();
+  lock.unlock();
+  MovedSeries::Index index = MovedSeries::read(peers_->texts_of(passed_id_), since_ms);
+  lock.lock();
+  next_reading_ = clock_.steady() + std::ssize(index.places) * pause_per_read_place;
+  moved_.set_index(std::move(index));
+}
+
+int64_t Limiter::moved_since_ms() const {
+  return now_ms() - std::min(stale_after_, MovedSeries::age_max) / 1ms;
+}
+
+Ledger::MoveTest Limiter::move_test() {
+  const BatchFacts& facts = current_batch_facts();
+  if (!shares_targets_ || !is_enforced_ || !facts.is_shared || facts.reports.empty()) return {};
+  using enum MovedSeries::Target;
+  const int64_t time_ms = facts.reports.front().timestamp_ms;
+  // A target that was only away for a short time may have kept its loop.
+  const bool has_gap = time_ms - facts.previous_scrape_ms > facts.scrape_interval / 1ms * 3 / 2;
+  const bool has_arrived = facts.is_new_target || (facts.previous_scrape_ms != 0 && has_gap);
+  return [this, time_ms, has_arrived](uint64_t hash) {
+    mutex_.assume_held();
+    return moved_.end(hash, has_arrived ? arrived : known, time_ms);
+  };
 }
 
 std::string Limiter::note_of_all() {
@@ -287,8 +347,7 @@ Result<> Limiter::save() {
   MutexLock lock(mutex_);
   const std::string note = note_of_all();
   // A node without the work has nothing to tell.
-  if (copies_ != nullptr && taken_ >= saved_ && taken_ != SteadyTime::min())
-    copies_->replace(id_, note, stale_after_ + 2 * save_interval());
+  if (taken_ >= saved_ && taken_ != SteadyTime::min()) copy_all(note);
   saved_ = clock_.steady();
   is_stored_ = true;
   later_notes_.emplace();

@@ -5,6 +5,7 @@
 #include "base/mutex.h"
 #include "component/component.h"
 #include "components/prometheus/budget/ledger.h"
+#include "components/prometheus/budget/moved_series.h"
 #include "components/prometheus/budget/place_notes.h"
 #include "components/prometheus/remote_write/series_tracker.h"
 #include "components/shared/outgoing/storage/sample_route.h"
@@ -83,6 +84,10 @@ class Limiter final : public outgoing::SamplesRelay, public remote_write::KnowsA
   bool needs_saving();
   // Replaces the file by one note. It blocks, and one call must end before the next begins.
   Result<> save();
+  // Tells whether nodes that share targets with this one have told of further places.
+  bool has_news_of_peers();
+  // It blocks.
+  void read_news_of_peers();
 
   std::vector<AccountInfo> largest_accounts();
   bool is_active(const Series& series) override;
@@ -95,11 +100,18 @@ class Limiter final : public outgoing::SamplesRelay, public remote_write::KnowsA
   void join_copies() REQUIRES(mutex_);
   bool add_places(std::span<const Note> notes, int64_t until_ms) REQUIRES(mutex_);
   void store_new_places() REQUIRES(mutex_);
+  void copy_all(const std::string& note) REQUIRES(mutex_);
+  bool copy_further(const std::string& note) REQUIRES(mutex_);
+  Ledger::MoveTest move_test() REQUIRES(mutex_);
+  int64_t moved_since_ms() const REQUIRES(mutex_);
   std::string note_of_all() REQUIRES(mutex_);
   Duration save_interval() const REQUIRES(mutex_);
   int64_t now_ms() const { return to_unix_milliseconds(clock_.wall()); }
 
   const std::string id_;
+  // The copies under this id give no places, and only say which series have passed.
+  const std::string passed_id_ = id_ + " passed";
+  StateCopies* const peers_;  // It is null without clustering.
   const PlaceFile file_;
   Clock& clock_;
   const SteadyTime created_ = clock_.steady();
@@ -113,6 +125,11 @@ class Limiter final : public outgoing::SamplesRelay, public remote_write::KnowsA
   Duration stale_after_ GUARDED_BY(mutex_){};
   StateCopies* copies_ GUARDED_BY(mutex_) = nullptr;
   uint64_t joined_news_ GUARDED_BY(mutex_) = 0;
+  bool shares_targets_ GUARDED_BY(mutex_) = false;  // It is only set with an overflow.
+  size_t told_bytes_ GUARDED_BY(mutex_) = 0;
+  uint64_t read_news_ GUARDED_BY(mutex_) = 0;
+  SteadyTime next_reading_ GUARDED_BY(mutex_) = SteadyTime::min();
+  MovedSeries moved_ GUARDED_BY(mutex_);
   SteadyTime taken_ GUARDED_BY(mutex_) = SteadyTime::min();  // When the last batch was taken.
   SteadyTime saved_ GUARDED_BY(mutex_) = SteadyTime::min();
   bool is_stored_ GUARDED_BY(mutex_) = false;  // The file has each place.

@@ -1,0 +1,41 @@
+// Knows which series the budgets of all nodes have passed lately. If the target of such a series
+// moves to a node that has no place for it, it needs a staleness marker. No other series may get
+// one, since the backend would bill it.
+#pragma once
+
+#include <span>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "base/clock.h"
+
+namespace alloy::prometheus::budget {
+
+// Not thread-safe.
+class MovedSeries {
+ public:
+  // Queries look back for five minutes, and a series may have had samples for one after its note.
+  static constexpr Duration age_max = 6min;
+
+  struct Index {
+    int64_t since_ms = 0;
+    // They are sorted. The lowest bits of each hash are the seconds from then until it has passed.
+    std::vector<uint64_t> places = {};
+  };
+  // Takes rows of notes. It can take long.
+  static Index read(std::span<const std::string> rows, int64_t since_ms);
+
+  void set_index(Index index) { index_ = std::move(index); }
+  void forget_before(int64_t time_ms);
+  // Returns true if the series may have passed since its last marker. It then has to get one.
+  enum class Target : uint8_t { known, arrived };
+  bool end(uint64_t hash, Target target, int64_t now_ms);
+
+ private:
+  Index index_;
+  int64_t forgotten_ms_ = 0;
+  std::unordered_map<uint64_t, int64_t> ended_ms_;  // The key is the hash.
+};
+
+}  // namespace alloy::prometheus::budget
