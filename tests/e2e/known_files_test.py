@@ -186,7 +186,7 @@ class KnownFiles(Story):
     def test_tail_from_end_keeps_the_lines_that_end_a_silence(self):
         search = 'ignore_older_than = "1h"\nsync_period = "100ms"\n'
         own_search = self.source("a", "a*", "tail_from_end = true").replace("{ enabled", "{\n" + search + "enabled").replace("true }", "true\n}")
-        self.shell("echo old | tee a1 a2 b1 > b2; touch -d '2 hours ago' a1 a2 b1 b2; touch a3 b3")
+        self.shell("echo old | tee a1 a2 a4 a5 b1 b2 > b4; touch -d '2 hours ago' *; touch a3 b3")
         self.start(own_search + f"""local.file_match "m" {{\npath_targets = [{{__path__ = "{self.logs}/b*"}}]\n{search}}}
             loki.source.file "b" {{
               targets       = local.file_match.m.targets
@@ -198,6 +198,12 @@ class KnownFiles(Story):
             self.write(name + "1")
             self.shell(f"echo {name} > {name}2")
             self.expected[name] += 1
+        self.check()
+        self.stop()
+        self.shell(": > a5")
+        for name in "a4", "a5", "b4":
+            self.write(name)
+        self.alloy.start()
         self.check()
 
     def test_a_log_that_is_compressed_under_its_own_name_is_read_to_its_end(self):

@@ -27,7 +27,8 @@ Found search_once(const Query& query, const TargetList& former,
                                   const Error& error) { found.unreadable.insert(error.message()); },
         .on_folder = found.folders.recorder()};
     if (query.table != nullptr)
-      files_of.on_too_old = std::bind_front(&file_tail::FileTable::note_quiet, query.table);
+      files_of.on_too_old =
+          std::bind_front(&file_tail::QuietFiles::note, &query.table->quiet_files());
     const auto files = find_files(files_of);
     if (!files) {
       found.errors.emplace_back(files_of.pattern, files.error());

@@ -294,9 +294,9 @@ class LogFile {
   Print print_;  // Describes the last bytes that were read.
   std::optional<WholeText> whole_;
   std::vector<Print> samples_;  // They describe the text before 2, 4, 8 and up to 64 KiB.
-  int64_t begun_ns_ = 0;  // The time of the first read, or 0 if an earlier run did it.
-  int64_t position_;      // All data before this offset was passed on at least once.
-  int64_t scanned_;       // There is no newline between position_ and this offset.
+  int64_t begun_ns_ = 0;        // The time of the first read, or 0 if an earlier run did it.
+  int64_t position_;            // All data before this offset was passed on at least once.
+  int64_t scanned_;             // There is no newline between position_ and this offset.
   int64_t end_ = std::numeric_limits<int64_t>::max();
   int64_t size_ = 0;
   uint64_t links_ = 1;

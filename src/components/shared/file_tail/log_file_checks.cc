@@ -77,7 +77,8 @@ bool LogFile::is_being_rewritten() const {
 }
 
 void LogFile::note_whole_text(int64_t end) {
-  for (int64_t at = int64_t{2048} << samples_.size(); at <= std::min(end, header_bytes_max); at *= 2)
+  for (int64_t at = int64_t{2048} << samples_.size(); at <= std::min(end, header_bytes_max);
+       at *= 2)
     samples_.push_back(Print::of_file(file_.get(), at));
   const bool has_middle = end > int64_t{Head::size_max} && end <= header_bytes_max;
   const auto hash = has_middle ? hash_of_beginning(file_.get(), end) : std::nullopt;

@@ -53,12 +53,12 @@ std::optional<int64_t> unpacked_offset(Turn& turn, const FoundFile& file, int64_
 }
 
 // Returns how much of the file was written before the program first saw it.
-int64_t old_bytes(Turn& turn, const FileInfo& file) {
+int64_t old_bytes(Turn& turn, const FoundFile& file) {
   const FileTable* table = turn.environment.table;
-  if (table == nullptr) return file.size;
-  const int64_t size =
-      table->quiet_size(turn.key.path, turn.marks().new_since_ns()).value_or(file.size);
-  return size <= file.size ? size : 0;  // A shorter file has been truncated since.
+  if (table == nullptr) return file.info.size;
+  // The times of searches come from a clock that may lag behind that of the first start.
+  const int64_t since_ns = turn.marks().new_since_ns() - file_time_grain_ns;
+  return table->quiet_files().old_bytes(file, since_ns).value_or(file.info.size);
 }
 
 }  // namespace
@@ -122,7 +122,7 @@ std::optional<StartPosition> find_start_position(Turn& turn, const FoundFile& fo
   }
   offset = std::min(offset, file.size);
   return StartPosition{.offset = offset,
-                       .skipped_bytes = offset == 0 && is_from_end ? old_bytes(turn, file) : 0,
+                       .skipped_bytes = offset == 0 && is_from_end ? old_bytes(turn, found) : 0,
                        .is_new = is_new};
 }
 

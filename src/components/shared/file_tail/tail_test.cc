@@ -57,6 +57,16 @@ TEST_CASE("a log that is downloaded over itself goes on where it was") {
   CHECK(run.read().ends_with("other "));
 }
 
+TEST_CASE("a truncation counts as uncopied if its text was only appended to an older archive") {
+  const TestFolder folder;
+  run_steps(folder, {"echo old | gzip > a.log.gz", "echo one > a.log"});
+  Run run(folder);
+  run.read();
+  run_steps(folder, {"echo two >> a.log; gzip -c a.log >> a.log.gz; : > a.log"});
+  run.read();
+  CHECK(run.tail->counters().uncopied == 1);
+}
+
 TEST_CASE("archives without an ending are unpacked") {
   const TestFolder folder;
   folder.write("one\n");

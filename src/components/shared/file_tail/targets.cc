@@ -98,6 +98,7 @@ SeriesRef TailedTargets::series_of(const PositionKey& key, const LabelSet& label
 
 bool TailedTargets::reconcile(const FileSearch& search) {
   const HangingMounts hanging = mounts_.look();
+  if (search.settings.tail_from_end && !search.would_find) restore_quiet_files();
   std::optional<Labels> found = find_wanted(search, hanging);
   const bool is_first = previous_ == nullptr;
   const bool is_same_search = std::exchange(previous_, &search) == &search;
@@ -181,7 +182,7 @@ void TailedTargets::leave_out_quiet(Labels& wanted, Duration age_max,
     if (hanging.concern(key.path)) return false;
     const auto file = inspect(key.path);
     if (!file || Duration(file_time_now() - file->modified_ns) <= age_max) return false;
-    if (options_.table != nullptr) options_.table->note_quiet(key.path, file->size);
+    if (options_.table != nullptr) options_.table->quiet_files().note(key.path, file->size);
     if (!find_target(key)) return !has_unread_rest(key);
     const MutexLock lock(mutex_);
     const auto tail = tails_.find(key);
@@ -453,6 +454,7 @@ void TailedTargets::save_positions() {
   for (const auto& tail : tails) tail->publish_begin();
   forget_departed();
   save_route();
+  save_quiet_files();
   marks.note_running();
   if (const auto kept = marks.keep_file(); !kept)
     options_.logger.error("error keeping the read marks", {{"error", kept.error()}});

@@ -143,6 +143,8 @@ class TailedTargets {
   bool awaits_targets() const;
   void note_followed(std::span<const PositionKey> former, const HangingMounts& hanging);
   void save_route();
+  void restore_quiet_files();
+  void save_quiet_files();
   static outgoing::ReaderRoute::Cause cause_of_removal(const std::string& path);
   bool has_lost_rule() const;
   void leave_rest(Tail& tail);
@@ -243,6 +245,7 @@ class TailedTargets {
   std::string saved_route_ GUARDED_BY(mutex_);
   std::optional<std::string> saved_rules_ GUARDED_BY(mutex_);
   bool keeps_route_ GUARDED_BY(mutex_) = true;
+  std::optional<size_t> quiet_hash_ GUARDED_BY(mutex_);  // It stands for the saved QuietFiles.
 };
 
 }  // namespace alloy::file_tail

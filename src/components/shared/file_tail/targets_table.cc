@@ -211,6 +211,23 @@ void TailedTargets::count_earlier_runs(const std::string& path) {
   losses_.vanished += run;
 }
 
+void TailedTargets::restore_quiet_files() {
+  const MutexLock lock(mutex_);
+  if (quiet_hash_ || options_.table == nullptr) return;
+  const std::string text = read_file(options_.data_folder + "/quiet_files").value_or("");
+  options_.table->quiet_files().restore(text);
+  quiet_hash_ = std::hash<std::string>()(text);
+}
+
+void TailedTargets::save_quiet_files() {
+  const MutexLock lock(mutex_);
+  if (!quiet_hash_) return;
+  const std::string text = options_.table->quiet_files().text();
+  const size_t hash = std::hash<std::string>()(text);
+  if (hash != quiet_hash_ && replace_private_file(options_.data_folder + "/quiet_files", text))
+    quiet_hash_ = hash;
+}
+
 void TailedTargets::save_route() {
   const outgoing::LineOwner owner = options_.route.owner();
   if (!owner) return;

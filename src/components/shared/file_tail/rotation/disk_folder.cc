@@ -306,7 +306,10 @@ std::optional<std::string> DiskFolder::find_archive_of(const KnownFile& file) {
 }
 
 bool DiskFolder::has_archives(int64_t written_after_ns) {
-  return !find_archives(around(), written_after_ns).empty();
+  // An older archive has only been appended to, and no search looks into its later parts.
+  return std::ranges::any_of(find_archives(around(), written_after_ns), [&](const Archive& each) {
+    return !each.file.info.is_birth_known || each.file.info.born_ns > written_after_ns;
+  });
 }
 
 std::optional<FoundFile> DiskFolder::unpack_rest(const KnownFile& file, const FileFilter& is_it) {

@@ -68,23 +68,6 @@ std::vector<TargetList> FileTable::patterns() const {
   return alive;
 }
 
-void FileTable::note_quiet(const std::string& path, int64_t size) {
-  const int64_t now = file_time_now();
-  const int64_t outdated = now - discovery_time_max / 1ns;
-  const MutexLock lock(mutex_);
-  quiet_[ReadMarks::key_of(path)] = {size, now};
-  if (quiet_swept_ns_ > outdated) return;
-  quiet_swept_ns_ = now;
-  std::erase_if(quiet_, [&](const auto& entry) { return entry.second.seen_ns < outdated; });
-}
-
-std::optional<int64_t> FileTable::quiet_size(const std::string& path, int64_t since_ns) const {
-  const MutexLock lock(mutex_);
-  const auto found = quiet_.find(ReadMarks::key_of(path));
-  if (found == quiet_.end() || found->second.seen_ns < since_ns) return std::nullopt;
-  return found->second.size;
-}
-
 bool FileTable::is_awaited(const std::string& path) const {
   return std::ranges::any_of(sections(), [&](const auto& section) {
     return section->marks->find_path(path).empty() && section->asks_for(path);

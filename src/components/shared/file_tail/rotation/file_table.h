@@ -18,6 +18,7 @@
 #include "base/mutex.h"
 #include "components/shared/file_tail/mount_watch.h"
 #include "components/shared/file_tail/rotation/log_traces.h"
+#include "components/shared/file_tail/rotation/quiet_files.h"
 #include "components/shared/file_tail/rotation/stored_positions.h"
 #include "signals/targets.h"
 
@@ -87,12 +88,8 @@ class FileTable {
   // name files that exist.
   [[nodiscard]] std::shared_ptr<const TargetList> add_patterns(TargetList patterns);
   std::vector<TargetList> patterns() const;
-
-  // Notes a file that a search leaves out for its age. It only becomes a target after it has got
-  // new lines, which `tail_from_end` must not skip.
-  void note_quiet(const std::string& path, int64_t size);
-  // Returns the size with which a search has last left the file out, if that was after `since_ns`.
-  std::optional<int64_t> quiet_size(const std::string& path, int64_t since_ns) const;
+  QuietFiles& quiet_files() { return quiet_files_; }
+  const QuietFiles& quiet_files() const { return quiet_files_; }
 
   // Describes the log of the target that calls is_of_other_log().
   struct Log {
@@ -128,6 +125,7 @@ class FileTable {
 
   const std::string storage_;
   const outgoing::StoredData* const stored_;
+  QuietFiles quiet_files_;
   SerialMutex huge_batch_turn_;
   std::atomic<uint64_t> lost_bytes_ = 0;
   std::atomic<uint64_t> departures_ = 0;
@@ -142,12 +140,6 @@ class FileTable {
   };
   std::vector<Left> left_ GUARDED_BY(handover_mutex_);  // Older folders come first.
   mutable Mutex mutex_;
-  struct Quiet {
-    int64_t size = 0;
-    int64_t seen_ns = 0;
-  };
-  std::map<uint64_t, Quiet> quiet_ GUARDED_BY(mutex_);  // The key is ReadMarks::key_of() the path.
-  int64_t quiet_swept_ns_ GUARDED_BY(mutex_) = 0;
   std::set<std::string> counted_ GUARDED_BY(mutex_);
   std::vector<std::weak_ptr<const Section>> sections_ GUARDED_BY(mutex_);
   std::vector<std::weak_ptr<const TargetList>> patterns_ GUARDED_BY(mutex_);

@@ -67,12 +67,11 @@ std::optional<KnownFile> find_owner(const Inherited& position, Turn& turn, DiskF
   };
   std::vector<FoundFile> older = folder.find_similar(0, saved);
   std::erase_if(older, is_other);
-  // No text was read, so only the log's inode can be found again.
-  if (offset == 0) {
-    const bool is_found =
-        position.is_replaced && !older.empty() && older.back().info.modified_ns > saved;
-    return is_found ? std::optional(own_plain(older.back())) : std::nullopt;
-  }
+  // If no text was read, only the log's inode can be found again.
+  const bool has_grown = !older.empty() && older.back().info.modified_ns > saved;
+  if (offset == 0)
+    return position.is_replaced && has_grown ? std::optional(own_plain(older.back()))
+                                             : std::nullopt;
   // The log has either grown since, or was most likely read to its end.
   const auto is_likely = [&](const FoundFile& file) {
     return (file.info.modified_ns > saved || file.info.size == offset) &&
