@@ -200,6 +200,9 @@ void SignalQueue::settle(outgoing::Settling step) {
 
 void SignalQueue::succeed_removed_batches() {
   const MutexLock lock(mutex_);
+  // An exporter that gives up on its backend would drop what the processor has kept.
+  if (!settings_.queue.enabled || settings_.queue.wait_for_result || !settings_.retry.enabled)
+    return;
   if (!settings_.sender || settings_.destinations || is_stopping_ ||
       !take_over_removed_batches(context_, options_.place, options_.signal, outlets_.front().key,
                                  *queue_.store()))
