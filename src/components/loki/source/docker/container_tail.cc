@@ -186,6 +186,7 @@ void ContainerTail::begin_answer(LogStream::Form form) {
   for (size_t i = 0; former && i < former->held.size(); ++i)
     if (!answer_->held[i].text.starts_with(former->held[i].text))
       answer_->held[i] = std::move(former->held[i]);
+  answer_->log.set_latest_run(latest_run_);
   answer_->log.observe([this](int64_t time_ns, size_t bytes) {
     if (check_) check_->note_record(time_ns, bytes);
   });
@@ -224,7 +225,7 @@ void ContainerTail::begin_check(LogStream::Form form, bool is_alive) {
   check_.emplace(environment_.clock, rotation_.file_bytes, backlog_ns,
                  [this, form](size_t records, int64_t since_ns, StopToken stop) {
                    return fetch_times(engine_.get(), logs_path(since_ns, records), form,
-                                      std::move(stop));
+                                      latest_run_, std::move(stop));
                  });
 }
 
@@ -296,6 +297,7 @@ Task<Result<>> ContainerTail::follow(StopToken stop) {
   const bool has_terminal = about.root()["Config"]["Tty"].boolean();
   const bool is_alive = state["Running"].boolean();
   const std::string finished(state["FinishedAt"].text());
+  latest_run_ = {std::string(state["StartedAt"].text()), &environment_.clock};
   CO_TRY(about.check());
   // One that has ended has nothing new to say since we have read to the end. The engine's clock and
   // ours need not agree.

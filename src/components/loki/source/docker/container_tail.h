@@ -123,6 +123,7 @@ class ContainerTail {
   std::unique_ptr<Answer> answer_;
   SteadyTime due_ = {};  // They wait until then at most.
   Rotation rotation_;
+  LatestRun latest_run_;
   bool is_polled_ = false;
   std::optional<FollowerCheck> check_;  // Only a followed log with rotated files needs it.
   From from_ = From::place;             // The present request asks from here.

@@ -6,6 +6,8 @@ namespace alloy::loki::source_docker {
 namespace {
 
 constexpr double slices_per_file = 16;
+constexpr int slivers_per_file = 256;
+constexpr double sliver_bytes_min = 4096;
 constexpr double bytes_per_nanosecond_max = 0.5;  // No engine writes a log faster.
 constexpr Duration jitter_max = 50ms;
 constexpr Duration silence_max = 1s;
@@ -18,10 +20,12 @@ constexpr int rest_per_failed_time = 10;  // Probes that hang may only take a sm
 }  // namespace
 
 Task<Result<std::vector<int64_t>>> fetch_times(DockerEngine* engine, std::string path,
-                                               LogStream::Form form, StopToken stop) {
+                                               LogStream::Form form, LatestRun run,
+                                               StopToken stop) {
   CO_TRY(std::string url, co_await engine->url_of(std::move(path), stop));
   std::vector<int64_t> times;
   LogStream log(form);
+  log.set_latest_run(run);
   log.observe([&times](int64_t time_ns, size_t) {
     if (times.empty() || time_ns > times.back()) times.push_back(time_ns);
   });
@@ -57,16 +61,32 @@ void FollowerCheck::note_record(int64_t time_ns, size_t bytes) {
         std::max(last_slice_.value_or(0s), Duration(latest_ns_ - slice_began_ns_));
     const bool fits_file =
         static_cast<double>(pause.count()) * bytes_per_nanosecond_max >= file_bytes_;
-    if (time_ns > backlog_ns_ && fits_file && (pause > slice || unseen - probed > jitter_max))
+    if (time_ns > backlog_ns_ && fits_file &&
+        (pause > slice || unseen - probed > jitter_max || interrupts_burst(pause)))
       suspects_.push_back({latest_ns_, time_ns, last_slice_ && unseen / 4 > slice});
     latest_ns_ = time_ns;
+    sliver_.time += std::min(pause, sliver_.longest_pause);
+    sliver_.longest_pause = std::max(pause, sliver_.longest_pause);
   }
   awaited_ns_ = 0;
+  sliver_.bytes += static_cast<double>(bytes);
+  if (sliver_.bytes >= std::max(file_bytes_ / slivers_per_file, sliver_bytes_min))
+    last_sliver_ = std::exchange(sliver_, {}).time;
   slice_bytes_ += static_cast<double>(bytes);
   if (slice_bytes_ * slices_per_file < file_bytes_) return;
   last_slice_ = Duration(latest_ns_ - std::exchange(slice_began_ns_, latest_ns_));
   slice_bytes_ = 0;
+  interruption_ = {};
   checks_silence_ = true;
+}
+
+// Early in a burst, the slices still contain the quiet time before it. So a pause also counts if a
+// quarter of a file fits into it at the latest pace. Similar pauses cost one probe per slice.
+bool FollowerCheck::interrupts_burst(Duration pause) {
+  if (!last_sliver_ || pause / 2 <= interruption_) return false;
+  if (pause / (slivers_per_file / 4) <= std::max(*last_sliver_, sliver_.time)) return false;
+  interruption_ = pause;
+  return true;
 }
 
 bool FollowerCheck::is_real(const Pause& pause) const {

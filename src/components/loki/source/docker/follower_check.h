@@ -17,7 +17,7 @@ namespace alloy::loki::source_docker {
 
 // Returns the rising times of the records in an answer, or the first ones if it is large.
 Task<Result<std::vector<int64_t>>> fetch_times(DockerEngine* engine, std::string path,
-                                               LogStream::Form form, StopToken stop);
+                                               LogStream::Form form, LatestRun run, StopToken stop);
 
 // It serves one answer.
 class FollowerCheck {
@@ -50,6 +50,13 @@ class FollowerCheck {
     int64_t to_ns;
     bool is_likely_file;
   };
+  // It measures the pace of the last few records, without their longest pause.
+  struct Sliver {
+    double bytes = 0;
+    Duration time{};
+    Duration longest_pause{};
+  };
+  bool interrupts_burst(Duration pause);
   bool is_real(const Pause& pause) const;
   Task<Verdict> judge_pause(Pause pause, StopToken stop);
   Task<Result<std::vector<int64_t>>> probe(size_t records, int64_t since_ns, StopToken stop);
@@ -67,6 +74,9 @@ class FollowerCheck {
   int64_t slice_began_ns_ = 0;
   double slice_bytes_ = 0;
   std::optional<Duration> last_slice_;
+  Sliver sliver_;
+  std::optional<Duration> last_sliver_;
+  Duration interruption_{};  // This is the latest one of a burst in this slice.
   std::vector<Pause> suspects_;
   std::vector<int64_t> real_times_;
   bool checks_silence_ = true;

@@ -67,6 +67,32 @@ TEST_CASE_FIXTURE(FollowedLog, "a file that Docker skips in a burst is asked for
   CHECK(follow(2000, 3000) == (is_removed ? lost : ask_again));
 }
 
+TEST_CASE_FIXTURE(FollowedLog, "a quiet time doesn't hide a file that Docker skips soon after") {
+  write(900, 10us);
+  write(1, 2s);
+  SUBCASE("the file ends at once") {}
+  SUBCASE("it ends in the next slice") { write(99, 10us); }
+  SUBCASE("the log was slow") {
+    write(80, 1s);
+    write(19, 10us);
+  }
+  const size_t end = times.size();
+  CHECK(follow(0, end) == whole);
+  write(2000, 10us);
+  check.note_wait(10ms);
+  CHECK(follow(end + 1000, end + 2000) == ask_again);
+}
+
+TEST_CASE_FIXTURE(FollowedLog, "the small bursts of a Docker log cost one request per slice") {
+  for (size_t i = 0; i < 1000; i += 10) {
+    write(1, 1s);
+    write(9, 10us);
+    check.note_wait(1s);
+    REQUIRE(follow(i, i + 10) == whole);
+  }
+  CHECK(requests <= 1 + 16);
+}
+
 TEST_CASE_FIXTURE(FollowedLog, "the real pauses of a Docker log cost few requests") {
   for (size_t i = 0; i < 2000; ++i) {
     write(1, 1s);

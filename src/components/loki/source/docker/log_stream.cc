@@ -17,6 +17,8 @@ constexpr size_t frame_size_max = 16 << 20;
 // The engine splits lines that are longer; each part is a frame with a time of its own.
 constexpr size_t part_size = 16 << 10;
 constexpr size_t time_size_max = 64;
+constexpr std::string_view engine_time = "2006-01-02T15:04:05.000000000Z ";
+constexpr Duration engine_clock_lead_max = 1min;
 // An open line keeps no file open here, so it may wait longer than in a stage.
 constexpr JoinLimits line_limits = {.quiet_max = 60s, .age_max = 60s, .bytes_max = 1 << 20};
 // Docker 20.10 was seen to repeat 5,000 lines when it rotates its file.
@@ -84,6 +86,33 @@ size_t size_in(std::string_view head) {
 LogStream::LogStream(Form form, MemoryBudget* memory, Engine engine)
     : form_(form), engine_(engine), joiner_(line_limits, memory) {}
 
+void LogStream::set_latest_run(const LatestRun& run) {
+  if (const auto timed = split_timestamp(run.started_at + ' '))
+    run_started_ns_ = timed->timestamp_ns;
+  clock_ = run.clock;
+}
+
+// Only the time of the next run's first part shows where the last words of a run end. Unlike a time
+// that the container has written, it lies between the times of its neighbours.
+size_t LogStream::next_part_size(std::string_view text) const {
+  const size_t size = terminal_part_size(text, open_since());
+  const std::string_view part = text.substr(0, size);
+  constexpr std::string_view time_end = "Z ";
+  constexpr size_t end_offset = engine_time.size() - time_end.size();
+  for (size_t end = part.find(time_end, engine_time.size() + end_offset); end != part.npos;
+       end = part.find(time_end, end + 1)) {
+    const auto own = split_timestamp(part);
+    if (!own || !run_started_ns_ || own->timestamp_ns >= *run_started_ns_) break;
+    const auto inner = split_timestamp(part.substr(end - end_offset, engine_time.size()));
+    if (!inner || !inner->text.empty() || inner->timestamp_ns <= own->timestamp_ns) continue;
+    const auto next = split_timestamp(text.substr(size));
+    const WallTime latest =
+        next ? WallTime(Duration(next->timestamp_ns)) : clock_->wall() + engine_clock_lead_max;
+    if (WallTime(Duration(inner->timestamp_ns)) <= latest) return end - end_offset;
+  }
+  return size;
+}
+
 Result<> LogStream::feed(std::string_view bytes, std::vector<LogLine>& lines, SteadyTime now) {
   now_ = now;
   unframed_ += bytes;
@@ -91,7 +120,7 @@ Result<> LogStream::feed(std::string_view bytes, std::vector<LogLine>& lines, St
   if (form_ == Form::frames) {
     TRY(take_frames(rest, lines));
   } else {
-    while (const size_t size = terminal_part_size(rest, open_since())) {
+    while (const size_t size = next_part_size(rest)) {
       if (rest.starts_with(engine_error)) {
         auto failure = fail(fmt::format("error from daemon in stream: {}", rest.substr(0, size)));
         unframed_.clear();
@@ -242,7 +271,7 @@ void LogStream::take_rest(std::vector<LogLine>& lines) {
     // Without a line break, feed() hasn't looked for the ends of the parts.
     unframed_ += '\n';
     for (std::string_view rest = unframed_; rest.size() > 1;) {
-      const size_t size = std::min(terminal_part_size(rest, open_since()), rest.size() - 1);
+      const size_t size = std::min(next_part_size(rest), rest.size() - 1);
       if (split_timestamp(rest)) take_part(Output::standard, rest.substr(0, size), lines);
       rest.remove_prefix(size);
     }

@@ -11,6 +11,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "components/shared/line_joiner.h"
 
@@ -29,6 +30,12 @@ struct LogLine {
   size_t other_held_bytes = 0;  // So much of the other output was held back when it ended.
 };
 
+// A terminal's earlier runs may have ended without a line break.
+struct LatestRun {
+  std::string started_at;  // This is `State.StartedAt` of the container.
+  Clock* clock = nullptr;
+};
+
 class LogStream {
  public:
   // A container with a terminal sends plain text without frames, all of it as standard output.
@@ -37,6 +44,8 @@ class LogStream {
   // of one write the same time, and splits a line wherever a read of it has ended.
   enum class Engine : unsigned char { docker, old_follower, podman };
   explicit LogStream(Form form, MemoryBudget* memory = nullptr, Engine engine = Engine::docker);
+
+  void set_latest_run(const LatestRun& run);
 
   // The observer is told of each line or part of a line, also of empty ones.
   using Observer = std::function<void(int64_t timestamp_ns, size_t bytes)>;
@@ -78,6 +87,7 @@ class LogStream {
     bool is_continuation = false;
   };
 
+  size_t next_part_size(std::string_view text) const;
   Result<> take_frames(std::string_view& rest, std::vector<LogLine>& lines);
   void take_part(Output output, std::string_view part, std::vector<LogLine>& lines);
   void pass_piece(Output output, std::vector<LogLine>& lines);
@@ -89,6 +99,8 @@ class LogStream {
   const Form form_;
   const Engine engine_;
   Observer observer_;
+  std::optional<int64_t> run_started_ns_;
+  Clock* clock_ = nullptr;
   std::string unframed_;  // The beginning of a frame, or of a terminal's part.
   LineJoiner<Output, std::monostate> joiner_;
   std::optional<OpenLine> open_[2];

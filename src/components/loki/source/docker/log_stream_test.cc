@@ -92,6 +92,25 @@ TEST_CASE("a terminal's lines come without frames") {
   CHECK(reader.stream.take_untimed() == 1);
 }
 
+TEST_CASE("a terminal's run may end without a line break") {
+  const auto at = [](int time) { return fmt::format("1970-01-01T00:00:0{}.000000000Z ", time); };
+  ManualClock clock;
+  Reader reader(LogStream::Form::terminal);
+  reader.stream.set_latest_run({"1970-01-01T00:00:05.5Z", &clock});
+  SUBCASE("the next run begins a line") {
+    reader.feed(at(1) + "fatal" + at(3) + "again");
+    reader.feed(at(6) + "start\r\n");
+    CHECK(reader.seen() ==
+          Lines{"out 1000000000 fatal", "out 3000000000 again", "out 6000000000 start"});
+  }
+  SUBCASE("the container's own times don't") {
+    reader.feed(at(2) + at(1) + "past\n" + at(2) + "until " + at(4) + "x\n" + at(3) +
+                "until 2200-01-01T00:00:00.000000000Z or so\n");
+    reader.feed(at(6) + "latest run " + at(7) + "x\n");
+    CHECK(reader.lines.size() == 4);
+  }
+}
+
 TEST_CASE("a terminal's line that the engine has split has no times in its middle") {
   const std::string part(16 << 10, 'x');
   Reader reader(LogStream::Form::terminal);
