@@ -25,8 +25,9 @@ AnswerGap find_gap(const LateAnswer& answer, const ContainerRuns& runs) {
   if (answer.follows_end && (is_previous || runs.has_stopped || is_empty)) {
     // The kubelet may serve the next run before the pod's status tells of it.
     const bool is_same_run = ended_ns && !is_after(answer.first_ns, ended_ns, rounding);
-    return is_same_run && is_after(answer.first_ns, answer.position_ns, file_life_min) ? rotated
-                                                                                       : none;
+    return is_same_run && is_after(answer.first_ns, answer.position_ns, file_life_min)
+               ? unseen_start
+               : none;
   }
   if (const auto position_ns = answer.position_ns; position_ns && started_ns) {
     if (is_after(*position_ns, ended_ns, rounding)) return none;

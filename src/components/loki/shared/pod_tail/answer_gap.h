@@ -16,8 +16,8 @@ struct LateAnswer {
   int64_t asked_ns = 0;      // This is by our clock.
 };
 
-// With `unseen_start`, the run has either been silent at first, or its first file is gone. The API
-// gives the same answers for both.
+// With `unseen_start`, the run has either been silent before the answer's first line, or a file
+// is gone: its first one, or one behind an answer that ended properly. The API doesn't show which.
 enum class AnswerGap : unsigned char { none, rotated, unseen_start };
 AnswerGap find_gap(const LateAnswer& answer, const ContainerRuns& runs);
 

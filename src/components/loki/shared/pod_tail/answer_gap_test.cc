@@ -24,7 +24,7 @@ TEST_CASE("a pod's log has a gap if the missing line belongs to the run of the a
   runs.previous_run = 1;
   CHECK(find_gap({.position_ns = 20 * s, .first_ns = 30 * s}, runs) == rotated);
   CHECK(find_gap({.position_ns = 20 * s, .first_ns = 30 * s, .follows_end = true}, runs) ==
-        rotated);
+        unseen_start);
   CHECK(find_gap({.position_ns = 20 * s, .first_ns = 60 * s, .follows_end = true}, runs) == none);
 }
 

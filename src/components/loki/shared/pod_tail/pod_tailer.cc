@@ -415,7 +415,7 @@ void PodTailer::note_beginning(Answer& answer, int64_t first_ns) {
     logger_.warn("the log was rotated while it wasn't followed, so lines may be missing");
   } else {
     environment_.unseen_starts().add();
-    logger_.info("the container was silent at first, or its first file was rotated unread");
+    logger_.info("the container was silent for a while, or a file was rotated unread");
   }
 }
 

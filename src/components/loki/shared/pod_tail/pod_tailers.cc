@@ -103,7 +103,7 @@ PodTailers::PodTailers(const Options& options, std::shared_ptr<Forwarder> forwar
                    .unseen_starts = [&metrics = options.metrics]() -> Counter& {
                      return metrics.counter(
                          "loki_source_kubernetes_unseen_starts_total",
-                         "Number of runs that began silently or whose first file was gone.");
+                         "Number of log files that follow either silence or an unread file.");
                    },
                    .has_namesake = std::bind_front(&PodTailers::has_namesake, this),
                    .take_over = std::bind_front(&PodTailers::take_over, this)},

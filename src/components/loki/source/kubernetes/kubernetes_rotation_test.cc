@@ -140,7 +140,8 @@ TEST_CASE_FIXTURE(RotatedPod, "a pod's log that has ended in a rotated file is r
   REQUIRE(source.wait_until([&] { return lookups() == 2; }));
   reconnect(20ms);
   await_lines(2);
-  CHECK(gaps() == (second == 1 ? 0 : 1));
+  CHECK(gaps() == 0);
+  CHECK(source.metric("loki_source_kubernetes_unseen_starts_total") == (second == 1 ? 0 : 1));
 }
 
 TEST_CASE_FIXTURE(RotatedPod,
