@@ -1,4 +1,4 @@
-#include "components/shared/file_tail/rotation/quiet_files.h"
+#include "components/shared/file_tail/quiet_files.h"
 
 #include <sstream>
 
