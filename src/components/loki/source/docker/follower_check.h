@@ -26,7 +26,7 @@ class FollowerCheck {
   // Returns the times of the log's last records, without those before `since_ns`.
   using Fetch = std::function<Task<Result<std::vector<int64_t>>>(size_t records, int64_t since_ns,
                                                                  StopToken)>;
-  // What was written until `backlog_ns` doesn't come from the follower.
+  // The engine sends records up to `backlog_ns` without following, so they need no check.
   FollowerCheck(Clock& clock, double file_bytes, int64_t backlog_ns, Fetch fetch)
       : clock_(clock), file_bytes_(file_bytes), backlog_ns_(backlog_ns), fetch_(std::move(fetch)) {}
 
