@@ -56,15 +56,27 @@ class Places(Story):
     def test_series_that_move_into_the_overflow_of_another_node_end(self):
         pages = self.enter(Pages(lambda _: "placed 1\nrefused 1\n"))
         config = (SCRAPE % (pages.targets("a"), "prometheus.budget.b", "clustering { enabled = true }")
-                  + 'prometheus.relabel "excess" { forward_to = [] }\nprometheus.budget "b" {\nlabel = "job"\nmax_series = %d\n'
+                  + 'prometheus.relabel "excess" {\nforward_to = [prometheus.remote_write.out.receiver]\n'
+                  'rule {\nsource_labels = ["__name__"]\ntarget_label = "__name__"\nreplacement = "over_$1"\n}\n}\n'
+                  'prometheus.budget "b" {\nlabel = "job"\nmax_series = %d\n'
                   'forward_to = [prometheus.remote_write.out.receiver]\noverflow_to = [prometheus.relabel.excess.receiver]\n}\n')
         first = self.node("first", config % 1)
         eventually(lambda: self.sink.values("placed"), 120, "a scrape")
-        self.node("second", config % 0, f"--cluster.join-addresses=127.0.0.1:{first.port}")
+        second = self.node("second", config % 0, f"--cluster.join-addresses=127.0.0.1:{first.port}")
         eventually(lambda: (self.folder / "second/storage/alloy_copies").exists(), 120, "the copy")
         first.stop()
         eventually(lambda: any(map(math.isnan, self.sink.values("placed"))), 120, "the marker")
         self.assertEqual(self.sink.values("refused"), [])
+
+        # A marker just before the first sample keeps a total from counting the time in which the series has passed.
+        def is_marked():
+            with self.sink.lock:
+                samples = dict(one for labels, own in self.sink.series.items() if ("__name__", "over_placed") in labels
+                               for one in own)
+            return any(math.isnan(value) and samples.get(at + 1) == 1 for at, value in samples.items())
+        # The target may have arrived before the copy was read, so it arrives once more.
+        self.assertEqual(second.reload(second.config_path.read_text().replace('scrape "', 'scrape "new_'))[0], 200)
+        eventually(is_marked, 120, "the marker in the overflow")
 
 
 if __name__ == "__main__":

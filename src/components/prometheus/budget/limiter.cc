@@ -27,6 +27,15 @@ int64_t time_of(const auto& item) {
   return INT64_MAX;
 }
 
+// Tells whether the scrape before this one may have been on another node.
+bool has_arrived(const BatchFacts& facts) {
+  if (facts.reports.empty()) return false;
+  // A target that was only away for a short time may have kept its loop.
+  const int64_t gap_ms = facts.reports.front().timestamp_ms - facts.previous_scrape_ms;
+  return facts.is_new_target ||
+         (facts.previous_scrape_ms != 0 && gap_ms > facts.scrape_interval / 1ms * 3 / 2);
+}
+
 // The part of a batch that is on one side of the budgets.
 struct BatchSide {
   void add(const MetricBatch& batch, const auto& belongs) {
@@ -158,6 +167,13 @@ Result<> Limiter::take(const MetricBatch& batch) {
   BatchSide over;
   within.add(batch, std::not_fn(std::bind_front(&Ledger::is_refused, &ledger_)));
   if (overflow_.has_receivers()) over.add(batch, std::bind_front(&Ledger::is_refused, &ledger_));
+  // A total mustn't make up for the time in which another node has passed the series.
+  std::vector<Sample> returned;
+  if (shares_targets_ && has_arrived(facts)) {
+    std::ranges::copy_if(switched, std::back_inserter(returned), [&](const Sample& marker) {
+      return marker.timestamp_ms == facts.reports.front().timestamp_ms - 1;
+    });
+  }
   lock.unlock();
   const size_t excess = batch.samples.size() + batch.histograms.size() - within.size();
   // The reports of a scrape have to stay at the end.
@@ -166,6 +182,7 @@ Result<> Limiter::take(const MetricBatch& batch) {
   // The excess then comes again too, but the markers are only made once.
   const bool comes_again = !taken && batch.delivery && taken.error().kind() != ErrorKind::invalid;
   if (comes_again) over = {};
+  if (!returned.empty()) pass_overflow(BatchSide().in_place_of(batch), returned);
   const size_t overflowed =
       overflow_.has_receivers() ? pass_overflow(over.in_place_of(batch), markers) : 0;
   if (!comes_again) dropped_.add(static_cast<double>(excess - overflowed));
@@ -321,12 +338,9 @@ Ledger::MoveTest Limiter::move_test() {
   if (!shares_targets_ || !is_enforced_ || !facts.is_shared || facts.reports.empty()) return {};
   using enum MovedSeries::Target;
   const int64_t time_ms = facts.reports.front().timestamp_ms;
-  // A target that was only away for a short time may have kept its loop.
-  const bool has_gap = time_ms - facts.previous_scrape_ms > facts.scrape_interval / 1ms * 3 / 2;
-  const bool has_arrived = facts.is_new_target || (facts.previous_scrape_ms != 0 && has_gap);
-  return [this, time_ms, has_arrived](uint64_t hash) {
+  return [this, time_ms, target = has_arrived(facts) ? arrived : known](uint64_t hash) {
     mutex_.assume_held();
-    return moved_.end(hash, has_arrived ? arrived : known, time_ms);
+    return moved_.end(hash, target, time_ms);
   };
 }
 
