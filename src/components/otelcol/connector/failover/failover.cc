@@ -6,6 +6,7 @@
 #include "components/otelcol/connector/failover/levels.h"
 #include "components/otelcol/shared/exporting/exporter.h"
 #include "components/otelcol/shared/processing/data_error.h"
+#include "components/shared/outgoing/storage/line_rules.h"
 
 namespace alloy::otelcol::connector_failover {
 namespace {
@@ -62,12 +63,19 @@ SignalQueue::Settings queue_settings_of(const Arguments& arguments) {
           .endpoint = "any level"};
 }
 
-class FailoverInput final : public Consumer, public otlp::ReadsClient, public LeadsToDestinations {
+class FailoverInput final : public Consumer,
+                            public otlp::ReadsClient,
+                            public LeadsToDestinations,
+                            public outgoing::LineRules {
  public:
   explicit FailoverInput(const Options& options)
-      : options_(options), queues_(options, "failover") {}
+      : LineRules(options.services), options_(options), queues_(options, "failover") {}
 
   void configure(const Arguments& arguments) {
+    std::vector<ConsumerPointer> next;
+    for (const LevelArguments& level : arguments.levels)
+      next.insert(next.end(), level.output.logs.begin(), level.output.logs.end());
+    announce_rules({}, next);
     Levels::Settings wanted{.retry_interval = arguments.retry_interval,
                             .error_contains = arguments.error_contains,
                             .has_queue = queue_settings_of(arguments).queue.enabled};

@@ -188,9 +188,13 @@ class ProcessorComponent final
   // All arguments but the outputs count as one rule.
   void announce_rules(Arguments& arguments) {
     auto output = std::exchange(arguments.output, {});
+    std::vector<ConsumerPointer> next = output.logs;
+    if constexpr (requires { arguments.routes; })
+      for (const auto& route : arguments.routes)
+        next.insert(next.end(), route.output.logs.begin(), route.output.logs.end());
     outgoing::RuleDigests rules;
-    if (!output.logs.empty()) rules = {outgoing::digest_of_rule(schema_of<Arguments>, &arguments)};
-    input_->announce_rules(std::move(rules), output.logs);
+    if (!next.empty()) rules = {outgoing::digest_of_rule(schema_of<Arguments>, &arguments)};
+    input_->announce_rules(std::move(rules), next);
     arguments.output = std::move(output);
   }
 
