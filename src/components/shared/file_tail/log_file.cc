@@ -36,6 +36,7 @@ LogFile::LogFile(const ReadEnvironment& environment, ReadMark mark, std::functio
       delivered_(environment.marks->delivered(mark)),
       head_(mark.head()),
       print_(mark.print()),
+      whole_(environment.marks->whole_text(mark)),
       position_(mark.offset()),
       scanned_(mark.offset()),
       grown_at_(environment.clock.steady()),
@@ -75,7 +76,10 @@ Result<> LogFile::open(FoundFile found, const ReadSettings& settings) {
   if (head_.empty() && (has_text || compression_ != Compression::none))
     set_head(Head::of_file(file_.get(), compression_ == Compression::none ? position_ : size_));
   if (print_.bits() == 0 && has_text) set_print(Print::of_file(file_.get(), position_));
-  if (has_text) note_whole_text(position_);
+  if (has_other_middle())
+    doubt();
+  else if (has_text)
+    note_whole_text(position_);
   watch_changes();
   return {};
 }

@@ -219,12 +219,6 @@ class LogFile {
     bool is_outdated = false;
   };
 
-  // Each run of a job may write a small log with the same beginning, end and size.
-  struct WholeText {
-    int64_t size = 0;
-    size_t hash = 0;
-  };
-
   // Describes a run of zeros with text behind it, when it was first seen, and the file's size then.
   struct Gap {
     int64_t begin = 0;
@@ -292,7 +286,7 @@ class LogFile {
   Print text_print_;
   Head head_;
   Print print_;  // Describes the last bytes that were read.
-  std::optional<WholeText> whole_;
+  WholeText whole_;
   std::vector<Print> samples_;  // They describe the text before 2, 4, 8 and up to 64 KiB.
   int64_t begun_ns_ = 0;        // The time of the first read, or 0 if an earlier run did it.
   int64_t position_;            // All data before this offset was passed on at least once.

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <unistd.h>
 
-#include "components/shared/file_tail/decoding/zero_runs.h"
 #include "components/shared/file_tail/log_file.h"
 
 namespace alloy::file_tail {
@@ -15,15 +14,6 @@ constexpr Duration rewrite_time_max = 1s;
 // A log that is downloaded over itself may stall for so long, and take so long in all.
 constexpr Duration transfer_timeout = 5s;
 constexpr Duration transfer_time_max = 60s;
-
-// Returns nothing if the file is shorter, or has holes, which may be punched or filled at any time.
-std::optional<size_t> hash_of_beginning(int descriptor, int64_t size) {
-  std::string text(static_cast<size_t>(size), '\0');
-  if (::pread(descriptor, text.data(), text.size(), 0) != size ||
-      size_before_zeros(text, 1) < text.size())
-    return std::nullopt;
-  return std::hash<std::string>()(text);
-}
 
 }  // namespace
 
@@ -80,9 +70,10 @@ void LogFile::note_whole_text(int64_t end) {
   for (int64_t at = int64_t{2048} << samples_.size(); at <= std::min(end, header_bytes_max);
        at *= 2)
     samples_.push_back(Print::of_file(file_.get(), at));
-  const bool has_middle = end > int64_t{Head::size_max} && end <= header_bytes_max;
-  const auto hash = has_middle ? hash_of_beginning(file_.get(), end) : std::nullopt;
-  whole_ = hash ? std::optional(WholeText{end, *hash}) : std::nullopt;
+  // An unpacked file lacks the text that had been read before.
+  const WholeText whole = is_unpacked_ ? WholeText() : WholeText::of_file(file_.get(), end);
+  if (std::exchange(whole_, whole).bits != whole.bits)
+    environment_.marks->set_whole_text(mark_, whole);
 }
 
 // The next run of a job may begin with the same banner, and must not wait once it has passed that.
@@ -92,8 +83,8 @@ bool LogFile::may_regain_text() const {
 }
 
 bool LogFile::has_other_middle() const {
-  return whole_ &&
-         hash_of_beginning(file_.get(), whole_->size).value_or(whole_->hash) != whole_->hash;
+  const WholeText now = WholeText::of_file(file_.get(), whole_.size());
+  return !is_unpacked_ && now.bits != 0 && now.bits != whole_.bits;
 }
 
 bool LogFile::is_whole(const FileInfo& now) const {

@@ -37,6 +37,21 @@ TEST_CASE("a job's log is read again if only its middle has changed") {
   CHECK(run.read() == first + frame + " fail " + frame + " ");
 }
 
+TEST_CASE("a job's log is read again if only its middle has changed during a stop") {
+  const TestFolder folder;
+  folder.write(many("a") + "pass\n" + many("b"));
+  Run(folder).read();
+  run_steps(folder, {"touch a.log"});
+  CHECK(Run(folder).read().empty());
+  SUBCASE("in place") { folder.write(many("a") + "fail\n" + many("b"), std::ios::trunc); }
+  SUBCASE("by a new file") { run_steps(folder, {"sed -i s/pass/fail/ a.log"}); }
+  {
+    const Run killed_before_reading(folder);
+  }
+  CHECK(brief(Run(folder).read()) == "[a] fail [b] ");
+  CHECK(Run(folder).read().empty());
+}
+
 TEST_CASE("a log that is downloaded over itself goes on where it was") {
   const TestFolder folder;
   const std::string line = std::string(2000, 'x') + "\n";

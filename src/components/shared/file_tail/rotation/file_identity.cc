@@ -85,6 +85,14 @@ bool Print::agrees(Bytes file) const {
   return got < static_cast<ssize_t>(wanted) || of({bytes, wanted}, end_) == *this;
 }
 
+WholeText WholeText::of_file(Bytes file, int64_t size) {
+  if (size <= int64_t{Head::size_max} || size > header_bytes_max) return {};
+  std::string text(static_cast<size_t>(size), '\0');
+  if (file.read(text.data(), text.size(), 0) != size || size_before_zeros(text, 1) < text.size())
+    return {};
+  return {(XXH3_64bits(text.data(), text.size()) & ~size_mask) | text.size()};
+}
+
 bool Identity::describes(Bytes file) const {
   if (head.matches(file)) return print.agrees(file);
   char bytes[zero_run_min];

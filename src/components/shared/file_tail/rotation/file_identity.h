@@ -111,6 +111,19 @@ class Print {
   uint64_t bits_ = 0;  // The size and hash are packed as in Head; 0 means unknown.
 };
 
+// A WholeText describes all that was read of a small file. Each run of a job may write a log with
+// the same beginning, end and size. The size and the hash are packed into 64 bits; zero means
+// unknown.
+struct WholeText {
+  static constexpr uint64_t size_mask = 2 * header_bytes_max - 1;
+
+  // The result is unknown if the file is shorter, or has holes, which may be filled at any time.
+  static WholeText of_file(Bytes file, int64_t size);
+  int64_t size() const { return static_cast<int64_t>(bits & size_mask); }
+
+  uint64_t bits = 0;
+};
+
 // The identity of a file that may have any name by now.
 struct Identity {
   Inode inode;

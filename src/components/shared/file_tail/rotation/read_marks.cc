@@ -18,11 +18,7 @@ namespace {
 
 // The first record of the file has this magic number.
 constexpr uint64_t magic = 0x31736b72616d6c61;  // "almarks1"
-// A delivered range is a record with this value as `path` and the sequence 0, so earlier releases
-// treat it as free. It spans `offset` to `print_end`. `labels` holds the sequence of its mark, and
-// `device` the path key of its mark.
-constexpr uint64_t range_magic = 0x3165676e61726c61;  // "alrange1"
-// A log's location is stored in a record that also looks free. `device` holds the path key, and
+// A log's location is stored in a record that looks free. `device` holds the path key, and
 // `inode` the location's hash. `offset` has this value and the labels of the path's target, mixed.
 constexpr uint64_t place_magic = 0x316563616c706c61;  // "alplace1"
 
@@ -109,23 +105,8 @@ Result<> ReadMarks::load(std::optional<uint64_t> positions_text, uint64_t boot) 
       enter(record);
     }
   }
-  load_delivered(!may_have_lost_power_);
+  load_notes(!may_have_lost_power_);
   return {};
-}
-
-void ReadMarks::load_delivered(bool is_valid) {
-  std::erase_if(free_, [&](ReadMark::Record* range) {
-    mutex_.assume_held();
-    if (range->path != range_magic) return false;
-    const auto [begin, end] = by_path_.equal_range(range->device);
-    const auto mark = std::find_if(
-        begin, end, [&](const auto& entry) { return entry.second->sequence == range->labels; });
-    if (is_valid && mark != end &&
-        delivered_[mark->second].emplace(ReadMark(range).offset(), range).second)
-      return true;
-    range->path = 0;
-    return false;
-  });
 }
 
 void ReadMarks::set_place(std::string_view path, uint64_t place) {
@@ -178,63 +159,6 @@ std::vector<uint64_t> ReadMarks::path_keys_at(uint64_t place) {
   return keys;
 }
 
-void ReadMarks::add_delivered(ReadMark mark, Range range) {
-  const MutexLock lock(mutex_);
-  auto& ranges = delivered_[mark.record_];
-  if (const auto next = ranges.extract(range.end)) {
-    range.end = static_cast<int64_t>(next.mapped()->print_end);
-    ReadMark::store(next.mapped()->path, 0);
-    free_.push_back(next.mapped());
-  }
-  if (const auto next = ranges.upper_bound(range.begin); next != ranges.begin()) {
-    uint64_t& end = std::prev(next)->second->print_end;
-    if (end >= ReadMark::as_bits(range.begin))
-      return ReadMark::store(end, std::max(end, ReadMark::as_bits(range.end)));
-  }
-  if (ranges.size() >= delivered_max || (free_.empty() && !add_free_block())) return;
-  ReadMark::Record* record = ranges[range.begin] = free_.back();
-  free_.pop_back();
-  ReadMark::store(record->labels, mark.sequence());
-  ReadMark::store(record->device, mark.record_->path);
-  ReadMark::store(record->offset, ReadMark::as_bits(range.begin));
-  ReadMark::store(record->print_end, ReadMark::as_bits(range.end));
-  ReadMark::store_behind(record->path, range_magic);
-}
-
-bool ReadMarks::trim_delivered(ReadMark mark) {
-  const MutexLock lock(mutex_);
-  return free_delivered(mark, mark.offset());
-}
-
-bool ReadMarks::free_delivered(ReadMark mark, int64_t until) {
-  const auto found = delivered_.find(mark.record_);
-  if (found == delivered_.end()) return false;
-  for (auto& ranges = found->second; !ranges.empty(); ranges.erase(ranges.begin())) {
-    ReadMark::Record* first = ranges.begin()->second;
-    if (first->print_end > ReadMark::as_bits(until)) return true;
-    ReadMark::store(first->path, 0);
-    free_.push_back(first);
-  }
-  delivered_.erase(found);
-  return false;
-}
-
-std::vector<Range> ReadMarks::delivered(ReadMark mark) {
-  std::vector<Range> ranges;
-  const MutexLock lock(mutex_);
-  if (const auto found = delivered_.find(mark.record_); found != delivered_.end())
-    for (const auto& [begin, record] : found->second)
-      ranges.push_back({begin, static_cast<int64_t>(record->print_end)});
-  std::ranges::reverse(ranges);
-  return ranges;
-}
-
-int64_t ReadMarks::undelivered_bytes(ReadMark mark) {
-  int64_t bytes = mark.is_finished() ? 0 : mark.print().end() - mark.offset();
-  for (const Range& range : delivered(mark)) bytes -= range.end - range.begin;
-  return std::max<int64_t>(bytes, 0);
-}
-
 Result<> ReadMarks::copy(ReadMarks& other, const std::vector<ReadMark>& marks,
                          const PositionKey& key) {
   {
@@ -252,6 +176,7 @@ Result<> ReadMarks::copy(ReadMarks& other, const std::vector<ReadMark>& marks,
     ReadMark(&record).set_handed_on_ns(file_time_now());
     TRY(const ReadMark added, add_record(record));
     for (const Range& range : other.delivered(mark)) add_delivered(added, range);
+    set_whole_text(added, other.whole_text(mark));
   }
   for (const ReadMark mark : replaced) free(mark);
   if (!marks.empty()) set_place(key.path, other.place(marks.back().path_key()));
@@ -364,6 +289,8 @@ Result<> ReadMarks::keep_file() {
 void ReadMarks::set_newest(ReadMark mark) {
   const MutexLock lock(mutex_);
   ReadMark::store(mark.record_->sequence, next_sequence_++);
+  if (const auto found = whole_texts_.find(mark.record_); found != whole_texts_.end())
+    ReadMark::store(found->second->labels, mark.sequence());
   if (const auto found = delivered_.find(mark.record_); found != delivered_.end())
     for (const auto& [begin, range] : found->second)
       ReadMark::store(range->labels, mark.sequence());
@@ -401,6 +328,7 @@ Result<ReadMark> ReadMarks::add_record(ReadMark::Record fresh) {
 
 void ReadMarks::free(ReadMark mark) {
   const MutexLock lock(mutex_);
+  free_whole_text(mark);
   free_delivered(mark, std::numeric_limits<int64_t>::max());
   erase(by_path_, mark.record_->path, mark.record_);
   erase(by_inode_, mark.record_->inode, mark.record_);

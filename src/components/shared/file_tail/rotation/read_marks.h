@@ -223,6 +223,10 @@ class ReadMarks {
   // Returns how much of an unfinished file was read but not delivered.
   int64_t undelivered_bytes(ReadMark mark);
 
+  // The description of a small file's text is stored beside its mark, as far as there is room.
+  void set_whole_text(ReadMark mark, WholeText text);
+  WholeText whole_text(ReadMark mark);
+
   // The marks of a target, older ones first.
   std::vector<ReadMark> find(const PositionKey& key);
   // Returns the marks of a path with any labels.
@@ -271,7 +275,9 @@ class ReadMarks {
   Result<> add_block() REQUIRES(mutex_);
   Result<> add_free_block() REQUIRES(mutex_);
   Result<ReadMark> add_record(ReadMark::Record fresh);
-  void load_delivered(bool is_valid) REQUIRES(mutex_);
+  void load_notes(bool is_valid) REQUIRES(mutex_);
+  ReadMark::Record* add_note(ReadMark mark) REQUIRES(mutex_);
+  void free_whole_text(ReadMark mark) REQUIRES(mutex_);
   bool free_delivered(ReadMark mark, int64_t until) REQUIRES(mutex_);
   void free_place(uint64_t path_key) REQUIRES(mutex_);
   void enter(ReadMark::Record* record) REQUIRES(mutex_);
@@ -296,6 +302,7 @@ class ReadMarks {
   // The key is the hash of the path.
   std::unordered_map<uint64_t, ReadMark::Record*> places_ GUARDED_BY(mutex_);
   Index by_place_ GUARDED_BY(mutex_);
+  std::unordered_map<ReadMark::Record*, ReadMark::Record*> whole_texts_ GUARDED_BY(mutex_);
   // The records of the delivered ranges of each mark, by their beginnings.
   std::unordered_map<ReadMark::Record*, std::map<int64_t, ReadMark::Record*>> delivered_
       GUARDED_BY(mutex_);
