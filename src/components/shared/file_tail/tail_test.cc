@@ -72,14 +72,51 @@ TEST_CASE("a log that is downloaded over itself goes on where it was") {
   CHECK(run.read().ends_with("other "));
 }
 
-TEST_CASE("a truncation counts as uncopied if its text was only appended to an older archive") {
+TEST_CASE("a log that is appended to an older archive is read to its end") {
   const TestFolder folder;
-  run_steps(folder, {"echo old | gzip > a.log.gz", "echo one > a.log"});
+  const std::string_view rotate = "gzip -c a.log >> a.log.gz; : > a.log";
+  run_steps(folder, {"echo old > a.log", rotate, rotate, "echo one > a.log"});
+  std::optional<Run> run(std::in_place, folder);
+  run->read();
+  run_steps(folder, {"echo two >> a.log", rotate, "echo three >> a.log"});
+  CHECK(run->read() == "one two three ");
+  CHECK(run->tail->counters().uncopied == 0);
+  run->collector->is_full = true;
+  run_steps(folder, {"echo four >> a.log", rotate, "echo five >> a.log"});
+  SUBCASE("during a stop") {}
+  SUBCASE("during an outage and a stop") { run->read(); }
+  run.reset();
+  run_steps(folder, {rotate, "echo six >> a.log; gzip -c a.log >> a.log.gz"});
+  CHECK(Run(folder).read() == "four five six ");
+  CHECK(Run(folder).read().empty());
+}
+
+TEST_CASE("a truncation counts as uncopied if several parts of an archive may be its copy") {
+  const TestFolder folder;
+  run_steps(folder, {"for i in old one; do echo $i | gzip; done > a.log.gz", "echo one > a.log"});
   Run run(folder);
   run.read();
   run_steps(folder, {"echo two >> a.log; gzip -c a.log >> a.log.gz; : > a.log"});
   run.read();
   CHECK(run.tail->counters().uncopied == 1);
+}
+
+TEST_CASE("a writer that holds its file through two rotations and a stop loses no line") {
+  const TestFolder folder;
+  std::ofstream writer(folder.log);
+  writer << "one" << std::endl;
+  std::optional<Run> run(std::in_place, folder);
+  for (const char* step : {"true", "mv a.log a.log.1; echo two > a.log",
+                           "mv a.log.1 a.log.2; mv a.log a.log.1; echo three > a.log", "true"}) {
+    run_steps(folder, {step});
+    run->read();
+    run->clock.advance(1h);
+  }
+  writer << "late" << std::endl;
+  CHECK(run->read() == "one two three late ");
+  run.reset();
+  writer << "later" << std::endl;
+  CHECK(Run(folder).read() == "later ");
 }
 
 TEST_CASE("archives without an ending are unpacked") {

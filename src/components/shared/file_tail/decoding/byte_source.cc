@@ -151,8 +151,8 @@ std::optional<TarMember> read_tar_header(std::string_view block) {
 // Decompresses a file while it is read. The last window is kept, so that it can be read again.
 class CompressedSource final : public ByteSource {
  public:
-  CompressedSource(int descriptor, Compression compression, TarHeaders headers)
-      : file_(descriptor), compression_(compression), headers_(headers) {}
+  CompressedSource(int descriptor, Compression compression, TarHeaders headers, Range packed)
+      : file_(descriptor), compression_(compression), headers_(headers), packed_(packed) {}
 
   Result<size_t> read(int64_t position, std::span<char> into) override {
     if (inflater_ == nullptr || position < window_begin_) restart();
@@ -209,7 +209,7 @@ class CompressedSource final : public ByteSource {
     window_begin_ = 0;
     input_.resize(step);
     pending_ = {};
-    file_position_ = 0;
+    file_position_ = packed_.begin;
     is_at_end_ = false;
     is_between_streams_ = true;
     has_stream_ = false;
@@ -217,7 +217,8 @@ class CompressedSource final : public ByteSource {
 
   Result<> inflate_more() {
     if (pending_.empty()) {
-      TRY(const size_t size, file_.read(file_position_, input_));
+      const auto wanted = std::min(step, static_cast<size_t>(packed_.end - file_position_));
+      TRY(const size_t size, file_.read(file_position_, std::span(input_).first(wanted)));
       file_position_ += static_cast<int64_t>(size);
       pending_ = std::span(input_).first(size);
       if (size == 0) {
@@ -244,6 +245,7 @@ class CompressedSource final : public ByteSource {
   PlainSource file_;
   const Compression compression_;
   const TarHeaders headers_;
+  const Range packed_;
   std::optional<int64_t> next_header_;  // It is empty if the data isn't a tar archive.
   std::pair<int64_t, int64_t> zeros_;   // The start and end offsets of the last tar header.
   std::unique_ptr<Inflater> inflater_;
@@ -260,9 +262,9 @@ class CompressedSource final : public ByteSource {
 }  // namespace
 
 std::unique_ptr<ByteSource> ByteSource::create(int descriptor, Compression compression,
-                                               TarHeaders headers) {
+                                               TarHeaders headers, Range packed) {
   if (compression == Compression::none) return std::make_unique<PlainSource>(descriptor);
-  return std::make_unique<CompressedSource>(descriptor, compression, headers);
+  return std::make_unique<CompressedSource>(descriptor, compression, headers, packed);
 }
 
 }  // namespace alloy::file_tail

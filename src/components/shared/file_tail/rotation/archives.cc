@@ -136,6 +136,21 @@ std::vector<Archive> find_archives(const RotationContext& around, int64_t writte
   return found;
 }
 
+std::vector<int64_t> find_streams(const Archive& archive, const std::function<bool()>& is_stopped) {
+  constexpr size_t step = size_t{256} << 10;
+  const std::string_view magic =
+      std::ranges::find(endings, archive.compression, &Ending::compression)->first_bytes;
+  std::vector<int64_t> found;
+  std::string piece(step + magic.size() - 1, '\0');
+  for (int64_t begin = 0; begin < archive.file.info.size && !is_stopped(); begin += int64_t{step}) {
+    const ssize_t size = archive.file.bytes().read(piece.data(), piece.size(), begin);
+    const std::string_view bytes(piece.data(), static_cast<size_t>(std::max<ssize_t>(size, 0)));
+    for (size_t at = bytes.find(magic); at != bytes.npos; at = bytes.find(magic, at + 1))
+      found.push_back(begin + static_cast<int64_t>(at));
+  }
+  return found;
+}
+
 std::string behind_links(std::string path) {
   constexpr int links_max = 8;
   for (int i = 0; i < links_max; ++i) {
@@ -266,12 +281,14 @@ bool is_being_shredded(int descriptor) {
 
 ArchiveReader::ArchiveReader(Archive archive)
     : archive_(std::move(archive)),
-      source_(ByteSource::create(archive_.file.file.get(), archive_.compression)),
+      source_(ByteSource::create(archive_.file.file.get(), archive_.compression, TarHeaders::kept,
+                                 archive_.packed)),
       beginning_(inflate(0, Head::size_max)) {}
 
-ArchiveReader::ArchiveReader(const FoundFile& file)
+ArchiveReader::ArchiveReader(const FoundFile& file, Range packed)
     : ArchiveReader(Archive{{file.path, Descriptor(::dup(file.file.get())), file.info},
-                            compression_of(file)}) {}
+                            compression_of(file),
+                            packed}) {}
 
 // Returns the available data. It is shorter at the end of the file or if it is damaged.
 std::string ArchiveReader::inflate(int64_t position, size_t size) {
@@ -299,9 +316,9 @@ bool ArchiveReader::has_content_of(const Identity& content) {
 // gzip stores the uncompressed size in the last 32 bits of the file.
 std::optional<uint32_t> ArchiveReader::size_written() const {
   std::array<unsigned char, 4> bytes = {};
+  const int64_t end = std::min(archive_.file.info.size, archive_.packed.end);
   if (archive_.compression != Compression::gz ||
-      ::pread(archive_.file.file.get(), bytes.data(), bytes.size(), archive_.file.info.size - 4) !=
-          4)
+      ::pread(archive_.file.file.get(), bytes.data(), bytes.size(), end - 4) != 4)
     return std::nullopt;
   uint32_t size = 0;
   for (const unsigned char byte : std::views::reverse(bytes)) size = size << 8 | byte;

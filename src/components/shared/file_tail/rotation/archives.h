@@ -15,12 +15,16 @@ namespace alloy::file_tail {
 struct Archive {
   FoundFile file;  // Compression keeps the original's modification time.
   Compression compression = Compression::none;
+  Range packed = whole_file;  // Only these bytes of the file are unpacked.
 };
 
 // Returns compressed files with rotated names whose content was written after this time, older ones
 // first. A file that is still being written, beside its original, doesn't count.
 std::vector<Archive> find_archives(const RotationContext& around, int64_t written_after_ns,
                                    int64_t or_made_after_ns = no_time_limit);
+
+// Returns the offsets at which compressed streams may begin. `gzip -c log >> log.gz` adds one.
+std::vector<int64_t> find_streams(const Archive& archive, const std::function<bool()>& is_stopped);
 
 // Returns the path that a link leads to, even if no file is there, as in the middle of a rotation.
 std::string behind_links(std::string path);
@@ -54,7 +58,7 @@ class ArchiveReader final : private ByteSource {
  public:
   explicit ArchiveReader(Archive archive);
   // This constructor duplicates the descriptor, and takes the format from the file's name.
-  explicit ArchiveReader(const FoundFile& file);
+  explicit ArchiveReader(const FoundFile& file, Range packed = whole_file);
 
   // Returns the first decompressed bytes, as many as a Head covers.
   const std::string& beginning() const { return beginning_; }

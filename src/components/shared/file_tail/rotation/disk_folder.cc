@@ -306,16 +306,30 @@ std::optional<std::string> DiskFolder::find_archive_of(const KnownFile& file) {
 }
 
 bool DiskFolder::has_archives(int64_t written_after_ns) {
-  // An older archive has only been appended to, and no search looks into its later parts.
+  // An older archive has only been appended to, and only counts if unpack_appended() finds a rest.
   return std::ranges::any_of(find_archives(around(), written_after_ns), [&](const Archive& each) {
     return !each.file.info.is_birth_known || each.file.info.born_ns > written_after_ns;
   });
 }
 
 std::optional<FoundFile> DiskFolder::unpack_rest(const KnownFile& file, const FileFilter& is_it) {
+  return unpack_first(archives_since(file, around()), file, is_it);
+}
+
+std::optional<FoundFile> DiskFolder::unpack_appended(const KnownFile& file,
+                                                     const FileFilter& is_it) {
+  std::vector<Archive> archives;
+  for (Archive& archive : archives_since(file, around()))
+    if (narrow_to_appended(archive, file)) archives.push_back(std::move(archive));
+  turn_.is_hindered |= turn_.environment.is_stopped();
+  return unpack_first(archives, file, is_it);
+}
+
+std::optional<FoundFile> DiskFolder::unpack_first(std::span<const Archive> archives,
+                                                  const KnownFile& file, const FileFilter& is_it) {
   const TailEnvironment& environment = turn_.environment;
-  for (const Archive& archive : archives_since(file, around())) {
-    ArchiveReader reader(archive.file);
+  for (const Archive& archive : archives) {
+    ArchiveReader reader(archive.file, archive.packed);
     if (!reader.has_content_of(file.identity) || !may_be_copy(archive.file, file.identity))
       continue;
     FoundFile content = reader.content(environment.is_stopped);

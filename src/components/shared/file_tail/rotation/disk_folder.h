@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/rotation/folder.h"
 #include "components/shared/file_tail/turn.h"
 
@@ -59,6 +60,7 @@ class DiskFolder final : public Folder {
   std::optional<std::string> find_archive_of(const KnownFile& file) override;
   std::optional<FoundFile> unpack_rest(const KnownFile& file, const FileFilter& is_it) override;
   std::vector<Unread> unpack_unread(const Window& window, const UnreadPart& part) override;
+  std::optional<FoundFile> unpack_appended(const KnownFile& file, const FileFilter& is_it) override;
   std::optional<int64_t> changed_ns() override;
   int64_t now_ns() override { return file_time_now(); }
   bool is_cut_short() override;
@@ -70,6 +72,9 @@ class DiskFolder final : public Folder {
     std::vector<DirectoryEntry> entries = {};
   };
 
+  std::optional<FoundFile> unpack_first(std::span<const Archive> archives, const KnownFile& file,
+                                        const FileFilter& is_it);
+  bool narrow_to_appended(Archive& archive, const KnownFile& file);
   bool has_rotated_meanwhile();
   Names list_names();
   void count_lost(const FoundFile& file, int64_t bytes, std::string_view why);

@@ -1,5 +1,5 @@
 // This part of DiskFolder deals with rotated files that can't simply be read: files in a subfolder,
-// which may belong to another log, and files that can't be opened.
+// which may belong to another log, parts of older archives, and files that can't be opened.
 #include <algorithm>
 #include <charconv>
 
@@ -242,6 +242,39 @@ bool DiskFolder::is_named_unlike_rotation(const FoundFile& found) const {
   return std::ranges::any_of(list_rotated(), [&](const FoundFile& file) {
     return has_whole_name(file.path) && file.info.changed_ns > known_since;
   });
+}
+
+// Limits the archive to the file's text and the unseen files that were appended after it. Returns
+// false unless exactly one stream begins with what was read, which may only be a header.
+bool DiskFolder::narrow_to_appended(Archive& archive, const KnownFile& file) {
+  const auto& is_target = turn_.settings->is_compressed_target;
+  if (is_target && is_target(archive.file.path)) return false;
+  const auto& is_stopped = turn_.environment.is_stopped;
+  std::vector<ReadMark> later = turn_.marks().find(turn_.key);
+  const auto is_own = [&](ReadMark mark) {
+    return mark.head() == file.identity.head && mark.print() == file.identity.print;
+  };
+  later.erase(later.begin(), std::ranges::find_if(later, is_own));
+  const std::optional<FoundFile> log = open_found(turn_.key.path);
+  int matches = 0;
+  for (const int64_t begin : find_streams(archive, is_stopped)) {
+    ArchiveReader stream(archive.file, {begin, whole_file.end});
+    const auto has_it = [&](ReadMark mark) { return stream.has_content_of(mark.identity()); };
+    if (stream.has_content_of(file.identity)) {
+      // An empty stream seems to have the text of the next one.
+      const Range before{std::exchange(archive.packed.begin, begin), begin};
+      const ArchiveReader between(archive.file, before);
+      if (matches == 0 || !between.beginning().empty()) ++matches;
+    } else if (matches > 0 && begin < archive.packed.end && !stream.beginning().empty()) {
+      // The log itself is in the archive just before its truncation.
+      if (std::ranges::any_of(later, has_it) ||
+          (log && Head::of(stream.beginning()).matches(log->bytes()) &&
+           is_beginning_of(stream.content(is_stopped), log->bytes())))
+        archive.packed.end = begin;
+    }
+    if (matches > 1 || is_stopped()) return false;
+  }
+  return archive.packed.begin > 0;
 }
 
 // Notes rotated files that can't be opened. Reading continues, since they may stay unreadable.

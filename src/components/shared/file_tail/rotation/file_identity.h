@@ -33,6 +33,16 @@ class Descriptor {
   int descriptor_ = -1;
 };
 
+// A range of byte offsets in a file, excluding `end`.
+struct Range {
+  int64_t begin = 0;
+  int64_t end = 0;
+
+  friend bool operator==(const Range&, const Range&) = default;
+};
+
+inline constexpr Range whole_file = {0, std::numeric_limits<int64_t>::max()};
+
 class ByteSource;
 
 // A non-owning view of the content of an open file, an archive or a string.

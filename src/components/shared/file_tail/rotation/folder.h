@@ -78,6 +78,10 @@ class Folder {
   // has been compressed, and unpack_unread() the files that were never read.
   virtual std::optional<FoundFile> unpack_rest(const KnownFile& file, const FileFilter& is_it) = 0;
   virtual std::vector<Unread> unpack_unread(const Window& window, const UnreadPart& part) = 0;
+  // Works like unpack_rest() for a file that was appended to an older archive.
+  virtual std::optional<FoundFile> unpack_appended(const KnownFile&, const FileFilter&) {
+    return std::nullopt;
+  }
 
   // These functions return the folder's last change time, if known, and the current file time.
   virtual std::optional<int64_t> changed_ns() = 0;

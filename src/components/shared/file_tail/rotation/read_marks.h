@@ -23,14 +23,6 @@ namespace alloy::file_tail {
 // A new file is expected to become a target within this time.
 inline constexpr std::chrono::minutes discovery_time_max{10};
 
-// A range of byte offsets in a file, excluding `end`.
-struct Range {
-  int64_t begin = 0;
-  int64_t end = 0;
-
-  friend bool operator==(const Range&, const Range&) = default;
-};
-
 class ReadMarks;
 
 // A ReadMark refers to the stored read state of one file. Each field is set with a single store

@@ -122,6 +122,7 @@ std::optional<FoundFile> find_rest(const ReadHistory& history, const KnownFile& 
     if (is_recent && is_of_later_file(found, *copy)) return false;
     return !(copy && is_beginning_of(found, copy->bytes())) && is_it(found);
   });
+  if (!unpacked && !copy && !is_wanted) return folder.unpack_appended(file, is_it);
   return unpacked ? std::move(unpacked) : std::move(copy);
 }
 
