@@ -18,6 +18,7 @@ struct LineHold {
 
 struct OfferedLines {
   std::shared_ptr<const std::atomic<SourceState>> state;
+  std::function<bool(SteadyTime)> catch_up;
   Mutex mutex;  // The mutex also guards the `stretches` of the holds.
   std::string_view text GUARDED_BY(mutex);
   const FilePlace* place GUARDED_BY(mutex) = nullptr;
@@ -93,9 +94,11 @@ bool hold_single_line(const DeliveryPointer& batch, std::string_view part,
 }  // namespace
 
 DeliveryPointer make_file_delivery(Delivery::Settled settled,
-                                   std::shared_ptr<const std::atomic<SourceState>> state) {
+                                   std::shared_ptr<const std::atomic<SourceState>> state,
+                                   std::function<bool(SteadyTime)> catch_up) {
   auto lines = std::make_shared<OfferedLines>();
   lines->state = std::move(state);
+  lines->catch_up = std::move(catch_up);
   return make_attached(std::move(settled), {.lines = std::move(lines)});
 }
 
@@ -187,6 +190,11 @@ SourceState source_state(const DeliveryPointer& hold) {
   const LinesAttachment* attachment = attachment_of(hold);
   if (attachment == nullptr) return SourceState::unknown;
   return *attachment->lines->state;
+}
+
+bool catch_up(const DeliveryPointer& hold, SteadyTime time) {
+  const LinesAttachment* attachment = attachment_of(hold);
+  return attachment == nullptr || !attachment->lines->catch_up || attachment->lines->catch_up(time);
 }
 
 bool leave_to_next_run(std::span<const DeliveryPointer> holds, TextEnd end) {

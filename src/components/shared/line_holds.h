@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/clock.h"
 #include "signals/delivery.h"
 
 namespace alloy {
@@ -40,7 +41,8 @@ struct FilePlace {
 
 // Creates the delivery of a batch from a file, whose reader keeps `state` up to date.
 DeliveryPointer make_file_delivery(Delivery::Settled settled,
-                                   std::shared_ptr<const std::atomic<SourceState>> state);
+                                   std::shared_ptr<const std::atomic<SourceState>> state,
+                                   std::function<bool(SteadyTime)> catch_up = {});
 // Makes the lines of such a batch available to hold_line(). The text and the place have to stay
 // valid until detach_held_lines() is called.
 void offer_lines(const DeliveryPointer& batch, std::string_view text, const FilePlace& place);
@@ -75,6 +77,9 @@ void release_holds(std::vector<DeliveryPointer> holds, const DeliveryPointer& ba
 DeliveryPointer with_released(const DeliveryPointer& batch, std::vector<DeliveryPointer> released);
 
 SourceState source_state(const DeliveryPointer& hold);
+// Returns whether the hold's reader has passed on all lines that its log had at this time, which
+// must not be in the future. Otherwise, the reader is asked to do so. Other sources count as done.
+bool catch_up(const DeliveryPointer& hold, SteadyTime time);
 // Tells whether no more lines will come in this run.
 inline bool has_stopped(SourceState state) { return state >= SourceState::paused; }
 

@@ -55,6 +55,14 @@ struct JoinedText {
 // thread-safe.
 template <class Key, class Head>
 class LineJoiner {
+  // A group whose time is up still waits for the lines that its source had by then.
+  struct Overtime {
+    SteadyTime due_at;
+    SteadyTime ends_at;
+    SteadyTime next_check = {};
+    std::optional<SteadyTime> caught_up_at = {};
+  };
+
  public:
   class Group {
    public:
@@ -69,6 +77,7 @@ class LineJoiner {
     size_t parts_ = 0;
     SteadyTime begun_at_;
     SteadyTime grown_at_;
+    std::optional<Overtime> overtime_;
   };
 
   // `memory` is null where there is no budget.
@@ -108,6 +117,7 @@ class LineJoiner {
     has_files_ = has_files_ || source_of(group) != SourceState::unknown;
     if (group.parts_++ == 0) group.begun_at_ = now;
     group.grown_at_ = now;
+    if (group.overtime_ && group.overtime_->due_at != due_at(group)) group.overtime_.reset();
     return !is_full(group);
   }
   // A group can also become full while it waits, if memory gets short.
@@ -139,26 +149,30 @@ class LineJoiner {
     has_files_ = former.has_files_;
   }
 
-  bool is_due(const Group& group, SteadyTime now) const { return due_at(group) <= now; }
+  // Tells whether a part that comes now is too late. One from a file may have been there for long.
+  bool is_due(const Group& group, SteadyTime now) const {
+    return due_at(group) <= now &&
+           (is_full(group) || (!group.overtime_ && source_of(group) == SourceState::unknown));
+  }
   // flush() calls `release(group)`, which must take() the group, for each group that is due or
-  // whose source has stopped. With `has_delayed_lines`, only due groups are released, because the
+  // whose source has stopped. With `delayed_since`, only due groups are released, because the
   // rest of a line may be among the delayed lines. With `is_held_up`, sources have just been
   // refused and couldn't bring the rest, so no time limit counts.
   struct Flush {
     SteadyTime now;
-    bool has_delayed_lines = false;
+    std::optional<SteadyTime> delayed_since = {};  // The oldest delayed line came at this time.
     bool is_held_up = false;
   };
   template <class Release>
   void flush(Flush when, Release release) {
     if (awaits_successor_) return;
-    const auto is_late = [&](const Group& group) {
-      return when.is_held_up ? is_full(group) : is_due(group, when.now);
+    const auto is_late = [&](Group& group) {
+      return is_full(group) || (!when.is_held_up && check_time(group, when));
     };
     const TextEnd end = limits_.has_marked_ends ? TextEnd::missing : TextEnd::unknown;
     for (auto entry = groups_.begin(); entry != groups_.end();) {
       Group& group = entry->second;
-      const bool has_ended = !when.has_delayed_lines && has_stopped(source_of(group));
+      const bool has_ended = !when.delayed_since && has_stopped(source_of(group));
       if (has_ended && leave_to_next_run(group.joined_.deliveries, end)) take(group);
       if (group.parts_ > 0 && (has_ended || is_late(group))) release(group);
       const bool is_over = group.parts_ == 0 && (!limits_.keeps_heads || is_late(group));
@@ -169,12 +183,34 @@ class LineJoiner {
   // Returns the time at which flush() has something to do.
   std::optional<SteadyTime> deadline() const {
     std::optional<SteadyTime> earliest;
-    for (const auto& [key, group] : groups_)
-      earliest = std::min(earliest.value_or(SteadyTime::max()), due_at(group));
+    for (const auto& [key, group] : groups_) {
+      SteadyTime due = due_at(group);
+      if (group.overtime_) due = std::max(due, group.overtime_->next_check);
+      earliest = std::min(earliest.value_or(SteadyTime::max()), due);
+    }
     return earliest;
   }
 
  private:
+  static constexpr Duration held_back_max = std::chrono::minutes(5);
+  static constexpr Duration overtime_interval = std::chrono::milliseconds(20);
+
+  // Returns whether the group has waited long enough. The clock alone can't say so, because the
+  // process may have been paused, or the rest may be on its way.
+  bool check_time(Group& group, const Flush& when) {
+    const SteadyTime due = due_at(group);
+    if (when.now < due) return false;
+    if (when.now == SteadyTime::max() || source_of(group) == SourceState::held_back) return true;
+    if (!group.overtime_) group.overtime_ = Overtime{due, when.now + held_back_max};
+    Overtime& overtime = *group.overtime_;
+    overtime.next_check = when.now + overtime_interval;
+    const std::vector<DeliveryPointer>& holds = group.joined_.deliveries;
+    if (!overtime.caught_up_at && (holds.empty() || catch_up(holds.back(), due)))
+      overtime.caught_up_at = when.now;
+    return when.now >= overtime.ends_at ||
+           (overtime.caught_up_at &&
+            when.delayed_since.value_or(SteadyTime::max()) > *overtime.caught_up_at);
+  }
   static SourceState source_of(const Group& group) {
     const std::vector<DeliveryPointer>& holds = group.joined_.deliveries;
     return holds.empty() ? SourceState::unknown : source_state(holds.back());
@@ -182,7 +218,6 @@ class LineJoiner {
   SteadyTime due_at(const Group& group) const {
     if (is_full(group)) return group.grown_at_;
     // A source under backpressure gets more time, as the rest of the line is probably in its file.
-    constexpr Duration held_back_max = std::chrono::minutes(5);
     if (source_of(group) == SourceState::held_back)
       return group.begun_at_ + std::max(limits_.age_max, held_back_max);
     const SteadyTime quiet = group.grown_at_ + limits_.quiet_max;

@@ -95,6 +95,22 @@ TEST_CASE("a block ends with its file, but not before its delayed lines") {
   CHECK(lines == std::vector<std::string>{"{job=\"t\"} a\nb\nc"});
 }
 
+TEST_CASE("a block waits for its delayed lines beyond max_wait_time") {
+  ProcessFixture process;
+  REQUIRE(process.configure(
+      "stage.limit {\nrate = 0.1\nburst = 1\n}\nstage.multiline { firstline = \"^a\" }"));
+  process.harness.start();
+  REQUIRE(process.send(
+      {"a", "b", "c"},
+      make_file_delivery({}, std::make_shared<std::atomic<SourceState>>(SourceState::open))));
+  std::vector<std::string> lines;
+  REQUIRE(process.harness.wait_until([&] {
+    process.harness.clock().advance(500ms);
+    return !(lines = process.sink->take()).empty();
+  }));
+  CHECK(lines == std::vector<std::string>{"{job=\"t\"} a\nb\nc"});
+}
+
 TEST_CASE("a block waits longer while its file is held back") {
   ProcessFixture process;
   REQUIRE(process.configure("stage.multiline { firstline = \"^a\" }"));

@@ -26,7 +26,8 @@ class Run {
     released.clear();
     suspects = all_suspects = {};
     origin = {};
-    has_delayed_lines = is_held_up = is_copy = false;
+    delayed_since.reset();
+    is_held_up = is_copy = false;
     scratch.reset();
     budget.begin_batch();
     too_costly = 0;
@@ -88,9 +89,10 @@ class Run {
   Suspects suspects;                      // They have brought the line that is in the stages.
   Suspects all_suspects;                  // They have brought the lines of `out`.
   LineOrigin origin;                      // It belongs to the line that is in the stages.
-  bool has_delayed_lines = false;         // In a flush, an earlier stage has kept lines for later.
-  bool is_held_up = false;                // In a flush, the receivers have just refused a batch.
-  bool is_copy = false;                   // These lines are counted on another pass.
+  // In a flush, an earlier stage has kept lines for later, of which the oldest came at this time.
+  std::optional<SteadyTime> delayed_since;
+  bool is_held_up = false;  // In a flush, the receivers have just refused a batch.
+  bool is_copy = false;     // These lines are counted on another pass.
 
  private:
   friend class HeldLine;

@@ -16,11 +16,22 @@ DeliveryPointer DeliveryLedger::begin(Range range) {
         ledger->settle(underway, settlement.refusal.is_permanent ? Delivery::Outcome::delivered
                                                                  : settlement.outcome);
       },
-      {ledger, &state_});
+      {ledger, &state_}, std::bind_front(&DeliveryLedger::catch_up, ledger));
+}
+
+bool DeliveryLedger::catch_up(SteadyTime time) {
+  MutexLock lock(mutex_);
+  if (caught_up_.load() >= time || has_stopped(state_) || !wake_) return true;
+  if (time <= awaited_) return false;
+  awaited_ = time;
+  const auto wake = wake_;
+  lock.unlock();
+  wake();
+  return false;
 }
 
 void DeliveryLedger::settle(Ranges::iterator underway, Delivery::Outcome outcome) {
-  std::function<void()> on_failure;
+  std::function<void()> wake;
   std::vector<std::function<void()>> due;
   {
     const MutexLock lock(mutex_);
@@ -35,12 +46,12 @@ void DeliveryLedger::settle(Ranges::iterator underway, Delivery::Outcome outcome
       if (range.end > committed_) note_delivered(range);
       if (has_notes_) has_notes_ = marks_->trim_delivered(*mark_);
     }
-    if (!failed_.empty()) on_failure = on_failure_;
+    if (!failed_.empty()) wake = wake_;
     while (!when_committed_.empty() && when_committed_.begin()->first <= committed_)
       due.push_back(std::move(when_committed_.extract(when_committed_.begin()).mapped()));
   }
   for (const auto& done : due) done();
-  if (on_failure) on_failure();
+  if (wake) wake();
 }
 
 void DeliveryLedger::when_committed(int64_t end, std::function<void()> done) {
@@ -94,13 +105,13 @@ int64_t DeliveryLedger::committed() const {
 
 void DeliveryLedger::silence() {
   const MutexLock lock(mutex_);
-  on_failure_ = nullptr;
+  wake_ = nullptr;
 }
 
 void DeliveryLedger::abandon() {
   const MutexLock lock(mutex_);
   mark_.reset();
-  on_failure_ = nullptr;
+  wake_ = nullptr;
 }
 
 }  // namespace alloy::file_tail

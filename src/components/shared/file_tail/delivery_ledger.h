@@ -17,15 +17,15 @@ namespace alloy::file_tail {
 // The class is thread-safe.
 class DeliveryLedger : public std::enable_shared_from_this<DeliveryLedger> {
  public:
-  // The ledger keeps `marks` alive. Until silence(), `on_failure` is called from any thread when a
-  // range has to be sent again.
-  DeliveryLedger(std::shared_ptr<ReadMarks> marks, ReadMark mark, std::function<void()> on_failure)
+  // The ledger keeps `marks` alive. Until silence(), `wake` is called from any thread when a
+  // range has to be sent again, or a stage waits for the reader.
+  DeliveryLedger(std::shared_ptr<ReadMarks> marks, ReadMark mark, std::function<void()> wake)
       : marks_(std::move(marks)),
         mark_(mark),
         committed_(mark.offset()),
         end_(committed_),
         has_notes_(!marks_->delivered(mark).empty()),
-        on_failure_(std::move(on_failure)) {}
+        wake_(std::move(wake)) {}
 
   // Starts the delivery of a range, which must follow the last range or lie within a pending one.
   DeliveryPointer begin(Range range);
@@ -37,10 +37,12 @@ class DeliveryLedger : public std::enable_shared_from_this<DeliveryLedger> {
   void when_committed(int64_t end, std::function<void()> done);
   // Tells the stages that hold lines whether more lines may follow.
   void set_source_state(SourceState state) { state_ = state; }
+  // Tells them that all lines which the log had at this time have been passed on.
+  void set_caught_up(SteadyTime time) { caught_up_ = time; }
   // Tells whether everything has been acknowledged.
   bool is_settled() const;
   int64_t committed() const;
-  // Stops further calls of `on_failure`.
+  // Stops further calls of `wake`.
   void silence();
   // Stops updating the mark. Call this before the mark is freed.
   void abandon();
@@ -48,17 +50,20 @@ class DeliveryLedger : public std::enable_shared_from_this<DeliveryLedger> {
  private:
   using Ranges = std::multimap<int64_t, int64_t>;  // Maps begin to end offsets. Ranges may nest.
 
+  bool catch_up(SteadyTime time);
   void settle(Ranges::iterator underway, Delivery::Outcome outcome);
   void note_delivered(Range range) REQUIRES(mutex_);
 
   std::atomic<SourceState> state_ = SourceState::open;
+  std::atomic<SteadyTime> caught_up_ = SteadyTime::min();
   const std::shared_ptr<ReadMarks> marks_;  // It keeps the mark's memory mapped.
   mutable Mutex mutex_;
   std::optional<ReadMark> mark_ GUARDED_BY(mutex_);
   int64_t committed_ GUARDED_BY(mutex_);
   int64_t end_ GUARDED_BY(mutex_);  // The end of the furthest range that was begun.
+  SteadyTime awaited_ GUARDED_BY(mutex_) = SteadyTime::min();
   bool has_notes_ GUARDED_BY(mutex_);
-  std::function<void()> on_failure_ GUARDED_BY(mutex_);
+  std::function<void()> wake_ GUARDED_BY(mutex_);
   Ranges underway_ GUARDED_BY(mutex_);
   Ranges failed_ GUARDED_BY(mutex_);
   std::map<int64_t, std::function<void()>> when_committed_ GUARDED_BY(mutex_);

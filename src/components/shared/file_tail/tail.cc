@@ -79,7 +79,8 @@ Tail::Next Tail::work(ReadBuffers& buffers) {
   }
   if (!is_open_) return {.after = wants_open_ ? hindered_interval : takeover_interval};
   begin_turn();
-  if (turn_.now() < begin_at_) return next(false);
+  const SteadyTime looked_at = turn_.now();
+  if (looked_at < begin_at_) return next(false);
   begin_look();
   const bool had_files = !files_.empty();
   path_.follow();
@@ -94,7 +95,7 @@ Tail::Next Tail::work(ReadBuffers& buffers) {
   const bool has_more =
       !is_paused && (turn_.is_compressed() ? read_archives(buffers) : read_files(buffers));
   turn_.is_behind = has_more || is_refused_ || awaits_unpacking_;
-  announce_end(!turn_.is_behind);
+  announce_end(looked_at);
   finish_files();
   path_.look_back();
   files_.show();
@@ -165,8 +166,9 @@ void Tail::limit_last_read(LogFile& file) {
 
 // Tells stages when to stop waiting for the rest of a line. A rotation doesn't count as an end,
 // because the line may continue in the next file.
-void Tail::announce_end(bool is_all_read) {
+void Tail::announce_end(SteadyTime looked_at) {
   if (files_.empty()) return;
+  const bool is_all_read = !turn_.is_behind;
   const LogFile& last = files_.last();
   const bool is_gone = turn_.is_missing && last.links() == 0 &&
                        last.position() >= last.text_size() &&
@@ -174,8 +176,11 @@ void Tail::announce_end(bool is_all_read) {
   const bool has_ended = is_all_read && (is_gone || last.has_ended());
   is_held_back_ = is_refused_ || (is_held_back_ && !is_all_read);
   const SourceState state = is_held_back_ ? SourceState::held_back : SourceState::open;
-  for (size_t i = 0; i < files_.size(); ++i)
+  for (size_t i = 0; i < files_.size(); ++i) {
     files_[i].ledger()->set_source_state(has_ended ? SourceState::ended : state);
+    if (is_all_read && !turn_.has_news && !last.awaits_check())
+      files_[i].ledger()->set_caught_up(looked_at);
+  }
 }
 
 bool Tail::is_deleted() const {

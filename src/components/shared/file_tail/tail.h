@@ -59,7 +59,7 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
   bool read_file(LogFile& file, ReadBuffers& buffers, int& budget);
   void read_rest(LogFile& file, const LogFile* successor, ReadBuffers& buffers);
   void limit_last_read(LogFile& file);
-  void announce_end(bool is_all_read);
+  void announce_end(SteadyTime looked_at);
   bool is_current(const LogFile& file) const;
   bool is_over(LogFile& file) const;
   bool is_finished(const LogFile& file) const;

@@ -1,7 +1,7 @@
 // Tests that lines arrive once while stages hold some back, and while their target is removed.
 #include <doctest/doctest.h>
 
-#include "components/shared/line_holds.h"
+#include "components/shared/line_joiner.h"
 #include "components/shared/testing/tail_fixture.h"
 
 namespace alloy::file_tail {
@@ -93,6 +93,32 @@ TEST_CASE("what has failed is handed on again once") {
   CHECK(holding.run.read() == "a open b ");
   holding.holder->fail_all();
   CHECK(holding.run.read() == "a open b " + again);
+}
+
+TEST_CASE("after a pause, an open line waits until its reader has looked again") {
+  const TestFolder folder;
+  folder.write("open\n");
+  HoldingRun holding(folder);
+  Run& run = holding.run;
+  run.read();
+  const auto wakes = std::make_shared<int>(0);
+  run.environment.wake = [wakes](const auto&) { ++*wakes; };
+  LineJoiner<int, int> joiner({.quiet_max = 1s, .age_max = 1s}, nullptr);
+  REQUIRE(joiner.append(joiner.open(0),
+                        {.text = "open", .origin = {.parts = holding.holder->holds}},
+                        run.clock.steady()));
+  const auto is_released = [&] {
+    joiner.flush({run.clock.steady()}, [&](auto& group) { joiner.take(group); });
+    return joiner.size() == 0;
+  };
+  run.clock.advance(1h);
+  CHECK_FALSE(is_released());
+  CHECK_FALSE(is_released());
+  CHECK(*wakes == 1);
+  CHECK((joiner.deadline() > run.clock.steady()));
+  SUBCASE("the reader finds nothing") { run.read(); }
+  SUBCASE("the reader hangs") { run.clock.advance(5min); }
+  CHECK(is_released());
 }
 
 TEST_CASE("a log ends with its file or its target, but not with a rotation") {

@@ -13,7 +13,7 @@ JoiningStage::JoiningStage(std::string_view name, JoinLimits limits, StageContex
 }
 
 void JoiningStage::flush(SteadyTime now, Run& run) {
-  joiner_.flush({now, run.has_delayed_lines, run.is_held_up},
+  joiner_.flush({now, run.delayed_since, run.is_held_up},
                 [&](Joiner::Group& group) { release(group, run); });
 }
 

@@ -133,6 +133,7 @@ class WaitingLimitStage final : public Stage {
       held_.front().restore(*line, context_names_, run);
       Suspects suspects = std::move(held_.front().suspects);
       held_.pop_front();
+      arrivals_.pop_front();
       // A later stage may hold the line again.
       const std::vector holds(run.released.begin() + before, run.released.end());
       run.origin = {.parts = holds};
@@ -141,7 +142,7 @@ class WaitingLimitStage final : public Stage {
     }
     if (held_.empty()) return;
     next_ = bucket_.next(now);
-    run.has_delayed_lines = true;
+    run.delayed_since = std::min(run.delayed_since.value_or(now), arrivals_.front());
   }
 
  private:
@@ -151,12 +152,15 @@ class WaitingLimitStage final : public Stage {
     if (held_.empty()) next_ = bucket_.next(now);
     std::vector<DeliveryPointer> holds;
     hold_line(run.delivery, {.parts = run.origin.parts}, holds);
+    // If an allocation fails, no line may be left without a time.
+    arrivals_.resize(held_.size() + 1, now);
     held_.emplace_back(line, Delivery::join(std::move(holds)), run);
   }
 
   TokenBucket bucket_;
   const NameTable& context_names_;
   std::deque<HeldLine> held_;
+  std::deque<SteadyTime> arrivals_;  // The held lines came at these times.
   SteadyTime next_;
 };
 

@@ -425,8 +425,10 @@ void RecordMaker::finish_waiting(const RulesPointer& rules, const Sources* forme
     for (const auto& [path, source] : former != nullptr ? *former : sources_) {
       if (source->text.empty()) continue;
       const SourceState state = source_state(source->parts.back().delivery);
-      const bool is_due =
-          timeout > 0s && now >= source->grown_at + timeout && state != SourceState::held_back;
+      const bool is_due = timeout > 0s && now >= source->grown_at + timeout &&
+                          state != SourceState::held_back &&
+                          (now == SteadyTime::max() ||
+                           catch_up(source->parts.back().delivery, source->grown_at + timeout));
       if (!is_due && now != SteadyTime::max() && !has_stopped(state)) continue;
       std::vector<DeliveryPointer> holds;
       for (const Part& part : source->parts)
