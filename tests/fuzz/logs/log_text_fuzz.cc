@@ -1,4 +1,4 @@
-// Fuzzes the readers of log files: lines in any encoding, and damaged compressed data.
+// Fuzzes the readers of log files: lines in any encoding, damaged archives, and quiet_files.
 #include <cstdlib>
 #include <string>
 #include <string_view>
@@ -8,6 +8,8 @@
 #include "base/text.h"
 #include "components/shared/file_tail/decoding/byte_source.h"
 #include "components/shared/file_tail/decoding/text_encoding.h"
+#include "components/shared/file_tail/quiet_files.h"
+#include "components/shared/file_tail/rotation/read_marks.h"
 
 namespace {
 
@@ -26,12 +28,25 @@ void read_compressed(std::string_view data, alloy::file_tail::Compression compre
   ::close(file);
 }
 
+void restore_quiet_files(std::string_view text) {
+  using namespace alloy::file_tail;
+  const FoundFile file{.path = "a.log", .info = {.size = std::ssize(text)}, .text = text};
+  QuietFiles files;
+  // The first entry gets the key of the file, which a fuzzer wouldn't find.
+  files.restore(std::to_string(ReadMarks::key_of(file.path)) + std::string(text));
+  const int64_t old = files.old_bytes(file, 0).value_or(0);
+  QuietFiles again;
+  again.restore(files.text());
+  if (old < 0 || old > file.info.size || again.text() != files.text()) std::abort();
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace alloy::file_tail;
   std::string_view text(reinterpret_cast<const char*>(data), size);
   if (text.empty()) return 0;
+  restore_quiet_files(text);
   const auto kind = static_cast<unsigned char>(text.front()) % 8;
   text.remove_prefix(1);
   if (kind < 3) {

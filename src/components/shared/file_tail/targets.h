@@ -142,6 +142,7 @@ class TailedTargets {
   void relabel_unmatched(std::vector<PositionKey>& inherited);
   bool awaits_targets() const;
   void note_followed(std::span<const PositionKey> former, const HangingMounts& hanging);
+  bool save_file(const std::string& name, const std::string& text) const;
   void save_route();
   void restore_quiet_files();
   void save_quiet_files();

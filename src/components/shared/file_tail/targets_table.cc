@@ -219,13 +219,20 @@ void TailedTargets::restore_quiet_files() {
   quiet_hash_ = std::hash<std::string>()(text);
 }
 
+bool TailedTargets::save_file(const std::string& name, const std::string& text) const {
+  const auto saved = replace_private_file(options_.data_folder + "/" + name, text);
+  if (!saved)
+    options_.logger.error("error writing a file beside the positions",
+                          {{"file", name}, {"error", saved.error()}});
+  return saved.has_value();
+}
+
 void TailedTargets::save_quiet_files() {
   const MutexLock lock(mutex_);
   if (!quiet_hash_) return;
   const std::string text = options_.table->quiet_files().text();
   const size_t hash = std::hash<std::string>()(text);
-  if (hash != quiet_hash_ && replace_private_file(options_.data_folder + "/quiet_files", text))
-    quiet_hash_ = hash;
+  if (hash != quiet_hash_ && save_file("quiet_files", text)) quiet_hash_ = hash;
 }
 
 void TailedTargets::save_route() {
@@ -239,8 +246,8 @@ void TailedTargets::save_route() {
   // Otherwise, the next start would finish them for this route.
   for (const auto& [key, tail] : retired) leave_rest(*tail);
   lock.lock();
-  if (replace_private_file(options_.data_folder + "/route", *owner)) saved_route_ = *owner;
-  if (replace_private_file(options_.data_folder + "/rules", rules)) saved_rules_ = rules;
+  if (save_file("route", *owner)) saved_route_ = *owner;
+  if (save_file("rules", rules)) saved_rules_ = rules;
 }
 
 // Tells whether a stage of the last run is gone or changed. Earlier releases noted none.
