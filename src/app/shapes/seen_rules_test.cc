@@ -54,6 +54,8 @@ std::string arguments_of(std::string_view type, const std::map<std::string, Valu
       {"otelcol.connector.routing",
        "route {\ncondition = \"true\"\noutput { logs = [route_output_logs] }\n}"},
       {"otelcol.processor.discovery", "targets = []"},
+      {"otelcol.processor.gen_ai_normalizer", "source { name = \"openllmetry\" }"},
+      {"otelcol.processor.tail_sampling", "policy {\nname = \"a\"\ntype = \"always_sample\"\n}"},
       {"otelcol.processor.memory_limiter", "check_interval = \"1s\"\nlimit = \"1GiB\""}};
   return rows[type] + (maskings.contains("forward_to") ? "\nforward_to = [forward_to]" : "") +
          (maskings.contains("output_logs") ? "\noutput { logs = [output_logs] }" : "");
@@ -84,10 +86,15 @@ bool check_input(const ComponentType& type, const Field& input) {
 }  // namespace
 
 TEST_CASE("a source sees the rules behind every component that passes lines on") {
+  // These pass on no lines that their inputs get.
+  const std::set<std::string_view> without_lines = {
+      "database_observability.postgres",   "otelcol.connector.count",
+      "otelcol.connector.host_info",       "otelcol.connector.servicegraph",
+      "otelcol.connector.signaltometrics", "otelcol.connector.spanmetrics",
+      "otelcol.receiver.googlecloudpubsub"};
   size_t checked = 0;
   for (const ComponentType* type : built_in_components()) {
-    // This one only makes metrics of the lines that it receives.
-    if (type->exports == nullptr || type->name == "database_observability.postgres") continue;
+    if (type->exports == nullptr || without_lines.contains(type->name)) continue;
     for (const Field& field : type->exports->fields)
       if (check_input<LogBatch>(*type, field) || check_input<otlp::Batch>(*type, field)) ++checked;
   }

@@ -3,6 +3,7 @@
 #include "components/otelcol/extension/own_metrics/collector_metrics.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/telemetry_builder.h"
+#include "components/shared/outgoing/storage/line_rules.h"
 #include "services/self_metrics.h"
 #include "signals/logs_receiver.h"
 #include "text/json_document.h"
@@ -87,10 +88,12 @@ Texts fields_of_line(std::string_view line, Scratch& scratch) {
   return found;
 }
 
-class Lines final : public ExportedReceiver<LogBatch> {
+class Lines final : public ExportedReceiver<LogBatch>, public outgoing::LineRules {
  public:
   Lines(const Options& options, std::shared_ptr<Outlet> outlet)
-      : ExportedReceiver(options.global_id() + ".receiver"), outlet_(std::move(outlet)) {}
+      : ExportedReceiver(options.global_id() + ".receiver"),
+        LineRules(options.services),
+        outlet_(std::move(outlet)) {}
 
  private:
   Result<> take(const LogBatch& batch) override {
@@ -116,10 +119,12 @@ class Lines final : public ExportedReceiver<LogBatch> {
   const std::shared_ptr<Outlet> outlet_;
 };
 
-class Spans final : public ExportedReceiver<otlp::Batch> {
+class Spans final : public ExportedReceiver<otlp::Batch>, public outgoing::LineRules {
  public:
   Spans(const Options& options, std::shared_ptr<Outlet> outlet)
-      : ExportedReceiver(options.global_id() + ".input"), outlet_(std::move(outlet)) {}
+      : ExportedReceiver(options.global_id() + ".input"),
+        LineRules(options.services),
+        outlet_(std::move(outlet)) {}
 
  private:
   Result<> take(const otlp::Batch& batch) override {
@@ -227,6 +232,8 @@ class OwnTelemetry final : public ComponentWith<Arguments, Exports> {
     const auto* program = options().services.find<Identity>();
     outlet_->resource.set(std::make_shared<const Texts>(
         identity_.attributes(program != nullptr ? *program : Identity())));
+    lines_->announce_rules({}, arguments.output.logs);
+    spans_->announce_rules({}, arguments.output.logs);
     outlet_->outputs.set(arguments.output);
     set_exports({.receiver = lines_, .input = spans_});
     return {};
