@@ -123,7 +123,7 @@ class OpenLines(Story):
 
     def test_a_reload_joins_the_parts_that_an_earlier_stage_has_delayed(self):
         config = STAGES.replace("stage.cri", "stage.limit {{\nrate = 0.001\nburst = 2\n}}\nstage.cri")
-        alloy = self.start(config.replace('"^panic"', '"^"').replace("1h", "50ms"))
+        alloy = self.start(config.replace('"^panic"', '"^"\nmax_lines = 1'))
         with open(self.log, "a") as file:
             file.write("".join(f"2026-01-01T00:00:00Z {line}\n" for line in ("stdout F first", "stderr P a", "stderr F b")))
             file.flush()
