@@ -8,7 +8,7 @@
 #include "app/collector/unchosen_storage.h"
 #include "app/collector_config.h"
 #include "app/commands/commands.h"
-#include "app/program.h"
+#include "app/program/run_program.h"
 #include "app/reference_mask.h"
 #include "app/run_options.h"
 #include "app/version.h"

@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 
 #include "app/commands/commands.h"
-#include "app/program.h"
+#include "app/program/run_program.h"
 #include "app/run_options.h"
 
 namespace alloy::app {

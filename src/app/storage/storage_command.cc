@@ -11,7 +11,7 @@
 #include "app/collector_config.h"
 #include "app/commands/commands.h"
 #include "app/output/text_table.h"
-#include "app/program.h"
+#include "app/program/run_program.h"
 #include "app/reference_mask.h"
 #include "app/storage/component_folders.h"
 #include "app/storage/config_excerpt.h"
