@@ -63,7 +63,7 @@ bool is_queue_file_name(std::string_view name) {
          // These only describe queues: what was finished, where a queue is, the order of endpoints.
          name.ends_with(".finished") || name.ends_with(".storage") || name == "endpoints" ||
          name == "spare" || name.ends_with(".in-hand") || name.ends_with(".withheld") ||
-         name.ends_with(".direct");
+         name.ends_with(".direct") || name == "parked";
 }
 
 Result<uint64_t> count_waiting_items(FileSystem& files, const std::string& folder) {

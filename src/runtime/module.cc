@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "component/load_observer.h"
 #include "component/log_readers.h"
+#include "component/removal_listener.h"
 #include "runtime/lifecycle.h"
 #include "runtime/nodes/component_node.h"
 #include "runtime/nodes/node_failure.h"
@@ -14,6 +15,7 @@
 #include "runtime/reload/update_order.h"
 #include "runtime/singleton_election.h"
 #include "services/tracer.h"
+#include "signals/otlp/consumer.h"
 #include "text/hex.h"
 #include "values/value_size.h"
 
@@ -29,6 +31,20 @@ std::string random_trace_id() {
 ObservedLoad observe_load(const Services& services) {
   if (auto* const readers = services.find<LogReaders>()) readers->announce_load();
   return ObservedLoad(services);
+}
+
+void announce_removal(const Node& node) {
+  for (const std::shared_ptr<Module>& inner : node.modules())
+    if (const StructurePointer inside = inner->structure())
+      for (const Member& member : inside->members) announce_removal(*member.node);
+  if (dynamic_cast<const ComponentNode*>(&node) == nullptr || !may_take_telemetry(node)) return;
+  const Value exports = *node.value();
+  const Value* const input = exports.as_object()->find("input");
+  if (input == nullptr || !input->is_capsule()) return;
+  if (const auto* handle =
+          dynamic_cast<const Handle<Receiver<otlp::Batch>>*>(&*input->as_capsule()))
+    if (auto* const listener = dynamic_cast<RemovalListener*>(handle->target().get()))
+      listener->prepare_removal();
 }
 
 // Tells whether a component that may be getting telemetry may lead it elsewhere from now on.
@@ -118,6 +134,9 @@ Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
   forget_shut_nodes(*next);
 
   const ObservedLoad observed = observe_load(environment_.options.services);
+  if (previous != nullptr)
+    for (const Member& member : previous->members)
+      if (next->find(*member.node) == nullptr) announce_removal(*member.node);
   bool may_pass = false;
   const bool is_outermost = options_.id == environment_.options.id;
   if (is_outermost) environment_.load_budget.begin_load();
@@ -328,6 +347,7 @@ Task<Outcome> Module::evaluate_with_lifecycle(NodePointer node, BlockContext con
       request_evaluation_of_all();
       co_return Outcome();
     }
+    if (!runs) announce_removal(*node);
     node->toggle_switch();
   }
   if (!runs) {

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "component/removal_listener.h"
+#include "components/otelcol/shared/exporting/exporter.h"
 #include "components/otelcol/shared/processing/flow_signal.h"
 #include "components/otelcol/shared/processing/processor.h"
 #include "components/otelcol/shared/processing/queued_outputs.h"
@@ -176,13 +178,15 @@ class BatchProcessor final : public Processor<Arguments> {
     const OutputArguments& output = arguments.output;
     const std::array consumers = {&output.traces, &output.metrics, &output.logs};
     for (size_t i = 0; i < queues_.size(); ++i) {
-      SignalQueue::Settings settings = settings_for_outputs(*consumers[i]);
+      SignalQueue::Settings settings = settings_for_outputs(*consumers[i], options().global_id());
       settings.queue.queue_size = requests_max;
       settings.queue.batch = {.flush_timeout = arguments.timeout,
                               .min_size = arguments.send_batch_size,
                               .max_size = arguments.send_batch_max_size};
       settings.client_keys = keys;
       queues_[i]->configure(std::move(settings));
+      const MutexLock lock(mutex_);
+      next_[i].assign(consumers[i]->begin(), consumers[i]->end());
     }
     return {};
   }
@@ -191,6 +195,16 @@ class BatchProcessor final : public Processor<Arguments> {
     TaskGroup tasks(options().executor.any());
     for (const auto& queue : queues_) tasks.spawn(queue->run(stop));
     co_await tasks.join();
+  }
+
+  void prepare_removal() {
+    MutexLock lock(mutex_);
+    const auto next = next_;
+    lock.unlock();
+    for (const otlp::Signal signal : otlp::all_signals)
+      for (const auto& each : next[static_cast<size_t>(signal)])
+        if (const auto exporter = std::dynamic_pointer_cast<ExporterInput>(each.lock()))
+          exporter->await_backlog_of(options().global_id(), signal);
   }
 
   bool joins_all() const { return !has_groups_; }
@@ -227,6 +241,7 @@ class BatchProcessor final : public Processor<Arguments> {
   std::array<std::unique_ptr<SignalQueue>, otlp::signal_count> queues_;
   std::atomic<bool> has_groups_ = false;
   Mutex mutex_;
+  std::array<std::vector<std::weak_ptr<Consumer>>, otlp::signal_count> next_ GUARDED_BY(mutex_);
   otlp::ClientKeys keys_ GUARDED_BY(mutex_);
   std::set<size_t> groups_ GUARDED_BY(mutex_);  // Their hashes.
   size_t groups_max_ GUARDED_BY(mutex_) = 0;
@@ -242,6 +257,7 @@ template <>
 class ProcessorInput<processor_batch::BatchProcessor> final : public JoiningConsumer,
                                                               public otlp::ReadsClient,
                                                               public LeadsToDestinations,
+                                                              public RemovalListener,
                                                               public outgoing::LineRules {
  public:
   ProcessorInput(std::shared_ptr<processor_batch::BatchProcessor> processor,
@@ -254,6 +270,7 @@ class ProcessorInput<processor_batch::BatchProcessor> final : public JoiningCons
   }
   Result<> receive(const otlp::Batch& batch) override { return processor_->receive_input(batch); }
   otlp::ClientKeys client_keys() const override { return processor_->client_keys(); }
+  void prepare_removal() override { processor_->prepare_removal(); }
   bool joins_all() const override { return processor_->joins_all(); }
   outgoing::OutputIdentity destinations(otlp::Signal signal) const override {
     return processor_->destinations(signal);

@@ -38,6 +38,9 @@ class ExporterInput final : public ExportedReceiver<otlp::Batch>,
   // In these two, the destination gets the component's name.
   void announce(outgoing::DestinationIdentity next) const;
   void configure(SignalQueue::Settings settings);
+  void await_backlog_of(const std::string& processor_id, otlp::Signal signal) {
+    queues_[static_cast<size_t>(signal)]->await_backlog_of(processor_id);
+  }
   // Refuses all others from now on, and has no metrics of their queues; at first all are taken.
   void take_only(std::initializer_list<otlp::Signal> signals);
   Task<> run(StopToken stop);

@@ -49,21 +49,31 @@ void note_if_direct(queue::FileSystem& files, const queue::Log& log, const std::
   }
 }
 
-bool take_over_removed_batches(const outgoing::QueueContext& context,
-                               const outgoing::QueuePlace& exporter, otlp::Signal signal,
-                               const std::string& key, QueueStore& store) {
-  if (context.dry_run != nullptr || context.stored->sends_by_command()) return false;
-  bool has_moved = false;
+std::vector<outgoing::QueuePlace> find_removed_batches(const outgoing::QueueContext& context,
+                                                       const outgoing::QueuePlace& exporter,
+                                                       otlp::Signal signal,
+                                                       const std::string& key) {
+  if (context.dry_run != nullptr || context.stored->sends_by_command()) return {};
+  std::vector<outgoing::QueuePlace> found;
   const auto any_batch =
       std::filesystem::path(exporter.component).replace_filename("otelcol.processor.batch.");
   for (const std::string& component : context.stored->relatives_of(any_batch)) {
     const outgoing::QueuePlace place{component, fmt::format("batch/{}", otlp::name_of(signal))};
-    bool is_left = false;
     context.stored->if_unclaimed(place.own(), [&] {
-      is_left = contains(QueueStore::peek_reader_keys(*context.files, place.own()), key);
+      if (contains(QueueStore::peek_reader_keys(*context.files, place.own()), key))
+        found.push_back(place);
     });
+  }
+  return found;
+}
+
+bool take_over_removed_batches(const outgoing::QueueContext& context,
+                               const outgoing::QueuePlace& exporter, otlp::Signal signal,
+                               const std::string& key, QueueStore& store) {
+  bool has_moved = false;
+  for (const outgoing::QueuePlace& place : find_removed_batches(context, exporter, signal, key)) {
     // A processor with a new label goes on by itself.
-    if (!is_left || context.stored->has_new_owner(place, key)) continue;
+    if (context.stored->has_new_owner(place, key)) continue;
     Result<uint64_t> items = 0;
     context.stored->if_unclaimed(place.own(), [&] {
       QueueStore batch({place.own(),
@@ -76,10 +86,10 @@ bool take_over_removed_batches(const outgoing::QueueContext& context,
     });
     if (!items) {
       context.logger.warn("can't take over the data of a removed processor",
-                          {{"folder", component}, {"err", items.error()}});
+                          {{"folder", place.component}, {"err", items.error()}});
     } else if (*items > 0) {
       context.logger.info("going on with the data of a removed processor",
-                          {{"folder", component}, {"items", *items}});
+                          {{"folder", place.component}, {"items", *items}});
     }
     has_moved |= !items || *items > 0;
   }

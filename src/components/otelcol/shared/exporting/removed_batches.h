@@ -11,6 +11,21 @@ namespace alloy::otelcol {
 void note_if_direct(queue::FileSystem& files, const queue::Log& log, const std::string& key,
                     std::string_view output_name);
 
+// While this exists, what the thread passes on comes from the queue of this processor.
+class PassingProcessor {
+ public:
+  explicit PassingProcessor(std::string_view id) { id_ = id; }
+  ~PassingProcessor() { id_ = {}; }
+  static std::string_view id() { return id_; }
+
+ private:
+  static inline thread_local std::string_view id_;  // The caller owns the text.
+};
+
+// Returns the queues of batch processors that have this reader and no owner.
+std::vector<outgoing::QueuePlace> find_removed_batches(const outgoing::QueueContext& context,
+                                                       const outgoing::QueuePlace& exporter,
+                                                       otlp::Signal signal, const std::string& key);
 // Is called at the end of a load. Returns true if the store may have got further logs.
 bool take_over_removed_batches(const outgoing::QueueContext& context,
                                const outgoing::QueuePlace& exporter, otlp::Signal signal,

@@ -125,6 +125,12 @@ void SignalQueue::configure(Settings settings) {
   std::swap(settings_, settings);
   gauges_->capacity = static_cast<double>(settings_.queue.queue_size);
   set_outputs(outputs);
+  // Sources may start before the load ends, so a processor of an earlier run is awaited too.
+  if (has_new_destination && context_.stored != nullptr && context_.stored->is_loading() &&
+      can_inherit())
+    for (auto& place :
+         find_removed_batches(context_, options_.place, options_.signal, outlets_.front().key))
+      leaving_.push_back(std::move(place.component));
   // Senders read this without the lock, and the former ones must have been stopped by then.
   destinations_version_ = version;
   std::exchange(reconfigured_, StopSource()).request_stop();
@@ -198,19 +204,35 @@ void SignalQueue::settle(outgoing::Settling step) {
   measure();
 }
 
+// An exporter that gives up on its backend would drop what the processor has kept.
+bool SignalQueue::can_inherit() const {
+  return settings_.sender && !settings_.destinations && !is_stopping_ && settings_.queue.enabled &&
+         !settings_.queue.wait_for_result && settings_.retry.enabled;
+}
+
+void SignalQueue::await_backlog_of(std::string processor_id) {
+  const MutexLock lock(mutex_);
+  leaving_.push_back(std::move(processor_id));
+}
+
 void SignalQueue::succeed_removed_batches() {
   const MutexLock lock(mutex_);
-  // An exporter that gives up on its backend would drop what the processor has kept.
-  if (!settings_.queue.enabled || settings_.queue.wait_for_result || !settings_.retry.enabled)
-    return;
-  if (!settings_.sender || settings_.destinations || is_stopping_ ||
-      !take_over_removed_batches(context_, options_.place, options_.signal, outlets_.front().key,
-                                 *queue_.store()))
-    return;
-  // New records go to a new log, behind those that have come.
-  if (batcher_) batcher_->close_all();
-  open_log();
+  if (can_inherit() && take_over_removed_batches(context_, options_.place, options_.signal,
+                                                 outlets_.front().key, *queue_.store())) {
+    // New records go to a new log, behind those that have come.
+    if (batcher_) batcher_->close_all();
+    open_log();
+  }
+  end_parking();
   measure();
+}
+
+void SignalQueue::end_parking() {
+  leaving_.clear();
+  if (outlets_.empty() || !queue_.store()->has_parked()) return;
+  if (batcher_) batcher_->close_all();
+  queue_.store()->unpark();
+  open_log();
 }
 
 std::vector<outgoing::DurableQueue::Output> SignalQueue::outputs_of(
@@ -403,6 +425,7 @@ Task<> SignalQueue::serve(StopToken stop) {
   {
     const MutexLock lock(mutex_);
     is_stopping_ = true;
+    end_parking();
     if (batcher_) batcher_->close_all();
   }
   co_await queue_.end_run(outgoing::Sender::drain_time_default);

@@ -73,6 +73,9 @@ class SignalQueue final : private RecordResults {
   void configure(Settings settings);
   bool replaces_tenant(const Settings& settings) const;
   void follow_replacement();
+  // Until the end of the load, only what this batch processor passes on is sent. All other data is
+  // parked, since it may be newer than the backlog that the processor leaves.
+  void await_backlog_of(std::string processor_id);
   otlp::ClientKeys client_keys() const;
   // Only for a queue with a sender.
   outgoing::OutputIdentity destinations() const;
@@ -114,6 +117,7 @@ class SignalQueue final : private RecordResults {
   enum class Share : unsigned char { first, further };
   void add(const otlp::Batch& batch, std::string_view client, Share share = Share::first)
       REQUIRES(mutex_);
+  std::shared_ptr<queue::Log> parking_log() REQUIRES(mutex_);
   std::string client_of(const otlp::Batch& batch) const REQUIRES(mutex_);
   bool waits_for_result(const otlp::Batch& batch) const REQUIRES(mutex_);
   void send_unqueued(const otlp::Batch& batch, size_t output) REQUIRES(mutex_);
@@ -132,7 +136,9 @@ class SignalQueue final : private RecordResults {
   bool follow(Graph graph) REQUIRES(mutex_);
   bool is_replacement(const Settings& settings) const REQUIRES(mutex_);
   void settle(outgoing::Settling step);
+  bool can_inherit() const REQUIRES(mutex_);
   void succeed_removed_batches();
+  void end_parking() REQUIRES(mutex_);
   std::vector<outgoing::DurableQueue::Output> outputs_of(const Settings& settings) const;
   void set_outputs(const std::vector<outgoing::DurableQueue::Output>& outputs) REQUIRES(mutex_);
   void open_place(const Settings& settings);
@@ -159,7 +165,8 @@ class SignalQueue final : private RecordResults {
   std::shared_ptr<queue::Log> log_ GUARDED_BY(mutex_);
   std::shared_ptr<outgoing::WriteBehind> write_behind_ GUARDED_BY(mutex_);
   std::unique_ptr<Batcher> batcher_ GUARDED_BY(mutex_);
-  bool is_synced_ GUARDED_BY(mutex_) = false;  // As the batcher knows it.
+  bool is_synced_ GUARDED_BY(mutex_) = false;            // As the batcher knows it.
+  std::vector<std::string> leaving_ GUARDED_BY(mutex_);  // See await_backlog_of().
   std::deque<Blocked> blocked_ GUARDED_BY(mutex_);
   size_t blocked_bytes_ GUARDED_BY(mutex_) = 0;
   // The key is the log and the sequence.

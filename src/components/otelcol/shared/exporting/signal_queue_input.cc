@@ -2,10 +2,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/contains.h"
 #include "base/protobuf.h"
 #include "components/otelcol/shared/batches/batcher.h"
 #include "components/otelcol/shared/exporting/queue_bypass.h"
 #include "components/otelcol/shared/exporting/queue_room.h"
+#include "components/otelcol/shared/exporting/removed_batches.h"
 #include "components/otelcol/shared/exporting/resource_groups.h"
 #include "components/otelcol/shared/exporting/signal_queue.h"
 #include "components/shared/outgoing/write_behind.h"
@@ -124,7 +126,8 @@ Result<> SignalQueue::check_room(const otlp::Batch& batch) {
   const bool is_first_in_line = blocked_.empty() || &batch == &blocked_.front().batch;
   const bool is_beyond_size = batch.delivery && batch.delivery->admit() == Admit::beyond_size;
   if (!is_first_in_line && !is_beyond_size) return fail("sending queue is full", ErrorKind::full);
-  TRY(check_memory(*log_, batch.encoded.size()));
+  const auto parking = parking_log();
+  TRY(check_memory(parking ? *parking : *log_, batch.encoded.size()));
   if (!is_beyond_size && !check_size(settings_.queue, measure(), batch)) {
     // Tenants that are down mustn't use up the size for the others.
     queue::ReaderStats of_others;
@@ -211,10 +214,18 @@ void SignalQueue::add_by_place(const otlp::Batch& batch, const std::string& clie
   }
 }
 
+// Returns null if what this thread brings may be sent at once.
+std::shared_ptr<queue::Log> SignalQueue::parking_log() {
+  const bool waits = !leaving_.empty() || queue_.store()->has_parked();
+  if (!waits || !can_inherit() || contains(leaving_, PassingProcessor::id())) return nullptr;
+  return queue_.store()->park(outlets_.front().key);
+}
+
 void SignalQueue::add(const otlp::Batch& batch, std::string_view client, Share share) {
   const QueueRecord content{client, batch.encoded};
   const bool is_awaited = waits_for_result(batch);
-  if (settings_.queue.batch) {
+  const auto parking = parking_log();
+  if (settings_.queue.batch && !parking) {
     // Such data joins no other of its sender, and must keep its place in the order.
     const bool is_withheld = otlp::without_withheld(client) != client;
     if (is_withheld) batcher_->close_all();
@@ -231,15 +242,16 @@ void SignalQueue::add(const otlp::Batch& batch, std::string_view client, Share s
       !is_awaited && (delivery || (batch.is_stored && !queue_.is_synced()));
   queue::RecordInfo info = queue_record_info(batch.items, batch.encoded.size());
   info.counts[record_further_count] = share == Share::further ? 1 : 0;
-  const uint64_t sequence =
-      write_behind_->add({.info = info,
-                          .head = queue_record_head(content),
-                          .body = {&batch.encoded, 1},
-                          .memory = has_own_memory(batch) ? batch.memory : nullptr,
-                          .delivery = delivery,
-                          .wait = !may_stay_in_memory ? not_at_all
-                                  : batch.is_stored   ? longer
-                                                      : briefly});
+  const auto writer =
+      parking ? std::make_shared<outgoing::WriteBehind>(parking, context_.clock) : write_behind_;
+  const uint64_t sequence = writer->add({.info = info,
+                                         .head = queue_record_head(content),
+                                         .body = {&batch.encoded, 1},
+                                         .memory = has_own_memory(batch) ? batch.memory : nullptr,
+                                         .delivery = delivery,
+                                         .wait = !may_stay_in_memory ? not_at_all
+                                                 : batch.is_stored   ? longer
+                                                                     : briefly});
   otlp::Batch noted = batch;
   if (!is_awaited) noted.delivery = nullptr;
   note_record(sequence, noted);

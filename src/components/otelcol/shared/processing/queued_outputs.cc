@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "components/otelcol/shared/exporting/removed_batches.h"
+
 namespace alloy::otelcol {
 namespace {
 
@@ -15,8 +17,10 @@ constexpr int64_t sends_at_once = 16;
 // Passes requests on, and notes if the last one only went to full queues whose backends are down.
 class WatchedOutput final : public Consumer, public LeadsToDestinations {
  public:
-  explicit WatchedOutput(ConsumerPointer next) : next_(std::move(next)) {}
+  WatchedOutput(ConsumerPointer next, std::string processor_id)
+      : next_(std::move(next)), processor_id_(std::move(processor_id)) {}
   Result<> receive(const otlp::Batch& batch) override {
+    const PassingProcessor passing(processor_id_);
     TRY(next_->receive(batch));
     is_dead_end_ =
         batch.delivery->admit() == Admit::beyond_size && !batch.delivery->has_moving_queue();
@@ -29,14 +33,15 @@ class WatchedOutput final : public Consumer, public LeadsToDestinations {
 
  private:
   const ConsumerPointer next_;
+  const std::string processor_id_;
   std::atomic<bool> is_dead_end_ = false;
 };
 
 // Sends by passing on to one of the next components.
 class OutputSender final : public RequestSender {
  public:
-  explicit OutputSender(ConsumerPointer next)
-      : next_(std::make_shared<WatchedOutput>(std::move(next))) {}
+  OutputSender(ConsumerPointer next, const std::string& processor_id)
+      : next_(std::make_shared<WatchedOutput>(std::move(next), processor_id)) {}
   Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
     auto refusal = co_await deliver(next_, request.as_stored_batch(), std::move(stop), request.kept,
                                     std::move(request.taken), request.admit);
@@ -57,7 +62,8 @@ class OutputSender final : public RequestSender {
 
 }  // namespace
 
-SignalQueue::Settings settings_for_outputs(const std::vector<ConsumerPointer>& consumers) {
+SignalQueue::Settings settings_for_outputs(const std::vector<ConsumerPointer>& consumers,
+                                           const std::string& processor_id) {
   SignalQueue::Settings settings{
       .queue = {.num_consumers = sends_at_once},
       .retry = {.initial_interval = 20ms, .max_interval = 1s, .max_elapsed_time = 0s},
@@ -70,7 +76,7 @@ SignalQueue::Settings settings_for_outputs(const std::vector<ConsumerPointer>& c
     if (const int count = ++seen[name]; count > 1 || name.empty())
       name += fmt::format("#{}", count);
     settings.outputs.push_back(
-        {std::move(name), std::make_shared<OutputSender>(consumer),
+        {std::move(name), std::make_shared<OutputSender>(consumer, processor_id),
          [consumer](otlp::Signal signal) { return destinations_of(*consumer, signal); }});
   }
   return settings;

@@ -9,6 +9,7 @@
 namespace alloy::otelcol {
 
 // Each output gets the batches in order and at its own pace, and none is ever given up.
-SignalQueue::Settings settings_for_outputs(const std::vector<ConsumerPointer>& consumers);
+SignalQueue::Settings settings_for_outputs(const std::vector<ConsumerPointer>& consumers,
+                                           const std::string& processor_id = {});
 
 }  // namespace alloy::otelcol

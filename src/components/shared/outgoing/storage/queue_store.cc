@@ -14,6 +14,10 @@
 namespace alloy::outgoing {
 namespace {
 
+constexpr const char* parked_mark = "/parked";
+// So many numbers stay free for the logs that come before a parked one.
+constexpr uint64_t parking_gap = 1000;
+
 struct LogName {
   uint64_t number = 0;
   uint64_t encoding = 0;
@@ -78,6 +82,8 @@ Result<> QueueStore::open() {
     if (name.folder == options_.folder && log->reader_keys().empty())
       log->add_reader(released_exporter_key);
     queue::recover_open_batches(*log, files, options_.logger, options_.finish);
+    if (files.open(name.folder + parked_mark, queue::OpenMode::read_only))
+      parked_from_ = std::min(parked_from_.load(), name.number);
     add({name.number, name.encoding, std::move(log)});
   }
   return {};
@@ -119,7 +125,9 @@ queue::Log::Options QueueStore::options_of(uint64_t number, uint64_t encoding) c
 uint64_t QueueStore::next_number() const {
   const auto now =
       static_cast<uint64_t>(std::max<int64_t>(to_unix_milliseconds(options_.clock.wall()), 0));
-  return std::max(now, entries_.empty() ? 0 : entries_.back().number + 1);
+  const auto end = std::ranges::lower_bound(entries_, parked_from_.load(), {}, &Entry::number);
+  return std::max(std::min(now, parked_from_ - parking_gap),
+                  end == entries_.begin() ? 0 : std::prev(end)->number + 1);
 }
 
 void QueueStore::add(Entry entry) {
@@ -222,7 +230,7 @@ bool QueueStore::suits(const Entry& entry, const std::vector<std::string>& keys)
     if (!contains(keys, key)) return false;
   }
   for (const Entry& other : entries_) {
-    if (other.number <= entry.number) continue;
+    if (other.number <= entry.number || other.number >= parked_from_) continue;
     for (const std::string& key : other.log->reader_keys()) {
       if (contains(keys, key)) return false;
     }
@@ -238,7 +246,7 @@ QueueStore::LogPointer QueueStore::assign(uint64_t encoding, const std::vector<s
       if (entry.log->has_lost_reader(key)) entry.log->add_reader(key);
   LogPointer chosen;
   for (const Entry& entry : entries_) {
-    if (entry.encoding != encoding) continue;
+    if (entry.encoding != encoding || entry.number >= parked_from_) continue;
     // A reader that has moved on and has nothing left here doesn't require a new log.
     for (const std::string& key : entry.log->reader_keys()) {
       const bool is_through = entry.log->reader_stats(key).records_pending == 0;
@@ -253,6 +261,26 @@ QueueStore::LogPointer QueueStore::assign(uint64_t encoding, const std::vector<s
   }
   for (const std::string& key : keys) chosen->add_reader(key);
   return chosen;
+}
+
+QueueStore::LogPointer QueueStore::park(const std::string& key) {
+  const MutexLock lock(mutex_);
+  const uint64_t last = entries_.empty() ? 0 : entries_.back().number;
+  if (last >= parked_from_ && entries_.back().log->has_reader(key)) return entries_.back().log;
+  if (!has_parked()) parked_from_ = std::max(next_number(), last + parking_gap);
+  const uint64_t number = std::max(parked_from_.load(), last + 1);
+  LogPointer log = queue::Log::open_anyway(options_of(number, 0));
+  (void)options_.files->open(log->folder() + parked_mark, queue::OpenMode::create);
+  add({number, 0, log});
+  log->add_reader(key);
+  return log;
+}
+
+void QueueStore::unpark() {
+  const MutexLock lock(mutex_);
+  for (const Entry& entry : entries_)
+    (void)options_.files->remove(entry.log->folder() + parked_mark);
+  parked_from_ = UINT64_MAX;
 }
 
 Result<> QueueStore::prepare(uint64_t encoding) {
@@ -277,7 +305,8 @@ std::vector<QueueStore::LogPointer> QueueStore::queues_of(const std::string& key
   std::vector<LogPointer> queues;
   for (const bool is_current : {false, true})
     for (const Entry& entry : entries_)
-      if (contains(current_, entry.log) == is_current && entry.log->has_reader(key))
+      if (contains(current_, entry.log) == is_current && entry.number < parked_from_ &&
+          entry.log->has_reader(key))
         queues.push_back(entry.log);
   return queues;
 }

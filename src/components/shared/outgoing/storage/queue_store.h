@@ -5,6 +5,7 @@
 // come from another folder is such an older log too.
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <set>
@@ -60,6 +61,11 @@ class QueueStore {
   // newest for each of them, and otherwise a new one. All of them get a reader there. If its folder
   // can't be made, the log keeps its records in memory; see Log::check_folder().
   LogPointer assign(uint64_t encoding, const std::vector<std::string>& keys);
+  // Returns a log for records that must wait for a backlog which is yet to come. Until unpark(),
+  // also after a crash, it sorts behind all other logs, and queues_of() leaves it out.
+  LogPointer park(const std::string& key);
+  bool has_parked() const { return parked_from_ != UINT64_MAX; }
+  void unpark();
   // Makes sure that there is a log with this encoding. It stays until the next set_current().
   Result<> prepare(uint64_t encoding);
   // Sets the logs that still get records. Others are deleted when they have no more readers.
@@ -91,7 +97,8 @@ class QueueStore {
   bool suits(const Entry& entry, const std::vector<std::string>& keys) const REQUIRES(mutex_);
 
   const Options options_;
-  Result<> unopened_;  // Only open() sets it.
+  Result<> unopened_;                               // Only open() sets it.
+  std::atomic<uint64_t> parked_from_ = UINT64_MAX;  // The number of the first parked log.
   mutable Mutex mutex_;
   std::vector<Entry> entries_ GUARDED_BY(mutex_);  // The entries are sorted by number.
   std::vector<LogPointer> current_ GUARDED_BY(mutex_);
