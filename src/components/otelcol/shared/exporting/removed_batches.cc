@@ -27,8 +27,12 @@ Result<uint64_t> move_if_direct(queue::FileSystem& files, QueueStore& batch, con
     return 0;
   const uint64_t own = number_of(outgoing::destinations_of_reader(key).front());
   for (const auto& log : logs) {
-    for (const queue::Withheld& each : log->withheld_by(key))
+    std::vector<queue::Withheld> withheld = log->withheld_by(key);
+    for (const queue::Withheld& each : withheld)
       if (each.destination == own) log->pass_over(key, each.until);
+    // This alias matches no mark. An exporter only adds aliases to a log that has some.
+    withheld.push_back({own ^ (uint64_t{1} << 63), log->end()});
+    log->withhold(key, std::move(withheld));
     for (const std::string& other : log->reader_keys())
       if (other != key) outgoing::SharedBacklogs({}, {key}).withhold_from_others(*log, other);
   }

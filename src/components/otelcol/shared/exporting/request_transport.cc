@@ -8,6 +8,7 @@
 #include "base/protobuf.h"
 #include "components/otelcol/shared/exporting/cut_to_size.h"
 #include "components/otelcol/shared/exporting/queue_record.h"
+#include "components/shared/outgoing/storage/shared_backlogs.h"
 #include "wire/otlp_json.h"
 
 namespace alloy::otelcol {
@@ -50,9 +51,22 @@ std::string without_tokens(std::string_view json) {
 }
 
 // A record may already be withheld from some destinations by a queue further up.
-std::shared_ptr<const otlp::ClientContext> client_of_record(
-    std::string_view encoded, const std::vector<uint64_t>& withheld_from) {
+std::shared_ptr<const otlp::ClientContext> client_of_record(std::string_view encoded,
+                                                            std::vector<uint64_t> withheld_from,
+                                                            const RecordResults& queue) {
   auto stored = otlp::decode_client(encoded);
+  if (withheld_from.empty()) return stored;
+  for (const uint64_t present : queue.destination_numbers()) {
+    const auto was_its_number = [&](uint64_t number) {
+      return number != present && contains(withheld_from, outgoing::alias_of(number, present));
+    };
+    using outgoing::copy_mark_of;
+    for (const uint64_t mark : stored ? stored->withheld_from : std::vector<uint64_t>()) {
+      if (was_its_number(mark)) withheld_from.push_back(present);
+      if (was_its_number(copy_mark_of(mark))) withheld_from.push_back(copy_mark_of(present));
+    }
+    std::erase_if(withheld_from, [&](auto each) { return outgoing::is_alias_for(each, present); });
+  }
   if (withheld_from.empty()) return stored;
   auto client = std::make_shared<otlp::ClientContext>(stored ? *stored : otlp::ClientContext());
   std::ranges::copy(withheld_from, std::back_inserter(client->withheld_from));
@@ -86,10 +100,13 @@ RequestTransport::RequestTransport(Options options) : options_(std::move(options
 
 Task<outgoing::Answer> RequestTransport::send(Attempt attempt, StopToken stop) const {
   using Verdict = outgoing::Answer::Verdict;
+  const QueueRecord content = decode_queue_record(*attempt.record);
+  const bool may_be_withheld =
+      !options_.is_exporter || otlp::without_withheld(content.client) != content.client;
   std::optional<std::vector<uint64_t>> withheld_from;
   if (options_.results.follow_destinations())
-    withheld_from = !options_.is_exporter && attempt.withheld_from ? attempt.withheld_from()
-                                                                   : std::vector<uint64_t>();
+    withheld_from = may_be_withheld && attempt.withheld_from ? attempt.withheld_from()
+                                                             : std::vector<uint64_t>();
   if (!withheld_from) {
     co_await sleep_for(load_poll, stop);
     co_return outgoing::Answer{.verdict = Verdict::again_at_once};
@@ -101,9 +118,9 @@ Task<outgoing::Answer> RequestTransport::send(Attempt attempt, StopToken stop) c
   // A sender with new arguments begins anew, unless the backend would get something twice.
   if (progress.sender.lock() != options_.sender && !progress.has_finished_parts()) progress = {};
   progress.sender = options_.sender;
-  const QueueRecord content = decode_queue_record(*attempt.record);
-  const auto client = client_of_record(
-      options_.withholds ? content.client : otlp::without_withheld(content.client), *withheld_from);
+  const auto client =
+      client_of_record(options_.withholds ? content.client : otlp::without_withheld(content.client),
+                       *withheld_from, options_.results);
   // Such a record has come from a removed processor.
   if (options_.is_exporter && client && contains(client->withheld_from, options_.destination))
     co_return outgoing::Answer{.verdict = Verdict::delivered, .was_not_sent = true};

@@ -26,6 +26,8 @@ class RecordResults {
   // Is called before each attempt, which is left out if this asks the sender to stop. Returns false
   // while a load has changed where the outputs lead, and may not be through with that.
   virtual bool follow_destinations() = 0;
+  // Returns the outgoing::number_of() of all present destinations.
+  virtual std::vector<uint64_t> destination_numbers() const = 0;
   virtual Waiter waiter_of(const queue::Record& record) const = 0;
   // The record, or a part of it, is given up. Returns true if its source has it and tries again.
   virtual bool refused(const queue::Record& record, const Refusal& refusal) = 0;

@@ -350,6 +350,13 @@ outgoing::OutputIdentity SignalQueue::destinations() const {
   return settings_.outputs.front().destinations(options_.signal);
 }
 
+std::vector<uint64_t> SignalQueue::destination_numbers() const {
+  std::vector<uint64_t> numbers;
+  const MutexLock lock(mutex_);
+  for (const auto& each : destinations_) numbers.push_back(number_of(each));
+  return numbers;
+}
+
 // Updates the metrics. Returns what waits for the output that is furthest ahead.
 queue::ReaderStats SignalQueue::measure() {
   std::optional<queue::ReaderStats> shortest;

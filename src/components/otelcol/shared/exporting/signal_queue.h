@@ -132,6 +132,7 @@ class SignalQueue final : private RecordResults {
   void give_back();
 
   bool follow_destinations() override;
+  std::vector<uint64_t> destination_numbers() const override;
   enum class Graph : unsigned char { may_be_changing, complete };
   bool follow(Graph graph) REQUIRES(mutex_);
   bool is_replacement(const Settings& settings) const REQUIRES(mutex_);

@@ -1,6 +1,8 @@
 #include "components/shared/outgoing/storage/shared_backlogs.h"
 
 #include <algorithm>
+#include <functional>
+#include <utility>
 
 #include "base/contains.h"
 #include "components/shared/outgoing/storage/owners.h"
@@ -30,6 +32,22 @@ std::set<uint64_t> numbers_in(const std::string& key) {
   for (const DestinationIdentity& each : destinations_of_reader(key))
     numbers.insert(number_of(each));
   return numbers;
+}
+
+struct Renumbering {
+  uint64_t from;
+  uint64_t to;
+};
+// Adds aliases for all numbers that a destination has had in a former reader.
+void add_aliases(const queue::Log& log, const std::string& former, Renumbering change,
+                 std::vector<queue::Withheld>& withheld) {
+  std::vector<queue::Withheld> known = log.withheld_by(former);
+  std::erase_if(known,
+                [&](const auto& each) { return !is_alias_for(each.destination, change.from); });
+  if (log.position_of(former) != log.end()) known.push_back({change.from, log.end()});
+  for (const auto& [number, until] : known)
+    if (const uint64_t alias = alias_of(number, change.to); alias != change.to)
+      withheld.push_back({alias, until});
 }
 
 // Returns the destinations of the readers that aren't among the `unchanged` ones.
@@ -96,7 +114,15 @@ SharedBacklogs::SharedBacklogs(const std::vector<std::string>& former,
 
 std::vector<queue::Withheld> SharedBacklogs::withheld_by(
     const queue::Log& log, const std::string& heir, const std::vector<std::string>& former) const {
-  if (next_.empty()) return {};
+  std::vector<queue::Withheld> withheld;
+  if (next_.empty()) {
+    // An exporter only has marks in the log that it has got from a removed processor.
+    const auto from = numbers_in(former.front());
+    const auto to = numbers_in(heir);
+    if (from.size() == 1 && to.size() == 1 && !log.withheld_by(former.front()).empty())
+      add_aliases(log, former.front(), {*from.begin(), *to.begin()}, withheld);
+    return withheld;
+  }
   std::map<uint64_t, Cursor> until;
   std::map<std::string, std::set<uint64_t>> former_numbers;
   Cursor slowest = log.position_of(heir);
@@ -104,7 +130,10 @@ std::vector<queue::Withheld> SharedBacklogs::withheld_by(
   for (const std::string& key : former) {
     former_numbers[key] = numbers_in(key);
     slowest = earlier_of(slowest, log.position_of(key));
-    for (const queue::Withheld& each : log.withheld_by(key)) until[each.destination] = each.until;
+    for (const queue::Withheld& each : log.withheld_by(key))
+      if (std::ranges::none_of(former_numbers[key],
+                               std::bind_front(is_alias_for, each.destination)))
+        until[each.destination] = each.until;
   }
   // Earlier releases numbered a destination without its further owners.
   for (const DestinationIdentity& each : destinations_of_reader(heir))
@@ -121,11 +150,15 @@ std::vector<queue::Withheld> SharedBacklogs::withheld_by(
     Cursor first = first_owed(log, heir, number);
     for (auto [each, end] = predecessors_.equal_range(number); each != end; ++each)
       for (const auto& [key, numbers] : former_numbers)
-        if (numbers.contains(each->second))
+        if (numbers.contains(each->second)) {
           first = earlier_of(first, first_owed(log, key, each->second));
+          add_aliases(log, key, {each->second, number}, withheld);
+        }
     until[number] = first;
   }
-  std::vector<queue::Withheld> withheld;
+  // Several former readers may bring the same alias.
+  for (const auto& [alias, cursor] : std::exchange(withheld, {}))
+    if (cursor.sequence > until[alias].sequence) until[alias] = cursor;
   for (const auto& [number, cursor] : until)
     if (cursor.sequence > slowest.sequence) withheld.push_back({number, cursor});
   return withheld;

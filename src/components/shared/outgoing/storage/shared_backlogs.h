@@ -16,6 +16,16 @@
 
 namespace alloy::outgoing {
 
+// Records may bring marks from a queue further up, and those keep the number that a destination had
+// then. So a reader lists an alias among what it withholds when a destination gets another number,
+// as with a new address or token. An alias consists of a half of each number.
+constexpr uint64_t alias_of(uint64_t former, uint64_t present) {
+  return (former & ~uint64_t{UINT32_MAX}) | (present & UINT32_MAX);
+}
+constexpr bool is_alias_for(uint64_t entry, uint64_t present) {
+  return entry != present && alias_of(entry, present) == entry;
+}
+
 class SharedBacklogs {
  public:
   enum class Content : unsigned char { metrics, other };
