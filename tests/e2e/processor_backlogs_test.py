@@ -1,5 +1,6 @@
 """Data that waits in a processor keeps to its tenant and to its own pipeline."""
 import collections
+import concurrent.futures
 import gzip
 import re
 import signal
@@ -107,6 +108,43 @@ class RemovedBatch(Processors):
         self.client.send(1)
         self.assertEqual(self.check_arrivals(dict.fromkeys(("one", "two/a"), self.client.acknowledged)), 0)
 
+    def check_points_during_reload(self, is_killed):
+        asked, answers = threading.Event(), threading.Event()
+
+        class Slow(Quiet):
+            def do_POST(self):
+                self.rfile.read(int(self.headers["Content-Length"]))
+                asked.set()
+                answers.wait()
+                self.answer(200, b"", "application/x-protobuf")
+        # The reload lasts until this removed exporter has its answer.
+        self.client, other = Client("points"), Client("logs")
+        slow = exporter("slow", f"http://{self.enter(Server(Slow)).address}") + other.receiver(f"{FORK}.slow")
+        self.addCleanup(answers.set)
+        self.start(self.config([BATCH]) + slow + processor(FORK, "slow", "logs", [f"{EXPORTER}.slow"]))
+        self.client.send(ITEMS)
+        other.send(1)
+        eventually(asked.is_set)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            pool.submit(self.alloy.reload, self.config([]))
+            eventually(lambda: re.search(f"node exited.*{BATCH}", self.alloy.log()), what="the processor to stop")
+            self.backend.status = 200
+            eventually(lambda: self.flow("waiting", f"{EXPORTER}.e") + self.flow("waiting", f"{EXPORTER}.f") == 0)
+            self.client.send(2)
+            if is_killed:
+                self.alloy.kill()
+                self.alloy.start()
+            answers.set()
+        eventually(lambda: self.flow("waiting") == 0, what="room in both queues")
+        self.client.send(1)
+        self.assertEqual(self.check_arrivals(dict.fromkeys(("one", "two/a"), self.client.acknowledged)), 0)
+
+    def test_points_that_arrive_during_the_reload_follow_its_backlog(self):
+        self.check_points_during_reload(is_killed=False)
+
+    def test_they_also_follow_it_after_a_kill_during_the_reload(self):
+        self.check_points_during_reload(is_killed=True)
+
     def test_its_backlog_skips_no_processor(self):
         self.store_backlog(BATCH)
         self.reload(self.config([BATCH]).replace(f"{EXPORTER}.f.input", f"{FORK}.p.input")
@@ -115,7 +153,7 @@ class RemovedBatch(Processors):
         eventually(lambda: self.alloy.metric_sum("alloy_storage_unowned_items") == ITEMS - 2, what="the report")
         self.check_arrivals({"one": self.client.acknowledged, "two/a": self.client.acknowledged[:2]})
 
-    def test_a_new_tenant_gets_nothing_that_was_withheld_from_it(self):
+    def check_withheld(self, site, *changes):
         self.client, early = Client("points"), Client("points")
         front = early.receiver(f"{BATCH}.front") + block(BATCH, "front", 'timeout = "1h"\n' + output("metrics", [f"{BATCH}.p.input"]))
         self.start(self.config([BATCH]) + front)
@@ -130,10 +168,24 @@ class RemovedBatch(Processors):
         aside.rename(self.alloy.storage / f"{BATCH}.front")
         self.reload(self.config([BATCH], "b") + front)
         eventually(lambda: f"{BATCH}.front" not in self.listed(), what="the front to be empty")
-        self.restart(self.config([], "b"))
-        self.backend.status = 200
+        # No exporter gets beyond its first request, so the withheld point stays in its queue.
+        for step, (chain, path) in enumerate(changes, 1):
+            self.alloy.kill()
+            self.backend.status = 200 if step == len(changes) else SILENCE
+            text = self.config(chain, "b").replace(SMALL_QUEUE, f"{SMALL_QUEUE}\nnum_consumers = 1")
+            self.alloy.config_path.write_text(text.replace("/two", f"/{path}"))
+            self.alloy.start()
         eventually(lambda: early.acknowledged[0] in self.backend.taken["one"] and self.flow("waiting") == 0, what="all items")
-        self.assertEqual(self.backend.taken["two/b"], self.client.acknowledged[1:])
+        self.assertEqual(self.backend.taken[f"{site}/b"], self.client.acknowledged[1:])
+
+    def test_a_new_tenant_gets_nothing_that_was_withheld_from_it(self):
+        self.check_withheld("two", ([], "two"))
+
+    def test_data_stays_withheld_at_new_addresses(self):
+        self.check_withheld("four", ([BATCH], "three"), ([BATCH], "two"), ([BATCH], "three"), ([BATCH], "four"))
+
+    def test_inherited_data_stays_withheld_at_new_addresses(self):
+        self.check_withheld("four", ([], "two"), ([], "three"), ([], "four"))
 
 
 class Tenants(Processors):
