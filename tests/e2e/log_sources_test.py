@@ -138,6 +138,13 @@ class LogSources(Story):
         self.assertIn('{app="real", via="tcp"}', self.sink.labels)
         self.assertIn('{app="real", via="udp"}', self.sink.labels)
 
+    def test_the_warning_about_unparsed_syslog_names_the_sender_and_the_text(self):
+        text = "<14>1 - h app 1 - [main thread] started " + "x" * 100
+        with socket.create_connection(("127.0.0.1", self.ports["tcp"]), source_address=("127.0.0.2", 0)) as sender:
+            sender.sendall(text.encode() + b"\n")
+        self.arrived(text)
+        eventually(lambda: f'sender=127.0.0.2 text="{text[:100]}"' in self.alloy.log(), what="the warning")
+
     def test_syslog_over_tls(self):
         context = ssl.create_default_context(cafile=self.certificate.cert)
         with socket.create_connection(("127.0.0.1", self.ports["tls"])) as plain:

@@ -134,7 +134,9 @@ TEST_CASE_FIXTURE(Fixture, "a message that is nearly right goes on as it is, wit
            "2026-12-27T04:00:00Z h app 1 - [main thread] started",
            "2026-12-27T04:00:00+0100 h app 1 - - text", "2026-12-27T04:00:00Z büro app 1 - - text",
            R"(- h app 1 - [a@1 x="1"][a@1 x="2"] text)", "- h  app 1 - - text",
-           "- h " + std::string(60, 'a') + " 1 - - text"}) {
+           "- h " + std::string(60, 'a') + " 1 - - text", "2026-12-27T04:00:00 h app 1 - - text",
+           "- h app 1 " + std::string(40, 'i') + " - text",
+           "- h app 1 - [a@1 " + std::string(40, 'n') + R"(="1"] text)"}) {
     stream += "<14>1 " + rest + "\n";
     expected.push_back(R"({syslog_unparsed="true"} <14>1 )" + rest);
   }
@@ -180,6 +182,18 @@ TEST_CASE_FIXTURE(Fixture, "a message that has only structured data is its own t
   listen_somewhere();
   send("<14>1 - h - - - [a@1 k=\"v\"]\n");
   CHECK(has({R"({hostname="h"} <14>1 - h - - - [a@1 k="v"])"}));
+}
+
+TEST_CASE_FIXTURE(Fixture, "a header alone is counted, and goes on if empty messages are allowed") {
+  Lines expected = {R"({hostname="h"} next)"};
+  SUBCASE("by default") { listen_somewhere(); }
+  SUBCASE("allowed") {
+    listen_somewhere("rfc5424_allow_empty_msg = true");
+    expected.insert(expected.begin(), R"({hostname="h"} )");
+  }
+  send("<14>1 - h - - - -\n<14>1 - h - - - - next\n");
+  CHECK(has(expected));
+  CHECK(syslog.metric("loki_source_syslog_empty_messages_total") == 1);
 }
 
 TEST_CASE_FIXTURE(Fixture, "entries that are refused come again, not twice to anybody") {
