@@ -41,6 +41,9 @@ class Filelog(log_files_test.LogFiles):
         return Alloy(self.folder, CONFIG.format(folder=self.folder, pattern=pattern, url=self.sink.url),
                      args=("--stability.level=public-preview",))
 
+    def from_the_end(self, config):
+        return config.replace('"beginning"', '"end"')
+
     def test_an_archive_that_is_unfinished_or_lacks_the_last_line_repeats_nothing(self):
         log, archive = self.folder / "logs/a.log", self.folder / "logs/a.log.1.gz"
         log.write_text("first\n")

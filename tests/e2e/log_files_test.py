@@ -45,6 +45,9 @@ class LogFiles(Story):
     def alloy(self, pattern="*.log"):
         return Alloy(self.folder, CONFIG.format(folder=self.folder, pattern=pattern, url=self.sink.url))
 
+    def from_the_end(self, config):
+        return config.replace("  file_match", "  tail_from_end = true\n  file_match")
+
     def writers(self, count):
         return [LogWriter(self.folder / "logs" / f"{i}.log", seed=i) for i in range(count)]
 
@@ -66,6 +69,31 @@ class LogFiles(Story):
                 action(writer)
             also(i)
             time.sleep(0.02)
+
+    def test_a_start_at_the_end_leaves_out_a_rotated_file_that_is_compressed_later(self):
+        [writer] = self.writers(1)
+
+        def rotate_as_the_kubelet():
+            for plain in list(writer.path.parent.glob("0.log.*[0-9]")):
+                draft = pathlib.Path(f"{plain}.tmp")
+                draft.write_bytes(gzip.compress(plain.read_bytes()))
+                draft.rename(f"{plain}.gz")
+                plain.unlink()
+            writer.path.rename(f"{writer.path}.20260101-{len(writer.lines):06}")
+            writer.append(100)
+
+        writer.append(100)
+        rotate_as_the_kubelet()
+        alloy = self.alloy()
+        alloy.config_path.write_text(self.from_the_end(alloy.config_path.read_text()))
+        self.enter(alloy)
+        eventually(lambda: writer.append(1) or self.sink.lines, what="reading to begin")
+        first = max(200, writer.lines.index(self.sink.bodies[0][0]))
+        for step in (lambda: writer.append(100), rotate_as_the_kubelet, rotate_as_the_kubelet):
+            step()
+            eventually(lambda: writer.lines[-1] in self.sink.lines, what="the new lines")
+        self.assertEqual(alloy.stop(), 0)
+        self.assertEqual(self.sink.lines, collections.Counter(writer.lines[first:]))
 
     def test_a_log_that_another_component_asks_for_is_no_rotated_file(self):
         logs = self.folder / "logs"
