@@ -123,6 +123,46 @@ class KubernetesLogs(Story):
         self.all_arrived()
 
 
+class InheritedPositions(Story):
+    PODLOGS = """
+loki.source.podlogs "pods" {{
+  forward_to = [loki.write.out.receiver]
+  client {{ api_server = "{api}" }}
+}}
+""" + CONFIG[CONFIG.index('loki.write "out"'):]
+    LOG = [f"2026-01-01T00:00:00.{fraction}Z {number}\n"
+           for number, fraction in enumerate(("100000000", "123456789", "123456789", "123457000"))]
+    # Grafana Alloy stores microseconds (kubetail/tailer.go). Earlier releases add the count of lines at the exact time.
+    POSITIONS = {"cursor-d/grafana:c:u-grafana": "1767225600123456",
+                 "cursor-d/earlier:c:u-earlier": "1767225600123456",
+                 "cursor-exact-cursor-d/earlier:c:u-earlier": "1767225600123456789+1"}
+
+    def test_kubernetes_goes_on_after_grafana_alloy_and_earlier_releases(self):
+        self.check(CONFIG, "loki.source.kubernetes.pods", "loki.source.kubernetes.pods")
+
+    def test_podlogs_goes_on_after_grafana_alloy_and_earlier_releases(self):
+        self.check(self.PODLOGS, "loki.source.podlogs.pods", "d/all")
+
+    def check(self, config, component, job):
+        api, sink = self.enter(KubernetesApi()), self.enter(LogSink())
+        api.put("/api/v1/namespaces", "d")
+        del api.objects["/api/v1/namespaces"]["d"]["metadata"]["namespace"]
+        api.put("/apis/monitoring.grafana.com/v1alpha2/podlogs", "all", spec={"selector": {}, "namespaceSelector": {}})
+        for pod in ("grafana", "earlier"):
+            api.logs[pod] = [line.replace(" ", f" {pod} ") for line in self.LOG]
+            api.add_pod(pod)
+        positions = self.folder / "storage" / component / "positions.yml"
+        positions.parent.mkdir(parents=True)
+        positions.write_text("positions:\n" + "".join(
+            f"""  ? path: {path}\n    labels: '{{instance="d/{path.split("-")[-1]}:c", job="{job}"}}'\n  : "{value}"\n"""
+            for path, value in self.POSITIONS.items()))
+        alloy = self.enter(Alloy(self.folder, config.format(api=api.url, sink=sink.url)))
+        expected = {"grafana 3\n": 1, "earlier 2\n": 1, "earlier 3\n": 1}
+        eventually(lambda: not sink.missing(expected), what="the unread lines")
+        self.assertEqual(alloy.stop(), 0)
+        self.assertEqual(sink.lines, expected)
+
+
 class CollectorEvents(Story):
     CONFIG = """
 otelcol.receiver.k8s_events "all" {{
