@@ -25,6 +25,23 @@ UNDER_WAY = 2
 # The backend has noted the last request of a killed agent within so many seconds.
 LAST_REQUEST = 1
 WRITER = 'loki.write "w" {\nendpoint {\nurl = "%s"\nbatch_wait = "200ms"\n}\n}\n'
+NAMED_CONTAINERS = """
+discovery.docker "d" {
+  host = "unix:///run/docker.sock"
+  %s
+}
+discovery.relabel "d" {
+  targets = discovery.docker.d.targets
+  rule {
+    source_labels = ["__meta_docker_container_name"]
+    target_label  = "name"
+  }
+}
+loki.source.docker "d" {
+  host       = "unix:///run/docker.sock"
+  targets    = discovery.relabel.d.output
+  forward_to = [loki.write.w.receiver]
+}"""
 # It prints three lines and its last words, and fails twice.
 CRASHING = "echo >> /kept/runs; n=$(wc -l < /kept/runs); for i in a b c; do echo $n $i; done; " \
            "printf \"$n fatal\"; [ $n = 3 ]"
@@ -267,23 +284,7 @@ class Docker(ContainerStory):
         self.addCleanup(output_of, "docker", "rm", "--force", name)
 
     def test_each_line_arrives_once_through_a_restart(self):
-        alloy = self.enter(Alloy(self.folder, WRITER % self.backend.url + """
-            discovery.docker "d" {
-              host             = "unix:///run/docker.sock"
-              refresh_interval = "2s"
-            }
-            discovery.relabel "d" {
-              targets = discovery.docker.d.targets
-              rule {
-                source_labels = ["__meta_docker_container_name"]
-                target_label  = "name"
-              }
-            }
-            loki.source.docker "d" {
-              host       = "unix:///run/docker.sock"
-              targets    = discovery.relabel.d.output
-              forward_to = [loki.write.w.receiver]
-            }"""))
+        alloy = self.enter(Alloy(self.folder, WRITER % self.backend.url + NAMED_CONTAINERS % 'refresh_interval = "2s"'))
         stay = "; sleep 999"
         self.container("terminal", "printf x; yes é | head -n 15000 | tr -d '\\n'; echo" + stay, "--tty")
         dots = "head -c 2500000 /dev/zero | tr '\\0' ."
@@ -306,21 +307,30 @@ class Docker(ContainerStory):
         eventually(lambda: self.backend.count("!", name="/huge"), 5, "the end of the huge line", step=1)
         self.assertEqual(self.backend.count(".", name="/huge"), 5000000)
 
+    def test_each_line_arrives_through_two_kills(self):
+        # The logs outlast the time around the kills, in which copies are excused.
+        logs = {"steady": (300, 100), "wide": (3, 40000)}
+        rotation = ("--log-opt=max-size=200k", "--log-opt=max-file=60")
+        for name, (each, width) in logs.items():
+            self.container(name, counting(25, each, width) + "; sleep 999", *rotation)
+        self.container("open", f"head -c 20000 /dev/zero | tr '\\0' '#' >&2; {counting(25, 1, 1)}; echo >&2; sleep 999")
+        self.container("leaving", "echo first; until [ -e /over ]; do sleep 0.1; done; echo last")
+        alloy = self.enter(Alloy(self.folder, WRITER % self.backend.url + NAMED_CONTAINERS % ""))
+        for arrived in (2400, 4800):
+            eventually(lambda: len(self.backend.lines(name="/steady")) > arrived, what="lines", step=0.3)
+            alloy.kill()
+            self.kills.append(time.monotonic())
+            if len(self.kills) == 2:
+                output_of("docker", "exec", "--detach", "leaving", "touch", "/over")
+                output_of("docker", "wait", "leaving")
+            alloy.start()
+        for name, (each, width) in logs.items():
+            self.check(counted(25 * each, width), name="/" + name)
+        self.check(counted(25, 1) + ["#" * 20000], name="/open")
+        self.check(["first", "last"], name="/leaving")
+
     def test_long_lines_arrive_once_through_rotations_and_a_removal(self):
-        self.enter(Alloy(self.folder, WRITER % self.backend.url + """
-            discovery.docker "d" { host = "unix:///run/docker.sock" }
-            discovery.relabel "d" {
-              targets = discovery.docker.d.targets
-              rule {
-                source_labels = ["__meta_docker_container_name"]
-                target_label  = "name"
-              }
-            }
-            loki.source.docker "d" {
-              host       = "unix:///run/docker.sock"
-              targets    = discovery.relabel.d.output
-              forward_to = [loki.write.w.receiver]
-            }"""))
+        self.enter(Alloy(self.folder, WRITER % self.backend.url + NAMED_CONTAINERS % ""))
         script = counting(8, 7, 40000) + "; until [ -e /over ]; do sleep 0.1; done; echo last; sleep 0.1"
         drivers = ("local", "json-file")
         for driver in drivers:
