@@ -5,10 +5,11 @@ import collections
 import contextlib
 import os
 import random
+import re
 import threading
 import time
 
-from log_torture import COMPRESSIONS, HEADERS, WORKER_LINE, WORKER_NAME, TortureWriter
+from log_torture import COMPRESSIONS, HEADERS, WORKER_NAME, TortureWriter
 
 NUMBERED = "app.{count}.log"
 # Apache's rotatelogs writes to such a file from the start, and the log is a hard link to it.
@@ -36,6 +37,32 @@ HABITS = {
 Habits = collections.namedtuple("Habits", HABITS)
 
 
+class Worker(TortureWriter):
+    """Writes another log with its neighbour's header. Its name would be a rotated one under other habits."""
+
+    def __init__(self, neighbour, seed, sink):
+        super().__init__(neighbour.path.parent, 1000 + neighbour.index, seed, sink, WORKER_NAME)
+        sink.workers[neighbour.index] = self.index
+        self.habits = neighbour.habits
+        self.is_target = self.habits.reach != "by a link"
+
+    def create(self):
+        """The file appears with its first line."""
+
+    def other_names(self):
+        return None
+
+    def actions(self):
+        return {self.append: 1}
+
+    def append(self):
+        with open(self.path, "a") as file:
+            if file.tell() == 0 and self.habits.header:
+                self.headers += 1
+                file.write(self.habits.header + "\n")
+            file.write(self.make_lines(1) if self.is_target else "a line of the worker\n")
+
+
 class HabitWriter(TortureWriter):
 
     def __init__(self, root, index, seed, sink):
@@ -57,6 +84,8 @@ class HabitWriter(TortureWriter):
             self.target.symlink_to(f"../pods/{index}/app.log")
         elif reach == "by two names":
             (folder / "current.log").symlink_to("app.log")
+        has_worker = self.habits.company == "a worker" and self.habits.names != NUMBERED
+        self.worker = Worker(self, seed, sink) if has_worker else None
         self.offset = 0
         self.copied_time = None
         self.is_busy = self.is_ending = False
@@ -88,12 +117,9 @@ class HabitWriter(TortureWriter):
         self.headers += bool(self.habits.header)
         self.write(self.habits.header and self.habits.header + "\n")
 
-    def write_as_worker(self):
-        """Writes another log with the same header. Its name would be a rotated one under other habits."""
-        with open(self.path.with_name(WORKER_NAME), "a") as file:
-            if file.tell() == 0 and self.habits.header:
-                file.write(self.habits.header + "\n")
-            file.write(WORKER_LINE + "\n")
+    def other_names(self):
+        names = (self.habits.names.format(count=n + 1, date=n) for n in range(len(self.rotated) + 1))
+        return f"({'|'.join(map(re.escape, names))})({re.escape(self.habits.ending)})?"
 
     def append(self):
         self.write(self.make_lines(self.random.randint(1, self.habits.lines_max)))
@@ -106,8 +132,8 @@ class HabitWriter(TortureWriter):
 
     def live(self):
         while True:
-            if self.habits.company == "a worker" and self.habits.names != NUMBERED:
-                self.write_as_worker()
+            if self.worker:
+                self.worker.act()
                 yield "work"
             for _ in range(self.random.randint(1, 3)):
                 self.append()

@@ -4,9 +4,11 @@ A line contains the name of its file and its number there, and its remaining tex
 them. So the sink recognizes each line, and notices lines that are torn or made up."""
 import bz2
 import collections
+import dataclasses
 import gzip
 import hashlib
 import itertools
+import math
 import os
 import pathlib
 import random
@@ -17,11 +19,12 @@ import threading
 import time
 
 from http_targets import Quiet, Server, sink
+from peers import http
 
 LINE = re.compile(r"file (\d+) line (\d+) (x*)\Z")
 # Each file of some logs begins with one of these.
 HEADERS = ("time,level,text", "column," * 200)
-WORKER_NAME, WORKER_LINE = "app.77.log", "a line of the worker"
+WORKER_NAME = "app.77.log"
 
 
 def line_of(index, number):
@@ -35,18 +38,41 @@ def zstd_frame(data):
 
 
 COMPRESSIONS = {".gz": gzip.compress, ".bz2": bz2.compress, ".zst": zstd_frame}
-Arrival = collections.namedtuple("Arrival", "time body")
+# `body` and `content` are hashes. A request that is recovered after a kill may have its entries in another body.
+Arrival = collections.namedtuple("Arrival", "time body content run")
+# A header has no number. `request` is the content of its Arrival.
+Entry = collections.namedtuple("Entry", "file number read_at labels request")
+
+
+@dataclasses.dataclass
+class Run:
+    """Describes one process of alloy."""
+    ended_at: float = math.inf
+    is_killed: bool = False
+    last_body: bytes = b""  # The sink may have refused this request.
+
+
+def entries_of(body):
+    """Yields the labels, the timestamp and the line of each entry of a push request."""
+    for _, stream in sink.fields(sink.snappy_uncompress(body)):
+        parts = list(sink.fields(stream))
+        labels = dict(parts)[1].decode()
+        for entry in (dict(sink.fields(content)) for part, content in parts if part == 2):
+            stamp = dict(sink.fields(entry[1]))
+            yield labels, stamp[1] * 10**9 + stamp.get(2, 0), entry.get(2, b"").decode()
 
 
 class TortureSink(Server):
     """Accepts pushes, fails on demand, and records when each line arrived."""
 
-    def __init__(self, files):
-        self.arrivals = [{} for _ in range(files)]  # {number of a line: [number of a request]}
+    def __init__(self):
+        self.arrivals = collections.defaultdict(collections.Counter)  # {number of a file: {number of a line: count}}
         self.requests = []
+        self.entries = []  # A request that comes again adds none.
+        self.runs = [Run()]
         self.strange = []  # The lines that no writer has written.
-        self.labels = [set() for _ in range(files)]  # The labels under which each file has arrived.
-        self.headers = collections.defaultdict(list)  # {number of a file: [number of a request]}
+        self.labels = collections.defaultdict(set)  # The labels under which each file has arrived.
+        self.workers = {}  # {number of a file: number of the worker's file beside it}
         self.mode = "ok"
         self.lock = threading.Lock()
         outer = self
@@ -54,8 +80,13 @@ class TortureSink(Server):
         class Handler(Quiet):
             protocol_version = "HTTP/1.1"
 
+            def do_GET(self):
+                self.answer(200, b"")
+
             def do_POST(self):
                 body = self.rfile.read(int(self.headers["Content-Length"]))
+                run = run_of[self.connection]
+                outer.runs[run].last_body = hashlib.md5(body).digest()
                 mode = outer.mode
                 if mode.isdigit():
                     return self.answer(int(mode), b"not now")
@@ -64,13 +95,19 @@ class TortureSink(Server):
                 if mode in ("reset", "silent"):
                     self.close_connection = True
                     return self.connection.close()
-                outer.take(body)
+                outer.take(body, run)
                 if mode == "slow":
                     time.sleep(0.3)
                 self.send_response(204)
                 self.end_headers()
 
+        def note_run(connection, _):
+            run_of[connection] = len(self.runs) - 1
+            return True
+
+        run_of = {}
         super().__init__(Handler)
+        self.httpd.verify_request = note_run
         # The test kills clients, so their connections may break.
         self.httpd.handle_error = lambda *_: None
 
@@ -78,24 +115,32 @@ class TortureSink(Server):
     def url(self):
         return f"http://{self.address}/loki/api/v1/push"
 
-    def take(self, body):
-        streams = sink.decode_push_request(body)
+    def end_run(self, is_killed):
+        # Connections are accepted in order, so all of this run's have been when the answer comes.
+        assert http(self.url, timeout=120)[0] == 200
+        self.runs[-1].ended_at, self.runs[-1].is_killed = time.time_ns(), is_killed
+        self.runs.append(Run())
+
+    def take(self, body, run):
+        entries = list(entries_of(body))
+        content = hash(tuple(sorted(entries)))
         with self.lock:
-            request = len(self.requests)
-            self.requests.append(Arrival(time.monotonic(), hashlib.md5(body).digest()))
-            for labels, lines in streams:
-                for line in lines:
-                    match = LINE.match(line)
-                    known = match and line == line_of(int(match[1]), int(match[2]))
-                    if f'/{WORKER_NAME}"' in labels and line in (WORKER_LINE, *HEADERS):
-                        continue  # The worker's log is a target of its own here.
-                    if known:
-                        self.labels[int(match[1])].add(labels)
-                        self.arrivals[int(match[1])].setdefault(int(match[2]), []).append(request)
-                    elif line in HEADERS:
-                        self.headers[int(re.search(r"/(?:logs|all)/(\d+)", labels)[1])].append(request)
-                    else:
-                        self.strange.append((labels, line[:100]))
+            is_new = all(request.content != content for request in self.requests)
+            self.requests.append(Arrival(time.monotonic(), hashlib.md5(body).digest(), content, run))
+            for labels, read_at, line in entries if is_new else ():
+                match = LINE.match(line)
+                if match and line == line_of(int(match[1]), int(match[2])):
+                    file, number = int(match[1]), int(match[2])
+                elif line in HEADERS and (folder := re.search(r"/(?:logs|all)/(\d+)", labels)):
+                    file, number = int(folder[1]), None
+                    if f'/{WORKER_NAME}"' in labels:
+                        file = self.workers.get(file, file)
+                else:
+                    self.strange.append((labels, line[:100]))
+                    continue
+                self.labels[file].add(labels)
+                self.entries.append(Entry(file, number, read_at, labels, content))
+                self.arrivals[file][number] += 1
 
 
 class TortureWriter:
@@ -114,13 +159,23 @@ class TortureWriter:
         self.arrivals = sink.arrivals[index]
         self.written_at = []
         self.headers = 0
-        self.header_arrivals = sink.headers[index]
-        self.again = []  # The lines that arrived twice without a reason, and when.
+        self.again = []  # The lines that arrived twice without a reason, and the runs that have read them.
         self.events = []
         # Whether rotated files are named by a date instead of a number.
         self.has_dates = index % 3 == 2
         self.rotations = 0
+        self.create()
+
+    def create(self):
         self.path.touch()
+
+    def other_names(self):
+        """Returns a pattern for the other names that the log's files have in its folder."""
+        return re.escape(self.path.name) + r"(\.\d\d?(\.gz)?|-2024\d{6}|\.tmp~)"
+
+    def are_in_one_file(self, first, last):
+        return all(action in ("append", "append_in_halves", "write_beside", "work")
+                   for _, action, begin, end, *_ in self.events if first < end and begin <= last)
 
     def actions(self):
         """Returns the actions of this writer with their weights."""
@@ -149,7 +204,7 @@ class TortureWriter:
 
     def make_lines(self, count):
         begin = len(self.written_at)
-        self.written_at += [time.monotonic()] * count
+        self.written_at += [time.time_ns()] * count
         return "".join(line_of(self.index, begin + i) + "\n" for i in range(count))
 
     def append(self):
@@ -249,7 +304,7 @@ class TortureWriter:
 
     def missing(self):
         lines = [n for n in range(len(self.written_at)) if n not in self.arrivals]
-        return lines + ["header"] * (self.headers - len(self.header_arrivals))
+        return lines + ["header"] * (self.headers - self.arrivals[None])
 
 
 class LogrotateWriter(TortureWriter):
@@ -357,7 +412,9 @@ class Paths:
 class Tormentor:
     """Stops or kills alloy, starts it again, and makes the sink fail, until it is told to stop."""
 
-    def __init__(self, alloy, sink, seed, sink_modes=("503", "500", "429", "reset", "silent", "slow"), configs=None, paths=None):
+    def __init__(self, alloy, sink, seed, sink_modes=("503", "500", "429", "reset", "silent", "slow"), configs=None, paths=None,
+                 on_end=lambda is_kill: None):
+        self.on_end = on_end
         self.sink_modes = sink_modes
         self.configs = configs  # If there are any, alloy is also frozen for a while and reloaded.
         self.config = configs and next(configs)
@@ -411,6 +468,7 @@ class Tormentor:
             status = self.alloy.stop(60)
             assert status == 0, f"ended with {status}:\n{self.alloy.log()[-2000:]}"
         ended = time.monotonic()
+        self.on_end(is_kill)
         time.sleep(chance.choice((0, 0, 0.3, 1, 3)) * chance.random())
         if self.configs:
             if self.path_chances.random() < 0.3:

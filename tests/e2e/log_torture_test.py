@@ -15,6 +15,7 @@ import shutil
 import time
 import unittest
 
+from log_copies import Copies
 from log_habits import STEP_SECONDS, HabitWriter, stepping
 from log_torture import COMPRESSIONS, KubeletWriter, LogrotateWriter, Paths, TortureSink, TortureWriter, Tormentor
 from peers import Alloy, Story, eventually
@@ -24,9 +25,6 @@ SEED = int(os.environ.get("ALLOY_TORTURE_SEED", "1"))
 KEEP = os.environ.get("ALLOY_TORTURE_KEEP")
 FILES = 50
 FILES_WITH_HABITS = 100
-# An acknowledgement may take this long to reach the positions file; a kill before that repeats
-# lines.
-ON_ITS_WAY = 1.0
 # Lines count as lost if nothing has arrived for this long, even on a busy machine.
 PATIENCE = float(os.environ.get("ALLOY_TORTURE_PATIENCE", "60"))
 
@@ -114,6 +112,9 @@ loki.write "sink" {{
     batch_wait         = "200ms"
     min_backoff_period = "50ms"
     max_backoff_period = "300ms"
+
+    // With one request at a time, the sink can tell which one a kill has interrupted.
+    queue_config {{ min_shards = 1 }}
   }}
 }}
 """
@@ -131,7 +132,7 @@ class LogTorture(Story):
         self.torture(FILE_MATCH, "loki_source_file_files_active_total")
 
     def torture(self, source, files_metric):
-        sink = self.enter(TortureSink(FILES + FILES_WITH_HABITS))
+        sink = self.enter(TortureSink())
         paths = Paths(self.folder)
         self.addCleanup(paths.close)
         writers = self.make_writers(paths.root, sink)
@@ -139,7 +140,7 @@ class LogTorture(Story):
         if source != FILELOG:
             self.inherit(paths, [writer for writer in with_habits if writer.habits.is_inherited])
         config = (source + WRITER).format(folder="<tree>", url=sink.url, level="debug" if KEEP else "info") + REFUSER
-        alloy = self.enter(Alloy(self.folder, paths.fill_in(config), ["--stability.level=public-preview"]))
+        alloy = self.enter(Alloy(self.folder, paths.fill_in(config), ["--stability.level=experimental"]))
         # alloy doesn't read files that were rotated before it first saw the log.
         eventually(lambda: alloy.metric_sum(files_metric) >= FILES, 60, "all files to be followed")
         begun = writers + [writer for writer in with_habits if writer.needs_known_text() and not writer.events]
@@ -150,7 +151,7 @@ class LogTorture(Story):
                    else config.replace("[loki.write.sink", "[otelcol.receiver.loki.full", 1))
         renamed = re.sub(r'(source.file|filelog) "files"', r'\1 "renamed"', config)
         configs = itertools.cycle((config, refused, renamed, config.replace("*-8443", "*-844[3]")))
-        with Tormentor(alloy, sink, SEED, configs=configs, paths=paths) as tormentor, stepping(with_habits):
+        with Tormentor(alloy, sink, SEED, configs=configs, paths=paths, on_end=sink.end_run) as tormentor, stepping(with_habits):
             end = time.monotonic() + SECONDS
             while time.monotonic() < end and tormentor.error is None:
                 tormentor.random.choice(writers).act()
@@ -158,31 +159,31 @@ class LogTorture(Story):
         if tormentor.error is not None:
             raise tormentor.error
         self.assertEqual(alloy.reload(paths.fill_in(config))[0], 200)
-        writers += with_habits
+        writers += with_habits + [writer.worker for writer in with_habits if writer.worker and writer.worker.is_target]
         self.settle(writers, sink)
         self.assertEqual(alloy.stop(60), 0)  # Nothing can arrive from now on.
         self.addCleanup(self.keep_if_failed)
-        repeated = self.classify_repeated(writers, sink, tormentor)
-        self.report(writers, sink, tormentor, repeated)
+        copies = Copies(sink, writers)
+        self.report(writers, sink, tormentor, copies)
         for writer in writers:
             self.explain(writer, tormentor)
         self.assertEqual(sum(len(writer.missing()) for writer in writers), 0)
         self.assertEqual(sink.strange, [])
         for writer in writers:
             # Rotated files that are targets have their own names.
-            name = f'{writer.target}"'
-            if paths.root / "all" in writer.target.parents:
-                name = f"{writer.target.parent}/" if writer.habits else writer.target
+            names = re.escape(writer.target.name)
+            if paths.root / "all" in writer.target.parents and writer.other_names():
+                names += "|" + writer.other_names()
             for labels in sink.labels[writer.index]:
                 labels = paths.as_written(labels)
                 if isinstance(writer, KubeletWriter):
                     labels = labels.replace(f'"{writer.path}"', f'"{writer.target}"')
-                self.assertIn(f'filename="{name}', labels)
+                self.assertRegex(labels, f'filename="{writer.target.parent}/({names})"')
                 if source != FILELOG:
                     top, *below = writer.target.relative_to(paths.root).parts
                     job = {"all": "all", "containers": "pods"}.get(top, "torture" if len(below) == 1 else "logrotate")
                     self.assertIn(f'job="{job}"', labels)
-        self.assertEqual(repeated["without a reason"], 0)
+        self.assertEqual(copies.faults, [])
 
     def inherit(self, paths, writers):
         """Leaves positions as Grafana Alloy does, and lets the logs go on without a reader."""
@@ -230,50 +231,14 @@ class LogTorture(Story):
             return quiet or not any(writer.missing() for writer in writers)
         eventually(is_over, 5 * PATIENCE, "the lines to arrive")
 
-    def classify_repeated(self, writers, sink, tormentor):
-        """Returns {reason: lines that arrived more than once}."""
-        kinds = collections.Counter({"without a reason": 0})
-        for writer in writers:
-            for number, requests in writer.arrivals.items():
-                # One kill lets a line be read once more at most.
-                kills = sum(writer.written_at[number] <= begin <= sink.requests[requests[-1]].time
-                            for begin, _, _ in tormentor.kills)
-                kinds["without a reason"] += len({sink.requests[n].body for n in requests}) > 1 + kills
-                for first, second in zip(requests, requests[1:]):
-                    why = self.why(writer.written_at[number], sink.requests[first],
-                                   sink.requests[second], tormentor)
-                    if why == "without a reason":
-                        writer.again.append((number, sink.requests[first].time, sink.requests[second].time))
-                    kinds[why] += 1
-        # Headers have no numbers, so only their count shows copies. Each of two readers may be at one at a kill.
-        resent = {number for writer in writers for requests in writer.arrivals.values() for number in requests[1:]}
-        firsts = {}
-        resent.update(n for n, request in enumerate(sink.requests) if firsts.setdefault(request.body, n) != n)
-        extra = +collections.Counter({writer.index: sum(n not in resent for n in writer.header_arrivals) - writer.headers
-                                      for writer in writers})
-        if sum(extra.values()) > 2 * len(tormentor.kills):
-            print("files with repeated headers:", extra)
-            kinds["without a reason"] += sum(extra.values())
-        return kinds
-
-    def why(self, written_at, first, second, tormentor):
-        for begin, _, _ in tormentor.kills:
-            if not written_at <= begin <= second.time:
-                continue
-            if first.body == second.body and first.time >= begin - ON_ITS_WAY:
-                return "request on its way at a kill"
-            if first.time >= begin - ON_ITS_WAY:
-                return "read again after a kill"
-        return "without a reason"
-
-    def report(self, writers, sink, tormentor, repeated):
+    def report(self, writers, sink, tormentor, copies):
         lines = sum(len(writer.written_at) for writer in writers)
         actions = collections.Counter(event[1].split()[0] for writer in writers for event in writer.events)
         print(f"seed {SEED}: {lines} lines, {len(sink.requests)} requests taken, "
               f"{len(tormentor.kills)} kills, {len(tormentor.stops)} stops; "
               f"missing {sum(len(w.missing()) for w in writers)}, "
               f"strange {len(sink.strange)}; "
-              f"repeated {dict(repeated)}; actions {dict(actions)}", flush=True)
+              f"under way at a kill {dict(copies.excused)}; actions {dict(actions)}", flush=True)
 
     def explain(self, writer, tormentor):
         """Prints what happened around the first lines that are missing, or came again."""
@@ -282,8 +247,8 @@ class LogTorture(Story):
             print(f"file {writer.index}: {len(missing)} missing, {missing[0]} to {missing[-1]}")
             self.print_events(writer, tormentor, 0 if missing[0] == "header" else missing[0])
         if writer.again:
-            print(f"file {writer.index}: {len(writer.again)} again, first and last (line, first time, "
-                  f"second time): {writer.again[0]}, {writer.again[-1]}")
+            print(f"file {writer.index}: {len(writer.again)} again, first and last (line, first run, "
+                  f"second run): {writer.again[0]}, {writer.again[-1]}")
             self.print_events(writer, tormentor, writer.again[0][0])
 
     def print_events(self, writer, tormentor, number):
