@@ -121,6 +121,9 @@ std::optional<StartPosition> find_start_position(Turn& turn, const FoundFile& fo
     return bytes ? std::optional(StartPosition{.offset = *bytes}) : std::nullopt;
   }
   offset = std::min(offset, file.size);
+  if (offset == 0 && !is_young && settings.quiet_at_first)
+    if (const auto old = settings.quiet_at_first->old_bytes(found, 0))
+      return StartPosition{.skipped_bytes = *old, .is_new = is_new && *old == 0};
   return StartPosition{.offset = offset,
                        .skipped_bytes = offset == 0 && is_from_end ? old_bytes(turn, found) : 0,
                        .is_new = is_new};

@@ -38,6 +38,8 @@ struct TailSettings {
   std::function<bool(const std::string& path)> is_compressed_target = {};
   // These are the patterns of `excluded` that targets bring, by the labels of these targets.
   std::multimap<std::string, Glob> excluded_by_labels = {};
+  // These files were too old to be begun at their ends when the others were. It may be null.
+  std::shared_ptr<const QuietFiles> quiet_at_first = nullptr;
 
   // Tells whether the targets with the labels of the key exclude its path.
   bool leaves_out(const PositionKey& key) const {

@@ -182,7 +182,8 @@ bool FileSearch::is_wanted(const std::string& path, const UnreadableHandler& on_
 
 Result<std::vector<std::string>> FileSearch::find(const std::vector<std::string>& all_followed,
                                                   const file_tail::HangingMounts& hanging,
-                                                  const UnreadableHandler& on_unreadable) const {
+                                                  const UnreadableHandler& on_unreadable,
+                                                  Sizes* too_old) const {
   const UnreadableHandler unless_excluded = [&](const std::string& path, const Error& error) {
     const auto covers = [&](const Glob& glob) { return glob.covers(path); };
     if (on_unreadable && std::ranges::none_of(excluded_, covers)) on_unreadable(path, error);
@@ -206,7 +207,10 @@ Result<std::vector<std::string>> FileSearch::find(const std::vector<std::string>
     // Files that are already being read stay.
     if (!is_followed(path)) {
       const auto info = inspect(path);
-      if (info && is_too_old(*info)) continue;
+      if (info && is_too_old(*info)) {
+        if (too_old != nullptr) too_old->emplace(path, info->size);
+        continue;
+      }
       if (respects_locks_ && is_locked(path)) continue;
     }
     paths.push_back(path);

@@ -1,6 +1,7 @@
 // Finds the files to read: all matches without duplicates, limited to the first ones in each group.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -19,11 +20,13 @@ class FileSearch {
  public:
   static Result<FileSearch> create(const Arguments& arguments);
 
+  using Sizes = std::map<std::string, int64_t>;  // The key is the path.
   // The paths, sorted. `followed` are those of the last search, which stay. On mounts that hang,
   // nothing is touched: what is followed there stays followed. Blocks.
   Result<std::vector<std::string>> find(const std::vector<std::string>& followed,
                                         const file_tail::HangingMounts& hanging,
-                                        const UnreadableHandler& on_unreadable = {}) const;
+                                        const UnreadableHandler& on_unreadable = {},
+                                        Sizes* too_old = nullptr) const;
   // Removes the copies of other files, except those that have been read before. Blocks.
   void remove_doubles(std::vector<std::string>& paths, const file_tail::HangingMounts& hanging,
                       const std::function<bool(const std::string&)>& is_known) const;

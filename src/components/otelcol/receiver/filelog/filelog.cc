@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/file.h"
+#include "base/system/private_storage.h"
 #include "components/otelcol/receiver/filelog/checkpoints.h"
 #include "components/otelcol/receiver/filelog/file_search.h"
 #include "components/otelcol/receiver/filelog/record_maker.h"
@@ -109,9 +110,11 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     CO_TRY(events_, FileEvents::create());
     using file_tail::StoredPositions;
     auto* const stored = options().services.find<outgoing::StoredData>();
+    quiet_path_ = folder + "/quiet_files";
     const auto open = [&]() -> Result<StoredPositions> {
       TRY(auto opened, StoredPositions::open(folder, stored));
       TRY(opened.absorb(folder + "/compressed"));  // Earlier releases have kept archives apart.
+      quiet_->restore(read_file(quiet_path_).value_or(""));
       return opened;
     };
     CO_TRY(auto kept, co_await run_blocking(options().executor.blocking(), open));
@@ -159,10 +162,12 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     const bool is_new = std::exchange(last_, pointer) != pointer;
     const file_tail::HangingMounts hanging = mounts_.look();
     file_tail::Problems problems;
+    FileSearch::Sizes too_old;
+    const auto note = [&](const std::string&, const Error& error) {
+      problems.insert(error.message());
+    };
     const auto find = [&] {
-      return given.search.find(followed_, hanging, [&](const std::string&, const Error& error) {
-        problems.insert(error.message());
-      });
+      return given.search.find(followed_, hanging, note, is_first_look_ ? &too_old : nullptr);
     };
     auto found = find();
     if (!found) return;  // Files that are already being read stay.
@@ -181,12 +186,21 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     leave_out_quiet(given, hanging, *found);
     is_first_search_ = is_first_look_ || (is_first_search_ && targets_->awaits_others());
     if (is_new || !is_complete_ || *found != followed_) reconcile(given, *std::move(found));
+    if (is_first_look_ && given.arguments.start_at == "end") note_ends(too_old);
     problems.merge(targets_->problems());
     health_.report(std::move(problems));
     is_first_look_ = false;
     records_->forget_others(followed_);
     if (given.arguments.delete_after_read || given.arguments.file_cache_advise)
       tidy_up(given.arguments, hanging);
+  }
+
+  // These files become targets when they get new lines, and begin with those.
+  void note_ends(const FileSearch::Sizes& files) {
+    if (files.empty()) return;
+    for (const auto& [path, size] : files) quiet_->note(path, size);
+    if (const auto saved = replace_private_file(quiet_path_, quiet_->text()); !saved)
+      logger().error("error writing the ends of quiet files", {{"error", saved.error()}});
   }
 
   // A known file is read to its end, even if it has become too old or others rank before it now.
@@ -280,6 +294,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
                                      (std::ranges::binary_search(paths, path) ||
                                       kept->search.includes(path));
                             }}};
+    if (arguments.start_at == "end") search_.settings.quiet_at_first = quiet_;
     search_.would_find = [kept = last_](const std::string& path) {
       return kept->search.includes(path);
     };
@@ -371,6 +386,8 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
   std::shared_ptr<PositionsFile> positions_;
   std::shared_ptr<file_tail::ReadMarks> marks_;
   std::unique_ptr<TailedTargets> targets_;
+  const std::shared_ptr<file_tail::QuietFiles> quiet_ = std::make_shared<file_tail::QuietFiles>();
+  std::string quiet_path_;
   GivenPointer given_;
   StopSource pause_;  // Ends the pause between two searches for files.
   // Only for look():

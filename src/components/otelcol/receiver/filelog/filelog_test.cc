@@ -317,6 +317,10 @@ TEST_CASE("what is written to new files between two runs is read whole") {
   const otelcol::TestDirectory folder;
   const otelcol::TestDirectory storage;
   folder.write("a.log", "before the first run\n");
+  for (const std::string name : {"quiet.log", "quieter.log"}) {
+    folder.write(name, name + " long before\n");
+    std::filesystem::last_write_time(folder.path + "/" + name, std::chrono::file_clock::now() - 2h);
+  }
   // Reads files, which `write` may change, until there is such a text.
   const auto read_until = [&](std::string_view text, const std::function<void()>& write) {
     SeriesStore series;
@@ -327,9 +331,10 @@ TEST_CASE("what is written to new files between two runs is read whole") {
     harness.variables().set("storage",
                             encapsulate<otelcol::StorageHandler>(
                                 std::make_shared<otelcol::StorageHandler>(storage.path)));
-    REQUIRE(harness.update(fmt::format(
-        "include = [\"{}/*\"]\nstart_at = \"end\"\nstorage = storage\noutput {{ logs = [test] }}",
-        folder.path)));
+    REQUIRE(
+        harness.update(fmt::format("include = [\"{}/*\"]\nstart_at = \"end\"\nstorage = storage\n"
+                                   "exclude_older_than = \"1h\"\noutput {{ logs = [test] }}",
+                                   folder.path)));
     harness.start();
     std::string logs;
     CHECK(harness.wait_until([&] {
@@ -351,6 +356,10 @@ TEST_CASE("what is written to new files between two runs is read whole") {
   SUBCASE("with the folder of an earlier release") { std::filesystem::rename(own, originals); }
   CHECK_FALSE(read_until("between them", [] {}).contains("before"));
   CHECK(!std::filesystem::is_directory(originals));
+  folder.write("quiet.log", "woken\n");
+  CHECK_FALSE(read_until("woken", [] {}).contains("before"));
+  std::ofstream(folder.path + "/quieter.log") << "rewritten\nwith more text than it had\n";
+  read_until("rewritten", [] {});
 }
 
 TEST_CASE("records that are refused for good don't hold up their file") {
