@@ -188,6 +188,8 @@ void ContainerTail::begin_answer(LogStream::Form form) {
       answer_->held[i] = std::move(former->held[i]);
   answer_->log.set_latest_run(latest_run_);
   answer_->log.observe([this](int64_t time_ns, size_t bytes) {
+    // A run's last words may lack their line break, so lines of the next run can overtake them.
+    answer_->has_begun |= time_ns == place_.latest().timestamp_ns;
     if (check_) check_->note_record(time_ns, bytes);
   });
 }
@@ -259,7 +261,7 @@ Task<bool> ContainerTail::has_skipped_files(StopToken stop) {
 
 // An answer begins with the last known line, as long as the engine has that.
 bool ContainerTail::begins_behind_place(const std::vector<LogLine>& lines) const {
-  return !lines.empty() && !answer_->has_lines && place_.latest().count > 0 &&
+  return !lines.empty() && !answer_->has_begun && place_.latest().count > 0 &&
          lines.front().timestamp_ns > place_.latest().timestamp_ns;
 }
 
@@ -420,7 +422,7 @@ Task<Result<>> ContainerTail::hand_on(std::vector<LogLine> lines, StopToken stop
     count_gap(environment_.metrics, "rotated");
     logger_.warn("the log was rotated while it wasn't followed, so lines may be missing");
   }
-  answer_->has_lines |= !lines.empty();
+  answer_->has_begun |= !lines.empty();
   for (LogLine& line : lines) {
     const bool is_before_place =
         !answer_->has_passed_latest && line.timestamp_ns < skipped.since_ns;

@@ -75,7 +75,7 @@ class ContainerTail {
     // What the answer before held of each output, until this one shows that the engine still has
     // it.
     std::array<LogLine, 2> held = {};
-    bool has_lines = false;
+    bool has_begun = false;          // A whole line, or a part of the last known one, has come.
     bool has_passed_latest = false;  // The line with the latest time, or a new one, has come.
 
     // Removes what an earlier answer has delivered. Returns false if that is all of the line.

@@ -92,6 +92,17 @@ TEST_CASE_FIXTURE(Fixture, "logs of a container are handed on with its labels, a
   CHECK(docker.metric("loki_source_docker_target_entries_total") == 4);
 }
 
+TEST_CASE_FIXTURE(Fixture, "last words that the next run's line overtakes are no gap") {
+  engine.set_framed();
+  engine.set_logs("a", frame_of(2, 1, "fatal"));
+  REQUIRE(update(target_a));
+  docker.start();
+  REQUIRE(wait_for(1));
+  engine.set_logs("a", frame_of(2, 1, "fatal") + frame_of(1, 2, "again\n"));
+  REQUIRE(wait_for(2));
+  CHECK(docker.metric("loki_source_docker_log_gaps_total") == 0);
+}
+
 TEST_CASE_FIXTURE(Fixture, "Podman is asked for a time just before the last line") {
   engine.is_podman = true;
   engine.set_logs("a", "1970-01-01T00:00:02Z one\n");
