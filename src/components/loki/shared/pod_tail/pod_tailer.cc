@@ -1,5 +1,7 @@
 #include "components/loki/shared/pod_tail/pod_tailer.h"
 
+#include <array>
+
 #include <fmt/format.h>
 
 #include "base/backoff.h"
@@ -319,6 +321,9 @@ Task<Result<>> PodTailer::read(net::AnswerStream* stream, Answer* answer, StopTo
   is_cut_ = !next || *next != "";
   co_await hold(&reader, std::move(rest), stop);
   note_losses(*answer);
+  if (held_ && held_->behind == reader.position() &&
+      !answer->watch.find_suspect(std::array{PodLogLine{held_->timestamp_ns, held_->text}}))
+    next_line_ns_ = held_->timestamp_ns;
   if (!is_cut_ && reader.server_error().empty()) note_beginning(*answer, no_line_ns);
   // Only the answer about a run that was over ends with the log. Others may end with an error text.
   if (!is_cut_ && (answer->run == Run::previous || !runs_ || runs_->has_stopped))
@@ -391,7 +396,7 @@ void PodTailer::note_losses(Answer& answer) {
 
 // The answer lacks the line that was read last.
 void PodTailer::note_beginning(Answer& answer, int64_t first_ns) {
-  if (std::exchange(answer.has_begun, true) || !runs_) return;
+  if (std::exchange(answer.has_begun, true) || !runs_ || first_ns == next_line_ns_) return;
   if (position_ ? position_->lines_at_last == 0 : settings_.tail_from_end) return;
   const auto position_ns = position_.transform([](const auto& at) { return at.last_ns; });
   const AnswerGap gap = find_gap({.position_ns = position_ns,

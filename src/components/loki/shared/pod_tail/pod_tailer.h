@@ -139,6 +139,8 @@ class PodTailer {
   std::optional<SteadyTime> next_file_until_;  // This is from the watch of the last answer.
   bool is_cut_ = true;  // The end of the log that was read last hasn't been seen.
   std::optional<HeldLine> held_;
+  // An open line with this time has followed the position, so a file that begins with it is no gap.
+  std::optional<int64_t> next_line_ns_;
   std::optional<SteadyTime> due_;  // An open line waits until then, over all connections.
   Event left_;
   StopSource finishing_;  // The container has stopped and is no target, so one request is left.

@@ -145,6 +145,26 @@ TEST_CASE_FIXTURE(RotatedPod, "a pod's log that has ended in a rotated file is r
 }
 
 TEST_CASE_FIXTURE(RotatedPod,
+                  "a pod's last words that begin a file are no gap if they were followed") {
+  bool is_followed = true;
+  bool is_behind = false;
+  SUBCASE("the first answer lacks them") { is_followed = false; }
+  SUBCASE("it has them") {}
+  SUBCASE("it has them, but was behind") { is_behind = true; }
+  if (is_behind) collector->refuse(1);
+  server.answer_with(log_path, line(0) + "\n" + (is_followed ? line(20) : ""));
+  source.start();
+  if (is_behind) {
+    await_sleepers(idle_sleepers + 1);
+    advance(20s);
+  }
+  await_lines(1);
+  server.answer_with(log_path, line(20));
+  pass_until(1ms, [&] { return server.count("&follow=true") >= 3; });
+  CHECK(gaps() == (is_followed && !is_behind ? 0 : 1));
+}
+
+TEST_CASE_FIXTURE(RotatedPod,
                   "a pod's log that was rotated while its receivers were full is counted") {
   start_with(0);
   int first = 20;
