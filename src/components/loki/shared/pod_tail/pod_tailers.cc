@@ -204,7 +204,7 @@ void PodTailers::forget_gone(const std::map<Key, const PodTarget*>& wanted,
     if (elsewhere.contains(key.path)) {
       // The runs that another node reads must not count as missed when the container comes back.
       const auto stored = find_position(*environment_.positions, key);
-      if (stored && stored->progress)
+      if (wanted_.has_peers && stored && stored->progress)
         store_position(*environment_.positions, key, {stored->position});
       continue;
     }
@@ -260,11 +260,11 @@ void PodTailers::start(const PodTarget& target, StopToken stop) {
   tasks_.spawn(follow(place.get(), std::move(stop)));
 }
 
-// Answers once per container. In a cluster, other nodes have been reading during the stop.
+// Answers once per container. Other nodes of a cluster may have been reading during the stop.
 std::optional<int64_t> PodTailers::take_unread_since(const PodTarget& target) {
   const SteadyTime now = environment_.clock.steady();
   if (!first_target_at_) first_target_at_ = now;
-  if (wanted_.is_clustered || settings_.tail_from_end ||
+  if (wanted_.has_peers || settings_.tail_from_end ||
       now - *first_target_at_ > first_targets_wait) {
     stopped_ns_.reset();
     first_paths_.clear();

@@ -39,7 +39,7 @@ struct WantedPods {
   // containers come back to us.
   std::set<std::string> elsewhere;
   outgoing::PendingTargets pending = nullptr;
-  bool is_clustered = false;
+  bool has_peers = false;  // Other nodes may have read these containers.
 };
 
 class PodTailers {

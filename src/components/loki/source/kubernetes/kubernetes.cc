@@ -86,7 +86,7 @@ void SourceKubernetes::distribute() {
   const auto view = cluster != nullptr ? cluster->view() : nullptr;
   WantedPods wanted;
   wanted.pending = std::exchange(pending_, nullptr);
-  wanted.is_clustered = arguments_->clustering.enabled;
+  wanted.has_peers = view != nullptr && view->has_had_peers;
   KeySet seen;
   for (const Target& labels : arguments_->targets) {
     const uint64_t key = key_in_cluster(labels);

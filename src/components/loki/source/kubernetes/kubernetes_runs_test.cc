@@ -6,6 +6,7 @@
 #include "component/testing/component_harness.h"
 #include "components/loki/shared/testing/test_collector.h"
 #include "components/shared/testing/fake_api_server.h"
+#include "services/cluster/cluster.h"
 
 namespace alloy {
 
@@ -23,6 +24,14 @@ constexpr const char* first_line = "2024-01-01T00:00:01Z one";
 constexpr const char* later_line = "2024-01-01T00:00:08Z later\n";
 constexpr const char* deleted = "unable to retrieve container logs for containerd://1";
 
+struct FixedCluster final : Cluster {
+  std::shared_ptr<const ClusterView> view() const override {
+    return std::make_shared<ClusterView>(shown);
+  }
+  Subscription subscribe(std::function<void()>) override { return {}; }
+  ClusterView shown;
+};
+
 // One start of the component, with the positions of the one before.
 struct Start {
   Start(Start* former, int restarts, std::string_view state, std::string_view meta = "",
@@ -30,6 +39,7 @@ struct Start {
     server.answer_with("/version", R"({"gitVersion":"v1.31.0"})");
     set_pod(restarts, state, meta);
     source.services().add<SeriesStore>(store);
+    source.services().add<Cluster>(cluster);
     source.variables().set("next", encapsulate<LogsReceiver>(collector));
     std::filesystem::create_directories(source.make_options().data_path);
     if (former != nullptr)
@@ -64,6 +74,7 @@ struct Start {
   }
 
   kubernetes::FakeApiServer server;
+  FixedCluster cluster;
   SeriesStore store;
   std::shared_ptr<TestCollector> collector = std::make_shared<TestCollector>(store);
   ComponentHarness source{loki_source_kubernetes};
@@ -111,9 +122,29 @@ TEST_CASE("loki.source.kubernetes counts the lost runs of a pod that was created
   CHECK(Start(&next, 3, running, young, "v").gaps_with(later_line) == 0);
   CHECK(Start(&first, 1, running, young, "v").gaps_with(later_line) == 0);
   CHECK(Start(&first, 3, running, old, "v").gaps_with(later_line) == 0);
-  Start clustered(&first, 3, running, young);
-  clustered.set_target("v", "clustering { enabled = true }");
-  CHECK(clustered.gaps_with(later_line) == 0);
+  for (const bool has_peers : {false, true}) {
+    Start clustered(&first, 3, running, young);
+    clustered.cluster.shown.has_had_peers = has_peers;
+    clustered.set_target("v", "clustering { enabled = true }");
+    CHECK(clustered.gaps_with(later_line) == (has_peers ? 0 : 2));
+  }
+}
+
+TEST_CASE(
+    "loki.source.kubernetes counts the runs that were lost before it took part in a cluster") {
+  Start first(nullptr, 1, waiting);
+  CHECK(first.gaps_with(std::string(first_line) + "\n") == 0);
+  for (const bool has_peers : {false, true}) {
+    Start joining(&first, 5, running);
+    joining.cluster.shown.is_ready = false;
+    joining.cluster.shown.has_had_peers = has_peers;
+    joining.set_target("u", "clustering { enabled = true }");
+    joining.source.start();
+    // Its timers begin together with its first look at the targets.
+    REQUIRE(joining.source.wait_until([&] { return joining.source.clock().sleepers() >= 3; }));
+    joining.source.stop();
+    CHECK(Start(&joining, 5, running).gaps_with(later_line) == (has_peers ? 1 : 2));
+  }
 }
 
 TEST_CASE("loki.source.kubernetes continues a static pod whose mirror returns with another uid") {

@@ -245,7 +245,6 @@ void SourcePodLogs::reconcile(const kubernetes::ObjectWatch& cluster) {
   }
   WantedPods wanted = distribute(std::move(targets));
   wanted.pending = std::exchange(pending_, nullptr);
-  wanted.is_clustered = setup_->arguments.clustering.enabled;
   tailers_.update(std::move(wanted));
   const MutexLock lock(mutex_);
   infos_ = std::move(infos);
@@ -257,6 +256,7 @@ WantedPods SourcePodLogs::distribute(std::vector<PodTarget> targets) const {
   if (cluster == nullptr) return {.own = std::move(targets), .elsewhere = {}};
   const auto view = cluster->view();
   WantedPods wanted;
+  wanted.has_peers = view->has_had_peers;
   for (PodTarget& target : targets) {
     if (view->owns(key_in_cluster(target.discovered), view->zone_of(target.discovered))) {
       wanted.own.push_back(std::move(target));
