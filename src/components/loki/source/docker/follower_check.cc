@@ -84,7 +84,8 @@ void FollowerCheck::note_record(int64_t time_ns, size_t bytes) {
 // quarter of a file fits into it at the latest pace. Similar pauses cost one probe per slice.
 bool FollowerCheck::interrupts_burst(Duration pause) {
   if (!last_sliver_ || pause / 2 <= interruption_) return false;
-  if (pause / (slivers_per_file / 4) <= std::max(*last_sliver_, sliver_.time)) return false;
+  const double slivers = std::min<double>(slivers_per_file, file_bytes_ / sliver_bytes_min);
+  if (pause / (slivers / 4) <= std::max(*last_sliver_, sliver_.time)) return false;
   interruption_ = pause;
   return true;
 }

@@ -83,6 +83,17 @@ TEST_CASE_FIXTURE(FollowedLog, "a quiet time doesn't hide a file that Docker ski
   CHECK(follow(end + 1000, end + 2000) == ask_again);
 }
 
+TEST_CASE_FIXTURE(FollowedLog, "a quiet time doesn't hide a small file that Docker skips") {
+  FollowerCheck small{clock, 1e5, 0, std::bind_front(&FollowedLog::fetch, this)};
+  write(900, 10us);
+  write(1, 2s);
+  write(2099, 10us);
+  for (size_t i = 0; i < 1000; ++i) small.note_record(times[i], 100);
+  CHECK(result_of(small.judge({})) == whole);
+  small.note_record(times[2000], 100);
+  CHECK(result_of(small.judge({})) == ask_again);
+}
+
 TEST_CASE_FIXTURE(FollowedLog, "the small bursts of a Docker log cost one request per slice") {
   for (size_t i = 0; i < 1000; i += 10) {
     write(1, 1s);
