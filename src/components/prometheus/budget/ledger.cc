@@ -27,38 +27,6 @@ void append_place(std::string& list, uint64_t hash, Duration idle, uint64_t mark
 
 }  // namespace
 
-// This is the majority vote of Boyer and Moore, which needs no table of names.
-void Offender::note(const Series& series, const SeriesStore& store) {
-  const std::string_view name = store.label(series, metric_name_label);
-  if (name != metric) {
-    if (--lead > 0) return;
-    *this = {.metric = std::string(name), .lead = 0, .values = {}};
-  }
-  constexpr int64_t lead_max = 10'000;
-  lead = std::min(lead + 1, lead_max);
-  constexpr size_t labels_max = 32;
-  constexpr size_t hashes_max = 16;
-  for (const LabelId id : series.labels()) {
-    const Label label = store.pool().label(id);
-    auto known = values.find(label.name);
-    if (known == values.end() && values.size() < labels_max)
-      known = values.try_emplace(std::string(label.name)).first;
-    if (known == values.end()) continue;
-    std::vector<uint32_t>& lowest = known->second;
-    const auto hash = static_cast<uint32_t>(stable_hash({&label, 1}));
-    if (std::ranges::binary_search(lowest, hash)) continue;
-    if (lowest.size() == hashes_max && hash < lowest.back()) lowest.pop_back();
-    if (lowest.size() < hashes_max) lowest.insert(std::ranges::lower_bound(lowest, hash), hash);
-  }
-}
-
-std::string Offender::label() const {
-  const auto most = std::ranges::max_element(values, {}, [](const auto& each) {
-    return std::pair(each.second.size(), ~each.second.back());
-  });
-  return most != values.end() && most->second.size() > 1 ? most->first : "";
-}
-
 void Ledger::set_limits(Limits limits) {
   const bool has_other_label = limits.label != limits_.label;
   // Each replica has a budget of its own then.
@@ -113,7 +81,7 @@ bool Ledger::note_sample(const Series& series, int64_t time_ms, SteadyTime now) 
                        : arrives_apart(entry) ? account.admissions.apply(part_of(series), time_ms,
                                                                          places_in(account), now)
                                               : lends() || room_in(account) > 0;
-  if (is_new && !may_fit) account.offender.note(series, store_);
+  if (is_new && !may_fit) account.refuse(series, store_);
   if (may_fit && !std::exchange(entry.is_candidate, true))
     candidates_.push_back({&series, time_ms, is_new});
   return false;
@@ -171,10 +139,10 @@ std::vector<Sample> Ledger::admit_noted(SteadyTime now) {
       if (entry.is_lent) last_loan_ = now;
       admit(entry, *series, now);
       append_place(new_places_[&account], entry.hash, {}, entry.is_lent ? lent_bit : 0);
-      if (entry.way != Way::passing && (!is_new || account.offender.lead > 0))
+      if (entry.way != Way::passing && (!is_new || account.has_refused))
         markers.push_back({series, time_ms - 1, stale_marker()});
     } else if (is_new) {
-      account.offender.note(*series, store_);
+      account.refuse(*series, store_);
     }
   }
   return markers;
@@ -238,8 +206,10 @@ void Ledger::release_idle(SteadyTime last_seen_before, SteadyTime now) {
   replaced_ = {};
   if (new_rules_seen_ < last_seen_before) new_rules_seen_.reset();
   if (last_loan_ && *last_loan_ < last_seen_before) settle_loans(now);
-  for (auto& [value, account] : accounts_)
+  for (auto& [value, account] : accounts_) {
     account.admissions.release_idle(last_seen_before, account.series, now);
+    if (account.series_over == 0) account.offender = {};
+  }
   std::erase_if(accounts_, [](const auto& pair) {
     return pair.second.series == 0 && pair.second.series_over == 0 &&
            pair.second.admissions.empty();
@@ -302,7 +272,7 @@ bool Ledger::restore(std::span<const Stored> texts) {
       Account& account =
           has_same_label && value != unassigned_.value ? account_of(value) : unassigned_;
       ProtobufReader list(in.take(in.varint()));
-      if (list.at_end()) account.offender.lead = std::max<int64_t>(account.offender.lead, 1);
+      if (list.at_end()) account.has_refused = true;
       while (!list.at_end()) {
         const uint64_t hash = list.fixed(8);
         const uint64_t idle = list.varint();

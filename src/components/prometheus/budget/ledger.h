@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "components/prometheus/budget/admission.h"
+#include "components/prometheus/budget/offender.h"
 #include "components/prometheus/remote_write/replica_labels.h"
 #include "signals/metrics/metric_batch.h"
 
@@ -22,24 +23,18 @@ struct Limits {
   remote_write::ReplicaLabels replicas = {};
 };
 
-// Finds the metric that most refused series have, and its label with most values.
-struct Offender {
-  void note(const Series& series, const SeriesStore& store);
-  std::string label() const;
-
-  std::string metric;
-  int64_t lead = 0;  // How far the metric is ahead of all others together.
-  // The lowest few hashes of each label's values, in order. They are lower if there are more
-  // values.
-  std::map<std::string, std::vector<uint32_t>, std::less<>> values;
-};
-
 // The budget of one label value.
 struct Account {
+  void refuse(const Series& refused, const SeriesStore& store) {
+    has_refused = true;
+    offender.note(refused, store);
+  }
+
   std::string value;
   int64_t series_max = 0;
-  int64_t series = 0;       // The series that are admitted.
-  int64_t series_over = 0;  // The series that have come and found no room.
+  int64_t series = 0;        // The series that are admitted.
+  int64_t series_over = 0;   // The series that have come and found no room.
+  bool has_refused = false;  // The overflow may have some of its series.
   Offender offender = {};
   Admissions admissions = {};
 };

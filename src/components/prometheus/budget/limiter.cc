@@ -250,7 +250,7 @@ std::vector<AccountInfo> Limiter::largest_accounts() {
     const bool is_over = account->series_over > 0;
     largest.push_back({account->value, account->series_max - ledger_.places_in(*account).unused,
                        account->series_max, account->series_over,
-                       is_over ? account->offender.metric : "",
+                       is_over ? account->offender.metric() : "",
                        is_over ? account->offender.label() : ""});
   }
   return largest;
