@@ -217,6 +217,16 @@ class Sources(Story):
         alloy.start()
         self.assertEqual(set(eventually(lambda: sums("busy_count", job="new"), 120, "a sum by the stored type")), {2})
 
+    def test_a_counter_loses_nothing_through_scrapes_that_lack_it(self):
+        gaps, value = [], 0
+        pages = self.enter(Pages(lambda _: gaps.pop() if gaps else f"req_total {LIFE + value}\n"))
+        self.start(SCRAPE % (pages.targets("a"), "prometheus.aggregate.a", ""))
+        eventually(lambda: self.sink.values("req_total"), 120, "the total")
+        for pair in (["", ""], ["", None], ["# comment\n", ""], ["other 1\n", ""]):
+            gaps.extend(pair)
+            value += 10
+            eventually(lambda: not gaps and self.sink.values("req_total")[-1] == value, 120, f"the increase during {pair}")
+
     def test_what_is_pushed_past_the_aggregation_counts_once(self):
         ports = free_port(), free_port()
         source = RECEIVE % ports[0] + OTLP % ports[1]

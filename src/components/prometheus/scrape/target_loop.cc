@@ -296,8 +296,11 @@ Task<> TargetLoop::scrape() {
   reports.duration = environment_.clock.steady() - start;
   add_reports(now, time_ms, reports, *scratch);
   if (repeats_metadata) describe_reports(count_reports(*now.settings), scratch->metadata);
+  // The cache keeps its series through an empty page as through a failure, so the next scrape can't
+  // say which of them are new.
+  const bool has_series = result && reports.counts.samples > 0;
   BatchFacts facts{.reports = std::span(scratch->samples).last(count_reports(*now.settings)),
-                   .previous_scrape_ms = std::exchange(succeeded_ms_, result ? time_ms : 0),
+                   .previous_scrape_ms = std::exchange(succeeded_ms_, has_series ? time_ms : 0),
                    .is_new_target = result && !std::exchange(has_succeeded_, true)};
   if (result && time_ms - facts.previous_scrape_ms < 2 * now.target.interval / 1ms)
     facts.added = scratch->added;
