@@ -20,6 +20,7 @@ interface Row extends Amount {
   growth: number;
   values: number;
   sent_items: number;
+  sent_bytes: number;
 }
 
 interface Costs {
@@ -147,7 +148,6 @@ function Rows() {
     cell,
     class: 'n',
   });
-  const days = Math.max(loaded.data?.sent_seconds ?? 0, 1) / 86_400;
   const columns: Column<Row>[] = [
     {
       head: heads.get(by) ?? by,
@@ -171,7 +171,8 @@ function Rows() {
     number(
       `${by === attribute ? 'Times' : capital(itemsOf[signal])} per day`,
       'sent_items',
-      (row) => short(row.sent_items / days),
+      // The rate of bytes allows for scrape intervals, and for nodes that have counted less long.
+      (row) => short((row.sent_items * row.bytes * 86_400) / Math.max(row.sent_bytes, 1)),
     ),
     number('Bytes per day', 'bytes', (row) => perDay(row.bytes)),
   );

@@ -108,7 +108,7 @@ function Coverage({ checked, signal }: { checked: Checked; signal: string }) {
       <p class="muted">
         {checked.queries > 0
           ? `Checked against ${queries(checked.queries)}.`
-          : 'Add your rule files and dashboards to see what would break.'}
+          : `Add rule files and dashboards that query ${signal} to see what would break.`}
       </p>
       {checked.unchecked.length > 0 && (
         <details>
