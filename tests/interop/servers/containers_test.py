@@ -390,8 +390,6 @@ class Docker(ContainerStory):
             self.check(counted(1750, width), name=name)
 
     def test_a_short_job_and_a_container_that_ends_during_a_stop_are_read(self):
-        self.container("history", "echo history")
-        output_of("docker", "wait", "history")
         self.container("ending", "echo first; until [ -e /over ]; do sleep 0.1; done; echo last")
         alloy = self.enter(Alloy(self.folder, WRITER % self.backend.url + """
             discovery.docker "d" {
@@ -410,11 +408,8 @@ class Docker(ContainerStory):
         self.assertEqual(alloy.stop(), 0)
         output_of("docker", "exec", "--detach", "ending", "touch", "/over")
         output_of("docker", "wait", "ending")
-        self.container("unseen", "echo unseen")
-        output_of("docker", "wait", "unseen")
         alloy.start()
-        eventually(lambda: "unseen" in self.backend.lines(name="short"), what="the job of the stop")
-        self.check(["first", "begun", "done", "unseen", "last"], name="short")
+        self.check(["first", "begun", "done", "last"], name="short")
 
     def test_memory_of_a_restarted_container_is_reported(self):
         self.container("large", "mkdir /once && exit 1; dd if=/dev/zero bs=20M count=1 | sleep 999", "--restart=always")

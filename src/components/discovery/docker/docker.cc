@@ -4,13 +4,10 @@
 #include "base/backoff.h"
 #include "base/error_context.h"
 #include "component/log_readers.h"
-#include "components/discovery/docker/container_starts.h"
 #include "components/discovery/shared/docker_client.h"
 #include "components/discovery/shared/refresh.h"
-#include "components/shared/cursors/saved_positions.h"
 #include "net/http/client/answer_stream.h"
 #include "net/url.h"
-#include "text/digest.h"
 
 namespace alloy::discovery::docker {
 namespace {
@@ -61,7 +58,7 @@ class Docker final : public RefreshDiscoverer {
 
  private:
   struct Container {
-    SteadyTime found_at = SteadyTime::max();  // The first refresh that has it sets this.
+    SteadyTime found_at;
     std::vector<Target> targets = {};
   };
 
@@ -72,9 +69,6 @@ class Docker final : public RefreshDiscoverer {
   Task<> follow_events(TargetSink* sink, StopToken stop);
   Task<Result<>> refresh_at_events(std::shared_ptr<net::AnswerStream> events, TargetSink* sink,
                                    StopToken stop);
-  Task<> follow_starts(TargetSink* sink, StopToken stop);
-  Task<Result<>> show_ended(ContainerStarts* starts, std::optional<int64_t> shown_ns,
-                            TargetSink* sink, StopToken stop);
   Task<Result<std::vector<TargetGroup>>> refresh(StopToken stop) override;
   Networks networks_of(JsonNode container, const std::vector<JsonNode>& all) const;
   void add_targets(JsonNode container, const Networks& networks, const NetworkLabels& labels,
@@ -83,8 +77,6 @@ class Docker final : public RefreshDiscoverer {
   Arguments arguments_;
   DockerClient client_;
   std::map<std::string, Container> known_;  // The key is the id.
-  ContainerStarts starts_;                  // follow_starts() hasn't taken these yet.
-  Event has_starts_;
 };
 
 Networks present(JsonNode networks) {
@@ -167,7 +159,6 @@ Task<Result<std::vector<TargetGroup>>> Docker::refresh(StopToken stop) {
   std::vector<Target> targets;
   const auto all = containers.root().elements();
   const SteadyTime now = context().clock.steady();
-  for (auto& [id, each] : known_) each.found_at = std::min(each.found_at, now);
   std::map<std::string, Container> found;
   for (const JsonNode& container : all) {
     const std::string id(container["Id"].text());
@@ -182,7 +173,6 @@ Task<Result<std::vector<TargetGroup>>> Docker::refresh(StopToken stop) {
         found.emplace(id, each).second)
       targets.insert(targets.end(), each.targets.begin(), each.targets.end());
   known_ = std::move(found);
-  for (const auto& [id, each] : known_) starts_.ids.erase(id);
   co_return single_group("Docker", std::move(targets));
 }
 
@@ -200,8 +190,6 @@ Task<> Docker::follow_events(TargetSink* sink, StopToken stop) {
       net::escape_query(R"({"type":{"container":true},"event":{"start":true,"die":true}})");
   for (Backoff backoff(10ms, 1s); !has_log_readers();)
     if (co_await context().clock.sleep(backoff.next(), stop) == Wake::stopped) co_return;
-  TaskGroup tasks(context().strand, TaskGroup::Strands::shared);
-  tasks.spawn(follow_starts(sink, stop));
   for (Backoff backoff(1s, 1min); !stop.stop_requested();) {
     if (auto url = co_await client_.engine().url_of(path, stop)) {
       TaskGroup filling(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
@@ -209,100 +197,26 @@ Task<> Docker::follow_events(TargetSink* sink, StopToken stop) {
       net::Request request{.url = *std::move(url), .timeout = 0s, .body_size_max = 0};
       filling.spawn(
           net::AnswerStream::fill(events, client_.engine().client(), std::move(request), stop));
-      starts_.lacks_events = true;
-      has_starts_.notify();
       (void)co_await refresh_at_events(events, sink, stop);
       co_await filling.join();
       if (events->status() == 200) backoff.reset();
     }
     co_await context().clock.sleep(backoff.next(), stop);
   }
-  co_await tasks.join();
 }
 
 Task<Result<>> Docker::refresh_at_events(std::shared_ptr<net::AnswerStream> events,
                                          TargetSink* sink, StopToken stop) {
   Clock& clock = context().clock;
-  std::string text;
   for (std::optional<SteadyTime> again;;) {
     CO_TRY(const auto news, co_await events->read_until(&clock, again, stop));
     if (news && news->empty()) co_return Result<>();
     if (events->status() != 200) continue;
-    if (news) starts_.take_events(text += *news);
     sink->publish_promptly();
     if (auto groups = co_await refresh(stop)) sink->replace(*std::move(groups));
-    if (starts_.latest_ns || starts_.lacks_events) has_starts_.notify();
     again = news ? std::optional(clock.steady() + target_life_min) : std::nullopt;
     co_await clock.sleep(event_pause, stop);
   }
-}
-
-// Other filters may match containers that have ended long ago. A host may contain a password.
-PositionKey key_of(const Arguments& arguments) {
-  std::string text = arguments.host;
-  for (const DockerFilterArguments& filter : arguments.filters)
-    for (const std::string& value : filter.values) text += '\n' + filter.name + '=' + value;
-  return {"cursor-starts", sha256_hex(text)};
-}
-
-// Makes a target of each container that starts, and stores up to which start that is done.
-Task<> Docker::follow_starts(TargetSink* sink, StopToken stop) {
-  Clock& clock = context().clock;
-  const PositionKey key = key_of(arguments_);
-  const auto file = co_await open_saved_positions(context().component);
-  std::optional<int64_t> shown_ns;
-  if (!file) {
-    context().logger.warn("containers that only run during a stop won't be found",
-                          {{"err", file.error()}});
-  } else if (const auto text = (*file)->get(key)) {
-    shown_ns = std::strtoll(text->c_str(), nullptr, 10);
-  }
-  while (co_await has_starts_.wait(stop) == Wake::notified) {
-    ContainerStarts starts = std::exchange(starts_, {});
-    for (Backoff backoff(1s, 15s); !co_await show_ended(&starts, shown_ns, sink, stop);)
-      if (co_await clock.sleep(backoff.next(), stop) == Wake::stopped) co_return;
-    // The readers store their new targets meanwhile.
-    if (shown_ns || !starts.ids.empty()) co_await clock.sleep(target_life_min, stop);
-    if (stop.stop_requested()) co_return;
-    if (starts.latest_ns) shown_ns = starts.latest_ns;
-    if (file && shown_ns) {
-      for (const auto& [other, value] : (*file)->all())
-        if (other != key) (*file)->remove(other);
-      (*file)->put(key, std::to_string(*shown_ns));
-      co_await save_at_last(*file, context().executor);
-    }
-    if (starts.ids.empty()) continue;
-    if (auto groups = co_await refresh(stop)) sink->replace(*std::move(groups));
-  }
-}
-
-Task<Result<>> Docker::show_ended(ContainerStarts* starts, std::optional<int64_t> shown_ns,
-                                  TargetSink* sink, StopToken stop) {
-  if (starts->ids.empty() && !starts->lacks_events) co_return Result<>();
-  CO_TRY(const auto containers,
-         co_await client_.list("/containers/json?all=1", arguments_.filters, stop));
-  if (starts->lacks_events)
-    co_await starts->search(&client_.engine(), containers.root(), shown_ns, stop);
-  // If the engine has gone during the search, this fails, and the search is repeated.
-  CO_TRY(const auto networks, co_await client_.list("/networks", {}, stop));
-  if (starts->ids.empty()) co_return Result<>();
-  const NetworkLabels labels = read_networks(networks.root(), "__meta_docker_");
-  const auto all = containers.root().elements();
-  for (const JsonNode& container : all) {
-    const std::string id(container["Id"].text());
-    if (!starts->ids.contains(id) || known_.contains(id)) continue;
-    add_targets(container, networks_of(container, all), labels, known_[id].targets);
-    // What is left of its address would lead a scrape to this machine.
-    for (Target& target : known_[id].targets) {
-      TargetBuilder builder;
-      for (const Label& label : target.labels())
-        if (label.name != "__address__") builder.put(label.name, label.value);
-      target = builder.build();
-    }
-  }
-  CO_TRY(auto groups, co_await refresh(stop));
-  sink->replace(std::move(groups));
-  co_return Result<>();
 }
 
 Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryContext& context) {

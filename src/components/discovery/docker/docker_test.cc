@@ -1,8 +1,5 @@
-#include <filesystem>
-
 #include "component/log_readers.h"
 #include "components/discovery/shared/testing/fake_server.h"
-#include "components/shared/positions.h"
 
 namespace alloy {
 
@@ -15,80 +12,7 @@ void answer_ping(FakeServer& server, std::string_view version = "1.44") {
   server.set("/_ping", "OK", 200, {{"Api-Version", std::string(version)}});
 }
 
-// One start of the component beside a reader of logs, with the data of the one before.
-struct Start {
-  Start(FakeServer& server, Start* former, std::string_view more = "") {
-    readers.docker_sources = 1;
-    harness.services().add(readers);
-    std::filesystem::create_directories(folder);
-    if (former != nullptr) std::filesystem::copy(former->folder, folder);
-    REQUIRE(harness.update(fmt::format("host = \"{}\"\n{}", server.url(), more)));
-    harness.start();
-  }
-  // Runs until the start at this second is stored. Returns the targets that have come and gone.
-  std::string targets_until(int second) {
-    std::string seen;
-    REQUIRE(harness.wait_until([&] {
-      harness.clock().advance(100ms);
-      const std::string targets = targets_of(harness);
-      if (targets.contains("_id")) seen = targets;
-      const Positions stored =
-          PositionsFile::open(folder + "/positions.yml", nullptr).value()->all();
-      return !targets.contains("_id") && stored.size() == 1 &&
-             stored.begin()->second == fmt::format("{}000000000", second);
-    }));
-    return seen;
-  }
-
-  LogReaders readers;
-  ComponentHarness harness{discovery_docker};
-  std::string folder = harness.make_options().data_path;
-};
-
 }  // namespace
-
-TEST_CASE("discovery.docker shows once a container that no refresh has seen running") {
-  FakeServer server;
-  answer_ping(server);
-  server.set("/v1.44/networks", "[]");
-  server.set("/v1.44/containers/json", "[]");
-  const std::string all = R"([{"Id":"damaged"},
-      {"Id":"old","Names":["/old"],"NetworkSettings":{"Networks":{"bridge":{}}}},
-      {"Id":"job","Names":["/job"],"NetworkSettings":{"Networks":{"bridge":{}}}}])";
-  server.set("/v1.44/containers/json?all=1", all);
-  server.set("/v1.44/containers/damaged/json", "", 500);
-  const auto set_start = [&](std::string_view id, int second) {
-    server.set(fmt::format("/v1.44/containers/{}/json", id),
-               fmt::format(R"({{"State":{{"StartedAt":"1970-01-01T00:00:0{}Z"}}}})", second));
-  };
-  set_start("job", 1);
-  set_start("old", 2);
-  Start first(server, nullptr);
-  CHECK(first.targets_until(2) == "");
-  std::string targets;
-  SUBCASE("it has run during a stop") {
-    first.harness.stop();
-    set_start("job", 3);
-    targets = Start(server, &first).targets_until(3);
-    server.set("/v1.44/containers/json?all=1&filters=%7B%22name%22%3A%7B%22o%22%3Atrue%7D%7D", all);
-    CHECK(
-        Start(server, &first, "filter {\nname = \"name\"\nvalues = [\"o\"]\n}").targets_until(3) ==
-        "");
-  }
-  SUBCASE("it has run while there were no events") {
-    set_start("job", 3);
-    targets = first.targets_until(3);
-  }
-  SUBCASE("it has ended before its event was read") {
-    server.set("/v1.44/events", R"({"Action":"start","Actor":{"ID":"job"},"timeNano":3000000000})"
-                                "\n");
-    server.then("/v1.44/events", "");
-    targets = first.targets_until(3);
-  }
-  CHECK(targets.contains("/job"));
-  CHECK_FALSE(targets.contains("/old"));
-  CHECK_FALSE(targets.contains("__address__"));
-}
 
 TEST_CASE("discovery.docker makes a target of each port of each container") {
   FakeServer server;

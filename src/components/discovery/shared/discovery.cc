@@ -22,8 +22,7 @@ DiscoveryContext make_context(const Options& options, Summaries& summaries) {
           .services = options.services,
           .logger = options.logger,
           .user_agent = "Prometheus/" + (identity != nullptr ? identity->version : "unknown"),
-          .summaries = summaries,
-          .component = options};
+          .summaries = summaries};
 }
 
 }  // namespace

@@ -88,7 +88,6 @@ struct DiscoveryContext {
   Logger logger;
   std::string user_agent;  // "Prometheus/v1.18.0": what discovery calls itself.
   Summaries& summaries;
-  const Options& component;
 };
 
 // Runs one discoverer after the other, as arguments change, and publishes what they find.

@@ -30,9 +30,7 @@ Result<DockerClient> DockerClient::create(const std::string& host, HttpClientArg
 Task<Result<JsonDocument>> DockerClient::list(std::string path,
                                               std::vector<DockerFilterArguments> filters,
                                               StopToken stop) {
-  if (!filters.empty())
-    path +=
-        (path.contains('?') ? "&filters=" : "?filters=") + net::escape_query(filters_json(filters));
+  if (!filters.empty()) path += "?filters=" + net::escape_query(filters_json(filters));
   co_return co_await engine_.get(std::move(path), std::move(stop));
 }
 

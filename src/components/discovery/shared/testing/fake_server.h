@@ -32,8 +32,7 @@ class FakeServer {
   FakeServer(const FakeServer&) = delete;
   FakeServer& operator=(const FakeServer&) = delete;
 
-  // Sets the responses for a path, which may have a query. They are returned in turn, and the last
-  // one is repeated.
+  // Sets the responses for a path. They are returned in turn, and the last one is repeated.
   void set(const std::string& path, std::string body, int status = 200, net::Headers headers = {}) {
     MutexLock lock(mutex_);
     answers_[path] = {Answer{status, std::move(body), std::move(headers)}};
@@ -81,8 +80,7 @@ class FakeServer {
         std::string(request.method) + " " + path + (query.empty() ? "" : "?" + query),
         request.headers);
     self->bodies_.push_back(std::move(body).value_or(""));
-    auto found = self->answers_.find(path + "?" + query);
-    if (found == self->answers_.end()) found = self->answers_.find(path);
+    const auto found = self->answers_.find(path);
     if (found == self->answers_.end()) co_return net::ServerResponse{.status = 404, .body = "none"};
     auto& queue = found->second;
     const Answer answer = queue.front();
