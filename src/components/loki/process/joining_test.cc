@@ -111,6 +111,26 @@ TEST_CASE("a block waits for its delayed lines beyond max_wait_time") {
   CHECK(lines == std::vector<std::string>{"{job=\"t\"} a\nb\nc"});
 }
 
+TEST_CASE("a block doesn't wait for the delayed lines of a match") {
+  ProcessFixture process;
+  REQUIRE(process.configure(R"(stage.match {
+      selector = `{job="t"} |= "noise"`
+      stage.limit {
+        rate  = 0.0001
+        burst = 1
+      }
+    }
+    stage.multiline { firstline = "^a" })"));
+  process.harness.start();
+  REQUIRE(process.send({"a", "noise", "more noise"}));
+  int seconds = 0;
+  CHECK(process.harness.wait_until([&] {
+    if (process.harness.clock().sleepers() > 0 && ++seconds < 200)
+      process.harness.clock().advance(1s);
+    return !process.sink->take().empty();
+  }));
+}
+
 TEST_CASE("a block waits longer while its file is held back") {
   ProcessFixture process;
   REQUIRE(process.configure("stage.multiline { firstline = \"^a\" }"));

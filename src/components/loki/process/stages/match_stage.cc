@@ -41,7 +41,12 @@ class MatchKeepStage final : public Stage {
     first_ = &chain_.connect(end_);
   }
 
-  void flush(SteadyTime now, Run& run) override { chain_.flush(now, run); }
+  void flush(SteadyTime now, Run& run) override {
+    const std::optional<SteadyTime> before = run.delayed_since;
+    chain_.flush(now, run);
+    // Other streams must not wait beyond their time for the lines that are delayed in here.
+    if (run.delayed_since) run.delayed_since = before.value_or(SteadyTime::max());
+  }
   std::optional<SteadyTime> deadline() const override { return chain_.deadline(); }
   std::optional<Duration> wait_min() const override { return chain_.wait_min(); }
   bool is_full() const override { return chain_.is_full(); }

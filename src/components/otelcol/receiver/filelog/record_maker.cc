@@ -425,9 +425,10 @@ void RecordMaker::finish_waiting(const RulesPointer& rules, const Sources* forme
     for (const auto& [path, source] : former != nullptr ? *former : sources_) {
       if (source->text.empty()) continue;
       const SourceState state = source_state(source->parts.back().delivery);
+      constexpr Duration catch_up_max = 5min;  // The reader may hang, as on a dead mount.
       const bool is_due = timeout > 0s && now >= source->grown_at + timeout &&
                           state != SourceState::held_back &&
-                          (now == SteadyTime::max() ||
+                          (now >= source->grown_at + timeout + catch_up_max ||
                            catch_up(source->parts.back().delivery, source->grown_at + timeout));
       if (!is_due && now != SteadyTime::max() && !has_stopped(state)) continue;
       std::vector<DeliveryPointer> holds;

@@ -42,22 +42,13 @@ Result<uint64_t> move_if_direct(queue::FileSystem& files, QueueStore& batch, con
   return items;
 }
 
-}  // namespace
-
-void note_if_direct(queue::FileSystem& files, const queue::Log& log, const std::string& key,
-                    std::string_view output_name) {
-  if (output_name == outgoing::destination_of_reader(key).name + ".input") {
-    (void)files.open(direct_mark_of(log, key), queue::OpenMode::create);
-  } else {
-    (void)files.remove(direct_mark_of(log, key));
-  }
-}
-
+// Returns the queues of batch processors that have this reader and no owner.
 std::vector<outgoing::QueuePlace> find_removed_batches(const outgoing::QueueContext& context,
                                                        const outgoing::QueuePlace& exporter,
                                                        otlp::Signal signal,
                                                        const std::string& key) {
-  if (context.dry_run != nullptr || context.stored->sends_by_command()) return {};
+  if (context.dry_run != nullptr || context.stored == nullptr || context.stored->sends_by_command())
+    return {};
   std::vector<outgoing::QueuePlace> found;
   const auto any_batch =
       std::filesystem::path(exporter.component).replace_filename("otelcol.processor.batch.");
@@ -69,6 +60,17 @@ std::vector<outgoing::QueuePlace> find_removed_batches(const outgoing::QueueCont
     });
   }
   return found;
+}
+
+}  // namespace
+
+void note_if_direct(queue::FileSystem& files, const queue::Log& log, const std::string& key,
+                    std::string_view output_name) {
+  if (output_name == outgoing::destination_of_reader(key).name + ".input") {
+    (void)files.open(direct_mark_of(log, key), queue::OpenMode::create);
+  } else {
+    (void)files.remove(direct_mark_of(log, key));
+  }
 }
 
 bool take_over_removed_batches(const outgoing::QueueContext& context,

@@ -22,10 +22,6 @@ class PassingProcessor {
   static inline thread_local std::string_view id_;  // The caller owns the text.
 };
 
-// Returns the queues of batch processors that have this reader and no owner.
-std::vector<outgoing::QueuePlace> find_removed_batches(const outgoing::QueueContext& context,
-                                                       const outgoing::QueuePlace& exporter,
-                                                       otlp::Signal signal, const std::string& key);
 // Is called at the end of a load. Returns true if the store may have got further logs.
 bool take_over_removed_batches(const outgoing::QueueContext& context,
                                const outgoing::QueuePlace& exporter, otlp::Signal signal,

@@ -125,12 +125,6 @@ void SignalQueue::configure(Settings settings) {
   std::swap(settings_, settings);
   gauges_->capacity = static_cast<double>(settings_.queue.queue_size);
   set_outputs(outputs);
-  // Sources may start before the load ends, so a processor of an earlier run is awaited too.
-  if (has_new_destination && context_.stored != nullptr && context_.stored->is_loading() &&
-      can_inherit())
-    for (auto& place :
-         find_removed_batches(context_, options_.place, options_.signal, outlets_.front().key))
-      leaving_.push_back(std::move(place.component));
   // Senders read this without the lock, and the former ones must have been stopped by then.
   destinations_version_ = version;
   std::exchange(reconfigured_, StopSource()).request_stop();
@@ -410,7 +404,14 @@ Task<> SignalQueue::close_batches(StopToken stop) {
 
 void SignalQueue::tidy(bool is_thorough) {
   follow_destinations();
-  const MutexLock lock(mutex_);
+  MutexLock lock(mutex_);
+  // A kill may have left parked data, and a component that is built late sees no end of a load.
+  if (!outlets_.empty() && queue_.store()->has_parked() &&
+      (context_.stored == nullptr || !context_.stored->is_loading())) {
+    lock.unlock();
+    succeed_removed_batches();
+    lock.lock();
+  }
   queue_.finish_moves();
   if (!log_ && !outlets_.empty() && !queue_.store()->logs().empty()) open_log();
   if (!log_) return;

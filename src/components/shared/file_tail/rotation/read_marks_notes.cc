@@ -46,6 +46,9 @@ void ReadMarks::set_whole_text(ReadMark mark, WholeText text) {
   const MutexLock lock(mutex_);
   if (text.bits == 0) return free_whole_text(mark);
   const auto found = whole_texts_.find(mark.record_);
+  // On a full disk, new marks need the last records.
+  constexpr size_t reserve = 64;
+  if (found == whole_texts_.end() && free_.size() <= reserve && !add_free_block()) return;
   ReadMark::Record* note = found != whole_texts_.end() ? found->second : add_note(mark);
   if (note == nullptr) return;
   whole_texts_[mark.record_] = note;
