@@ -65,4 +65,20 @@ Result<std::shared_ptr<LoopSettings>> make_loop_settings(const Arguments& argume
   return settings;
 }
 
+void LoopSettings::set_histograms(bool native, bool classic_too, bool convert_classic) {
+  using enum wire::NativeHistograms;
+  native_histograms = !native ? ignored : classic_too ? with_classic : alone;
+  ingest.keep_classic_histograms = classic_too;
+  ingest.convert_classic_histograms = convert_classic;
+}
+
+LoopSettings LoopSettings::with(const HistogramChoice& choice) const {
+  LoopSettings changed = *this;
+  changed.set_histograms(
+      choice.native.value_or(native_histograms != wire::NativeHistograms::ignored),
+      choice.classic_too.value_or(ingest.keep_classic_histograms),
+      choice.convert_classic.value_or(ingest.convert_classic_histograms));
+  return changed;
+}
+
 }  // namespace alloy::prometheus::scrape
