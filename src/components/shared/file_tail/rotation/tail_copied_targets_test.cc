@@ -304,6 +304,25 @@ TEST_CASE("a short copy is left to its log, however late that is truncated") {
   CHECK(run.read() == "one two ");
 }
 
+TEST_CASE("a copy is left to its unread log while the truncation hasn't set the time yet") {
+  const TestFolder folder;
+  folder.write("");
+  Run(folder).read();
+  run_steps(folder, {"echo one > a.log; touch -r a.log time", "cp a.log a.log.1",
+                     ": > a.log; touch -r time a.log"});
+  Run run(folder);
+  run.environment.find_target = [&](const PositionKey& key) {
+    return key.path == folder.log ? run.tail : nullptr;
+  };
+  const auto copy = run.make_tail(PositionKey{folder.log + ".1", "{}"});
+  for (const char* step : {"touch a.log", "gzip a.log.1; echo two >> a.log"}) {
+    run.read();
+    run.read_with(*copy);
+    run_steps(folder, {step});
+  }
+  CHECK(run.read() == "one two ");
+}
+
 TEST_CASE("a copy that is removed with its log isn't read because the log's target ends first") {
   const TestFolder folder;
   folder.write("one\n");

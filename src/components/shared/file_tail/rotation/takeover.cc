@@ -287,6 +287,15 @@ Takeover take_over_text(const FoundFile& found, Turn& turn, GrowthWatch& growth)
   return take_over_restored(found, turn, growth);
 }
 
+// ext4 empties a file first, and sets its time when the blocks are free. Until then, the log's
+// target can't tell that the copy was made before the truncation.
+bool may_be_in_truncation(const Tail& log, const FoundFile& copy) {
+  if (Duration(file_time_now() - copy.info.modified_ns) > GrowthWatch::wait_max) return false;
+  const auto info = inspect(log.key().path);
+  return info && info->size == 0 && info->modified_ns <= copy.info.born_ns &&
+         is_past_of(log, copy.path);
+}
+
 bool has_to_await(const std::shared_ptr<Tail>& log, const FoundFile& found, Turn& turn,
                   GrowthWatch& growth) {
   // A known file such as db-5433.log that was truncated needn't wait for db.log.
@@ -298,8 +307,12 @@ bool has_to_await(const std::shared_ptr<Tail>& log, const FoundFile& found, Turn
       turn.is_compressed()
           ? inspect(folder_of(found.path) += name_before_compression(found.path)).has_value()
           : is_copy_of_log(found, *log);
-  if (is_unfinished && (is_certain_copy(found, turn, *log) ||
-                        growth.is_growing(found.info, GrowthWatch::wait_max, turn.now()))) {
+  const bool waits = is_unfinished
+                         ? is_certain_copy(found, turn, *log) ||
+                               growth.is_growing(found.info, GrowthWatch::wait_max, turn.now())
+                         : !turn.is_compressed() && may_be_in_truncation(*log, found) &&
+                               growth.is_growing(found.info, 2s, turn.now());
+  if (waits) {
     growth.forget_look();
     return true;
   }
