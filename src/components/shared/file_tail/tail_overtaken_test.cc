@@ -11,6 +11,7 @@ struct Overtaking {
   std::string_view known;
   std::initializer_list<std::string_view> before;
   std::initializer_list<std::string_view> meanwhile;
+  std::string_view digits = "123";
 };
 enum class Reader : unsigned char { runs_on, restarts };
 
@@ -46,7 +47,7 @@ void check_overtaken(const Overtaking& story) {
     // Most questions to the folder take two listings.
     for (; const auto digits = read_overtaken(story, reader, listing); listing += 2) {
       CAPTURE(listing);
-      CHECK(*digits == "123");
+      CHECK(*digits == story.digits);
     }
     CHECK(listing > 0);
   }
@@ -64,6 +65,36 @@ TEST_CASE("a log that gets its header again during a search loses nothing") {
   check_overtaken({.known = "header\n",
                    .before = {"echo 1 >> a.log; touch other"},
                    .meanwhile = {"cp a.log a.log.1", "printf 'header\\n2\\n3\\n' > a.log"}});
+}
+
+TEST_CASE("a copy proves its name although the log is truncated during a search") {
+  check_overtaken({.known = "header\n1\n",
+                   .before = {"echo 2 >> a.log; cp a.log a.log.1.old"},
+                   .meanwhile = {"printf 'header\\n3\\n' > a.log"}});
+}
+
+TEST_CASE("an emptied log that gets its header during a search is read from its start") {
+  check_overtaken({.known = "header 1\n",
+                   .before = {"echo 2 >> a.log; cp a.log a.log.1", ": > a.log"},
+                   .meanwhile = {"printf 'header 1\\n3\\n' > a.log"},
+                   .digits = "1123"});
+}
+
+TEST_CASE("the copy of an unread log is read although it is closed after the truncation") {
+  const TestFolder folder;
+  folder.write("one\n");
+  Run run(folder);
+  run.read();
+  run_steps(folder, {"cp a.log a.log.20240101.bak", ": > a.log"});
+  SUBCASE("the first truncation was seen") { run.read(); }
+  SUBCASE("both truncations are seen at once") {}
+  folder.write("two\n");
+  std::ofstream copy(folder.log + ".20240102.bak");
+  copy << "two\n" << std::flush;
+  folder.write("three\n", std::ios::trunc);
+  run.read();
+  copy.close();
+  CHECK(run.read() == "one two three ");
 }
 
 TEST_CASE("a log that is renamed and compressed during a search gives each line once") {

@@ -97,6 +97,7 @@ class DiskFolder final : public Folder {
   std::vector<std::string> paths_;  // See RotationContext::paths.
   std::unique_ptr<Neighbours> neighbours_;
   std::optional<Names> names_at_start_;
+  Print text_at_start_;         // The log had this text when the search began.
   bool was_overtaken_ = false;  // A rotation has cut the last search short.
   int repeats_ = 0;
   std::string reported_neighbour_;

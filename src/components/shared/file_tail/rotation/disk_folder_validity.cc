@@ -1,4 +1,5 @@
 // This part of DiskFolder decides whether a search may begin, and whether its results count.
+#include <algorithm>
 #include <utility>
 
 #include "components/shared/file_tail/descriptor_limits.h"
@@ -6,6 +7,22 @@
 #include "components/shared/file_tail/rotation/disk_folder.h"
 
 namespace alloy::file_tail {
+namespace {
+
+// Describes text behind any header. The bound keeps this cheap for a log that is allocated ahead.
+Print sample_text(const std::string& path) {
+  const auto log = open_found(path);
+  if (!log) return {};
+  const int64_t bound = std::min(log->info.size, 2 * header_bytes_max);
+  return Print::of_file(log->bytes(), size_of_text(log->bytes(), bound));
+}
+
+bool has_lost_text(const std::string& path, Print text) {
+  const auto log = text.bits() != 0 ? open_found(path) : std::nullopt;
+  return log && Print::of_file(log->bytes(), text.end()) != text;
+}
+
+}  // namespace
 
 // A search is invalid while the folder is missing: it may only have moved, so the marks must stay.
 bool DiskFolder::is_cut_short() {
@@ -28,6 +45,8 @@ bool DiskFolder::prepare_search() {
     turn_.is_hindered = true;
     turn_.report_once("can't look for rotated files", room.error().message());
   }
+  // This comes first, because a copy only proves its name once the log has lost the text.
+  text_at_start_ = sample_text(turn_.key.path);
   find_paths();
   // A log may be rotated faster than it is searched, and a removed target has no further turn.
   constexpr int repeats_max = 3;
@@ -38,9 +57,12 @@ bool DiskFolder::prepare_search() {
 
 // A search looks at the folder many times, and after a rotation the answers don't fit together.
 bool DiskFolder::has_rotated_meanwhile() {
-  if (!names_at_start_ || changed_ns() == names_at_start_->changed_ns) return false;
-  const Names before = std::exchange(*names_at_start_, list_names());
-  if (before.entries == names_at_start_->entries) return false;
+  if (!names_at_start_) return false;
+  if (!has_lost_text(turn_.key.path, text_at_start_)) {
+    if (changed_ns() == names_at_start_->changed_ns) return false;
+    const Names before = std::exchange(*names_at_start_, list_names());
+    if (before.entries == names_at_start_->entries) return false;
+  }
   names_at_start_.reset();
   return turn_.has_news = was_overtaken_ = true;
 }

@@ -286,13 +286,6 @@ void PathFollower::add_passed(const FoundFile* at_path) {
     files_.add_all(std::move(unread));
 }
 
-// Searches for copies of earlier content of the last file. Nothing has been read from that file
-// yet, so a truncation would have gone unnoticed.
-void PathFollower::add_unseen() {
-  folder_.find_paths();
-  add_unseen(window_after(files_.last().known(), files_.last().modified_ns(), folder_));
-}
-
 void PathFollower::add_unseen(const Window& window) {
   auto at_path = reopen_last();
   if (!at_path) return;
@@ -377,6 +370,8 @@ void PathFollower::begin_content_anew(WaitMode wait_mode) {
   // After a kill before this, the mark still leads to the truncated file and to the copy.
   if (copy) files_.set_inode(last, *copy);
   if (is_begun) files_.last().mark().set_seen_ns(finding.seen_ns.value_or(0));
+  // The search has left out a copy with such a name if it was still open.
+  if (is_begun && !folder_.proven_name().empty()) add_unseen();
 }
 
 // Handles a new file that has replaced the last one under the path.

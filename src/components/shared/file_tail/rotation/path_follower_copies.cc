@@ -5,6 +5,35 @@
 #include "components/shared/file_tail/rotation/rotation_evidence.h"
 
 namespace alloy::file_tail {
+namespace {
+
+// logrotate closes its copy after the truncation. Until then, a copy whose name needs proof looks
+// like the log of a worker, so a new file gets a second to be closed.
+bool may_have_open_copy(const FileChain& files, const Window& window, Folder& folder) {
+  if (folder.proven_name().empty()) return false;
+  const int64_t now = folder.now_ns();
+  const auto is_open_copy = [&](const FoundFile& file) {
+    return has_proven_form(name_in(file.path), folder) && folder.is_being_written(file) &&
+           !files.history().knows(file) && !is_beginning_of(file, files.last().descriptor());
+  };
+  return std::ranges::any_of(
+      folder.find_between(std::max(window.after_ns, now - second_ns),
+                          std::min(window.before_ns, now + file_time_grain_ns)),
+      is_open_copy);
+}
+
+}  // namespace
+
+// Searches for copies of earlier content of the last file. Nothing has been read from that file
+// yet, so a truncation would have gone unnoticed.
+void PathFollower::add_unseen() {
+  folder_.find_paths();
+  const Window window = window_after(files_.last().known(), files_.last().modified_ns(), folder_);
+  if (!may_have_open_copy(files_, window, folder_)) return add_unseen(window);
+  // The first read would end these searches.
+  files_.last().revoke_check();
+  files_.last().doubt();
+}
 
 // Data without a copy is lost, but there may be copies of later data.
 void PathFollower::end_without_copy(LogFile& truncated, const Finding& finding) {

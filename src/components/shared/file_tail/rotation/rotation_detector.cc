@@ -212,6 +212,8 @@ Finding after_restart(ReadHistory history, const FoundFile* at_path,
   if (is_truncated) window.begun_ns = ++window.after_ns;
   std::optional<FoundFile>& rest = finding.rest;
   if (!is_begun_alike || !is_truncated) rest = folder.find_renamed(last.identity);
+  // The log itself is found if it has just got its header again.
+  if (rest && is_truncated && rest->info.modified_ns != at_path->info.modified_ns) rest.reset();
   if (!rest && !last.is_untouched()) {
     // The file may have been truncated, written to and then moved away, so it is older than its
     // copy. If it is gone, the file that replaced it may be in the same situation, and its inode is
