@@ -450,8 +450,11 @@ void DiskFolder::count_unattributed(const KnownFile& last, const Window& window,
                !is_clearly_rotated(name.substr(0, name.rfind('.')), *this);
       if (info.born_ns > window.before_ns) return false;
       if (info.changed_ns > info.modified_ns || have_same_scheme(name, hint)) return true;
-      // Worker logs have names such as app.2.log, so the content must suggest a copy too.
-      return (is_unusual(file.path) || has_content_of(file, last.identity)) &&
+      // Worker logs have names such as app.2.log, so the content must suggest a copy too. An empty
+      // log has none to compare, but its newest copy has the first number.
+      const auto counter = counter_in(own, name);
+      const bool is_first = last.is_untouched() && counter && counter->value <= 1;
+      return (is_first || is_unusual(file.path) || has_content_of(file, last.identity)) &&
              looks_like_copy(file);
     };
     std::ranges::move(open_all(turn_.environment.directories, folder_of(path), pick, is_in_window),

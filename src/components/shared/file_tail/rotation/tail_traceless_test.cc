@@ -44,6 +44,31 @@ TEST_CASE("a file in a folder that an empty log can't prove is counted") {
   CHECK(story.lost_bytes() == 0);
 }
 
+TEST_CASE("the first copy of an empty log is counted if its name needs a proof") {
+  for (const bool is_running : {false, true}) {
+    for (const std::string_view copy : {"cp a.log a.1.log", "mkdir old; cp a.log old/a.1.log"}) {
+      CAPTURE(is_running);
+      CAPTURE(copy);
+      Story story{is_running};
+      CHECK(story.after({": > a.log"}).empty());
+      CHECK(story.after({"echo one >> a.log", copy, ": > a.log", "echo two >> a.log"}) == "two ");
+      CHECK(story.lost_bytes() == 4);
+      CHECK(story.after({"echo three >> a.log"}) == "three ");
+      CHECK(story.lost_bytes() == (is_running ? 4 : 0));
+    }
+  }
+}
+
+TEST_CASE("a copy from before the first look at an empty log is no loss") {
+  for (const bool is_running : {false, true}) {
+    Story story{is_running};
+    CHECK(story.after({"echo old > a.log", "cp a.log a.1.log", ": > a.log"}).empty());
+    CHECK(story.lost_bytes() == 0);
+    CHECK(story.after({"echo one >> a.log"}) == "one ");
+    CHECK(story.lost_bytes() == 0);
+  }
+}
+
 TEST_CASE("a daily log is no copy of an empty log whose rotations give other names") {
   for (const bool is_running : {false, true}) {
     CAPTURE(is_running);
