@@ -218,6 +218,7 @@ Task<PodTailer::Name> PodTailer::look_up_name(StopToken stop) {
   if (is_another_pod(*pod, target_.uid)) co_return Name::taken;
   if (const auto runs = read_container_runs(*pod, target_.container)) runs_ = runs;
   if (runs_ && runs_->started_ns) run_started_ns_ = *runs_->started_ns;
+  check_early_line();
   co_return Name::ours;
 }
 
@@ -407,6 +408,11 @@ void PodTailer::note_beginning(Answer& answer, int64_t first_ns) {
                                  *runs_);
   const bool lacks_end = answer.run == Run::previous && position_ && first_ns != no_line_ns &&
                          std::exchange(expects_position_, false);
+  if (!position_ && !runs_->started_ns && !runs_->previous_started_ns) {
+    early_line_.reset();
+    if (gap == AnswerGap::none && !counted_at_ns_ && first_ns != no_line_ns)
+      early_line_ = {runs_->restart_count, first_ns};
+  }
   if (gap == AnswerGap::none && !lacks_end) return;
   const int64_t at_ns = position_ns.value_or(0);
   if (answer.is_next_file || (next_file_until_ && Duration(first_ns - at_ns) < file_life_min))
@@ -419,9 +425,13 @@ void PodTailer::note_beginning(Answer& answer, int64_t first_ns) {
     environment_.gaps("rotated").add();
     logger_.warn("the log was rotated while it wasn't followed, so lines may be missing");
   } else {
-    environment_.unseen_starts().add();
-    logger_.info("the container was silent for a while, or a file was rotated unread");
+    count_unseen_start();
   }
+}
+
+void PodTailer::count_unseen_start() {
+  environment_.unseen_starts().add();
+  logger_.info("the container was silent for a while, or a file was rotated unread");
 }
 
 Task<Result<>> PodTailer::deliver(std::shared_ptr<Batch> batch, PodLogPosition behind,

@@ -89,6 +89,11 @@ class PodTailer {
     std::string text;
     PodLogPosition behind;
   };
+  // The first line of a run that the kubelet served before the pod's status had its start.
+  struct EarlyLine {
+    int64_t run = 0;
+    int64_t timestamp_ns = 0;
+  };
   // Logs are asked for by the name of the pod, which the next pod of a StatefulSet takes over.
   enum class Name : unsigned char { ours, free, taken, unknown };
 
@@ -109,6 +114,8 @@ class PodTailer {
   bool is_overdue() const { return due_ && environment_.clock.steady() >= *due_; }
   void note_losses(Answer& answer);
   void note_beginning(Answer& answer, int64_t first_ns);
+  void check_early_line();
+  void count_unseen_start();
   Task<bool> has_ended(StopToken stop);
   Task<Name> look_up_name(StopToken stop);
   std::string log_path() const;
@@ -131,6 +138,7 @@ class PodTailer {
   std::optional<PodLogPosition> position_;  // None: from the beginning.
   std::optional<ContainerRuns> runs_;       // This is from the last look at the pod.
   std::optional<RunProgress> progress_;
+  std::optional<EarlyLine> early_line_;
   bool expects_position_ = false;  // The previous run should have the line that was read last.
   // Since the last pause: whether there were lines, or a connection that lasted.
   bool has_worked_ = false;

@@ -1,4 +1,5 @@
-// Decides where a tailer begins with a container that has no position.
+// Decides where a tailer begins with a container that has no position, and checks that beginning.
+#include "components/loki/shared/pod_tail/answer_gap.h"
 #include "components/loki/shared/pod_tail/pod_tailer.h"
 
 namespace alloy::loki {
@@ -55,6 +56,16 @@ Task<PodTailer::Name> PodTailer::continue_static_pod(StopToken stop) {
     save();
   }
   co_return Name::ours;
+}
+
+void PodTailer::check_early_line() {
+  if (!early_line_ || (!runs_->started_ns && !runs_->previous_started_ns)) return;
+  const EarlyLine line = *std::exchange(early_line_, std::nullopt);
+  const LateAnswer answer{.position_ns = std::nullopt,
+                          .first_ns = line.timestamp_ns,
+                          .is_previous = line.run < runs_->restart_count};
+  // Without a position, the next answer is checked as the first one.
+  if (position_ && find_gap(answer, *runs_) != AnswerGap::none) count_unseen_start();
 }
 
 }  // namespace alloy::loki

@@ -84,6 +84,7 @@ struct RotatedPod {
     return std::ranges::count(server.requests(), "/api/v1/namespaces/d/pods/p");
   }
   size_t probes() const { return server.count("&limitBytes="); }
+  double unseen_starts() { return source.metric("loki_source_kubernetes_unseen_starts_total"); }
   double gaps() { return source.metric("loki_source_kubernetes_log_gaps_total"); }
 
   kubernetes::FakeApiServer server;
@@ -141,7 +142,7 @@ TEST_CASE_FIXTURE(RotatedPod, "a pod's log that has ended in a rotated file is r
   reconnect(20ms);
   await_lines(2);
   CHECK(gaps() == 0);
-  CHECK(source.metric("loki_source_kubernetes_unseen_starts_total") == (second == 1 ? 0 : 1));
+  CHECK(unseen_starts() == (second == 1 ? 0 : 1));
 }
 
 TEST_CASE_FIXTURE(RotatedPod,
@@ -198,12 +199,46 @@ TEST_CASE_FIXTURE(RotatedPod, "a quiet pod's log is probed ever more seldom") {
   CHECK(probes() <= 12);
   CHECK(server.count("&follow=true") == 1);
   CHECK(gaps() == 0);
-  CHECK(source.metric("loki_source_kubernetes_unseen_starts_total") == 0);
+  CHECK(unseen_starts() == 0);
 }
 
 TEST_CASE_FIXTURE(RotatedPod, "a pod's log that begins later than its container is counted") {
   start_with(5);
-  CHECK(source.metric("loki_source_kubernetes_unseen_starts_total") == 1);
+  CHECK(unseen_starts() == 1);
+  CHECK(gaps() == 0);
+}
+
+TEST_CASE_FIXTURE(RotatedPod, "a pod's log that is served before its status is checked later") {
+  int second = 0;
+  SUBCASE("it begins with its container") {}
+  SUBCASE("it begins later") { second = 5; }
+  source.clock().advance(std::max<Duration>(WallTime(1'704'067'260s) - source.clock().wall(), 0s));
+  set_state(R"("waiting":{)");
+  start_with(second);
+  CHECK(unseen_starts() == 0);
+  set_state(R"("running":{)");
+  server.answer_with(log_path, line(second) + "\n");
+  server.disconnect();
+  REQUIRE(source.wait_until([&] { return lookups() == 2; }));
+  pass_until(20ms, [&] { return server.count("&follow=true") >= 3; });
+  CHECK(unseen_starts() == (second == 0 ? 0 : 1));
+  CHECK(gaps() == 0);
+}
+
+TEST_CASE_FIXTURE(RotatedPod, "a pod's log that ends with an empty file is counted") {
+  int end = 20;
+  std::string last_file;
+  SUBCASE("with time for a file between") {}
+  SUBCASE("but not without") { end = 1; }
+  SUBCASE("nor a quiet one that wasn't rotated") { last_file = line(0) + "\n"; }
+  start_with(0);
+  server.answer_with(log_path, last_file);
+  set_state(fmt::format(R"("terminated":{{"finishedAt":"2024-01-01T00:00:{:02}Z",)", end));
+  server.disconnect();
+  REQUIRE(source.wait_until([&] { return lookups() == 2; }));
+  reconnect(20ms);
+  REQUIRE(source.wait_until([&] { return lookups() == 4; }));
+  CHECK(unseen_starts() == (end == 20 && last_file.empty() ? 1 : 0));
   CHECK(gaps() == 0);
 }
 
