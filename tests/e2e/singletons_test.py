@@ -1,10 +1,13 @@
 """Tests how the singletons of a cluster are placed."""
 import json
+import math
 import subprocess
+import time
 import unittest
 
+from http_targets import Sink
 from peers import ALLOY, Alloy, Story, eventually
-from totals_test import EXPERIMENTAL, Pages
+from totals_test import AGGREGATE, EXPERIMENTAL, WRITER, Pages
 
 SINGLETON = "lifecycle { singleton = true }"
 
@@ -65,6 +68,27 @@ class Singletons(Story):
             targets = {name: len(node.component("prometheus.scrape.small").get("debugInfo") or []) for name, node in self.nodes.items()}
             return sum(targets.values()) == 24 and targets[self.runner("prometheus.scrape.large")] <= 1
         eventually(is_relieved, 120, "the small targets to make room", step=0.5)
+
+    def test_aggregations_that_all_nodes_remove_send_their_last_totals_and_end_their_gauges(self):
+        sink = self.enter(Sink())
+        pages = self.enter(Pages(lambda pod: f"{pod}_total {time.monotonic()}\n{pod}_load 1\n"))
+        config = writer = WRITER % sink.write_url
+        for name, interval, mode in (("often", "1s", SINGLETON), ("single", "4m", SINGLETON), ("shared", "4m", "clustering { enabled = true }")):
+            config += scrape(name, pages.targets([name]), mode, f"prometheus.aggregate.{name}.receiver")
+            config += AGGREGATE.replace('"a"', f'"{name}"').replace("1s", interval).replace('!=""', f'="{name}"') % mode
+        self.start(writer)
+        eventually(lambda: all(value == 3 for node in self.nodes.values() for name, value in node.metrics().items()
+                               if name.startswith("cluster_node_peers{") and "participant" in name), 60, "the members")
+        for node in self.nodes.values():
+            self.assertEqual(node.reload(config)[0], 200)
+        # For ten seconds, a singleton that ends is taken to move to a new member.
+        before = len(sink.values("often_load"))
+        eventually(lambda: len(sink.values("often_load")) > before + 14, 120, "the sums")
+        for node in self.nodes.values():
+            self.assertEqual(node.reload(writer)[0], 200)
+        eventually(lambda: any(map(math.isnan, sink.values("often_load")[before + 14:])), 60, "the marker")
+        for name in ("single_total", "shared_total"):
+            eventually(lambda: any(value > 3 for value in sink.values(name)), 60, name)
 
     def test_a_reference_to_a_singleton_is_explained(self):
         node = Alloy(self.folder, relabel("one") + relabel("all", "discovery.relabel.one.output", ""),

@@ -188,8 +188,10 @@ Task<> Aggregate::run(StopToken stop) {
     if (sharing_) sharing_->set_mode(mode());
     if (sharing_) sharing_->notice_pause();
     const bool was_away = std::exchange(is_away, sharing_ && sharing_->has_lost_sources());
-    if (is_away && !was_away && sharing_->is_last_writer())
+    const bool ends_here = is_away && !was_away && sharing_->is_reconfigured();
+    if (ends_here || (is_away && !was_away && sharing_->is_last_writer()))
       co_await send(aggregator_->close_at_stop(), stop);
+    if (ends_here) aggregator_->end_gauge_results({});
     if (is_away) sharing_->forget_totals();
     aggregator_->end_missed_switches(Closings::Occasion::usual);
     if (auto closed = aggregator_->close_intervals()) co_await send(*std::move(closed), stop);
@@ -202,10 +204,14 @@ Task<> Aggregate::run(StopToken stop) {
   const std::set<uint64_t> moved_rules =
       aggregator_->leave_neighbours(is_removed ? std::optional(began_ms) : std::nullopt);
   co_await tasks.join();
+  // The same reload may reach the other nodes before the handover, or during it.
+  if (sharing_ && is_removed) co_await sharing_->ask_who_goes_on();
   if (sharing_) co_await sharing_->leave();
+  if (sharing_ && is_removed) co_await sharing_->ask_who_goes_on();
   if (is_away) sharing_->forget_totals();
   const bool moves = sharing_ && sharing_->is_replaceable();
-  if (!sharing_ || sharing_->is_last_writer()) {
+  const bool ends_singleton = sharing_ && is_removed && sharing_->is_reconfigured();
+  if (!sharing_ || sharing_->is_last_writer() || ends_singleton) {
     const bool goes_on = !is_removed && !moves && clock().steady() >= relies_on_disk_from_;
     auto closed =
         aggregator_->close_at_stop(goes_on ? Closings::Occasion::usual : Closings::Occasion::stop);
@@ -216,7 +222,8 @@ Task<> Aggregate::run(StopToken stop) {
     logger().warn("can't save the totals", {{"err", saved.error().message()}});
   }
   // In a cluster, only those results are still here that no other node has taken.
-  if (is_removed && (is_clustered_ || !moves)) aggregator_->end_gauge_results(moved_rules);
+  if (is_removed && (is_clustered_ || !moves || ends_singleton))
+    aggregator_->end_gauge_results(moved_rules);
   aggregator_->shut_down();
 }
 

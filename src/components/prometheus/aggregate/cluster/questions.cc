@@ -16,6 +16,16 @@ void Sharing::ask_members(TaskGroup& calling) {
     if (asked_nodes_.insert(node).second) calling.spawn(ask_for_handover(node));
 }
 
+Task<> Sharing::ask_who_goes_on() {
+  if (mode_ != Mode::clustered) co_return;
+  TaskGroup calling(component_.strand, TaskGroup::Strands::shared);
+  for (const std::string& node : std::vector(workers_.ring().names()))
+    if (node != cluster_.view()->self) calling.spawn(ask_for_component(node));
+  co_await calling.join();
+  // A member that says it lacks the component can't have taken over, unlike one that has vanished.
+  if (!workers_.has_peers() && !workers_.lacking().empty()) has_left_peers_ = false;
+}
+
 // All releases with the component take a message without records. The twin's id names the rules.
 Task<> Sharing::ask_for_component(std::string node) {
   const auto taken = co_await calls_.send(node, component_.global_id(), "");

@@ -310,6 +310,11 @@ bool Sharing::is_last_writer() const {
   return !is_held_ && (has_moved || !is_replaceable());
 }
 
+bool Sharing::is_reconfigured() const {
+  return mode_ == Mode::singleton && !is_held_ &&
+         component_.clock.steady() >= workers_.last_change() + pause_max;
+}
+
 bool Sharing::is_replaceable() const {
   return mode_ != Mode::off && (has_left_peers_ || workers_.has_peers() || workers_.is_cut_off());
 }

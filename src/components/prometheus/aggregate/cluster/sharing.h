@@ -45,6 +45,8 @@ class Sharing {
   // After run(), hands all totals to the other nodes. What they don't take returns to the
   // aggregator.
   Task<> leave();
+  // Finds out which of the other nodes have removed the component too.
+  Task<> ask_who_goes_on();
 
   // Tells whether the singletons that feed the component run on another node.
   bool has_lost_sources();
@@ -56,6 +58,8 @@ class Sharing {
   // Tells whether this node may send what it has left when it stops. A successor may have begun at
   // zero, and a total after that zero would be a spike.
   bool is_last_writer() const;
+  // Tells whether a singleton that ends here does so for a new configuration, not for new members.
+  bool is_reconfigured() const;
   bool has_other_members() const { return cluster_.view()->ring.names().size() > 1; }
   // Returns why samples were held up or dropped since the last call, or an empty text.
   std::string take_problem();
