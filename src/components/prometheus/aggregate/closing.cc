@@ -25,7 +25,9 @@ struct InputSummary {
 // A gauge keeps its value until its next sample, which may come a little early.
 int64_t known_until(const Reading& reading, const Group& group) {
   if (group.is_total()) return reading.time_ms;
-  return reading.has_ended ? INT64_MAX : reading.time_ms + group.step_of(reading) * 9 / 10;
+  if (reading.has_ended) return INT64_MAX;
+  // Another replica may see its end at any time.
+  return reading.time_ms + (group.has_replicas ? 0 : group.step_of(reading) * 9 / 10);
 }
 
 std::vector<InputSummary> summarize_inputs(Table& table, uint32_t now_s) {

@@ -154,6 +154,41 @@ TEST_CASE("a total begins at zero after a series with its labels has passed") {
   CHECK(history.back().value < 60);
 }
 
+TEST_CASE("a pair's gauge whose labels change counts once") {
+  for (const int early : {0, 1}) {
+    Bench bench(5s);
+    bench.arguments().replica_label = "r";
+    bench.configure();
+    bench.pass(400, [&](int second) {
+      if (second % 15 != 0 && second % 15 != 7) return;
+      const int sender = second % 15 == 0 ? early : 1 - early;
+      const auto name_at = [&](int at) { return fmt::format("g,pod={},r={}", at / 45, sender); };
+      bench.push({{name_at(second), 10}});
+      if (name_at(second - 15) != name_at(second))
+        bench.push({{name_at(second - 15), stale_marker()}});
+    });
+    const History& sums = bench.backend->histories.at("g");
+    CHECK(sums.size() > 60);
+    for (const auto& [time_ms, value] : sums) CHECK(value == 10);
+  }
+}
+
+TEST_CASE("an aggregation waits for a result that the one in front has held back") {
+  Bench bench(1min);
+  const int64_t began_ms = bench.now_ms();
+  const auto push = [&](const char* name, int64_t second) {
+    const BatchTargetScope scope(nullptr, nullptr, {.is_aggregated = true});
+    bench.push_at(began_ms + second * 1000, {{name, static_cast<double>(second)}});
+  };
+  bench.pass(720, [&](int second) {
+    if (second == 355) push("c_total,pod=b", 300);
+    if (second % 60 == 0) push("c_total,pod=a", second);
+    if (second % 60 == 0 && second != 300) push("c_total,pod=b", second);
+  });
+  for (const double rate : rates_of(bench.backend->histories.at("c_total")))
+    CHECK(rate == doctest::Approx(2));
+}
+
 TEST_CASE("the backlog of a replica doesn't count series again that have ended since") {
   Bench bench(1s);
   bench.arguments().replica_label = "r";

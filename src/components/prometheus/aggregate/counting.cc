@@ -152,8 +152,12 @@ Counted Table::count_now(InputNumber number, const Reading& sample, const Bucket
   if (number >= choices_.size()) choices_.resize(inputs_.size());
   Group& group = group_of(number);
   group.has_replicas = true;
+  const bool ends_gauge = std::isnan(sample.value) && !group.is_total();
+  const int64_t end_ms = ends_gauge ? choices_[number].note_marker(sample.time_ms, last) : never;
   const auto verdict = choices_[number].judge(replica, sample, last, timing_);
   if (verdict == ReplicaChoice::Verdict::duplicate) return Counted::duplicate;
+  // A gauge begins with the first sender that has it, so the one that it replaces must end then.
+  if (ends_gauge) return count_end(number, {.time_ms = end_ms});
   if (verdict == ReplicaChoice::Verdict::counts) return count_chosen(number, sample, histogram);
   // The new sender may lag a little behind the former one, which is no reset.
   const Buckets* const before = histogram_of(number);

@@ -15,12 +15,19 @@ class ReplicaChoice {
   // `last` is the newest sample of the series that has counted.
   Verdict judge(Replica sender, const Reading& sample, const Reading& last, const Timing& timing);
   bool is_made() const { return chosen_ != 0; }
+  // Returns the time of the first staleness marker after `last` that has arrived from any sender.
+  int64_t note_marker(int64_t time_ms, const Reading& last) {
+    if (time_ms <= last.time_ms) return time_ms;
+    if (marker_ms_ <= last.time_ms) marker_ms_ = time_ms;
+    return marker_ms_;
+  }
 
  private:
   Replica chosen_ = 0;
   bool has_resigned_ = false;  // It has sent a staleness marker, while another sender went on.
   int64_t ended_ms_ = never;   // The time of the staleness marker that has counted.
-  int64_t other_ms_ = never;   // The time of the last value of another sender, unless that ended.
+  int64_t marker_ms_ = never;
+  int64_t other_ms_ = never;  // The time of the last value of another sender, unless that ended.
 };
 
 }  // namespace alloy::prometheus::aggregate

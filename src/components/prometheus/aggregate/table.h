@@ -114,6 +114,7 @@ struct Group {
   bool is_rule_matched = false;  // A series has led here by `rule` since the rules changed.
   bool asks_type = false;  // The next sample looks whether its sender has named a type by now.
   bool has_replicas = false;
+  bool has_results = false;     // Some of its series come from another aggregation on this node.
   bool is_own_input = false;    // A matched series has the labels of the result.
   bool is_inherited = false;    // It has come from another component.
   bool has_lost_owner = false;  // Its former owner has failed, and with it some of its samples.
@@ -300,6 +301,8 @@ class Table {
     const uint32_t since_s = is_unproven ? group.lost_markers.resumed_s : reading.arrived_s;
     // Another replica takes over up to one step after a sample was due.
     int64_t due_ms = int64_t{since_s} * 1000 + step_ms * (group.has_replicas ? 2 : 1);
+    // An aggregation in front waits for an overdue sample itself, and then for its next closing.
+    if (group.has_results && !reading.has_ended) due_ms += step_ms + delay_ms;
     if (reading.is_scraped && !reading.has_ended && due_ms + delay_ms > new_round_.first_ms)
       due_ms = std::max(due_ms, new_round_.last_ms + std::max(step_ms, new_round_.step_ms));
     return int64_t{now_s} * 1000 >= due_ms + delay_ms;
