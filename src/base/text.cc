@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/cut_at_character.h"
 #include "base/formats/unicode.h"
 
 namespace alloy {
@@ -96,27 +97,14 @@ std::string quote(std::string_view text) {
   return out;
 }
 
-namespace {
-
-// Returns at most `bytes_max` leading bytes, without cutting a UTF-8 character in two.
-std::string_view beginning(std::string_view text, size_t bytes_max) {
-  if (text.size() <= bytes_max) return text;
-  size_t end = bytes_max;
-  while (end > 0 && bytes_max - end < 3 && (static_cast<unsigned char>(text[end]) & 0xC0) == 0x80)
-    --end;
-  return text.substr(0, end);
-}
-
-}  // namespace
-
 std::string abridged(std::string_view text, size_t bytes_max) {
-  std::string out(beginning(text, bytes_max));
+  std::string out(cut_at_character(text, bytes_max));
   if (out.size() < text.size()) out += fmt::format("... ({} bytes)", text.size());
   return out;
 }
 
 std::string quote_abridged(std::string_view text) {
-  std::string out = quote(beginning(text, abridged_bytes_max));
+  std::string out = quote(cut_at_character(text, abridged_bytes_max));
   if (text.size() > abridged_bytes_max) out += fmt::format("... ({} bytes)", text.size());
   return out;
 }

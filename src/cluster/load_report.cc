@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/formats/cut_at_character.h"
+
 namespace alloy::cluster {
 namespace {
 
@@ -27,11 +29,8 @@ std::vector<TargetCost> join_equal_keys(std::vector<TargetCost> costs) {
   return joined;
 }
 
-// Cuts between two characters.
 std::string shown_name(const std::string& name) {
-  size_t size = std::min(name.size(), target_name_bytes_max);
-  while (size > 0 && (name[size] & 0xc0) == 0x80) --size;
-  return size == 0 ? "?" : name.substr(0, size);
+  return std::string(name.empty() ? "?" : cut_at_character(name, target_name_bytes_max));
 }
 
 }  // namespace

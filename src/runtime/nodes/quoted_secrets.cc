@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/formats/cut_at_character.h"
 #include "base/text.h"
 #include "schema/find_field.h"
 #include "schema/hidden.h"
@@ -87,10 +88,7 @@ void mark_parts(std::string_view message, const std::string& secret, std::vector
 }
 
 std::string without_parts(std::string_view whole, const std::vector<std::string>& secrets) {
-  // A cut inside a character would leave invalid UTF-8.
-  size_t size = std::min(whole.size(), message_size_max);
-  while (size > 0 && size < whole.size() && (whole[size] & 0xc0) == 0x80) --size;
-  const std::string_view message = whole.substr(0, size);
+  const std::string_view message = cut_at_character(whole, message_size_max);
   std::vector<bool> marks(message.size());
   for (const std::string& secret : secrets) mark_parts(message, secret, marks);
   std::string shown;

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/cut_at_character.h"
 #include "base/time/time_layout.h"
 #include "components/otelcol/exporter/datadog/tags.h"
 #include "signals/otlp/any_value_json.h"
@@ -162,7 +163,7 @@ std::string item_json(const otlp::Attributes& resource, const otlp::Scope& scope
                                              .nanoseconds = static_cast<int32_t>(time % second)}));
   }
   if (item.message.empty()) item.message = record.body.to_text();
-  if (item.message.size() > message_bytes_max) item.message.resize(message_bytes_max);
+  item.message.resize(cut_at_character(item.message, message_bytes_max).size());
   item.add_text("message", item.message);
   std::string host = host_of(resource);
   if (host.empty()) host = host_of(record.attributes);

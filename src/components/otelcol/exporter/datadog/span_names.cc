@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/cut_at_character.h"
 #include "base/text.h"
 #include "components/otelcol/exporter/datadog/span.h"
 
@@ -117,7 +118,7 @@ std::string resource_name(const SpanLookup& lookup, const TraceArguments& argume
   const bool is_by_convention =
       !arguments.span_name_as_resource_name && arguments.span_name_remappings.empty();
   std::string name = lookup.get({"resource.name"});
-  if (!name.empty()) return name.substr(0, resource_length_max);
+  if (!name.empty()) return std::string(cut_at_character(name, resource_length_max));
   if (std::string method = lookup.get({"http.request.method", "http.method"}); !method.empty()) {
     if (method == "_OTHER") method = "HTTP";
     const bool has_route = !is_by_convention || lookup.span().kind == kind_server;
@@ -132,7 +133,7 @@ std::string resource_name(const SpanLookup& lookup, const TraceArguments& argume
     name = lookup.get({"db.statement", "db.query.text"});
   }
   if (name.empty()) name = lookup.span().name;
-  return name.substr(0, resource_length_max);
+  return std::string(cut_at_character(name, resource_length_max));
 }
 
 std::string span_type(const SpanLookup& lookup) {

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/cut_at_character.h"
 #include "base/formats/time_message.h"
 #include "base/formats/unicode.h"
 #include "base/text.h"
@@ -209,10 +210,8 @@ bool add_text_entries(const ProtobufWriter& frame, std::string_view text, const 
   const size_t room = entry_bytes_max - std::min(entry_bytes_max / 2, frame.bytes().size());
   std::vector<std::string_view> pieces;
   while (text.size() > room) {
-    size_t size = room;
-    while (size > room - 4 && (static_cast<unsigned char>(text[size]) & 0xc0) == 0x80) --size;
-    pieces.push_back(text.substr(0, size));
-    text.remove_prefix(size);
+    pieces.push_back(cut_at_character(text, room));
+    text.remove_prefix(pieces.back().size());
   }
   pieces.push_back(text);
   for (size_t i = 0; i < pieces.size(); ++i) {

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/cut_at_character.h"
 #include "base/formats/time_message.h"
 #include "base/formats/unicode.h"
 #include "base/text.h"
@@ -27,17 +28,10 @@ constexpr size_t display_name_bytes_max = 128;
 constexpr size_t event_name_bytes_max = 256;
 constexpr size_t spans_of_request_max = 25'000;
 
-// A whole number of characters.
-std::string_view shortened(std::string_view text, size_t bytes_max) {
-  if (text.size() <= bytes_max) return text;
-  while (bytes_max > 0 && (static_cast<unsigned char>(text[bytes_max]) & 0xc0) == 0x80) --bytes_max;
-  return text.substr(0, bytes_max);
-}
-
 // TruncatableString
 ProtobufWriter text_message(std::string_view text, size_t bytes_max) {
   const std::string valid = valid_utf8(text);
-  const std::string_view kept = shortened(valid, bytes_max);
+  const std::string_view kept = cut_at_character(valid, bytes_max);
   ProtobufWriter message;
   message.text(1, kept);
   message.number(2, valid.size() - kept.size());
@@ -102,7 +96,8 @@ ProtobufWriter SpanWriter::attributes_message(std::vector<const otlp::KeyValue*>
                                               size_t dropped) const {
   std::map<std::string, std::string> values;
   for (const otlp::KeyValue* pair : pairs) {
-    const std::string name(shortened(valid_utf8(name_of(pair->key)), attribute_name_bytes_max));
+    const std::string name(
+        cut_at_character(valid_utf8(name_of(pair->key)), attribute_name_bytes_max));
     if (values.size() == attributes_max && !values.contains(name)) {
       ++dropped;
       continue;
