@@ -13,6 +13,7 @@ namespace alloy::go_template {
 namespace {
 
 constexpr size_t elements_max = 100'000;
+constexpr auto* too_many_numbers = "the list would have more than 100,000 numbers";
 
 bool give(int64_t value, Value& out) {
   out = Value::integer(value, IntegerType::int64);
@@ -128,33 +129,34 @@ bool to_decimal(Arguments in, Value& out, Failure&) {
   return give(parse_integer(to_text(in[0]), 8).value_or(0), out);
 }
 
-std::vector<int64_t> steps(int64_t start, int64_t stop, int64_t step) {
-  std::vector<int64_t> numbers;
+// Returns nothing if they are too many.
+std::optional<List> steps(int64_t start, __int128 stop, int64_t step) {
+  List numbers;
   if (step == 0 || (stop < start) != (step < 0)) return numbers;
-  for (int64_t i = start; step > 0 ? i < stop : i > stop; i += step) {
-    numbers.push_back(i);
-    if (numbers.size() >= elements_max) break;
+  for (__int128 i = start; step > 0 ? i < stop : i > stop; i += step) {
+    if (numbers.size() == elements_max) return std::nullopt;
+    numbers.push_back(Value::integer(static_cast<int64_t>(i)));
   }
   return numbers;
 }
 
-bool give_list(const std::vector<int64_t>& numbers, Value& out) {
-  List elements;
-  for (const int64_t number : numbers) elements.push_back(Value::integer(number));
-  out = Value::list(std::move(elements), "[]int");
+bool give_list(std::optional<List> numbers, Value& out, Failure& failure) {
+  if (!numbers) return failure(too_many_numbers);
+  out = Value::list(*std::move(numbers), "[]int");
   return true;
 }
 
-bool until(Arguments in, Value& out, Failure&) {
+bool until(Arguments in, Value& out, Failure& failure) {
   const int64_t count = in[0].as_integer().value;
-  return give_list(steps(0, count, count < 0 ? -1 : 1), out);
+  return give_list(steps(0, count, count < 0 ? -1 : 1), out, failure);
 }
-bool until_step(Arguments in, Value& out, Failure&) {
+bool until_step(Arguments in, Value& out, Failure& failure) {
   return give_list(
-      steps(in[0].as_integer().value, in[1].as_integer().value, in[2].as_integer().value), out);
+      steps(in[0].as_integer().value, in[1].as_integer().value, in[2].as_integer().value), out,
+      failure);
 }
 
-bool sequence(Arguments in, Value& out, Failure&) {
+bool sequence(Arguments in, Value& out, Failure& failure) {
   out = Value::text("");
   if (in.empty() || in.size() > 3) return true;
   const int64_t start = in.size() == 1 ? 1 : in[0].as_integer().value;
@@ -162,10 +164,12 @@ bool sequence(Arguments in, Value& out, Failure&) {
   const int64_t direction = end < start ? -1 : 1;
   const int64_t step = in.size() == 3 ? in[1].as_integer().value : direction;
   if (in.size() == 3 && end < start && step > 0) return true;
+  const auto numbers = steps(start, __int128{end} + direction, step);
+  if (!numbers) return failure(too_many_numbers);
   std::string text;
-  for (const int64_t number : steps(start, end + direction, step)) {
+  for (const Value& number : *numbers) {
     if (!text.empty()) text += ' ';
-    text += std::to_string(number);
+    text += std::to_string(number.as_integer().value);
   }
   out = Value::text(std::move(text));
   return true;

@@ -167,6 +167,14 @@ TEST_CASE("a template pays for a large result before it is made") {
   CHECK(made("{{ regexReplaceAll `b` (repeat 1000000 `a`) (repeat 200 `*`) | len }}") == "1000000");
 }
 
+TEST_CASE("a list of numbers is whole, or the template fails") {
+  CHECK(made("{{ until 100000 | len }}") == "100000");
+  CHECK(made("{{ seq 9223372036854775806 9223372036854775807 }}") ==
+        "9223372036854775806 9223372036854775807");
+  for (const std::string call : {"until 100001", "untilStep 0 200002 2", "seq 100001"})
+    CHECK(made("{{ " + call + " | len }}").contains("more than 100,000 numbers"));
+}
+
 TEST_CASE("templates that never end are stopped") {
   CHECK(made("{{ define \"t\" }}{{ template \"t\" . }}{{ end }}{{ template \"t\" . }}") ==
         "failed: exceeded maximum template depth");

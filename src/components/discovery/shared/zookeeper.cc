@@ -22,7 +22,7 @@ using namespace zookeeper;
 
 constexpr Duration reconnect_pause = 1s;
 constexpr std::string_view usual_port = "2181";
-constexpr size_t nodes_max = 100'000;
+constexpr size_t nodes_max = 1'000'000;
 
 // One connection: a task of its own reads, everything else is on the same strand.
 class Connection {
@@ -201,7 +201,7 @@ Task<Result<std::optional<std::string>>> Zookeeper::ask(Connection* connection, 
 Task<Result<>> Zookeeper::look(Connection* connection, TargetSink* sink, StopToken stop) {
   std::vector<TargetGroup> groups;
   std::deque<std::string> paths(options_.paths.begin(), options_.paths.end());
-  for (size_t seen = 0; !paths.empty() && seen < nodes_max; ++seen) {
+  for (size_t seen = 1; !paths.empty(); ++seen) {
     const std::string path = std::move(paths.front());
     paths.pop_front();
     CO_TRY(const auto data, co_await ask(connection, Operation::get_data, path, stop));
@@ -215,6 +215,8 @@ Task<Result<>> Zookeeper::look(Connection* connection, TargetSink* sink, StopTok
     if (auto target = options_.make_target(content, path))
       groups.push_back({path, {*std::move(target)}});
     CO_TRY(const auto names, parse_children(*list));
+    if (seen + paths.size() + names.size() > nodes_max)
+      co_return fail("the paths have more than 1,000,000 nodes");
     for (const std::string& name : names)
       paths.push_back(path.ends_with('/') ? path + name : path + "/" + name);
   }

@@ -11,6 +11,7 @@
 #include "components/prometheus/exporter/azure/answers.h"
 #include "components/prometheus/exporter/azure/instance.h"
 #include "components/prometheus/exporter/azure/queries.h"
+#include "components/shared/clouds/page_tokens.h"
 #include "components/shared/clouds/retries.h"
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/problems.h"
@@ -25,7 +26,6 @@ namespace alloy::prometheus::exporter_azure {
 namespace {
 
 constexpr size_t requests_at_once_max = 10;
-constexpr int pages_max = 1000;
 constexpr size_t metrics_at_once_max = 20;  // Azure's limit for a request.
 
 // The API of a cloud, and the audience of its tokens.
@@ -120,11 +120,12 @@ Task<Result<JsonDocument>> Azure::ask(Scrape scrape, std::string path, std::stri
 
 Task<Result<>> Azure::find_subscriptions(Scrape scrape, Found* out) {
   std::string next = "/subscriptions?api-version=2021-01-01";
-  for (int page = 0; page < pages_max && !next.empty(); ++page) {
+  for (PageTokens pages; !next.empty();) {
     CO_TRY(const JsonDocument answer, co_await ask(scrape, next, ""));
     for (const JsonNode& item : answer.root()["value"].elements())
       out->subscriptions.emplace(item["subscriptionId"].text(), item["displayName"].text());
     next = answer.root()["nextLink"].text();
+    CO_TRY(pages.add(next));
   }
   co_return Result<>();
 }
@@ -136,7 +137,7 @@ Task<Result<>> Azure::find_resources(Scrape scrape, Found* out) {
     query += fmt::format(" | {}", filter);
   query += " | project id, tags";
   std::string token;
-  for (int page = 0; page < pages_max; ++page) {
+  for (PageTokens pages;;) {
     JsonObject paging;
     paging.text("resultFormat", "objectArray").number("$top", 1000);
     paging.optional_text("$skipToken", token);
@@ -159,6 +160,7 @@ Task<Result<>> Azure::find_resources(Scrape scrape, Found* out) {
     }
     token = answer.root()["$skipToken"].text();
     if (token.empty()) break;
+    CO_TRY(pages.add(token));
   }
   co_return Result<>();
 }
@@ -170,12 +172,13 @@ Task<Result<>> Azure::find_tags(Scrape scrape, Found* out) {
     const std::string filter = fmt::format("resourceType eq '{}'", arguments_.resource_type);
     std::string next = fmt::format("/subscriptions/{}/resources?api-version=2021-04-01&$filter={}",
                                    subscription, net::escape_query(filter));
-    for (int page = 0; page < pages_max && !next.empty(); ++page) {
+    for (PageTokens pages; !next.empty();) {
       CO_TRY(const JsonDocument answer, co_await ask(scrape, next, ""));
       for (const JsonNode& item : answer.root()["value"].elements())
         for (const auto& [name, value] : item["tags"].members())
           out->tags[to_lower(item["id"].text())].emplace(name, value.text());
       next = answer.root()["nextLink"].text();
+      CO_TRY(pages.add(next));
     }
   }
   co_return Result<>();

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "components/prometheus/exporter/cloudwatch/places.h"
 #include "components/shared/aws/signed_client.h"
+#include "components/shared/clouds/page_tokens.h"
 #include "components/shared/clouds/retries.h"
 #include "net/url.h"
 #include "text/json/json_builder.h"
@@ -21,7 +22,6 @@ namespace alloy::prometheus::exporter_cloudwatch {
 namespace {
 
 constexpr Duration request_timeout = 30s;
-constexpr int pages_max = 1000;
 constexpr std::string_view form_type = "application/x-www-form-urlencoded";
 
 struct Refusal {
@@ -159,7 +159,7 @@ Task<Result<Account>> Api::account(StopToken stop) {
 Task<Result<std::vector<Resource>>> Api::find_scaling_groups(StopToken stop) {
   std::vector<Resource> found;
   std::string token;
-  for (int page = 0; page < pages_max; ++page) {
+  for (PageTokens pages;;) {
     ++counts_.auto_scaling;
     std::string form = "Action=DescribeAutoScalingGroups&Version=2011-01-01&MaxRecords=100";
     if (!token.empty()) form += "&NextToken=" + aws::escape(token);
@@ -174,6 +174,7 @@ Task<Result<std::vector<Resource>>> Api::find_scaling_groups(StopToken stop) {
     }
     token = result["NextToken"].text;
     if (token.empty()) break;
+    CO_TRY(pages.add(token));
   }
   co_return found;
 }
@@ -187,7 +188,7 @@ Task<Result<std::vector<Resource>>> Api::find_resources(const Service* service,
   } else if (!service->resources.empty()) {
     const JsonObject api_query = resource_query(*service, tags);
     std::string token;
-    for (int page = 0; page < pages_max; ++page) {
+    for (PageTokens pages;;) {
       const std::string body = JsonObject(api_query).optional_text("PaginationToken", token).json();
       net::Headers headers;
       headers.set("Content-Type", "application/x-amz-json-1.1");
@@ -204,6 +205,7 @@ Task<Result<std::vector<Resource>>> Api::find_resources(const Service* service,
       }
       token = document.root()["PaginationToken"].text();
       if (token.empty()) break;
+      CO_TRY(pages.add(token));
     }
   }
   for (const auto& [name, value] : tags) {
@@ -220,7 +222,7 @@ Task<Result<std::vector<Metric>>> Api::list_metrics(std::string service, std::st
                                                     bool recently_active_only, StopToken stop) {
   std::vector<Metric> found;
   std::string token;
-  for (int page = 0; page < pages_max; ++page) {
+  for (PageTokens pages;;) {
     CborWriter api_query;
     api_query.map(2 + (recently_active_only ? 1 : 0) + (token.empty() ? 0 : 1));
     api_query.text("Namespace").text(service).text("MetricName").text(name);
@@ -232,6 +234,7 @@ Task<Result<std::vector<Metric>>> Api::list_metrics(std::string service, std::st
     for (const CborValue& item : answer["Metrics"].elements) found.push_back(read_metric(item));
     token = answer["NextToken"].text;
     if (token.empty()) break;
+    CO_TRY(pages.add(token));
   }
   co_return found;
 }
@@ -242,7 +245,7 @@ Task<Result<std::vector<std::optional<Point>>>> Api::get_data(std::vector<Query>
   std::vector<std::optional<Point>> points(queries.size());
   counts_.metrics_requested += queries.size();
   std::string token;
-  for (int page = 0; page < pages_max; ++page) {
+  for (PageTokens pages;;) {
     CborWriter asked;
     asked.map(4 + (token.empty() ? 0 : 1));
     asked.text("StartTime").time(start).text("EndTime").time(end);
@@ -273,6 +276,7 @@ Task<Result<std::vector<std::optional<Point>>>> Api::get_data(std::vector<Query>
     }
     token = answer["NextToken"].text;
     if (token.empty()) break;
+    CO_TRY(pages.add(token));
   }
   co_return points;
 }

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "components/prometheus/exporter/gcp/time_series.h"
 #include "components/shared/cloud_tokens/google.h"
+#include "components/shared/clouds/page_tokens.h"
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/problems.h"
 #include "components/shared/exporter/side_by_side.h"
@@ -20,7 +21,6 @@ namespace {
 constexpr std::string_view address = "https://monitoring.googleapis.com/v3";
 constexpr std::string_view scope = "https://www.googleapis.com/auth/monitoring.read";
 constexpr size_t requests_at_once_max = 10;
-constexpr int pages_max = 1000;
 constexpr int tries_max = 5;
 
 struct Arguments {
@@ -146,7 +146,7 @@ Task<Result<>> Gcp::read_metric(Scrape scrape, std::string project, Descriptor d
                          {"interval.startTime", time_text(end - arguments_.request_interval)},
                          {"interval.endTime", time_text(end)}}));
   std::string token;
-  for (int page = 0; page < pages_max; ++page) {
+  for (PageTokens pages;;) {
     CO_TRY(
         const JsonDocument answer,
         co_await ask(scrape, token.empty() ? url : url + "&pageToken=" + net::escape_query(token),
@@ -155,6 +155,7 @@ Task<Result<>> Gcp::read_metric(Scrape scrape, std::string project, Descriptor d
       add_series(series, descriptor, sums_, real_clock().steady(), *out);
     token = answer.root()["nextPageToken"].text();
     if (token.empty()) break;
+    CO_TRY(pages.add(token));
   }
   co_return Result<>();
 }
@@ -168,7 +169,7 @@ Task<Result<>> Gcp::read_project(Scrape scrape, std::string project, Counts* cou
     const std::string url = fmt::format("{}/projects/{}/metricDescriptors?filter={}", address,
                                         project, net::escape_query(filter));
     std::string token;
-    for (int page = 0; page < pages_max; ++page) {
+    for (PageTokens pages;;) {
       CO_TRY(
           const JsonDocument answer,
           co_await ask(scrape, token.empty() ? url : url + "&pageToken=" + net::escape_query(token),
@@ -179,6 +180,7 @@ Task<Result<>> Gcp::read_project(Scrape scrape, std::string project, Counts* cou
       }
       token = answer.root()["nextPageToken"].text();
       if (token.empty()) break;
+      CO_TRY(pages.add(token));
     }
   }
   std::vector<Descriptor> all;

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "components/prometheus/exporter/github/answers.h"
 #include "components/shared/cloud_tokens/json_web_token.h"
+#include "components/shared/clouds/page_tokens.h"
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/problems.h"
 #include "components/shared/exporter/side_by_side.h"
@@ -19,8 +20,7 @@
 namespace alloy::prometheus::exporter_github {
 namespace {
 
-constexpr size_t requests_max = 8;  // Side by side: GitHub wants no more of one client.
-constexpr int pages_max = 100;
+constexpr size_t requests_max = 8;          // Side by side: GitHub wants no more of one client.
 constexpr Duration token_lifetime = 50min;  // They are valid for an hour.
 
 struct Arguments {
@@ -198,13 +198,14 @@ Task<Result<>> GitHub::read_list(std::string path, Scrape scrape, std::string au
 Task<Result<>> GitHub::read_pages(std::string path, Scrape scrape, std::string authorization,
                                   std::function<void(JsonNode)> read) {
   std::string url = path + "?per_page=100";
-  for (int i = 0; i < pages_max && !url.empty(); ++i) {
+  for (PageTokens pages; !url.empty();) {
     CO_TRY(const Page page, co_await ask(scrape, url, authorization));
     read(page.document.root());
     CO_TRY(page.document.check());
     url = next_page(page.headers.get("Link"));
     // The token goes nowhere else.
     if (!url.starts_with(arguments_.api_url)) url.clear();
+    CO_TRY(pages.add(url));
   }
   co_return Result<>();
 }

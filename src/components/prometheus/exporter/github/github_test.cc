@@ -36,8 +36,8 @@ TEST_CASE("prometheus.exporter.github counts pull requests apart from issues") {
   CHECK(text.contains("\ngithub_repo_pull_request_count{repo=\"r\",user=\"o\"} 2\n"));
 }
 
-// Has a repository with three pull requests, on two pages. Refuses clients that don't say who they
-// are, as GitHub does.
+// Has a repository with three pull requests on two pages, and one with 120 pages. Refuses clients
+// that don't say who they are, as GitHub does.
 Task<net::ServerResponse> answer_as_github(net::ServerRequest request) {
   net::ServerResponse response;
   if (request.headers.get("User-Agent").empty()) {
@@ -50,6 +50,15 @@ Task<net::ServerResponse> answer_as_github(net::ServerRequest request) {
     if (!is_second_page)
       response.headers.set("Link", fmt::format("<http://{}{}?{}&page=2>; rel=\"next\"",
                                                request.host, request.path, request.query));
+  } else if (request.path == "/repos/o/long/pulls") {
+    const int page = std::stoi(request.query.substr(request.query.rfind('=') + 1));
+    response.body = "[{}]";
+    // The first request ends with per_page=100.
+    if (page < 219)
+      response.headers.set("Link", fmt::format("<http://{}{}?page={}>; rel=\"next\"", request.host,
+                                               request.path, page + 1));
+  } else if (request.path == "/repos/o/long") {
+    response.body = R"({"name":"long","owner":{"login":"o"}})";
   } else if (request.path == "/repos/o/r") {
     response.body = R"({"name":"r","owner":{"login":"o"},"open_issues":7})";
   } else {
@@ -67,11 +76,12 @@ TEST_CASE("prometheus.exporter.github counts the pull requests of all pages") {
   tasks.spawn((*server)->run(stop.get_token()));
   {
     ExporterHarness exporter(prometheus_exporter_github);
-    REQUIRE(exporter.update(
-        fmt::format("api_url = \"http://{}\"\nrepositories = [\"o/r\"]", (*server)->address())));
+    REQUIRE(exporter.update(fmt::format(
+        "api_url = \"http://{}\"\nrepositories = [\"o/r\", \"o/long\"]", (*server)->address())));
     const std::string text = exporter.scrape();
     CAPTURE(text);
     CHECK(text.contains("\ngithub_repo_pull_request_count{repo=\"r\",user=\"o\"} 3\n"));
+    CHECK(text.contains("\ngithub_repo_pull_request_count{repo=\"long\",user=\"o\"} 120\n"));
   }
   stop.request_stop();
   executor.run(tasks.join());

@@ -227,7 +227,8 @@ Result<std::vector<Document>> Client::list(const std::string& database,
     const int64_t id = cursor["id"].integer;
     const std::string_view place = cursor["ns"].text;  // "database.collection"
     const size_t dot = place.find('.');
-    if (id == 0 || dot == place.npos || all.size() > documents_max) return all;
+    if (id == 0 || dot == place.npos) return all;
+    if (all.size() > documents_max) return fail("the list has more than 1,000,000 documents");
     std::string collection;
     append_json_string(collection, place.substr(dot + 1));
     TRY(answer, run(database, fmt::format("{{\"getMore\": {{\"$numberLong\": \"{}\"}}, "
