@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "components/database_observability/mysql/collectors.h"
 #include "components/database_observability/shared/statement_text.h"
+#include "components/shared/counted_names.h"
 
 namespace alloy::database_observability::mysql {
 namespace {
@@ -82,8 +83,10 @@ class QuerySamples final : public Collector {
   uint64_t timer_now_ = 0;        // ...and its timer.
   bool is_first_ = true;          // Statements from before the first collection are ignored.
   std::optional<uint64_t> last_;  // The end of the last statement, on the server's timer.
-  // The key is the digest and the schema.
-  std::map<std::pair<std::string, std::string>, double> waited_;
+  using DigestAndSchema = std::pair<std::string, std::string>;
+  // Statements with generated names bring ever new digests.
+  CountedNames<DigestAndSchema> counted_{{"(others)", "(others)"}, 10'000};
+  std::map<DigestAndSchema, double> waited_;
 };
 
 Result<> QuerySamples::collect(Round& round) {
@@ -183,7 +186,7 @@ Result<> QuerySamples::add_waits(Round& round, std::optional<uint64_t> since) {
         .add("wait_event_name", text("w_name"));
     if (is_classified) {
       entry.add("wait_event_type", class_of(text("w_name")));
-      waited_[{std::string(text("s_digest")), std::string(text("s_schema"))}] += took / 1e12;
+      waited_[counted_.of(DigestAndSchema(text("s_digest"), text("s_schema")))] += took / 1e12;
     }
     entry.add("wait_object_name", text("w_object"))
         .add("wait_object_type", text("w_type"))

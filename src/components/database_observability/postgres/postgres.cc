@@ -31,6 +31,7 @@ class LogErrors final : public Collector {
   explicit LogErrors(std::shared_ptr<ServerLog> log) : log_(std::move(log)) {}
   Result<> collect(Round& round) override {
     for (Entry& entry : log_->take()) round.out.push_back(std::move(entry));
+    round.dropped_entries += log_->take_dropped_count();
     return {};
   }
   void add_metrics(Metrics& out) const override { log_->add_metrics(out); }

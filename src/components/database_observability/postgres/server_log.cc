@@ -71,11 +71,15 @@ void ServerLog::set_time_zone(TimeZonePointer zone) {
 }
 
 void ServerLog::count(const LogLine& line) {
-  ++counts_[{line.database, line.severity, line.state, line.user}];
+  const auto [database, user] = databases_and_users_.of({line.database, line.user});
+  ++counts_[{database, line.severity, line.state, user}];
 }
 
 void ServerLog::finish(const Problem& problem, const std::string& statement) {
-  if (entries_.size() >= entries_max) return;
+  if (entries_.size() >= entries_max) {
+    ++dropped_;
+    return;
+  }
   const LogLine& line = problem.line;
   entries_.push_back(Entry("error_message")
                          .add_bare("severity", line.severity)
@@ -138,6 +142,11 @@ void ServerLog::add_metrics(Metrics& out) const {
 std::vector<Entry> ServerLog::take() {
   const MutexLock lock(mutex_);
   return std::exchange(entries_, {});
+}
+
+size_t ServerLog::take_dropped_count() {
+  const MutexLock lock(mutex_);
+  return std::exchange(dropped_, 0);
 }
 
 }  // namespace alloy::database_observability::postgres

@@ -10,6 +10,7 @@
 #include "base/mutex.h"
 #include "base/time/time_zone.h"
 #include "components/database_observability/shared/entry.h"
+#include "components/shared/counted_names.h"
 #include "components/shared/exporter/metrics.h"
 #include "signals/logs_receiver.h"
 
@@ -41,6 +42,8 @@ class ServerLog final : public LogsReceiver {
   void add_metrics(Metrics& out) const;
   // The errors since the last time, with the statements that made them.
   std::vector<Entry> take();
+  // Returns how many further ones have found no room since the last call.
+  size_t take_dropped_count();
 
  private:
   struct Problem {
@@ -57,11 +60,15 @@ class ServerLog final : public LogsReceiver {
   bool tells_errors_ GUARDED_BY(mutex_) = false;
   TimeZonePointer zone_ GUARDED_BY(mutex_) = TimeZone::local();
   uint64_t unreadable_ GUARDED_BY(mutex_) = 0;
+  // Anybody who reaches the server chooses these two names, even without a password.
+  CountedNames<std::pair<std::string, std::string>> databases_and_users_{{"(others)", "(others)"},
+                                                                         10'000};
   // Database, severity, state, user.
   std::map<std::array<std::string, 4>, uint64_t> counts_ GUARDED_BY(mutex_);
   // Errors whose statement is still missing, by process.
   std::map<std::string, Problem> open_ GUARDED_BY(mutex_);
   std::vector<Entry> entries_ GUARDED_BY(mutex_);
+  size_t dropped_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace alloy::database_observability::postgres

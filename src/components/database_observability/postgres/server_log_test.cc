@@ -64,5 +64,22 @@ TEST_CASE("errors have the time at which the server wrote them, in its own zone"
   CHECK(metrics.write().contains("user=\"app\"} 1\n"));
 }
 
+TEST_CASE("errors of ever new users are counted together, and so are entries that find no room") {
+  ServerLog log("x", WallTime{});
+  log.configure(true);
+  for (int user = 0; user < 10'003; ++user) {
+    const std::string prefix = "t:[local]:u" + std::to_string(user) + "@shop:[1]:4:28P01:x";
+    const std::string error = prefix + "FATAL:  a";
+    const std::string statement = prefix + "STATEMENT:  SELECT 1";
+    const LogEntry entries[] = {{.line = error}, {.line = statement}};
+    (void)log.receive({.entries = entries});
+  }
+  Metrics metrics;
+  log.add_metrics(metrics);
+  CHECK(metrics.write().contains("user=\"(others)\"} 3\n"));
+  CHECK(log.take().size() == 10'000);
+  CHECK(log.take_dropped_count() == 3);
+}
+
 }  // namespace
 }  // namespace alloy::database_observability::postgres

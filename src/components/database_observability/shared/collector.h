@@ -24,6 +24,7 @@ struct Round {
   // To another database of the server, where a connection only sees one.
   std::function<Result<std::unique_ptr<sql::Connection>>(const std::string& database)> connect;
   std::vector<Entry>& out;
+  size_t dropped_entries = 0;  // Collectors add the entries for which they had no room.
 
   // Reports the result of one check of the server's setup.
   void tell_health(std::string_view check, bool is_good, std::string_view value);

@@ -58,6 +58,7 @@ Monitor::Findings Monitor::run_due(sql::Connection& connection, const Server& se
     all_worked &= done.has_value();
     planned.next = real_clock().steady() + std::max(planned.interval, shortest_interval);
   }
+  dropped_.add(static_cast<double>(round.dropped_entries));
   for (const PlannedCollector& planned : collectors)
     planned.collector->add_metrics(findings.metrics);
   findings.metrics.gauge("database_observability_connection_info",

@@ -137,13 +137,20 @@ class QueryMetrics final : public Collector {
   explicit QueryMetrics(const Arguments& arguments) : arguments_(arguments) {}
 
   Result<> collect(Round& round) override {
-    return each_database(arguments_, true, round,
-                         [&](const std::string& database, sql::Connection& connection) {
-                           return read(database, connection);
-                         });
+    now_ = real_clock().steady();
+    TRY(each_database(arguments_, true, round,
+                      [&](const std::string& database, sql::Connection& connection) {
+                        return read(database, connection);
+                      }));
+    // Queries that are made on the fly bring ever new hashes.
+    const Duration lifetime = std::max<Duration>(arguments_.query_metrics.statements_lookback, 1h);
+    std::erase_if(queries_,
+                  [&](const auto& each) { return now_ - each.second.listed_at > lifetime; });
+    return {};
   }
   void add_metrics(Metrics& out) const override {
-    for (const auto& [key, sum] : sums_) {
+    for (const auto& [key, query] : queries_) {
+      const Sum& sum = query.sum;
       const LabelView labels[] = {{"database", key.first}, {"query_hash", key.second}};
       const auto add = [&](std::string_view name, std::string_view help, double value) {
         out.add(MetricKind::counter, fmt::format("database_observability_query_{}_total", name),
@@ -161,6 +168,11 @@ class QueryMetrics final : public Collector {
     double executions = 0;
     double errors = 0;
     double seconds = 0;
+  };
+  struct Query {
+    Sum seen;  // The server has said this last.
+    Sum sum;
+    SteadyTime listed_at;
   };
   using Key = std::pair<std::string, std::string>;  // Database and hash.
 
@@ -182,8 +194,10 @@ class QueryMetrics final : public Collector {
       const Sum now = {.executions = rows.number(row, "executions").value_or(0),
                        .errors = rows.number(row, "errors").value_or(0),
                        .seconds = rows.number(row, "seconds").value_or(0)};
-      const Sum before = std::exchange(seen_[key], now);
-      Sum& sum = sums_[key];
+      Query& query = queries_[key];
+      query.listed_at = now_;
+      const Sum before = std::exchange(query.seen, now);
+      Sum& sum = query.sum;
       // Less than before: it has forgotten something, and what is there now counts from nothing.
       const bool has_forgotten = now.executions < before.executions;
       sum.executions += now.executions - (has_forgotten ? 0 : before.executions);
@@ -194,8 +208,8 @@ class QueryMetrics final : public Collector {
   }
 
   const Arguments arguments_;
-  std::map<Key, Sum> seen_;  // As the server said it last.
-  std::map<Key, Sum> sums_;
+  std::map<Key, Query> queries_;
+  SteadyTime now_;  // The present round has begun at this time.
 };
 
 class QueryDetails final : public Collector {

@@ -7,6 +7,7 @@
 #include "component/component.h"
 #include "components/pyroscope/ebpf/collector.h"
 #include "components/pyroscope/ebpf/sample_watch.h"
+#include "components/shared/counted_names.h"
 #include "net/http/body_codec.h"
 #include "services/identity.h"
 
@@ -160,7 +161,7 @@ class Ebpf final : public ComponentWith<Arguments> {
         .metrics
         .counter(fmt::format("pyroscope_ebpf_{}_total", name),
                  "Total number of pprof profiles collected by the ebpf component",
-                 {{"service_name", std::string(service)}})
+                 {{"service_name", counted_services_.of(std::string(service))}})
         .add(static_cast<double>(value));
   }
   Task<> profile(StopToken changed);
@@ -172,6 +173,7 @@ class Ebpf final : public ComponentWith<Arguments> {
   Counter& failures_;
   Counter& dropped_;
   Counter& lost_;
+  CountedNames<std::string> counted_services_{"(others)", 10'000};
   Arguments arguments_;
   std::optional<ProcessTargets> new_targets_;  // Those that the present session doesn't know yet.
   StopSource changed_;                         // Asked when the session has to begin anew.

@@ -11,6 +11,7 @@ void Problems::note(std::string_view subject, const Result<>& result) {
     std::string& present = present_[std::string(subject)];
     is_new = present != message;
     present = message;
+    if (message.empty()) present_.erase(std::string(subject));
   }
   if (!message.empty()) {
     logger_.log(is_new ? LogLevel::error : LogLevel::debug, "collecting metrics failed",
