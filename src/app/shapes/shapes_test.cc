@@ -8,10 +8,12 @@
 
 #include <doctest/doctest.h>
 
+#include "app/shapes/new_items.h"
 #include "app/shapes/request_shapes.h"
 #include "app/shapes/shaped_components.h"
 #include "base/contains.h"
 #include "base/linux/heap.h"
+#include "base/memory/memory_budget.h"
 #include "base/system/is_sanitized.h"
 #include "base/testing/test_variable.h"
 #include "base/testing/wait_until.h"
@@ -108,11 +110,15 @@ class DiscardingConsumer final : public otelcol::Consumer {
 class ShapedComponent {
  public:
   ShapedComponent(const ComponentType& type, std::string arguments,
-                  const otelcol::OutputLimits& limits)
-      : limits_(limits), is_page_(type.name.ends_with("_endpoint")), harness_(type) {
+                  const otelcol::OutputLimits& limits, uint64_t memory_limit = 0)
+      : limits_(limits),
+        memory_(memory_limit, memory_clock_, [this] { return heap_growth(); }),
+        is_page_(type.name.ends_with("_endpoint")),
+        harness_(type) {
     harness_.services().add(identity_);
     harness_.services().add(series_);
     harness_.services().add(limits_);
+    if (memory_.limit() > 0) harness_.services().add(memory_);
     harness_.variables().set(
         "next", encapsulate<otelcol::Consumer>(std::make_shared<DiscardingConsumer>()));
     REQUIRE(::mkdtemp(folder_.data()) != nullptr);
@@ -147,7 +153,28 @@ class ShapedComponent {
     return heap.peak();
   }
 
+  // Sends requests whose long texts are all new, and returns the level at which memory ends up. At
+  // `high`, the program would refuse the input of all pipelines.
+  MemoryLevel level_after_new_items(otlp::Signal signal) {
+    constexpr size_t text_bytes = 50'000;
+    constexpr size_t first_requests = 20;
+    for (size_t number = 1; number < 2 * memory_.limit() / text_bytes; ++number) {
+      const std::string encoded = request_with_new_items(signal, number, text_bytes);
+      (void)harness_.exports<otelcol::ConsumerExports>()->input->receive(
+          {.signal = signal, .encoded = encoded, .items = otlp::count_items(signal, encoded)});
+      memory_clock_.advance(1s);
+      if (memory_.is_at_least(MemoryLevel::tight)) memory_.give_back();
+      const bool keeps_nothing = number == first_requests && heap_growth() < number * text_bytes;
+      if (keeps_nothing || memory_.is_at_least(MemoryLevel::high)) break;
+    }
+    return memory_.level();
+  }
+
  private:
+  uint64_t heap_growth() const {
+    return std::max(heap_bytes_in_use(), heap_before_) - heap_before_;
+  }
+
   // It would go on trying to send for a while.
   void stop() {
     const std::jthread hurry([this](const std::stop_token& end) {
@@ -162,6 +189,9 @@ class ShapedComponent {
   Identity identity_{.uid = "1", .version = "v1", .user_agent = "Alloy/v1"};
   SeriesStore series_;
   otelcol::OutputLimits limits_;
+  const uint64_t heap_before_ = heap_bytes_in_use();
+  ManualClock memory_clock_;
+  MemoryBudget memory_;
   const bool is_page_;
   const ReservedPort port_;
   std::string folder_ = (std::filesystem::temp_directory_path() / "shapes.XXXXXX").string();
@@ -182,11 +212,10 @@ void check_shapes(const ComponentType& type, const std::string& arguments,
 
 bool is_otlp_exporter(const ComponentType& type) { return type.name.contains(".exporter."); }
 
-void check_registry(const std::function<bool(const ComponentType&)>& is_wanted,
-                    const ShapedArguments& arguments, const ShapeTrial& trial) {
-  const std::vector<RequestShape> shapes = RequestShapes::all(trial.size);
-  for (const RequestShape& shape : shapes)
-    REQUIRE_MESSAGE(otlp::check_and_count(shape.signal, shape.encoded), shape.name);
+using TypeFilter = std::function<bool(const ComponentType&)>;
+
+void for_each_row(const TypeFilter& is_wanted, const ShapedArguments& arguments,
+                  const auto& check) {
   size_t rows_used = 0;
   for (const ComponentType* type : built_in_components()) {
     if (type->exports != &schema_of<otelcol::ConsumerExports> || !is_wanted(*type)) continue;
@@ -194,10 +223,19 @@ void check_registry(const std::function<bool(const ComponentType&)>& is_wanted,
     if (type->name.contains(".receiver.")) continue;
     const auto [first, end] = arguments.equal_range(type->name.substr(type->name.rfind('.') + 1));
     CHECK_MESSAGE((first != end), type->name, " needs a row in shaped_components.h");
-    for (auto each = first; each != end; ++each, ++rows_used)
-      check_shapes(*type, each->second, shapes, trial.peak_bytes_max);
+    for (auto each = first; each != end; ++each, ++rows_used) check(*type, each->second);
   }
   CHECK(rows_used == arguments.size());
+}
+
+void check_registry(const TypeFilter& is_wanted, const ShapedArguments& arguments,
+                    const ShapeTrial& trial) {
+  const std::vector<RequestShape> shapes = RequestShapes::all(trial.size);
+  for (const RequestShape& shape : shapes)
+    REQUIRE_MESSAGE(otlp::check_and_count(shape.signal, shape.encoded), shape.name);
+  for_each_row(is_wanted, arguments, [&](const ComponentType& type, const std::string& row) {
+    check_shapes(type, row, shapes, trial.peak_bytes_max);
+  });
 }
 
 }  // namespace
@@ -225,6 +263,21 @@ TEST_CASE("Shapes: no processor or connector takes a small memory limit for one 
     return !is_otlp_exporter(type) && !contains(exempt, type.name.substr(type.name.rfind('.') + 1));
   };
   check_registry(is_wanted, arguments, small_memory_trial);
+  otlp::RequestBudget::set_memory_limit(0);
+}
+
+TEST_CASE("Shapes: no processor or connector keeps new items until memory is high" *
+          doctest::skip(is_sanitized)) {
+  constexpr uint64_t memory_limit = 64 << 20;
+  otlp::RequestBudget::set_memory_limit(memory_limit);
+  const auto check = [](const ComponentType& type, const std::string& row) {
+    for (const auto signal : {otlp::Signal::traces, otlp::Signal::metrics, otlp::Signal::logs}) {
+      ShapedComponent component(type, row, small_limits, memory_limit);
+      CHECK_MESSAGE((component.level_after_new_items(signal) < MemoryLevel::high), type.name, ": ",
+                    otlp::name_of(signal));
+    }
+  };
+  for_each_row(std::not_fn(is_otlp_exporter), processor_arguments(), check);
   otlp::RequestBudget::set_memory_limit(0);
 }
 

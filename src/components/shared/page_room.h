@@ -2,11 +2,10 @@
 // repeats its labels on each line, so a series is charged for all its lines before it is created.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <string_view>
 
-#include "base/memory/memory_budget.h"
+#include "base/memory/memory_share.h"
 #include "base/metrics.h"
 
 namespace alloy {
@@ -31,10 +30,7 @@ class PageRoom {
 
   // `memory` is null where there is no budget. A scrape needs a few times the size of its page.
   explicit PageRoom(MemoryBudget* memory, size_t bytes_max = all_series_bytes_max)
-      : memory_(memory), bytes_max_(bytes_max) {
-    if (memory != nullptr && memory->limit() > 0)
-      bytes_max_ = std::min<size_t>(memory->limit() / 4, bytes_max_);
-  }
+      : memory_(memory), bytes_max_(bytes_of_share(memory, {.parts = 4, .bytes_max = bytes_max})) {}
 
   [[nodiscard]] bool take(Share share) {
     size_t& taken = share.is_long ? long_bytes_ : usual_bytes_;

@@ -2,6 +2,7 @@
 // lines and traces.
 #include <fmt/format.h>
 
+#include "base/memory/memory_share.h"
 #include "base/text.h"
 #include "component/dry_run.h"
 #include "components/faro/receiver/service.h"
@@ -67,13 +68,17 @@ class FaroReceiver final : public AwaitingComponentWith<Arguments> {
     client_options.follow_redirects = false;  // SourceMaps checks each hop.
     client_options.proxy.from_environment = true;
     TRY(auto client, net::HttpClient::create(options().executor.any(), std::move(client_options)));
+    const size_t kept_bytes_max =
+        bytes_of_share(options().services.find<MemoryBudget>(),
+                       {.parts = 4, .bytes_max = SourceMaps::cache_bytes_max});
     return std::make_shared<SourceMaps>(
         SourceMaps::Options{.arguments = arguments,
                             .client = std::move(client),
                             .clock = clock(),
                             .metrics = options().metrics,
                             .logger = logger(),
-                            .blocking = options().executor.blocking()});
+                            .blocking = options().executor.blocking(),
+                            .kept_bytes_max = kept_bytes_max});
   }
 
   // A port that is taken is no error of the configuration: it may become free.

@@ -23,6 +23,9 @@ namespace alloy::faro::receiver {
 
 class SourceMaps {
  public:
+  // This is the total size of the cache. Pages decide which source maps they need.
+  static constexpr size_t cache_bytes_max = 256 << 20;
+
   struct Options {
     SourceMapsArguments arguments;
     std::shared_ptr<net::HttpClient> client;
@@ -30,8 +33,7 @@ class SourceMaps {
     MetricRegistry& metrics;
     Logger logger;
     AnyExecutor blocking;  // Files and source maps are read here.
-    // The total size of the cache. Pages decide which source maps they need.
-    size_t kept_bytes_max = 256 << 20;
+    size_t kept_bytes_max = cache_bytes_max;
   };
   explicit SourceMaps(Options options) : options_(std::move(options)) {}
 

@@ -5,7 +5,7 @@
 
 #include "base/backoff.h"
 #include "base/linux/crash_note.h"
-#include "base/memory/memory_budget.h"
+#include "base/memory/memory_share.h"
 #include "components/shared/line_holds.h"
 #include "components/shared/outgoing/storage/served_by.h"
 #include "services/stop_either.h"
@@ -65,9 +65,8 @@ std::shared_ptr<Forwarder> Forwarder::create(const Options& options) {
                                   options.services.get<SeriesStore>(), options.data_path + "/held",
                                   disk_bytes_max, options.services);
   forwarder->component_id_ = options.global_id();
-  const auto* memory = options.services.find<MemoryBudget>();
   uint64_t& growth = forwarder->growth_bytes_max_;
-  if (memory != nullptr && memory->limit() > 0) growth = std::min(growth, memory->limit() / 4);
+  growth = bytes_of_share(options.services.find<MemoryBudget>(), {.parts = 4, .bytes_max = growth});
   return forwarder;
 }
 

@@ -11,7 +11,7 @@
 #include <fmt/format.h>
 
 #include "base/linux/crash_note.h"
-#include "base/memory/memory_budget.h"
+#include "base/memory/memory_share.h"
 #include "component/component.h"
 #include "components/shared/file_tail/log_file.h"
 #include "components/shared/outgoing/storage/stored_data.h"
@@ -37,9 +37,8 @@ std::shared_ptr<CrashNote> note_of(const CrashWatch& watch, Inode file, int64_t 
 
 CrashWatch CrashWatch::of(const Options& component) {
   CrashWatch watch{component.services.find<outgoing::StoredData>(), component.global_id()};
-  const auto* memory = component.services.find<MemoryBudget>();
-  if (memory != nullptr && memory->limit() > 0)
-    watch.growth_bytes_max = std::min(watch.growth_bytes_max, memory->limit() / 4);
+  watch.growth_bytes_max = bytes_of_share(component.services.find<MemoryBudget>(),
+                                          {.parts = 4, .bytes_max = watch.growth_bytes_max});
   return watch;
 }
 

@@ -8,6 +8,7 @@
 #include <boost/asio/this_coro.hpp>
 
 #include "base/linux/crash_note.h"
+#include "base/memory/memory_share.h"
 #include "components/shared/outgoing/halving_note.h"
 #include "components/shared/outgoing/http_destination.h"
 #include "components/shared/outgoing/sender.h"
@@ -109,8 +110,7 @@ void Sender::watch(Request& request) {
   lock.unlock();
   const std::string_view parts[] = {options_.component_id, key, record.payload, record.shared};
   uint64_t growth = growth_bytes_min + (growth_per_byte * record.header.info.unpacked_bytes);
-  if (options_.memory != nullptr && options_.memory->limit() > 0)
-    growth = std::min(growth, options_.memory->limit() / 4);
+  growth = bytes_of_share(options_.memory, {.parts = 4, .bytes_max = growth});
   request.note = std::make_shared<CrashNote>(options_.crash_folder, queue::checksum(parts), growth);
 }
 

@@ -6,6 +6,7 @@
 #include "components/otelcol/shared/processing/connector_output.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/flushing_processor.h"
+#include "components/otelcol/shared/processing/series_share.h"
 
 namespace alloy::otelcol::host_info {
 namespace {
@@ -50,6 +51,7 @@ class HostInfo final : public FlushingProcessor<Arguments> {
     TRY(check_connector_output(arguments.output));
     const MutexLock lock(mutex_);
     arguments_ = arguments;
+    share_ = SeriesShare(options(), arguments.output, 8, {.own_bytes = 96, .prometheus_series = 1});
     return {};
   }
 
@@ -81,7 +83,8 @@ class HostInfo final : public FlushingProcessor<Arguments> {
   void add(const std::string& sender, std::string host) REQUIRES(mutex_) {
     const auto known = hosts_.find(sender);
     if (known != hosts_.end() && known->second.contains(host)) return;
-    if (count_ >= hosts_max || bytes_ >= bytes_max) return dropped_.add();
+    if (count_ >= hosts_max || bytes_ >= bytes_max || share_.is_used_up(count_, bytes_))
+      return dropped_.add();
     ++count_;
     bytes_ += host.size() + (known == hosts_.end() ? sender.size() : 0);
     hosts_[sender].insert(std::move(host));
@@ -124,6 +127,7 @@ class HostInfo final : public FlushingProcessor<Arguments> {
   Counter& dropped_;
   Mutex mutex_;
   Arguments arguments_ GUARDED_BY(mutex_);
+  SeriesShare share_ GUARDED_BY(mutex_);
   std::map<std::string, std::set<std::string>> hosts_ GUARDED_BY(mutex_);  // The key is the sender.
   size_t count_ GUARDED_BY(mutex_) = 0;  // The number and the size of all hosts.
   size_t bytes_ GUARDED_BY(mutex_) = 0;

@@ -2,6 +2,7 @@
 #include <array>
 
 #include "base/formats/uuid.h"
+#include "base/memory/memory_share.h"
 #include "base/mutex.h"
 #include "components/otelcol/connector/spanmetrics/arguments.h"
 #include "components/otelcol/connector/spanmetrics/report.h"
@@ -93,6 +94,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     size_t series = 0;
     size_t resources = 0;
     size_t bytes = 0;
+    size_t resource_bytes = 0;  // They are a part of `bytes`.
   };
   struct Retired {
     Arguments arguments;
@@ -113,10 +115,9 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     // Totals have these spans from their other pass. Deltas are made again for who has missed them.
     if (is_copy && !arguments_.is_delta()) return {};
     const auto cache_size = static_cast<size_t>(arguments_.resource_metrics_cache_size);
-    if (sizes_.resources > cache_size &&
-        (sizes_.resources - cache_size > surplus_resources_max || sizes_.bytes > bytes_max)) {
+    if (sizes_.resources > cache_size + surplus_resources_max ||
+        sizes_.resource_bytes > resource_bytes_max_)
       return fail("too many resources wait for the next flush", ErrorKind::full);
-    }
     now_ = options().clock.steady();
     budget_ = otlp::RequestBudget(batch.encoded.size());
     const Lazy<otlp::Telemetry<Span>> telemetry(batch.encoded, edited.scratch());
@@ -194,20 +195,28 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     resource.append_to(found->second.resource);
     ++sizes_.resources;
     sizes_.bytes += found->second.resource.size();
+    sizes_.resource_bytes += found->second.resource.size();
     return found->second;
   }
 
   // Removes the resources that were used longest ago, whose counts have just been sent.
   void evict_surplus(ResourcesBySender& all) REQUIRES(mutex_) {
-    std::vector<uint64_t> uses;
+    std::vector<std::pair<uint64_t, size_t>> uses_and_sizes;
     for (const auto& [sender, resources] : all) {
-      for (const auto& [key, metrics] : resources) uses.push_back(metrics.last_use);
+      for (const auto& [key, metrics] : resources)
+        uses_and_sizes.emplace_back(metrics.last_use, metrics.resource.size());
     }
-    const int64_t surplus = std::ssize(uses) - arguments_.resource_metrics_cache_size;
-    if (surplus <= 0) return;
-    std::ranges::nth_element(uses, uses.begin() + surplus);
+    std::ranges::sort(uses_and_sizes, std::greater());
+    // Half of their room stays free for the resources that come until the next flush.
+    const auto surplus =
+        std::ranges::find_if(uses_and_sizes, [places = arguments_.resource_metrics_cache_size,
+                                              room = resource_bytes_max_ / 2,
+                                              bytes = size_t{0}](const auto& each) mutable {
+          return --places < 0 || (bytes += each.second) > room;
+        });
+    if (surplus == uses_and_sizes.end()) return;
     // Those that were used during the flush have counts that weren't sent.
-    const uint64_t kept_from = std::min(uses[static_cast<size_t>(surplus)], uses_at_flush_ + 1);
+    const uint64_t kept_from = std::min(surplus->first, uses_at_flush_) + 1;
     Counter& evicted = options().metrics.counter(
         "otelcol_connector_spanmetrics_evicted_series_total",
         "Series that were forgotten because there are too many resources.");
@@ -444,6 +453,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
       sizes_.resources += resources.size();
       for (const auto& [key, metrics] : resources) {
         sizes_.bytes += metrics.resource.size();
+        sizes_.resource_bytes += metrics.resource.size();
         add(metrics.calls);
         add(metrics.durations);
         add(metrics.events);
@@ -453,6 +463,8 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
 
   Retired retired_;  // Between configure() and on_configured().
   const std::string instance_;
+  const size_t resource_bytes_max_ =
+      bytes_of_share(options().services.find<MemoryBudget>(), {.parts = 4, .bytes_max = bytes_max});
   Mutex mutex_;
   Arguments arguments_ GUARDED_BY(mutex_);
   std::optional<SpanReader> reader_ GUARDED_BY(mutex_);

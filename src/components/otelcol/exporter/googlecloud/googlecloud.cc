@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/memory/memory_share.h"
 #include "base/mutex.h"
 #include "components/otelcol/exporter/googlecloud/partial_refusal.h"
 #include "components/otelcol/exporter/googlecloud/requests.h"
@@ -213,7 +214,9 @@ class GoogleCloudExporter final : public ExporterComponent<Arguments> {
         std::make_shared<GoogleSender>(std::move(parts), arguments, options()));
   }
 
-  const std::shared_ptr<StartTimes> start_times_ = std::make_shared<StartTimes>(clock());
+  const std::shared_ptr<StartTimes> start_times_ = std::make_shared<StartTimes>(
+      clock(), bytes_of_share(options().services.find<MemoryBudget>(),
+                              {.parts = 4, .bytes_max = StartTimes::state_bytes_max}));
 };
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "components/otelcol/shared/processing/data_error.h"
 #include "components/otelcol/shared/processing/item_counts.h"
 #include "components/otelcol/shared/serving/page_server.h"
+#include "components/shared/cache_sweeps.h"
 #include "services/http/metrics_endpoint.h"
 #include "services/http/served_page.h"
 #include "signals/otlp/batch_cost.h"
@@ -98,7 +99,8 @@ class Input final : public ExportedReceiver<otlp::Batch> {
         served_(options.clock, limits_, options.services.find<MemoryBudget>()),
         taken_(options.metrics.counter("otelcol_exporter_prometheus_endpoint_points_total",
                                        "Data points that were taken to be served.",
-                                       flow::out(flow::metrics))) {}
+                                       flow::out(flow::metrics))),
+        sweeps_(sweep_when_tight(options, [this] { served_.sweep(); })) {}
 
   void configure(const Arguments& arguments) {
     served_.set_expiration(arguments.metric_expiration);
@@ -156,6 +158,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
   Current<Labelling> labelling_;
   Counter& taken_;
   const std::shared_ptr<void> scrape_places_ = std::make_shared<char>();
+  const std::shared_ptr<void> sweeps_;
 };
 
 Task<net::ServerResponse> answer_scrape(std::shared_ptr<Input> input, Arguments arguments,

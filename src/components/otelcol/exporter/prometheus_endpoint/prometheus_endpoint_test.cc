@@ -112,7 +112,7 @@ TEST_CASE(
 TEST_CASE("a large page takes no new series while memory is short") {
   using namespace exporter_prometheus_endpoint;
   ManualClock clock;
-  uint64_t used = 95'000;
+  uint64_t used = 82'000;
   MemoryBudget memory(100'000, clock, [&] { return used; });
   ServedSeries served(clock, {}, &memory);
   served.set_expiration(1min);
@@ -127,6 +127,11 @@ TEST_CASE("a large page takes no new series while memory is short") {
   clock.advance(1s);
   add("b");
   CHECK(served.snapshot().size() == 2);
+  // Neither input nor a scrape has to come for the series to expire.
+  const std::weak_ptr<const LabelledPoint> point = served.snapshot().at(0).points.at(0);
+  clock.advance(1min);
+  served.sweep();
+  CHECK(point.expired());
 }
 
 TEST_CASE("a full page takes new values, and new series when old ones have expired") {

@@ -29,8 +29,7 @@ void ServedSeries::add(ReadMetric metric, Dropped& dropped) {
   if (metric.points.empty()) return;
   const SteadyTime now = clock_.steady();
   const MutexLock lock(mutex_);
-  // Memory must not grow while nobody scrapes.
-  if (now - tidied_at_ >= expiration_) remove_expired(now);
+  tidy(now);
   const auto [named, is_new] =
       families_.try_emplace(metric.name, Family{metric.type, std::move(metric.help)});
   Family& family = named->second;
@@ -67,10 +66,21 @@ void ServedSeries::add(ReadMetric metric, Dropped& dropped) {
   families_.erase(named);
 }
 
-// A connector goes on reporting while receivers refuse data. A small page isn't to blame for that.
+// A connector goes on reporting while receivers refuse data. So a large page stops growing before
+// that begins, or it would never end.
 bool ServedSeries::lacks_memory() const {
   return memory_ != nullptr && page_bytes_ > memory_->limit() / 16 &&
-         memory_->is_at_least(MemoryLevel::high);
+         memory_->is_at_least(MemoryLevel::tight);
+}
+
+// Memory must not grow while nobody scrapes.
+void ServedSeries::tidy(SteadyTime now) {
+  if (now - tidied_at_ >= expiration_) remove_expired(now);
+}
+
+void ServedSeries::sweep() {
+  const MutexLock lock(mutex_);
+  tidy(clock_.steady());
 }
 
 void ServedSeries::clear() {

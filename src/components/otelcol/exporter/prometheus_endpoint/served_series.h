@@ -29,6 +29,8 @@ class ServedSeries {
   void set_expiration(Duration expiration);
   void add(ReadMetric metric, Dropped& dropped);
   void clear();
+  // Frees what has expired. While memory is short, no input comes that would do that.
+  void sweep();
   // Returns the families that have points, in the order of their names.
   std::vector<ServedFamily> snapshot();
 
@@ -41,6 +43,7 @@ class ServedSeries {
   };
 
   bool lacks_memory() const REQUIRES(mutex_);
+  void tidy(SteadyTime now) REQUIRES(mutex_);
   void remove_expired(SteadyTime now) REQUIRES(mutex_);
 
   Clock& clock_;

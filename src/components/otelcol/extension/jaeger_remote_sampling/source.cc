@@ -95,6 +95,7 @@ class RemoteSource final : public Source {
 
  private:
   static constexpr size_t kept_max = 10'000;
+  static constexpr size_t kept_name_bytes_max = 500;  // Clients choose the names.
   struct Kept {
     Strategy strategy;
     SteadyTime until;
@@ -108,7 +109,7 @@ class RemoteSource final : public Source {
     return found->second.strategy;
   }
   void keep(const std::string& service, const Strategy& strategy) {
-    if (arguments_.reload_interval <= 0s) return;
+    if (arguments_.reload_interval <= 0s || service.size() > kept_name_bytes_max) return;
     const MutexLock lock(mutex_);
     if (kept_.size() >= kept_max) kept_.clear();
     kept_[service] = {strategy, clock_.steady() + arguments_.reload_interval};

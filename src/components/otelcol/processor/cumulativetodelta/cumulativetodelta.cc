@@ -10,6 +10,7 @@
 #include "components/otelcol/shared/processing/processor.h"
 #include "components/otelcol/shared/processing/series_forks.h"
 #include "components/otelcol/shared/processing/series_owners.h"
+#include "components/shared/cache_sweeps.h"
 #include "signals/otlp/merge_points.h"
 #include "text/patterns/search_expression.h"
 
@@ -176,11 +177,15 @@ class CumulativeToDelta final : public Processor<Arguments> {
     });
   }
 
+  void forget_stale() REQUIRES(mutex_) {
+    const Duration staleness = settings_ != nullptr ? settings_->arguments.max_staleness : 0s;
+    table_.forget(options().clock.steady() - (staleness > 0s ? staleness : Duration(1h)));
+  }
+
   Result<> pass_differences(const otlp::Batch& batch) REQUIRES(mutex_) {
     EditedBatch edited(batch, options().clock);
-    const Duration staleness = settings_->arguments.max_staleness;
     keys_ = SeriesKeys(sender_of(batch), owners_.follow(outputs()).number);
-    table_.forget(options().clock.steady() - (staleness > 0s ? staleness : Duration(1h)));
+    forget_stale();
     TRY(edited.visit(
         ottl::Level::metric,
         [&](ottl::Context& context) -> Result<ottl::Verdict> {
@@ -299,6 +304,10 @@ class CumulativeToDelta final : public Processor<Arguments> {
   SeriesOwners owners_ GUARDED_BY(mutex_){options()};
   SeriesKeys keys_ GUARDED_BY(mutex_);  // For the current batch.
   SeriesTable<LastPoint> table_ GUARDED_BY(mutex_){options().services.find<MemoryBudget>()};
+  const std::shared_ptr<void> sweeps_ = sweep_when_tight(options(), [this] {
+    const MutexLock lock(mutex_);
+    forget_stale();
+  });
   std::map<MetricType, Counter*> converted_ GUARDED_BY(mutex_);
 };
 

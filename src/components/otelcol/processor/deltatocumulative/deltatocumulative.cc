@@ -9,6 +9,7 @@
 #include "components/otelcol/shared/processing/processor.h"
 #include "components/otelcol/shared/processing/series_forks.h"
 #include "components/otelcol/shared/processing/series_owners.h"
+#include "components/shared/cache_sweeps.h"
 #include "signals/otlp/merge_points.h"
 
 namespace alloy::otelcol::deltatocumulative {
@@ -86,10 +87,14 @@ class DeltaToCumulative final : public Processor<Arguments> {
     });
   }
 
+  void forget_stale() REQUIRES(mutex_) {
+    table_.forget(options().clock.steady() - arguments_.max_stale);
+  }
+
   Result<> pass_totals(const otlp::Batch& batch) REQUIRES(mutex_) {
     EditedBatch edited(batch, options().clock);
     keys_ = SeriesKeys(sender_of(batch), owners_.follow(outputs()).number);
-    table_.forget(options().clock.steady() - arguments_.max_stale);
+    forget_stale();
     TRY(edited.visit(
         ottl::Level::metric,
         [&](ottl::Context& context) -> Result<ottl::Verdict> {
@@ -216,6 +221,10 @@ class DeltaToCumulative final : public Processor<Arguments> {
   SeriesKeys keys_ GUARDED_BY(mutex_);  // For the current batch.
   // These last points were passed on.
   SeriesTable<Total> table_ GUARDED_BY(mutex_){options().services.find<MemoryBudget>()};
+  const std::shared_ptr<void> sweeps_ = sweep_when_tight(options(), [this] {
+    const MutexLock lock(mutex_);
+    forget_stale();
+  });
 };
 
 }  // namespace

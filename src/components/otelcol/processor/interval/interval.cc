@@ -1,6 +1,6 @@
 // otelcol.processor.interval passes on only the last point of each series in an interval.
 
-#include "base/memory/memory_budget.h"
+#include "base/memory/memory_share.h"
 #include "base/mutex.h"
 #include "components/otelcol/processor/interval/last_points.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
@@ -110,9 +110,8 @@ class Interval final : public FlushingProcessor<Arguments> {
   }
 
   size_t bytes_max() const {
-    const MemoryBudget* const memory = options().services.find<MemoryBudget>();
-    const bool has_limit = memory != nullptr && memory->limit() > 0;
-    return std::min(LastPoints::bytes_max, has_limit ? memory->limit() / 3 : SIZE_MAX);
+    return bytes_of_share(options().services.find<MemoryBudget>(),
+                          {.parts = 3, .bytes_max = LastPoints::bytes_max});
   }
 
   Mutex mutex_;

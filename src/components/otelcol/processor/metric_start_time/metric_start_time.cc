@@ -7,6 +7,7 @@
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/processor.h"
 #include "components/otelcol/shared/processing/series_steps.h"
+#include "components/shared/cache_sweeps.h"
 #include "signals/otlp/merge_points.h"
 #include "text/patterns/search_expression.h"
 
@@ -92,6 +93,8 @@ class MetricStartTime final : public Processor<Arguments> {
     std::string first;  // Encoded: what is taken off; empty after a reset.
     std::string last;   // Encoded, as it came; empty: there was none.
     uint64_t time = 0;  // The time of the last point.
+
+    size_t bytes() const { return first.size() + last.size(); }
   };
 
   Result<> take(const otlp::Batch& batch) override {
@@ -106,9 +109,13 @@ class MetricStartTime final : public Processor<Arguments> {
     return steps_.end(attempt, std::move(result), table_, options().clock.steady());
   }
 
+  void forget_stale() REQUIRES(mutex_) {
+    table_.forget(options().clock.steady() - arguments_.gc_interval);
+  }
+
   Result<> add_starts(const otlp::Batch& batch, EditedBatch& edited) REQUIRES(mutex_) {
     keys_ = SeriesKeys(sender_of(batch));
-    table_.forget(options().clock.steady() - arguments_.gc_interval);
+    forget_stale();
     std::optional<uint64_t> process_start;
     if (start_metric_) {
       TRY(edited.visit(ottl::Level::metric, [&](ottl::Context& context) -> Result<ottl::Verdict> {
@@ -217,6 +224,10 @@ class MetricStartTime final : public Processor<Arguments> {
   SeriesSteps<Series> steps_ GUARDED_BY(mutex_);
   SeriesKeys keys_ GUARDED_BY(mutex_);  // For the current batch.
   SeriesTable<Series> table_ GUARDED_BY(mutex_){options().services.find<MemoryBudget>()};
+  const std::shared_ptr<void> sweeps_ = sweep_when_tight(options(), [this] {
+    const MutexLock lock(mutex_);
+    forget_stale();
+  });
 };
 
 }  // namespace

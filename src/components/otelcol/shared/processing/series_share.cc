@@ -1,17 +1,17 @@
 #include "components/otelcol/shared/processing/series_share.h"
 
-#include "base/memory/memory_budget.h"
+#include "base/memory/memory_share.h"
 #include "components/otelcol/shared/destinations.h"
 
 namespace alloy::otelcol {
 namespace {
 
-// The names of destinations are stored, and have always ended in that of the converter.
+// The names of destinations are stored, and have always ended in that of the converter or the page.
 bool leads_to_prometheus(const OutputArguments& output) {
   for (const ConsumerPointer& consumer : output.metrics) {
     if (consumer == nullptr) continue;
     for (const auto& destination : destinations_of(*consumer, otlp::Signal::metrics))
-      if (destination.name.contains("otelcol.exporter.prometheus.")) return true;
+      if (destination.name.contains("otelcol.exporter.prometheus")) return true;
   }
   return false;
 }
@@ -22,9 +22,7 @@ SeriesShare::SeriesShare(const Options& component, const OutputArguments& output
                          Size size)
     : series_bytes_(size.own_bytes) {
   constexpr size_t prometheus_series_bytes = 112;
-  const MemoryBudget* const memory = component.services.find<MemoryBudget>();
-  if (memory == nullptr || memory->limit() == 0) return;
-  bytes_max_ = memory->limit() / parts;
+  bytes_max_ = bytes_of_share(component.services.find<MemoryBudget>(), {.parts = parts});
   if (leads_to_prometheus(output))
     series_bytes_ += size.prometheus_series * prometheus_series_bytes;
 }

@@ -21,6 +21,8 @@ struct LastPoint {
   std::string encoded;   // Empty: there was none yet.
   uint64_t time = 0;     // In Unix nanoseconds.
   uint64_t backlog = 0;  // It is the same for the points of one divided backlog, and otherwise 0.
+
+  size_t bytes() const { return encoded.size(); }
 };
 
 // Tracks the changes that batches make to a table. `State` has the `time` of its last point. The

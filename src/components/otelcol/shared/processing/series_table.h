@@ -1,6 +1,7 @@
 // Remembers state for each series of data points, up to a limit.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <list>
 #include <unordered_map>
@@ -32,7 +33,8 @@ class SeriesKeys {
   otlp::Digest of_metric_;
 };
 
-// Series that nothing came of for some time are forgotten. Not safe for several threads.
+// Series that nothing came of for some time are forgotten. Not safe for several threads. A `State`
+// that owns memory says how much with bytes(), since the sender of a point decides its size.
 template <class State>
 class SeriesTable {
  public:
@@ -41,6 +43,7 @@ class SeriesTable {
 
   // Null if it is not there.
   State* find(const otlp::Digest& key, SteadyTime now) {
+    weigh_newest();
     const auto found = entries_.find(key);
     if (found == entries_.end()) return nullptr;
     found->second->seen = now;
@@ -73,6 +76,7 @@ class SeriesTable {
   void clear() {
     entries_.clear();
     by_age_.clear();
+    bytes_ = 0;
   }
   // Calls `each(state)` for all, in the order in which they were last seen.
   void for_each(const auto& each) {
@@ -84,15 +88,23 @@ class SeriesTable {
     otlp::Digest key;
     SteadyTime seen;
     State state;
+    size_t bytes = 0;
   };
   using ByAge = std::list<Entry>;  // The least recently updated ones come first.
 
   // A large table stops growing before memory is high. It would stay so, and all input be refused.
   bool is_full(size_t size_max) const {
-    constexpr uint64_t limit_per_series = 4096;
-    return entries_.size() >= size_max ||
-           (memory_ != nullptr && entries_.size() > memory_->limit() / limit_per_series &&
-            memory_->is_at_least(MemoryLevel::tight));
+    return entries_.size() >= size_max || (memory_ != nullptr && bytes_ > memory_->limit() / 16 &&
+                                           memory_->is_at_least(MemoryLevel::tight));
+  }
+  // Callers change a state after they have looked it up, so it is weighed at the next look-up.
+  void weigh_newest() {
+    if (by_age_.empty()) return;
+    Entry& newest = by_age_.back();
+    size_t bytes = entry_bytes_min;
+    if constexpr (!std::is_trivially_copyable_v<State>)
+      bytes = std::max(bytes, newest.state.bytes());
+    bytes_ += bytes - std::exchange(newest.bytes, bytes);
   }
   State& add(const otlp::Digest& key, SteadyTime now) {
     by_age_.push_back({.key = key, .seen = now, .state = {}});
@@ -100,11 +112,15 @@ class SeriesTable {
     return by_age_.back().state;
   }
   void forget_oldest() {
+    bytes_ -= by_age_.front().bytes;
     entries_.erase(by_age_.front().key);
     by_age_.pop_front();
   }
 
+  static constexpr size_t entry_bytes_min = 256;
+
   MemoryBudget* const memory_;
+  size_t bytes_ = 0;  // This is the sum over all entries.
   ByAge by_age_;
   std::unordered_map<otlp::Digest, typename ByAge::iterator, otlp::DigestHash> entries_;
 };

@@ -1,5 +1,6 @@
 // prometheus.exporter.catchpoint exposes the results that Catchpoint sends to its webhook.
 
+#include "base/memory/memory_share.h"
 #include "base/mutex.h"
 #include "components/prometheus/exporter/catchpoint/results.h"
 #include "components/shared/exporter/exporter.h"
@@ -95,7 +96,8 @@ class Catchpoint final : public AwaitingComponentWith<Arguments, ExporterExports
   }
 
  private:
-  const std::shared_ptr<Results> results_ = std::make_shared<Results>();
+  const std::shared_ptr<Results> results_ = std::make_shared<Results>(
+      bytes_of_share(options().services.find<MemoryBudget>(), {.parts = 4}));
   const std::shared_ptr<Webhook> webhook_;
   ExporterServer server_;
   OwnHttpServer listener_;

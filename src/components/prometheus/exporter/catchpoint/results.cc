@@ -90,6 +90,12 @@ double value_of(JsonNode node) {
   return number ? *number : std::numeric_limits<double>::quiet_NaN();
 }
 
+size_t bytes_of_run(const std::vector<std::string>& key) {
+  size_t bytes = measurements.size() * sizeof(double);
+  for (const std::string& text : key) bytes += sizeof text + text.size();
+  return bytes;
+}
+
 }  // namespace
 
 Result<> Results::take(std::string_view json, SteadyTime now) {
@@ -105,8 +111,11 @@ Result<> Results::take(std::string_view json, SteadyTime now) {
   Run run{.at = now, .values = {}};
   for (const Field& field : measurements)
     run.values.push_back(value_of(document->root()["Summary"][field.json]));
-  if (runs_.size() >= runs_max && !runs_.contains(key))
-    return fail(fmt::format("there are results of {} tests already", runs_max));
+  if (!runs_.contains(key)) {
+    if (runs_.size() >= runs_max || bytes_ >= bytes_max_)
+      return fail(fmt::format("there are results of {} tests already", runs_.size()));
+    bytes_ += bytes_of_run(key);
+  }
   runs_.insert_or_assign(std::move(key), std::move(run));
   return {};
 }
@@ -114,6 +123,8 @@ Result<> Results::take(std::string_view json, SteadyTime now) {
 void Results::sweep(SteadyTime now) {
   const MutexLock lock(mutex_);
   std::erase_if(runs_, [now](const auto& run) { return now - run.second.at > lifetime; });
+  bytes_ = 0;
+  for (const auto& [key, run] : runs_) bytes_ += bytes_of_run(key);
 }
 
 void Results::write(Metrics& out) {

@@ -16,6 +16,8 @@ namespace alloy::prometheus::exporter_catchpoint {
 // The last result of each test from each node. From any thread.
 class Results {
  public:
+  explicit Results(uint64_t bytes_max = UINT64_MAX) : bytes_max_(bytes_max) {}
+
   // Takes the body of a webhook, which describes one run of a test.
   Result<> take(std::string_view json, SteadyTime now);
   void write(Metrics& out);
@@ -28,7 +30,9 @@ class Results {
     std::vector<double> values;  // As the table of measurements goes; NaN: not told.
   };
 
+  const uint64_t bytes_max_;
   Mutex mutex_;
+  uint64_t bytes_ GUARDED_BY(mutex_) = 0;
   // The key consists of the texts that identify the test and the node.
   std::map<std::vector<std::string>, Run> runs_ GUARDED_BY(mutex_);
   bool understood_last_ GUARDED_BY(mutex_) = true;

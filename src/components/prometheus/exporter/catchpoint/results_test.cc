@@ -36,6 +36,19 @@ TEST_CASE("what is no JSON shows in catchpoint_up until the next webhook") {
   CHECK(text_of(results).contains("catchpoint_up 1\n"));
 }
 
+TEST_CASE("results of new tests are refused while others take all the room") {
+  Results results(10'000);
+  const auto take = [&](int id) {
+    return results.take(R"({"TestDetails": {"TestId": )" + std::to_string(id) + "}}", SteadyTime{});
+  };
+  int id = 0;
+  while (id < 100 && take(id)) ++id;
+  CHECK((id > 1 && id < 100));
+  CHECK(take(0));
+  results.sweep(SteadyTime{} + 26h);
+  CHECK(take(id));
+}
+
 TEST_CASE("tests that no longer run are forgotten") {
   Results results;
   REQUIRE(results.take(R"({"Summary": {"TotalTime": 1}})", SteadyTime{}));

@@ -35,6 +35,8 @@ void MappingCache::make_room() {
 }
 
 const MappedName& MappingCache::add(std::string_view name, EventType type, MappedName mapped) {
+  constexpr size_t name_bytes_max = 4 << 10;
+  if (name.size() > name_bytes_max) return too_long_ = std::move(mapped);
   make_room();
   const std::string key = key_of(name, type);
   Entry entry{.mapped = std::move(mapped)};

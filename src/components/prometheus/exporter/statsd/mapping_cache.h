@@ -37,6 +37,7 @@ class MappingCache {
   std::list<std::string> by_use_;  // The last used first.
   std::vector<std::string> keys_;
   std::minstd_rand random_;
+  MappedName too_long_;  // The cache is limited by a count, so it keeps no long names.
 };
 
 }  // namespace alloy::prometheus::exporter_statsd

@@ -1,0 +1,22 @@
+// Fits a fixed limit in bytes to the program's memory limit. A cache or table that may grow beyond
+// that gets all input refused, and often only input would clean it.
+#pragma once
+
+#include <algorithm>
+
+#include "base/memory/memory_budget.h"
+
+namespace alloy {
+
+struct MemoryShare {
+  uint64_t parts = 1;  // The share is the memory limit divided by this number.
+  uint64_t bytes_max = UINT64_MAX;
+};
+
+// `memory` is null where there is no budget.
+inline uint64_t bytes_of_share(const MemoryBudget* memory, MemoryShare share) {
+  const bool has_limit = memory != nullptr && memory->limit() > 0;
+  return has_limit ? std::min(share.bytes_max, memory->limit() / share.parts) : share.bytes_max;
+}
+
+}  // namespace alloy
