@@ -167,12 +167,28 @@ TEST_CASE("functions compare as == does, and take the content of a file as a tex
       CHECK(result(fmt::format("contains([{}], {})", a, b)) == same);
       CHECK(result(fmt::format("contains([{}], {})", b, a)) == same);
       CHECK(result(fmt::format("length(distinct([{}, {}])) == 1", a, b)) == same);
+      CHECK(result(fmt::format("[{{k = {}}}] == [{{k = {}}}]", a, b)) == same);
     }
   }
   CHECK(result("contains([\"prod\"], plain)") == "true");
   CHECK(result("[sort([plain, \"a\"]), max(\"a\", plain)]") == R"([["a", "prod"], "prod"])");
   CHECK(result(R"(contains(encoding.from_base64("cHJvZC1ldQ=="), "prod"))") == "true");
   CHECK(result(R"(contains("a", {a = 1}["b"]))") == "1:15: null should be string, got null");
+}
+
+TEST_CASE("a target is compared and merged like an object with its labels") {
+  struct Target final : Capsule {
+    std::string_view type_name() const override { return "target"; }
+    ObjectPointer to_object() const override { return Object::sorted({{"a", Value::string("1")}}); }
+  };
+  Variables scope;
+  scope.set("target", Value::capsule(std::make_shared<Target>()));
+  const auto result = [&](const std::string& text) { return shown(evaluate_text(text, scope)); };
+  CHECK(result(R"([target == {a = "1"}, {a = "2"} == target, target == "a"])") ==
+        "[true, false, false]");
+  CHECK(result(R"(contains([{a = "1"}], target))") == "true");
+  CHECK(result(R"(merge_deep({t = target}, {t = {b = "2"}}) == {t = {a = "1", b = "2"}})") ==
+        "true");
 }
 
 TEST_CASE("no message quotes a secret or a value") {

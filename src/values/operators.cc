@@ -213,6 +213,30 @@ ValueError not_accepted(const Operands& operands, TokenKind operation, const Val
                                         syntax::name_of(operation), name_of(type)));
 }
 
+bool have_equal_elements(const Array& left, const Array& right) {
+  if (&left == &right) return true;
+  if (left.size() != right.size()) return false;
+  if (const auto answer = left.equals(right)) return *answer;
+  for (size_t i = 0; i < left.size(); ++i)
+    if (!are_equal(left.at(i), right.at(i))) return false;
+  return true;
+}
+
+bool have_equal_members(const Object& left, const Object& right) {
+  return left.size() == right.size() &&
+         std::ranges::all_of(left.members(), [&](const auto& member) {
+           const Value* const other = right.find(member.key);
+           return other != nullptr && are_equal(member.value, *other);
+         });
+}
+
+bool are_equal_texts(Value left, Value right) {
+  // Unwrapping copies the texts, which would be wasted on texts of different lengths.
+  if (unshared_size(left).bytes != unshared_size(right).bytes) return false;
+  unwrap_secrets(left, right);
+  return equal(left, right);
+}
+
 }  // namespace
 
 bool take_operation(EvaluationBudget& budget, const Value& left, TokenKind operation,
@@ -224,15 +248,15 @@ bool take_operation(EvaluationBudget& budget, const Value& left, TokenKind opera
   return budget.take_bytes(unshared_size(left).bytes + unshared_size(right).bytes);
 }
 
-bool are_equal(const Value& original_left, const Value& original_right) {
-  if (!original_left.is_capsule() && !original_right.is_capsule())
-    return equal(original_left, original_right);
-  // Unwrapping copies the texts, which would be wasted on texts of different lengths.
-  if (unshared_size(original_left).bytes != unshared_size(original_right).bytes) return false;
-  Value left = original_left;
-  Value right = original_right;
-  unwrap_secrets(left, right);
-  return equal(left, right);
+bool are_equal(const Value& left, const Value& right) {
+  if (left.is_array() && right.is_array())
+    return have_equal_elements(*left.as_array(), *right.as_array());
+  if (left.secret() != nullptr || right.secret() != nullptr) return are_equal_texts(left, right);
+  if (left.is_capsule() && right.is_capsule()) return equal(left, right);
+  const ObjectPointer left_object = left.to_object();
+  const ObjectPointer right_object = left_object != nullptr ? right.to_object() : nullptr;
+  return right_object != nullptr ? have_equal_members(*left_object, *right_object)
+                                 : equal(left, right);
 }
 
 std::expected<Value, OperandError> apply_binary(const Value& original_left, TokenKind operation,

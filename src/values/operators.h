@@ -15,7 +15,8 @@ struct OperandError {
   Operand operand = Operand::left;
 };
 
-// Compares as `==` does: unlike for equal(), a secret and a text can be the same.
+// Compares as `==` does. Unlike for equal(), a secret can be the same as a text, and a target the
+// same as an object, at any depth.
 bool are_equal(const Value& left, const Value& right);
 
 // Charges for an operator before it is applied.

@@ -65,8 +65,8 @@ ChargedValue merge_deeply(std::span<const ObjectPointer> objects, EvaluationBudg
   for (const ObjectPointer& object : objects) {
     if (!budget.take_steps(object->size()) || !merged.add_all(*object)) break;
     for (const auto& [key, value] : object->members()) {
-      if (value.is_object()) {
-        inner[key].push_back(value.as_object());
+      if (ObjectPointer part = value.to_object()) {
+        inner[key].push_back(std::move(part));
       } else {
         inner.erase(key);
       }
