@@ -73,15 +73,11 @@ std::string line_ends_of(std::string_view text, LineBreaks lines) {
 
 class Masker {
  public:
-  Masker(std::string_view text, const FindSchema& find_schema)
-      : text_(text), find_schema_(find_schema) {}
-
-  void add(const runtime::ModelBlock& block) {
-    using enum runtime::BlockKind;
-    const BlockStatement& text = *block.statement;
-    if (block.kind == foreach) return walk_foreach(text.body);
-    if (block.kind != declare && block.kind != local)
-      walk(text.body, block.kind == custom ? nullptr : find_schema_(text.name));
+  // The file must outlive this object.
+  Masker(const syntax::FilePointer& file, const FindSchema& find_schema)
+      : text_(file->source()->text), find_schema_(find_schema) {
+    runtime::Model::of(runtime::statements_of(file->body(), file))
+        ->for_each_block([this](const auto&, const runtime::ModelBlock& block) { add(block); });
   }
 
   std::string apply(LineBreaks lines) {
@@ -105,7 +101,22 @@ class Masker {
     return hide_url_credentials(std::move(text));
   }
 
+  // Every character stays in its column, since messages point at columns.
+  void put_stars(std::string& text) const {
+    for (const auto& [start, end] : found_)
+      for (size_t at = start.offset + 1; at < end.offset; ++at)
+        if (text[at] != '\n') text[at] = '*';
+  }
+
  private:
+  void add(const runtime::ModelBlock& block) {
+    using enum runtime::BlockKind;
+    const BlockStatement& text = *block.statement;
+    if (block.kind == foreach) return walk_foreach(text.body);
+    if (block.kind != declare && block.kind != local)
+      walk(text.body, block.kind == custom ? nullptr : find_schema_(text.name));
+  }
+
   void walk_foreach(syntax::Body body) {
     const BlockStatement* const in_model = runtime::template_in(body);
     for (const auto* statement : body) {
@@ -212,10 +223,7 @@ std::optional<std::string> mask(const syntax::SourcePointer& source, const FindS
   if (!commented) return std::nullopt;
   const auto file = syntax::parse_file(source->name, without_comments(**commented, lines));
   if (!file) return std::nullopt;
-  Masker masker((*file)->source()->text, find_schema);
-  runtime::Model::of(runtime::statements_of((*file)->body(), *file))
-      ->for_each_block([&](const auto&, const runtime::ModelBlock& block) { masker.add(block); });
-  return masker.apply(lines);
+  return Masker(*file, find_schema).apply(lines);
 }
 
 // Goes by names alone, and takes comments for text: they often have an older secret.
@@ -248,6 +256,7 @@ class ExcerptMasker {
     while (end < text_.size() && is_part_of_name(text_[end])) ++end;
     name_ = text_.substr(begin, end - begin);
     last_sign_ = ' ';
+    is_in_secret_ |= name_ == "to_secret";
     if (name_.contains('.'))
       if (const Schema* schema = find_schema_(name_)) learn_names(*schema);
     return end;
@@ -277,7 +286,7 @@ class ExcerptMasker {
     } else if (c == ')' || c == ']' || c == '}') {
       is_in_secret_ = depth_ > 0;
       depth_ -= is_in_secret_ ? 1 : 0;
-    } else if (depth_ == 0 && (c == '\n' || c == ',') && last_sign_ != '+') {
+    } else if (depth_ == 0 && (c == '\n' || c == ',') && last_sign_ != '+' && last_sign_ != '=') {
       is_in_secret_ = false;
     }
     if (c != ' ' && c != '\t' && c != '\r') last_sign_ = c;
@@ -309,7 +318,9 @@ constexpr std::string_view unreadable = "// This file can't be parsed.\n";
 }  // namespace
 
 std::string mask_for_excerpts(std::string text, const FindSchema& find_schema) {
+  const auto file = syntax::parse_file("", text);
   ExcerptMasker(text, find_schema).run();
+  if (file) Masker(*file, find_schema).put_stars(text);
   return hide_url_secrets(std::move(text));
 }
 

@@ -77,6 +77,20 @@ d`
   username = "ann")");
 }
 
+TEST_CASE("excerpts hide the strings of arguments that may be secrets under any name") {
+  const auto find_schema = [](std::string_view name) {
+    return name == "known.kind" ? &schema_of<Arguments> : nullptr;
+  };
+  for (const std::string text :
+       {"locals { a = to_secret(\"hunter2\") }", "locals { a = to_secret(\"hunter2\") oops",
+        "declare \"d\" { }\nd \"a\" { loki = \"hunter2\" }",
+        "known.kind \"a\" { pasword = \"hunter2\" }",
+        "known.kind \"a\" { password =\n\"hunter2\" oops"}) {
+    const std::string masked = mask_for_excerpts(text, find_schema);
+    CHECK_MESSAGE(masked.find("*******") == text.find("hunter2"), masked);
+  }
+}
+
 TEST_CASE("what is masked in place leaves everything on its line") {
   const auto source = syntax::make_source("c.alloy", R"(/* a
 comment */ local.file "a" {
