@@ -145,6 +145,28 @@ class ImportGit(Story):
             eventually(lambda: f"more than {limit}" in self.alloy.log(), 60, limit)
         self.assertEqual(self.value(), 1)
 
+    def test_the_other_files_of_a_refused_commit_reach_nobody_nor_the_next_start(self):
+        def commit(text, more=""):
+            (self.repository / "text").write_text(text)
+            self.module.write_text(MODULE.format('local.file.f.content\n}\nlocal.file "f" {\nfilename = module_path + "/text"' + more))
+            self.commit()
+        flags = ["--config.on-failure=keep"]
+        commit("first")
+        self.alloy = self.enter(Alloy(self.folder, self.config(), flags))
+        commit("second", "\n// Accepted.")
+        eventually(lambda: "second" in str(self.value()))
+        commit("refused", "\nno_such_argument = 1")
+        eventually(lambda: "refused the new content of a module" in self.alloy.log())
+        self.assertEqual(self.alloy.reload(self.config() + "// Unrelated.")[0], 200)
+        self.assertEqual([path.read_text() for path in self.folder.glob("*/import.git.m/repo/text")], ["second"])
+        self.alloy.stop()
+        away = self.repository.rename(self.folder / "away")
+        self.alloy = self.enter(Alloy(self.folder, self.config(), flags))
+        self.assertIn("second", str(self.value()))
+        away.rename(self.repository)
+        commit("third")
+        eventually(lambda: "third" in str(self.value()))
+
     def test_the_files_of_a_module_share_one_limit(self):
         self.alloy = self.enter(Alloy(self.folder, self.config(".")))
         (self.repository / "blanks").write_text(" " * (1 << 20))

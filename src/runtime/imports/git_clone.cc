@@ -399,10 +399,16 @@ Task<Result<GitClone::Update>> GitClone::update(GitRevision wanted, StopToken st
     call->progress.silence = Error("too many connections have been given up and not ended");
   Result<Update> update = co_await run(call, stop, silence_max);
   if (update || update.error().kind() != ErrorKind::timeout) co_return update;
-  const auto offline = std::make_shared<Call>(std::move(wanted));
-  offline->progress.silence = update.error();
-  Result<Update> former = co_await run(offline, std::move(stop), silence_max);
+  Result<Update> former =
+      co_await update_offline(std::move(wanted), update.error(), std::move(stop));
   co_return former ? former : update;
+}
+
+Task<Result<GitClone::Update>> GitClone::update_offline(GitRevision wanted, Error reason,
+                                                        StopToken stop) {
+  const auto call = std::make_shared<Call>(std::move(wanted));
+  call->progress.silence = std::move(reason);
+  co_return co_await run(call, std::move(stop), git_silence_max);
 }
 
 Task<Result<GitClone::Update>> GitClone::run(std::shared_ptr<Call> call, StopToken stop,

@@ -50,6 +50,8 @@ class GitClone {
   // its own; a remote that has been given up holds it until its connection ends.
   Task<Result<Update>> update(GitRevision wanted, StopToken stop,
                               Duration silence_max = git_silence_max);
+  // Works like an update whose fetch fails for this reason, but doesn't ask the remote.
+  Task<Result<Update>> update_offline(GitRevision wanted, Error reason, StopToken stop);
 
  private:
   struct Work;

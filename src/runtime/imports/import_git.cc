@@ -124,7 +124,8 @@ class GitSource final : public ImportSource {
  public:
   GitSource(const std::string& id, Environment& environment)
       : environment_(environment),
-        clone_(fmt::format("{}/{}/repo", environment.options.storage_path, id)) {}
+        clone_(fmt::format("{}/{}/repo", environment.options.storage_path, id)),
+        next_clone_(fmt::format("{}/{}/next", environment.options.storage_path, id)) {}
 
   Task<std::expected<ConfigSource, Failure>> evaluate(BlockContext context) override {
     auto arguments = decode_import<GitImport>(context);
@@ -168,6 +169,22 @@ class GitSource final : public ImportSource {
     }
   }
 
+  Task<Result<ConfigSource>> install(ConfigSource content) override {
+    if (content.module_path != next_clone_.folder()) co_return content;
+    const auto hold = co_await pulling_.lock(AsyncLock::Mode::exclusive);
+    const GitImport arguments = present_arguments();
+    if (content.commit != installed_commit_) {
+      GitRevision wanted = arguments.wanted();
+      wanted.revision = content.commit;
+      wanted.is_commit = true;
+      CO_TRY(const auto update,
+             co_await clone_.update(std::move(wanted), environment_.options.stop));
+      // It is tried again if a submodule is missing.
+      installed_commit_ = update.fetched ? update.commit : "(incomplete)";
+    }
+    co_return co_await read_module(&clone_, arguments.path, content.commit);
+  }
+
   bool is_remote() const override { return true; }
 
  private:
@@ -190,10 +207,18 @@ class GitSource final : public ImportSource {
       if (locked) wanted.revision = locked->commit;
       wanted.is_commit = locked.has_value();
     }
-    CO_TRY(const auto update, co_await clone_.update(std::move(wanted), stop, silence_max));
-    auto content = co_await run_blocking(
-        environment_.options.executor.blocking(),
-        [folder = clone_.folder(), path = arguments.path] { return read_inside(folder, path); });
+    GitClone* clone = environment_.options.keeps_on_failure && !installed_commit_.empty()
+                          ? &next_clone_
+                          : &clone_;
+    auto updated = co_await clone->update(wanted, stop, silence_max);
+    if (clone == &next_clone_ && !updated) {
+      clone = &clone_;
+      if (auto former = co_await clone_.update_offline(wanted, updated.error(), stop))
+        updated = std::move(former);
+    }
+    CO_TRY(const auto update, std::move(updated));
+    if (clone == &clone_) installed_commit_ = update.commit;
+    auto content = co_await read_module(clone, arguments.path, update.commit);
     if (content && module_lock != nullptr)
       CO_TRY(module_lock->admit(origin, *content, update.commit));
     MutexLock lock(mutex_);
@@ -203,6 +228,19 @@ class GitSource final : public ImportSource {
     co_return content;
   }
 
+  Task<Result<ConfigSource>> read_module(const GitClone* clone, std::string path,
+                                         std::string commit) {
+    CO_TRY(ConfigSource content,
+           co_await run_blocking(environment_.options.executor.blocking(),
+                                 [&] { return read_inside(clone->folder(), path); }));
+    content.commit = std::move(commit);
+    co_return content;
+  }
+
+  GitImport present_arguments() {
+    MutexLock lock(mutex_);
+    return arguments_;
+  }
   std::pair<GitImport, std::optional<Error>> current() {
     MutexLock lock(mutex_);
     is_changed_ = false;
@@ -221,7 +259,12 @@ class GitSource final : public ImportSource {
 
   Environment& environment_;
   GitClone clone_;
+  // With --config.on-failure=keep, new commits come here until they are accepted. Running
+  // components read the files in `clone_`, and so does a start without the network.
+  GitClone next_clone_;
   AsyncLock pulling_;
+  std::string
+      installed_commit_;  // It is checked out in `clone_`. Only holders of `pulling_` use it.
   Event changed_;
   Mutex mutex_;
   GitImport arguments_ GUARDED_BY(mutex_);

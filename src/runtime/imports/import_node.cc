@@ -86,7 +86,8 @@ Task<Outcome> ImportNode::evaluate(BlockContext context) {
   if (!content) co_return std::unexpected(std::move(content).error());
   const ConfigSource used = content_to_use(*content, occasion);
   if (environment_.preparation != nullptr) environment_.preparation->modules[module_id_] = used;
-  co_await take(used, occasion);
+  if (const Result<> taken = co_await take(used, occasion); !taken)
+    co_return std::unexpected(Failure{.message = taken.error().message(), .may_pass = true});
   // This clears an offer that was accepted, or offers newer content that the load didn't use.
   (void)waits_for_reload(*content);
   if (occasion == Occasion::load) withhold_if_bad();
@@ -101,16 +102,18 @@ std::shared_ptr<Module> ImportNode::imported() const {
   return imported_;
 }
 
-Task<> ImportNode::take(ConfigSource content, Occasion occasion) {
-  if (occasion == Occasion::change && waits_for_reload(content)) co_return;
+Task<Result<>> ImportNode::take(ConfigSource content, Occasion occasion) {
+  if (occasion == Occasion::change && waits_for_reload(content)) co_return Result<>();
+  CO_TRY(content, co_await source_->install(std::move(content)));
   co_await apply(content, occasion);
   {
     MutexLock lock(mutex_);
     good_content_ = is_good_ ? std::optional(content) : std::nullopt;
   }
-  if (!is_whole() || environment_.preparation != nullptr) co_return;
+  if (!is_whole() || environment_.preparation != nullptr) co_return Result<>();
   if (const auto kept = co_await source_->keep_copy(std::move(content)); !kept)
     logger_.warn("failed to keep a copy of the imported content", {{"err", kept.error()}});
+  co_return Result<>();
 }
 
 // Bad content fails neither the load nor the import, only the blocks that use a missing declare.
@@ -260,15 +263,20 @@ Task<> ImportNode::run(StopToken stop) {
     imported = imported_;
   }
   if (imported != nullptr) co_await imported->start();
-  const auto on_error = [this](const Error& error) {
-    logger_.error("failed to get the imported content", {{"err", error}});
-    health_.report(HealthState::unhealthy, hide_url_secrets(error.message()), now());
-    MutexLock lock(mutex_);
-    source_failed_ = true;
-  };
-  co_await source_->run(
-      [this](ConfigSource content) { return take(std::move(content), Occasion::change); }, on_error,
-      std::move(stop));
+  co_await source_->run(std::bind_front(&ImportNode::take_change, this),
+                        std::bind_front(&ImportNode::note_source_failure, this), std::move(stop));
+}
+
+Task<> ImportNode::take_change(ConfigSource content) {
+  const Result<> taken = co_await take(std::move(content), Occasion::change);
+  if (!taken) note_source_failure(taken.error());
+}
+
+void ImportNode::note_source_failure(const Error& error) {
+  logger_.error("failed to get the imported content", {{"err", error}});
+  health_.report(HealthState::unhealthy, hide_url_secrets(error.message()), now());
+  MutexLock lock(mutex_);
+  source_failed_ = true;
 }
 
 Task<> ImportNode::close() {

@@ -62,7 +62,9 @@ class ImportNode final : public Node {
   bool has_lost_good_content() const;
   bool has_nested_news() const;
   bool waits_for_reload(const ConfigSource& content);
-  Task<> take(ConfigSource content, Occasion occasion);
+  Task<> take_change(ConfigSource content);
+  void note_source_failure(const Error& error);
+  Task<Result<>> take(ConfigSource content, Occasion occasion);
   Task<> apply(ConfigSource content, Occasion occasion);
   Task<std::expected<void, Rejection>> load(ConfigSource content, Occasion occasion);
   void withhold_if_bad();

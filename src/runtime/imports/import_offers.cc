@@ -42,7 +42,9 @@ ConfigSource ImportNode::content_to_use(const ConfigSource& newest, Occasion occ
   if (prepared == nullptr) return newest;
   const auto found = prepared->find(module_id_);
   if (found == prepared->end() || has_same_texts(found->second, newest)) return newest;
-  return {.files = found->second.files, .module_path = newest.module_path};
+  return {.files = found->second.files,
+          .module_path = newest.module_path,
+          .commit = found->second.commit};
 }
 
 // Tells whether this is a trial copy with invalid content, while the running import's is valid.

@@ -22,6 +22,9 @@ class ImportSource {
   // Calls `on_content` whenever there is new content, and `on_error` when it can't be got.
   virtual Task<> run(std::function<Task<>(ConfigSource)> on_content,
                      std::function<void(const Error&)> on_error, StopToken stop) = 0;
+  // Is called with content that is about to be used. A source that has kept the files beside it
+  // apart until now puts them in place, and returns the content as it lies there.
+  virtual Task<Result<ConfigSource>> install(ConfigSource content) { co_return content; }
   // Stores content that proved to be a valid module, so that a later start works without the
   // source.
   virtual Task<Result<>> keep_copy(ConfigSource) { co_return Result<>(); }
