@@ -2,7 +2,7 @@
 import unittest
 
 from log_sink import LogSink, LogWriter
-from peers import Alloy, Story, eventually
+from peers import Alloy, Story, eventually, http
 
 CONFIG = """
 local.file "switch" {
@@ -46,6 +46,9 @@ class Switches(Story):
             state = alloy.component("loki.write.copy")["health"]["state"]
             return (receivers, state) == ((2, "healthy") if is_on else (1, "exited"))
         eventually(has_flipped, timeout=120, what="the switch to take effect")
+        self.assertEqual(http(alloy.url("/-/healthy?all"))[0], 200)
+        if not is_on:
+            self.assertNotIn("switched off", http(alloy.url("/api/v1/overview"))[1])
 
     def test_a_destination_gets_the_lines_of_the_times_when_it_is_on(self):
         main, copy = self.enter(LogSink()), self.enter(LogSink())

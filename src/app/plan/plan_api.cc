@@ -5,7 +5,7 @@
 #include "app/plan/owner_proof.h"
 #include "app/plan/plan.h"
 #include "component/components_within.h"
-#include "runtime/nodes/node_health.h"
+#include "component/switched_off.h"
 #include "services/pages/api_answers.h"
 #include "services/pages/flow_counts.h"
 #include "text/json_document.h"
@@ -16,10 +16,8 @@ namespace {
 Running find_running(const PlanContext& context) {
   const runtime::Controller& controller = *context.controller;
   Running running;
-  for (const ComponentInfo& info : components_within(controller, "")) {
-    running[info.global_id()].has_ended = info.health.state == HealthState::exited &&
-                                          info.health.message != runtime::switched_off_words;
-  }
+  for (const ComponentInfo& info : components_within(controller, ""))
+    running[info.global_id()].has_ended = has_given_up(info.health);
   for (auto& [id, component] : running) component.reader_keys = context.stored.reader_keys_in(id);
   pages::FlowSink sink;
   controller.collect_component_metrics(sink);

@@ -9,6 +9,7 @@
 
 #include "base/mutex.h"
 #include "component/health.h"
+#include "component/switched_off.h"
 #include "runtime/outcome.h"
 
 namespace alloy::runtime {
@@ -39,8 +40,6 @@ inline constexpr HealthWords foreach_words = {"foreach created",
 inline constexpr HealthWords import_words = {
     "import created", "source evaluated",         "source evaluation failed",
     "started import", "import shut down cleanly", "import shut down with error"};
-
-inline constexpr std::string_view switched_off_words = "switched off by its lifecycle block";
 
 // This class is thread-safe.
 class NodeHealth {

@@ -10,6 +10,7 @@
 #include "base/mutex.h"
 #include "cluster/gossip/http_transport.h"
 #include "component/components_within.h"
+#include "component/switched_off.h"
 #include "net/http/server/http_server.h"
 #include "net/url.h"
 #include "services/http/browser_guard.h"
@@ -47,14 +48,15 @@ ServerResponse not_ready() {
 
 // Names the kinds of unhealthy components of the root module, as often as they occur. Probes
 // restart the program on this answer, which helps against no outage of a server, so these count
-// only with `?all`. So do the components in modules, which Grafana Alloy leaves out.
+// only with `?all`. So do the components in modules and those that have given up, which Grafana
+// Alloy leaves out.
 ServerResponse health(const ComponentDirectory* directory, const ServerRequest& request) {
   std::vector<std::string> unhealthy;
   if (directory != nullptr && !query_parameter(request.query, "all")) {
     unhealthy = directory->unhealthy_components();
   } else if (directory != nullptr) {
     for (ComponentInfo& component : components_within(*directory, ""))
-      if (component.health.state == HealthState::unhealthy)
+      if (component.health.state == HealthState::unhealthy || has_given_up(component.health))
         unhealthy.push_back(std::move(component.name));
     for (ComponentInfo& block : directory->unhealthy_blocks())
       unhealthy.push_back(std::move(block.name));

@@ -8,6 +8,7 @@
 #include "base/formats/url_credentials.h"
 #include "component/components_within.h"
 #include "component/named_components.h"
+#include "component/switched_off.h"
 
 namespace alloy::pages {
 namespace {
@@ -102,8 +103,9 @@ void judge(ComponentState& component) {
     component.concern = concern;
     component.why = hide_url_secrets(std::move(why));
   };
-  if (health.state == HealthState::unhealthy || health.state == HealthState::exited)
+  if (health.state == HealthState::unhealthy || has_given_up(health))
     return say(Concern::failure, health.message);
+  if (health.state == HealthState::exited) return;
   const std::string cause =
       component.problem ? ": " + cause_in(component.problem->text) : std::string();
   if (component.rate(Part::lost) > 0) return say(Concern::failure, loss_text(component) + cause);

@@ -38,8 +38,9 @@ class ListeningReceiver : public AwaitingComponentWith<Arguments> {
       co_return Result<>();
     }
     problem_.clear();
-    unheard_.reset();
+    const bool has_failed = std::exchange(unheard_, std::nullopt).has_value();
     auto listening = co_await listen(arguments);
+    if (listening && has_failed) this->report_healthy("listening");
     if (listening || is_running_) co_return listening;
     // As in Grafana Alloy, a receiver that can't listen isn't a configuration error. run() reports
     // it and ends.
@@ -55,6 +56,7 @@ class ListeningReceiver : public AwaitingComponentWith<Arguments> {
     if (unheard_) {
       problem_.clear();
       const auto listening = co_await listen(*unheard_);
+      if (listening) this->report_healthy("listening");
       if (!listening) problem_ = listening.error().message();
     }
     if (!problem_.empty()) {
@@ -86,8 +88,8 @@ class ListeningReceiver : public AwaitingComponentWith<Arguments> {
   // Returns whether the ports are open in the end.
   Task<bool> listen_later(std::string problem, StopToken stop) {
     const auto* retries = this->options().services.template find<PortRetries>();
+    this->report_unhealthy(std::string(retries != nullptr ? PortRetries::waiting : "") + problem);
     if (retries == nullptr) co_return false;
-    this->report_unhealthy(std::string(PortRetries::waiting) + problem);
     is_retrying_ = true;
     while (unheard_) {
       if (co_await this->clock().sleep(retries->interval, stop) == Wake::stopped) break;
