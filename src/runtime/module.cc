@@ -6,6 +6,7 @@
 #include "component/load_observer.h"
 #include "component/log_readers.h"
 #include "component/removal_listener.h"
+#include "net/socket/served_ports.h"
 #include "runtime/lifecycle.h"
 #include "runtime/nodes/component_node.h"
 #include "runtime/nodes/node_failure.h"
@@ -197,6 +198,7 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Updat
   const StructurePointer previous = this->structure();
   std::shared_ptr<void> pause;
   for (size_t step = 0; step < order.places.size(); ++step) {
+    if (step == order.pipelines_at) co_await stop_moving_servers(structure, &order);
     if (step == order.stop_at) co_await stop_leaving_sources(&order);
     const uint32_t place = order.places[step];
     const uint32_t index = structure->order[place];
@@ -243,6 +245,37 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Updat
   for (auto& [place, found] : failures) diagnostics.merge(std::move(found));
   whole.set_status(diagnostics.empty() ? SpanStatus::ok : SpanStatus::error);
   co_return diagnostics;
+}
+
+Task<> Module::stop_moving_servers(StructurePointer next, const UpdateOrder* order) {
+  std::vector<uint32_t> moving;
+  std::set<std::string> closing;
+  std::set<std::string> wanted;
+  for (const uint32_t index : order->changing_servers) {
+    const auto& [node, binding] = next->members[index];
+    const auto& server = static_cast<const ComponentNode&>(*node);
+    auto [file, block, attribute] = binding->text.tree();
+    const LoadBudget::Share share = environment_.load_budget.share_for_block(
+        input_bytes(*binding, block, attribute), environment_.options.stop);
+    const auto ports =
+        server.ports_in({.block = block,
+                         .file = std::move(file),
+                         .scope = std::make_shared<NodeScope>(binding, next->content.variables),
+                         .budget = share.budget});
+    if (!ports) continue;
+    wanted.insert(ports->begin(), ports->end());
+    if (std::ranges::includes(*ports, server.ports())) continue;
+    closing.merge(server.ports());
+    moving.push_back(*structure()->find(*node));
+  }
+  if (moving.empty()) co_return;
+  // A port that nobody takes over closes at once, or its senders would write into the void.
+  net::KeptPorts& kept = *kept_ports_.emplace_back(std::make_unique<net::KeptPorts>());
+  for (const net::BoundPort& where : net::served_ports()) {
+    const std::string number = where.port.substr(where.port.find(' ') + 1);
+    if (closing.contains(number) && wanted.contains(number)) kept.keep(where);
+  }
+  co_await stop_and_discard(structure(), std::move(moving));
 }
 
 // Evaluates one node. It must not be called concurrently for the same node.
@@ -380,8 +413,9 @@ Task<> Module::evaluate_all_again(std::shared_ptr<Module> self) {
   const LoadBudget::Change change = self->environment_.load_budget.join_change();
   const StructurePointer present = self->structure();
   bool may_pass = false;
-  co_await self->evaluate_all(present, order_updates(present.get(), *present), Occasion::change,
-                              &may_pass);
+  co_await self->evaluate_all(present,
+                              order_updates(present.get(), *present, self->find_outdated(*present)),
+                              Occasion::change, &may_pass);
   self->publish_exports();
   co_await self->run_instead(present, present);
 }

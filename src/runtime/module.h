@@ -7,7 +7,8 @@
 // waiting. A load waits for running evaluations, and blocks new ones until it is done.
 //
 // A change that switches a component on or off is treated like a load of the same structure. Its
-// users then drop their references before it stops, and only use it once it exists.
+// users then drop their references before it stops, and only use it once it exists. So is a change
+// that reaches both a server and a component that takes telemetry.
 //
 // The module around a custom component or a foreach ends their loads together with its own. Until
 // then, its nodes may still send to what they have replaced, and hold the ports that they need.
@@ -129,6 +130,7 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
                           const AsyncLock::Hold& hold);
   static Task<> evaluate_again(std::shared_ptr<Module> self, StructurePointer structure,
                                uint32_t index, AsyncLock::Hold hold, LoadBudget::Change held);
+  std::vector<uint32_t> find_outdated(const Structure& structure) const;
   SteadyTime requested_at(const Node& node) const;
   bool finish_evaluation(const StructurePointer& structure, uint32_t index, const Outcome& outcome);
   void retry_later(const NodePointer& node);
@@ -151,6 +153,7 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   Task<> stop_replaced();
   Task<> start_new();
   Task<> stop_leaving_sources(const UpdateOrder* order);
+  Task<> stop_moving_servers(StructurePointer next, const UpdateOrder* order);
   Task<> stop_senders_of(StructurePointer next, NodePointer module);
   Task<> stop_keeping_ports(std::vector<uint32_t> sources);
   Task<> stop_pipelines(std::vector<uint32_t> indices);

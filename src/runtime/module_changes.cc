@@ -3,6 +3,7 @@
 #include "base/backoff.h"
 #include "runtime/module.h"
 #include "runtime/nodes/value_nodes.h"
+#include "runtime/reload/update_order.h"
 #include "services/tracer.h"
 
 namespace alloy::runtime {
@@ -66,18 +67,22 @@ void Module::request_evaluations(const StructurePointer& structure, const NodePo
   const uint32_t* changed_index = structure->find(*changed);
   if (changed_index == nullptr) return;
   std::vector<uint32_t> open = {*changed_index};
+  std::vector<uint32_t> outdated;
   while (!open.empty()) {
     const uint32_t at = open.back();
     open.pop_back();
     for (const uint32_t index : structure->graph.dependants(at)) {
       const NodePointer& node = structure->members[index].node;
       if (node->is_transparent()) open.push_back(index);
-      {
-        MutexLock lock(mutex_);
-        if (node->schedule.evaluated_at >= changed->schedule.changed_at) continue;
-      }
-      request_evaluation(structure, index, hold);
+      const MutexLock lock(mutex_);
+      if (node->schedule.evaluated_at < changed->schedule.changed_at) outdated.push_back(index);
     }
+  }
+  // A local value only passes on a change that has been judged already.
+  if (changed->kind() != Node::Kind::local && reaches_server_and_pipeline(*structure, outdated)) {
+    request_evaluation_of_all();
+  } else {
+    for (const uint32_t index : outdated) request_evaluation(structure, index, hold);
   }
   if (changed->import_slot() != nullptr && options_.on_declares) options_.on_declares();
 }
@@ -122,6 +127,18 @@ Task<> Module::evaluate_again(std::shared_ptr<Module> self, StructurePointer str
                         {{"node_id", node->id()}, {"duration", duration}});
     again = self->finish_evaluation(structure, index, outcome);
   }
+}
+
+std::vector<uint32_t> Module::find_outdated(const Structure& structure) const {
+  std::vector<uint32_t> outdated;
+  const MutexLock lock(mutex_);
+  for (const uint32_t index : structure.order) {
+    const uint64_t changed_at = structure.members[index].node->schedule.changed_at;
+    for (const uint32_t user : structure.graph.dependants(index))
+      if (structure.members[user].node->schedule.evaluated_at < changed_at)
+        outdated.push_back(user);
+  }
+  return outdated;
 }
 
 SteadyTime Module::requested_at(const Node& node) const {

@@ -1,6 +1,7 @@
 """Tests what clients meet while a reload changes their port, its guard or the account behind it."""
 import concurrent.futures
 import contextlib
+import json
 import select
 import signal
 import socket
@@ -218,6 +219,49 @@ class ChangingHands(Story):
         self.start(self.out + api(self.port), [])
         self.assertEqual(self.alloy.reload(self.out.replace("url =", 'tenant_id = "next"\nurl =') + api(taken))[0], 400)
         self.assertFalse(is_open(self.port))
+
+    def swap_ports_and_backends(self, flags, change):
+        """Two pipelines take their ports and backends from a file, whose entries change places."""
+        other, port, table = self.enter(LogSink()), free_port(), self.folder / "table.json"
+        entries = [{"address": f"127.0.0.1:{self.port}", "url": self.sink.url}, {"address": f"127.0.0.1:{port}", "url": other.url}]
+        pipeline = (writer(["URL"], "p#").replace('"URL"', "locals.table[#].url") +
+                    'loki.source.syslog "p#" {\nlistener { address = locals.table[#].address }\nforward_to = [loki.write.p#.receiver]\n}\n')
+        pipelines = pipeline.replace("#", "0") + pipeline.replace("#", "1")
+        table.write_text(json.dumps(entries))
+        self.start(pipelines + change(table, json.dumps(entries)), flags)
+        eventually(lambda: is_open(self.port) and is_open(port))
+        if (text := change(table, json.dumps(entries[::-1]))).startswith("locals"):
+            self.assertEqual(self.alloy.reload(pipelines + text)[0], 200)
+        eventually(lambda: f":{port}" in str(self.alloy.component("loki.source.syslog.p0").get("debugInfo")) and
+                   f":{self.port}" in str(self.alloy.component("loki.source.syslog.p1").get("debugInfo")))
+        self.connect(self.port, "<14>1 - h a - - - own\n")
+        self.connect(port, "<14>1 - h a - - - other\n")
+        eventually(lambda: not self.sink.missing(["own"]) and not other.missing(["other"]))
+
+    def test_ports_keep_their_backends_when_a_reload_renumbers_the_pipelines(self):
+        self.swap_ports_and_backends([], lambda _, text: f"locals {{ table = encoding.from_json(`{text}`) }}\n")
+
+    def test_ports_keep_their_backends_when_a_file_renumbers_the_pipelines(self):
+        def change(table, text):
+            table.with_suffix(".new").write_text(text)
+            table.with_suffix(".new").rename(table)
+            return f'local.file "t" {{ filename = "{table}" }}\nlocals {{ table = encoding.from_json(local.file.t.content) }}\n'
+        self.swap_ports_and_backends(KEEP, change)
+
+    def test_a_receiver_takes_the_port_that_another_leaves_and_says_when_it_gets_none(self):
+        receiver = ('otelcol.receiver.otlp "%s" {\nhttp { endpoint = "127.0.0.1:%d" }\noutput { logs = [otelcol.exporter.nop.n.input] }\n}\n')
+        nop, port, taken = 'otelcol.exporter.nop "n" { }\n', free_port(), free_port()
+        self.start(nop + receiver % ("a", self.port), [])
+        config = nop + receiver % ("b", self.port) + receiver % ("a", port)
+        self.assertEqual(self.alloy.reload(config)[0], 200)
+        self.assertEqual([post(each, "/", b"") for each in (self.port, port)], [404, 404])
+        with socket.create_server(("127.0.0.1", taken)):
+            self.alloy.reload(config + receiver % ("c", taken))
+            eventually(lambda: self.alloy.component("otelcol.receiver.otlp.c")["health"]["state"] == "exited")
+        self.assertIn("address already in use", self.alloy.component("otelcol.receiver.otlp.c")["health"]["message"])
+        self.assertEqual(http(self.alloy.url("/-/healthy?all"))[0], 500)
+        self.alloy.reload(config + receiver % ("c", taken))
+        eventually(lambda: http(self.alloy.url("/-/healthy?all"))[0] == 200)
 
     def test_a_source_waits_for_the_half_of_a_swap_that_has_failed(self):
         self.fail_half_of_a_swap("in")

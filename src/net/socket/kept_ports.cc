@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/mutex.h"
 #include "net/socket/listen.h"
+#include "net/socket/served_ports.h"
 
 namespace alloy::net {
 namespace {
@@ -70,6 +71,15 @@ bool is_kept_for_successor(int socket) {
   KeptSockets& kept = kept_sockets();
   const MutexLock lock(kept.mutex);
   return where && std::ranges::count(kept.all, *where, &KeptSocket::where) > 0;
+}
+
+std::vector<BoundPort> served_ports() {
+  std::vector<BoundPort> ports;
+  KeptSockets& kept = kept_sockets();
+  const MutexLock lock(kept.mutex);
+  for (const auto& [descriptor, where] : kept.given)
+    if (listening_port_of(descriptor) == where) ports.push_back(where);
+  return ports;
 }
 
 KeptPorts::~KeptPorts() {

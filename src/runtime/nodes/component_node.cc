@@ -7,6 +7,7 @@
 #include "component/role.h"
 #include "net/socket/stopping_servers.h"
 #include "net/socket/system_error.h"
+#include "runtime/lifecycle.h"
 #include "runtime/nodes/apply_arguments.h"
 #include "runtime/reload/preparation.h"
 #include "runtime/reload/standstill.h"
@@ -30,6 +31,13 @@ Outcome outcome_of(std::string_view doing, const Result<>& result) {
 bool only_reads_text(const ComponentType& type) {
   return type.exports != nullptr && type.exports->fields.size() == 1 &&
          type.exports->fields.front().type->kind == MemberKind::optional_secret;
+}
+
+std::set<std::string> port_numbers(const ComponentType& type, const void* arguments) {
+  std::set<std::string> numbers;
+  for (const auto& [port, guards] : guards_by_port(*type.arguments, arguments))
+    numbers.insert(port);
+  return numbers;
 }
 
 // Adds the component's labels during collection, so that its registry needn't store them.
@@ -83,6 +91,19 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   if (!applied && !is_new) guards_in_text_ = std::move(former);
   if (is_new && is_authenticator()) note_guards(context);
   co_return applied;
+}
+
+std::set<std::string> ComponentNode::ports() const {
+  const MutexLock lock(mutex_);
+  return arguments_ != nullptr ? port_numbers(type_, arguments_.get()) : std::set<std::string>();
+}
+
+std::optional<std::set<std::string>> ComponentNode::ports_in(const BlockContext& context) const {
+  const auto decoded = under_ceiling(component_ceiling_bytes(environment_), [&] {
+    return decode(*type_.arguments, without_lifecycle(context.block->body), context.evaluation());
+  });
+  if (!decoded || !*decoded) return std::nullopt;
+  return port_numbers(type_, (*decoded)->get());
 }
 
 bool ComponentNode::is_authenticator() const {

@@ -28,6 +28,10 @@ class ComponentNode final : public Node, private SingletonHost {
   // not keep serving with the key, labels or outputs that were meant for the new port, nor without
   // a guard that it was meant to get.
   bool is_half_moved() const { return is_half_moved_; }
+  // These return the numbers of the ports that the component has, and that the block would give it.
+  // The second returns nothing if the block can't be evaluated yet.
+  std::set<std::string> ports() const;
+  std::optional<std::set<std::string>> ports_in(const BlockContext& context) const;
   // Notes the guards with which the component runs, or would run if it were switched on.
   void note_guards(const BlockContext& context);
 

@@ -21,6 +21,12 @@ bool is_export(const Node& node) { return kind_of(node.name()) == BlockKind::exp
 
 bool is_built_in(const Node& node) { return dynamic_cast<const ComponentNode*>(&node) != nullptr; }
 
+bool is_listening_source(const Node& node) {
+  const auto* const built_in = dynamic_cast<const ComponentNode*>(&node);
+  return built_in != nullptr && role_of(built_in->type()) == Role::source &&
+         listens(built_in->type());
+}
+
 // Returns the nodes that depend on any node in `open`, directly or indirectly.
 std::set<uint32_t> users_of(const Structure& structure, std::vector<uint32_t> open) {
   std::set<uint32_t> users;
@@ -40,7 +46,7 @@ class Comparison {
   Comparison(const Structure& previous, const Structure& next)
       : previous_(previous), next_(next), turns_(next.members.size(), Turn::values) {}
 
-  UpdateOrder order_updates();
+  UpdateOrder order_updates(const std::vector<uint32_t>& outdated);
 
  private:
   std::vector<uint32_t> find_changed_takers(std::vector<bool>& changes);
@@ -48,6 +54,7 @@ class Comparison {
   bool moves_outputs(const Member& before, const Member& after) const;
   std::set<uint32_t> find_leaving(const Node& taker) const;
   void note_sources_to_stop(const std::set<uint32_t>& leaving, UpdateOrder& order) const;
+  void note_changing_servers(const std::vector<uint32_t>& takers, UpdateOrder& order) const;
   std::vector<uint32_t> find_chains(const std::set<uint32_t>& changing) const;
   void note_standstills(const std::set<uint32_t>& changing, const std::vector<uint32_t>& chains,
                         UpdateOrder& order) const;
@@ -62,7 +69,6 @@ class Comparison {
 // nodes of pipelines, and fills `moving_`.
 std::vector<uint32_t> Comparison::find_changed_takers(std::vector<bool>& changes) {
   std::vector<uint32_t> takers;
-  changes.assign(next_.members.size(), next_.content.has_other_variables);
   for (const uint32_t index : next_.order) {
     const Member& member = next_.members[index];
     const uint32_t* const before = previous_.find(*member.node);
@@ -158,6 +164,15 @@ void Comparison::note_sources_to_stop(const std::set<uint32_t>& leaving, UpdateO
   }
 }
 
+void Comparison::note_changing_servers(const std::vector<uint32_t>& takers,
+                                       UpdateOrder& order) const {
+  std::vector<uint32_t>& servers = order.changing_servers;
+  for (const uint32_t index : next_.order)
+    if (order.changes[index] && is_listening_source(*next_.members[index].node))
+      servers.push_back(index);
+  if (servers.size() == 1 && !users_of(next_, takers).contains(servers.front())) servers.clear();
+}
+
 // Returns the number of each node's chain, or no_chain. A chain begins at a changing node that
 // leads to another changing node, and includes all its dependencies with the same Turn. Chains that
 // touch are merged.
@@ -218,12 +233,16 @@ void Comparison::note_standstills(const std::set<uint32_t>& changing,
   }
 }
 
-UpdateOrder Comparison::order_updates() {
+UpdateOrder Comparison::order_updates(const std::vector<uint32_t>& outdated) {
   std::set<uint32_t> changing;
   std::set<uint32_t> leaving;
   std::vector<uint32_t> left;
   UpdateOrder order = runtime::order_updates(nullptr, next_);
-  for (const uint32_t taker : find_changed_takers(order.changes)) {
+  order.changes.assign(next_.members.size(), next_.content.has_other_variables);
+  for (const uint32_t index : outdated) order.changes[index] = true;
+  const std::vector<uint32_t> takers = find_changed_takers(order.changes);
+  note_changing_servers(takers, order);
+  for (const uint32_t taker : takers) {
     if (is_built_in(*next_.members[taker].node)) changing.insert(taker);
     std::set<uint32_t> own = find_leaving(*next_.members[taker].node);
     if (!own.empty()) left.push_back(taker);
@@ -237,6 +256,7 @@ UpdateOrder Comparison::order_updates() {
     const uint32_t index = next_.order[place];
     return std::tuple(turns_[index], chains[index], place);
   });
+  order.pipelines_at = std::ranges::count(turns_, Turn::values);
   order.stop_at = turns_.size() - std::ranges::count(turns_, Turn::after_others_have_left);
   note_sources_to_stop(leaving, order);
   note_standstills(changing, chains, order);
@@ -306,8 +326,26 @@ void note_evaluation(const Structure& structure, const Member& member, const Out
   }
 }
 
-UpdateOrder order_updates(const Structure* previous, const Structure& next) {
-  if (previous != nullptr) return Comparison(*previous, next).order_updates();
+bool reaches_server_and_pipeline(const Structure& structure, std::vector<uint32_t> nodes) {
+  std::set<uint32_t> reached(nodes.begin(), nodes.end());
+  bool has_server = false;
+  bool has_taker = false;
+  while (!nodes.empty()) {
+    const uint32_t at = nodes.back();
+    nodes.pop_back();
+    const Node& node = *structure.members[at].node;
+    has_server |= is_listening_source(node);
+    has_taker |= may_take_telemetry(node);
+    if (may_take_telemetry(node)) continue;
+    for (const uint32_t user : structure.graph.dependants(at))
+      if (reached.insert(user).second) nodes.push_back(user);
+  }
+  return has_server && has_taker;
+}
+
+UpdateOrder order_updates(const Structure* previous, const Structure& next,
+                          const std::vector<uint32_t>& outdated) {
+  if (previous != nullptr) return Comparison(*previous, next).order_updates(outdated);
   const size_t size = next.order.size();
   UpdateOrder order{.places = std::vector<uint32_t>(size), .stop_at = size};
   std::iota(order.places.begin(), order.places.end(), 0U);

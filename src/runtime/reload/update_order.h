@@ -19,8 +19,13 @@ namespace alloy::runtime {
 // updated consecutively, during a standstill.
 struct UpdateOrder {
   std::vector<uint32_t> places;  // These are places in the next structure's `order`.
+  size_t pipelines_at = 0;       // The nodes that provide values come before this element.
   size_t stop_at = 0;            // The sources stop before this element of `places`.
   std::vector<bool> changes;     // Tells for each node of the next structure whether it may change.
+  // These servers, of the next structure, must stop first if they give up a port: their pipeline
+  // changes too, so what still came to that port would take neither route, or another server may
+  // need the port.
+  std::vector<uint32_t> changing_servers;
   // The next two lists hold node indices in the previous structure.
   std::vector<uint32_t> removed_sources;
   std::vector<uint32_t> rebuilt_sources;
@@ -31,8 +36,12 @@ struct UpdateOrder {
   std::map<size_t, Standstill> standstills;
   std::set<size_t> standstill_ends;
 };
-// `previous` is null at the first load.
-UpdateOrder order_updates(const Structure* previous, const Structure& next);
+// `previous` is null at the first load. The nodes in `outdated` use a value that has changed.
+UpdateOrder order_updates(const Structure* previous, const Structure& next,
+                          const std::vector<uint32_t>& outdated = {});
+// Tells whether new values for these nodes reach both a server and a component that takes
+// telemetry. Their updates then need an order.
+bool reaches_server_and_pipeline(const Structure& structure, std::vector<uint32_t> nodes);
 
 // The nodes that send data to a module.
 struct Senders {
