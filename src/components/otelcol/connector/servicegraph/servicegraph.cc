@@ -251,12 +251,10 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     if (side == Side::client) {
       call->client = service->to_text();
       call->client_seconds = seconds;
-      call->peer = first_of(arguments_.virtual_node_peer_attributes, span.attributes);
+      call->peer = first_of(arguments_.virtual_node_peer_attributes, {&span.attributes});
       // A database sends no spans.
-      std::string database = first_of(arguments_.database_name_attributes, resource);
-      if (database.empty()) {
-        database = first_of(arguments_.database_name_attributes, span.attributes);
-      }
+      const std::string database =
+          first_of(arguments_.database_name_attributes, {&resource, &span.attributes});
       if (!database.empty()) {
         call->connection_type = "database";
         call->server = database;
@@ -280,9 +278,11 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     if (call != &fresh) waiting_.erase(waiting);
   }
 
-  static std::string first_of(const std::vector<std::string>& keys, const Attributes& attributes) {
+  static std::string first_of(const std::vector<std::string>& keys,
+                              std::initializer_list<const Attributes*> places) {
     for (const std::string& key : keys) {
-      if (const AnyValue* value = attributes.find(key)) return value->to_text();
+      for (const Attributes* place : places)
+        if (const AnyValue* value = place->find(key)) return value->to_text();
     }
     return "";
   }

@@ -183,12 +183,13 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   ResourceMetrics& find_or_add(Resources& resources, const otlp::Lazy<otlp::Resource>& resource,
                                Scratch& scratch) REQUIRES(mutex_) {
     const Attributes& attributes = resource.read().attributes;
+    const std::vector<std::string>& names = arguments_.resource_metrics_key_attributes;
     Attributes key;
-    for (const std::string& name : arguments_.resource_metrics_key_attributes) {
+    for (const std::string& name : names) {
       if (const AnyValue* value = attributes.find(name)) key.push_back(scratch, {name, *value});
     }
     const auto [found, is_new] =
-        resources.try_emplace(otlp::Digest().add(key.empty() ? attributes : key));
+        resources.try_emplace(otlp::Digest().add(names.empty() ? attributes : key));
     found->second.seen = now_;
     found->second.last_use = ++uses_;
     if (!is_new) return found->second;
