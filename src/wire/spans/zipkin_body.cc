@@ -16,6 +16,9 @@
 namespace alloy::wire {
 namespace {
 
+// The Collector rounds times to microseconds. In protobuf, it cuts off all but the span's start.
+uint64_t rounded(uint64_t nanoseconds) { return nanoseconds / 1000 + nanoseconds % 1000 / 500; }
+
 // The API's JSON has the names of spans and services in lower case.
 std::string json_name(std::string_view name) { return json_string(to_lower(name)); }
 
@@ -43,13 +46,14 @@ void append_span_json(const ZipkinSpan& span, std::string& out) {
   if (!span.name.empty()) out += R"(,"name":)" + json_name(span.name);
   if (span.kind != ZipkinSpan::Kind::none)
     out += fmt::format(R"(,"kind":"{}")", kinds[static_cast<size_t>(span.kind)]);
-  if (span.start > 0) out += fmt::format(R"(,"timestamp":{})", span.start);
-  if (span.duration > 0) out += fmt::format(R"(,"duration":{})", span.duration);
+  if (span.start > 0) out += fmt::format(R"(,"timestamp":{})", rounded(span.start));
+  if (span.duration > 0) out += fmt::format(R"(,"duration":{})", rounded(span.duration));
   if (!span.local.empty()) out += R"(,"localEndpoint":)" + endpoint_json(span.local);
   if (!span.remote.empty()) out += R"(,"remoteEndpoint":)" + endpoint_json(span.remote);
   std::vector<std::string> parts;
   for (const auto& [time, value] : span.annotations)
-    parts.push_back(fmt::format(R"({{"timestamp":{},"value":{}}})", time, json_string(value)));
+    parts.push_back(
+        fmt::format(R"({{"timestamp":{},"value":{}}})", rounded(time), json_string(value)));
   if (!parts.empty()) out += fmt::format(R"(,"annotations":[{}])", fmt::join(parts, ","));
   parts.clear();
   for (const auto& [name, value] : span.tags)
@@ -60,7 +64,7 @@ void append_span_json(const ZipkinSpan& span, std::string& out) {
 
 ProtobufWriter endpoint_message(const ZipkinSpan::Endpoint& endpoint) {
   ProtobufWriter message;
-  message.text(1, endpoint.service);
+  if (!endpoint.service.empty()) message.text(1, endpoint.service);
   if (!endpoint.address.empty())
     message.text(endpoint.address.size() == 4 ? 2 : 3, endpoint.address);
   message.number(4, endpoint.port);
@@ -75,13 +79,13 @@ void append_span_message(const ZipkinSpan& span, std::string& out) {
   message.text(3, span.id);
   message.number(4, static_cast<uint64_t>(span.kind));
   message.text(5, span.name);
-  if (span.start > 0) message.fixed64(6, span.start);
-  message.number(7, span.duration);
+  if (span.start > 0) message.fixed64(6, rounded(span.start));
+  message.number(7, span.duration / 1000);
   if (!span.local.empty()) message.message(8, endpoint_message(span.local));
   if (!span.remote.empty()) message.message(9, endpoint_message(span.remote));
   for (const auto& [time, value] : span.annotations) {
     ProtobufWriter annotation;
-    annotation.fixed64(1, time);
+    annotation.fixed64(1, time / 1000);
     annotation.text(2, value);
     message.message(10, annotation);
   }

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "signals/otlp/messages.h"
+#include "text/go_strings.h"
 #include "text/hex.h"
 #include "text/plain_number.h"
 
@@ -19,17 +20,16 @@ bool is_id(std::string_view bytes) {
   return bytes.find_first_not_of('\0') != std::string_view::npos;
 }
 
-uint64_t to_microseconds(uint64_t nanoseconds) {
-  return nanoseconds / 1000 + (nanoseconds % 1000 >= 500 ? 1 : 0);
-}
-
 void add_tags(const otlp::Attributes& attributes, Tags& tags) {
   for (const otlp::KeyValue& pair : attributes) tags[std::string(pair.key)] = pair.value.to_text();
 }
 
-// The text of a map is its JSON.
+// The text of a map is its JSON. In events and links, the Collector escapes what HTML reserves.
 std::string attributes_json(otlp::Attributes attributes) {
-  return otlp::AnyValue::of(attributes).to_text();
+  std::string json = otlp::AnyValue::of(attributes).to_text();
+  for (const char c : {'<', '>', '&'})
+    json = replace_text(json, {&c, 1}, fmt::format("\\u{:04x}", int{c}), -1);
+  return json;
 }
 
 // Removes the tag that names the service, and returns its value.
@@ -69,11 +69,6 @@ void take_endpoints(ZipkinSpan& span) {
   if (peer) span.remote.service = std::move(peer.mapped());
   take_address(span.tags, "network.local.address", "net.host.port", span.local);
   take_address(span.tags, "network.peer.address", "net.peer.port", span.remote);
-  // Older SDKs use these names.
-  if (span.local.address.empty())
-    take_address(span.tags, "net.host.ip", "net.host.port", span.local);
-  if (span.remote.address.empty())
-    take_address(span.tags, "net.peer.ip", "net.peer.port", span.remote);
 }
 
 // Zipkin has no fields for these, so they become the tags that the Collector's receiver reads.
@@ -106,7 +101,7 @@ ZipkinSpan::Annotation annotation_of(const otlp::SpanEvent& event) {
   if (!event.attributes.empty() || event.dropped_attributes_count > 0)
     value +=
         fmt::format("|{}|{}", attributes_json(event.attributes), event.dropped_attributes_count);
-  return {to_microseconds(event.time_unix_nano), std::move(value)};
+  return {event.time_unix_nano, std::move(value)};
 }
 
 ZipkinSpan convert_span(const otlp::Span& span, const std::string& service, const Tags& tags) {
@@ -118,13 +113,11 @@ ZipkinSpan convert_span(const otlp::Span& span, const std::string& service, cons
                   .id = span.span_id,
                   .name = span.name,
                   .kind = span.kind < kinds.size() ? kinds[span.kind] : none,
-                  .start = to_microseconds(span.start_time_unix_nano),
+                  .start = span.start_time_unix_nano,
                   .local = {.service = service},
                   .tags = tags};
-  if (span.start_time_unix_nano > 0 && span.end_time_unix_nano > span.start_time_unix_nano) {
-    made.duration =
-        std::max<uint64_t>(to_microseconds(span.end_time_unix_nano - span.start_time_unix_nano), 1);
-  }
+  if (span.start_time_unix_nano > 0 && span.end_time_unix_nano > span.start_time_unix_nano)
+    made.duration = std::max<uint64_t>(span.end_time_unix_nano - span.start_time_unix_nano, 1000);
   add_span_tags(span, made.tags);
   take_endpoints(made);
   for (const auto& event : span.events) made.annotations.push_back(annotation_of(event.read()));

@@ -12,7 +12,7 @@
 
 namespace alloy::wire {
 
-// Its views point into the request. Times are in microseconds, and 0 means that they are unknown.
+// Its views point into the request. Times are in nanoseconds, and 0 means that they are unknown.
 struct ZipkinSpan {
   // The numbers are those of zipkin.proto.
   enum class Kind : unsigned char { none, client, server, producer, consumer };

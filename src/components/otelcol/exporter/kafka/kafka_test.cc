@@ -103,7 +103,7 @@ TEST_CASE("spans can have the form of Zipkin") {
         R"([{"traceId":"0102030405060708090a0b0c0d0e0f10","id":"0000000000000001",)"
         R"("parentId":"0000000000000002","name":"get","kind":"SERVER",)"
         R"("timestamp":1750000000000000,"duration":5000,"localEndpoint":{"serviceName":"s"},)"
-        R"("remoteEndpoint":{"ipv4":"10.0.0.1"},"tags":{"error":"true","n":"7",)"
+        R"("tags":{"error":"true","n":"7","net.peer.ip":"10.0.0.1",)"
         R"("otel.status_code":"STATUS_CODE_ERROR","otel.status_description":"bad"}}])");
   CHECK_FALSE(spans_in("zipkin_proto", R"({"name":"no ids"})"));
 }

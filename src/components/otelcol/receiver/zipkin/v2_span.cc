@@ -1,6 +1,5 @@
 #include "components/otelcol/receiver/zipkin/v2_span.h"
 
-#include <array>
 #include <charconv>
 #include <cmath>
 
@@ -17,15 +16,8 @@ namespace {
 using otlp::AnyValue;
 using otlp::Attributes;
 
-// Tags that OpenTelemetry's exporter for Zipkin writes to preserve the original data.
+// OpenTelemetry's exporter for Zipkin says in this tag which attribute has named the service.
 constexpr std::string_view service_name_source = "otlp.service.name.source";
-constexpr std::array<std::string_view, 2> scope_names = {"otel.scope.name", "otel.library.name"};
-constexpr std::array<std::string_view, 2> scope_versions = {"otel.scope.version",
-                                                            "otel.library.version"};
-
-bool is_any_of(const std::array<std::string_view, 2>& names, std::string_view name) {
-  return name == names[0] || name == names[1];
-}
 
 // Removes a tag and returns its value; its data is null if the tag doesn't exist.
 std::string_view take(otlp::List<Tag>& tags, std::string_view key) {
@@ -158,17 +150,13 @@ V2Writer::Builder::ScopeItems& V2Writer::scope_of(std::string_view service, otlp
   if (name_attribute.empty()) name_attribute = "service.name";
   otlp::List<Tag> of_resource;
   if (!service.empty()) of_resource.push_back(scratch(), {name_attribute, service});
-  Tag scope;
+  Tag scope{take(tags, "otel.library.name"), take(tags, "otel.library.version")};
+  if (const auto name = take(tags, "otel.scope.name"); !name.empty()) scope.key = name;
+  if (const auto version = take(tags, "otel.scope.version"); !version.empty())
+    scope.value = version;
   tags.erase_if([&](const Tag& tag) {
-    if (is_resource_attribute(tag.key)) {
-      if (service.empty() || tag.key != name_attribute) of_resource.push_back(scratch(), tag);
-    } else if (is_any_of(scope_names, tag.key)) {
-      scope.key = tag.value;
-    } else if (is_any_of(scope_versions, tag.key)) {
-      scope.value = tag.value;
-    } else {
-      return false;
-    }
+    if (!is_resource_attribute(tag.key)) return false;
+    if (service.empty() || tag.key != name_attribute) of_resource.push_back(scratch(), tag);
     return true;
   });
   key_.clear();
