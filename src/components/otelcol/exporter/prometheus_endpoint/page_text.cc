@@ -69,7 +69,7 @@ class FamilyText {
     out_.append(" ").append(value).append(time_);
     if (style_.is_open_metrics && exemplar != nullptr && !exemplar->labels.empty()) {
       out_ += fmt::format(" # {{{}}} {}", labels_text(exemplar->labels), number(exemplar->value));
-      if (exemplar->time_ns > 0) out_ += " " + seconds(exemplar->time_ns);
+      if (exemplar->time_ns > 0) out_ += " " + number(static_cast<double>(exemplar->time_ns) / 1e9);
     }
     out_ += '\n';
   }

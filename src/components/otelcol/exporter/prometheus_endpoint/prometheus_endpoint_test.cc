@@ -255,9 +255,9 @@ TEST_CASE("otelcol.exporter.prometheus_endpoint offers OpenMetrics, with exempla
   f.send(metrics);
   CHECK(f.page(open_metrics) ==
         "# HELP c \n# TYPE c counter\n"
-        "c_total 3.0 1.500 # {span_id=\"00000000000000b2\"} 2.0 1.000\n"
+        "c_total 3.0 1.500 # {span_id=\"00000000000000b2\"} 2.0 1.0\n"
         "# HELP h \n# TYPE h histogram\n"
-        "h_bucket{le=\"2.0\"} 1 1.500 # {span_id=\"00000000000000b2\"} 2.0 1.000\n"
+        "h_bucket{le=\"2.0\"} 1 1.500 # {span_id=\"00000000000000b2\"} 2.0 1.0\n"
         "h_bucket{le=\"+Inf\"} 1 1.500\nh_sum 0.0 1.500\nh_count 1 1.500\n# EOF\n");
   CHECK(f.samples().starts_with("c_total 3 1500\n"));
   Fixture plain;

@@ -22,9 +22,17 @@ std::string with_suffixes(std::string_view name, std::string_view unit, MetricKi
                                                                            : "";
   if (!last.empty() && name.ends_with(last) && name.size() > last.size() + 1)
     name.remove_suffix(last.size() + 1);
+  // The name may have either part of a unit such as "By/s".
+  const auto words_of = [](std::string_view part) {
+    return exporter_prometheus::metric_name("", part, MetricKind::other, true);
+  };
+  const size_t slash = std::min(unit.find('/'), unit.size());
+  const std::string words = words_of(unit.substr(0, slash));
+  const std::string per = slash == unit.size() ? "" : words_of(unit.substr(slash));
+  if (!per.empty() && name.ends_with("_" + per)) name.remove_suffix(per.size() + 1);
   std::string whole(name);
-  const std::string words = exporter_prometheus::metric_name("", unit, MetricKind::other, true);
   if (!name.ends_with(words)) whole += "_" + words;
+  if (!per.empty()) whole += "_" + per;
   if (!last.empty()) whole.append("_").append(last);
   return whole;
 }
@@ -46,7 +54,7 @@ std::string Naming::metric_name(std::string_view name, std::string_view unit,
       without_other_scripts(name), without_other_scripts(unit), kind, adds_suffixes, U":");
   if (own.empty() || prefix.empty()) return own;
   // Only the start of the whole name needs an underscore before a digit.
-  if (ascii::is_digit(name.front())) own.erase(0, 1);
+  if (ascii::is_digit(name.front()) || (adds_suffixes && own.front() == '_')) own.erase(0, 1);
   return escape_name(ascii::is_digit(prefix.front()) ? "_" + prefix : prefix, NameOf::metric) + own;
 }
 

@@ -27,6 +27,12 @@ const FamilyMetadata* metadata_of_scrape(std::string_view name) {
   return nullptr;
 }
 
+// The Collector has no metadata for the series of `extra_scrape_metrics`.
+bool is_extra_of_scrape(std::string_view name) {
+  return name == "scrape_timeout_seconds" || name == "scrape_sample_limit" ||
+         name == "scrape_body_size_bytes";
+}
+
 Kind kind_of(FamilyType type) {
   switch (type) {
     case FamilyType::counter:
@@ -155,7 +161,8 @@ Result<Families::Place> Families::place_of(const Series& series) {
 Family& Families::family_of(const Series& series, const Place& place,
                             const NativeHistogram* native) {
   const FamilyMetadata* told = metadata_of_scrape(place.name);
-  if (told == nullptr) told = known_.find(series);
+  if (told == nullptr && (rules_ == nullptr || !is_extra_of_scrape(place.name)))
+    told = known_.find(series);
   if (told == nullptr && place.name.ends_with(created_suffix)) {
     told = known_.find_counting(family_name(place.name));
   }
