@@ -137,8 +137,10 @@ void reshape_vcenter(Settings settings) { settings.set_default("max_query_metric
 
 void reshape_fluent(Settings settings) { settings.rename("listenAddress", "endpoint"); }
 
-// Releases that lack this setting run with any value, so a wrong one is only a warning.
-void drop_unknown_size_behavior(Settings settings) {
+void reshape_file_behaviors(Settings settings) {
+  // Ours always reads a truncated file from its beginning.
+  if (settings.node().text_of("on_truncate") == "read_whole_file") settings.use_up("on_truncate");
+  // Releases that lack this setting run with any value, so a wrong one is only a warning.
   const std::string_view given = settings.node().text_of("max_log_size_behavior");
   if (given != "split" && given != "truncate" && !has_variable(given))
     settings.remove("max_log_size_behavior");
@@ -275,7 +277,7 @@ constexpr Kind receivers[] = {
      .component = "otelcol.receiver.filelog",
      .signals = "l",
      .reshape = reshape_log_lines,
-     .reshape_further = drop_unknown_size_behavior},
+     .reshape_further = reshape_file_behaviors},
     {.section = Section::receiver,
      .type = "syslog",
      .component = "otelcol.receiver.syslog",

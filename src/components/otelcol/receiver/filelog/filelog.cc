@@ -64,10 +64,9 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
   Task<Result<>> update(Arguments arguments) override {
     CO_TRY(arguments.check());
     CO_TRY(auto search, FileSearch::create(arguments));
-    std::string encoding = arguments.encoding;
+    std::string encoding = operators::decoded_encoding(arguments.encoding);
     const auto piece_bytes =
-        static_cast<size_t>(encoding == "nop" ? arguments.max_log_size.bytes : 0);
-    if (encoding == "nop" || encoding == "utf8-raw" || encoding == "utf-8") encoding.clear();
+        static_cast<size_t>(arguments.encoding == "nop" ? arguments.max_log_size.bytes : 0);
     CO_TRY(file_tail::TextEncoding::find(encoding));
     CO_TRY(records_->update(arguments));
     if (!targets_) CO_TRY(co_await start(arguments.storage));

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "base/formats/unicode.h"
 #include "base/text.h"
 #include "components/shared/incoming/stream_buffer.h"
@@ -77,9 +78,14 @@ std::string_view piece_of(std::string_view text, size_t bytes_max) {
   return text;
 }
 
+std::string decoded_encoding(std::string_view name) {
+  const std::string lower = ascii::lower(name);
+  const bool is_unicode = lower == "utf-8" || lower == "ascii" || lower == "us-ascii";
+  return is_unicode || is_raw_encoding(name) ? "" : std::string(name);
+}
+
 Result<LineSplitter> LineSplitter::create(const SplitterOptions& options) {
-  const bool is_raw = is_raw_encoding(options.encoding);
-  TRY(auto encoding, file_tail::TextEncoding::find(is_raw ? "" : options.encoding));
+  TRY(auto encoding, file_tail::TextEncoding::find(decoded_encoding(options.encoding)));
   TRY(auto pattern, RecordPattern::create(options.multiline));
   return LineSplitter(options, std::move(pattern), std::move(encoding));
 }

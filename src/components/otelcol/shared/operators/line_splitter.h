@@ -66,7 +66,11 @@ struct SplitterOptions {
 };
 
 // Tells whether Grafana Alloy's name of the encoding means unchanged bytes.
-inline bool is_raw_encoding(std::string_view name) { return name == "nop" || name == "utf8-raw"; }
+inline bool is_raw_encoding(std::string_view name) {
+  return name == "nop" || name == "utf8-raw" || name == "utf-8-raw";
+}
+// Returns the name for TextEncoding::find(). Grafana Alloy reads ASCII as UTF-8.
+std::string decoded_encoding(std::string_view name);
 
 // The first bytes of a text, without half a character at their end.
 std::string_view piece_of(std::string_view text, size_t bytes_max);

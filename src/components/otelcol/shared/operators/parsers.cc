@@ -266,12 +266,11 @@ class UriParser final : public Parser {
       TRY(net::unescape_query(url.query));
     } else if (text == "*") {
       set("path", text);
-    } else if (text.starts_with("//")) {
-      // A request has no host here, as it has no fragment.
-      url.path = text.substr(0, text.find('?'));
-      url.query = text.substr(std::min(url.path.size() + 1, text.size()));
     } else {
-      TRY(url, net::parse_url(replace_text(text, "#", "%23", -1)));
+      // A request has no host without a scheme, as it has no fragment.
+      const std::string empty_host = text.starts_with("//") ? "x://" : "";
+      TRY(url, net::parse_url(empty_host + replace_text(text, "#", "%23", -1)));
+      if (!empty_host.empty()) url.scheme.clear();
       if (url.scheme.empty() && !text.starts_with('/'))
         return fail(fmt::format("parse {}: invalid URI for request", text));
     }

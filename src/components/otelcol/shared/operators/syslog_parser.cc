@@ -133,6 +133,9 @@ Result<AnyValue> SyslogParser::parse(const AnyValue& value, Scratch& scratch) {
     TRY(wire::parse_rfc3164(text, {.now_ns = clock_.wall().time_since_epoch().count()}, message));
   } else {
     TRY(wire::parse_rfc5424(text, message));
+    // The Collector keeps the byte order mark in front of the message.
+    const std::string_view head = text.substr(0, text.size() - message.message.size());
+    if (head.ends_with("\xef\xbb\xbf")) message.message = text.substr(head.size() - 3);
   }
   const AnyValue made = AnyValue::map(scratch);
   const auto set = [&](std::string_view name, std::string_view part) {
