@@ -6,6 +6,7 @@ import collections
 import json
 import lzma
 import os
+import time
 import unittest
 
 from known_differences import comparable, own_counters, own_names, own_policies
@@ -34,14 +35,31 @@ def differences(theirs, ours):
     yield from (f"only ours: {sorted(record)}" for record in extra)
 
 
+def has_become_quiet():
+    """Nothing says how much the Collector will send, so its output counts as complete after three seconds without more."""
+    first_seen = {}
+    return lambda case, records: time.monotonic() - first_seen.setdefault((case, len(records)), time.monotonic()) > 3 * peers.BUSY
+
+
+def is_like(theirs):
+    return lambda case, records: not any(differences(comparable(case, theirs[case.name]), comparable(case, records)))
+
+
 def results_of_collector():
     if "OTELCOL" not in os.environ:
         yield from json.loads(lzma.decompress(RECORDING.read_bytes()))
         return
-    results = [(seed, *run([os.environ["OTELCOL"]], seed)) for seed in range(int(os.environ.get("SEEDS", 6)))]
+    results = [(seed, *run([os.environ["OTELCOL"]], seed, has_become_quiet())) for seed in range(int(os.environ.get("SEEDS", 6)))]
     if "RECORD" in os.environ:
         RECORDING.write_bytes(lzma.compress(json.dumps([results[seed] for seed in RECORDED_SEEDS]).encode()))
     yield from results
+
+
+def compared_types():
+    types = {"receivers": {"otlp"}, "processors": set(), "connectors": set(), "exporters": {"otlp_http"}}
+    for case in CASES:
+        types[case.section].add(case.type)
+    return "; ".join(f"{section} `{'`, `'.join(sorted(names))}`" for section, names in types.items())
 
 
 class Comparison(unittest.TestCase):
@@ -49,10 +67,13 @@ class Comparison(unittest.TestCase):
         if found := list(differences(theirs, ours)):
             self.fail("\n".join([f"{len(found)} of {len(theirs)} records differ", *found[:5]]))
 
+    def test_the_manual_names_the_compared_types(self):
+        self.assertIn(f"| {compared_types()} | A real Collector 0.158 ", (HERE.parents[2] / "docs/collector.md").read_text())
+
     def test_the_same_input_gives_the_same_output(self):
         for seed, theirs, their_page in results_of_collector():
             names = own_names(their_page)
-            ours, our_page = run([os.path.abspath(peers.ALLOY), "otel"], seed, awaited_metrics=names)
+            ours, our_page = run([os.path.abspath(peers.ALLOY), "otel"], seed, is_like(theirs), awaited_metrics=names)
             for case in CASES:
                 with self.subTest(case.id, seed=seed):
                     self.assert_same(comparable(case, theirs[case.name]), comparable(case, ours[case.name]))

@@ -1,20 +1,23 @@
 """Takes out of both outputs what is known to differ. docs/collector.md lists the same differences."""
+import copy
 import re
+import time
 
 SCHEMAS = ["resource/schemaUrl", "scope/schemaUrl"]
 LEFT_OUT = {
     # The Collector loses the URLs of schemas.
     "groupbyattrs": SCHEMAS,
     "tail_sampling": SCHEMAS,
+    "count": ["resource/schemaUrl"],
     "transform/flat": ["resource/schemaUrl"],
-    # Each run has its own time.
-    "signal_to_metrics": ["resource/schemaUrl", "point/timeUnixNano"],
+    "signal_to_metrics": ["resource/schemaUrl"],
     # The Collector repeats those of the stream's first point for ever.
     "deltatocumulative": ["point/exemplars", "point/flags"],
 }
 OTHER_VALUES = "|".join([
     # These depend on the machine, or on a timer.
     "^otelcol_process_", "^otelcol_processor_(batch|tail_sampling)_", 'exporter="otlp_http/(batch|tail_sampling)',
+    'exporter="otlp_http/(span_metrics|service_graph|prometheus-)', 'receiver="prometheus/',
     # Ours counts samples instead of points, also in its queue, and has its own requests.
     r'^(?!\w+_translat).*exporter="prometheusremotewrite',
     # Ours is there for a queue that is switched off, too.
@@ -23,7 +26,25 @@ OTHER_VALUES = "|".join([
     "^otelcol_cumulativetodelta_datapoints_dropped"])
 
 
+def without_run(case, record):
+    """Takes out what depends on the time of the run, on a timer, or on the program's version."""
+    point, log = record.get("point", {}), record.get("log", {})
+    if case.type == "service_graph" and "sum" in point:
+        point["sum"] = round(point["sum"], 12)  # Calls expire in any order.
+    if record.get("metric", {}).get("name", "").startswith("scrape_duration"):
+        del point["asDouble"]
+    if record.get("scope", {}).get("name", "").endswith("/prometheusreceiver"):
+        del record["scope"]["version"]
+    if case.format == "rfc3164" and "timeUnixNano" in log:  # Such a message has no year.
+        log["timeUnixNano"] = time.strftime("%m-%d %T", time.gmtime(log["timeUnixNano"] / 10**9))
+
+
 def comparable(case, records):
+    records = copy.deepcopy(records)
+    # A timer decides which totals are sent before the last one, and whether metrics without points are.
+    if case.type == "service_graph":
+        records = list({str((each.get("metric"), sorted(each.get("point", {}).get("attributes", {}).items()))): each
+                        for each in records if "point" in each or "metric" not in each}.values())
     for record in records:
         for path in LEFT_OUT.get(case.id, LEFT_OUT.get(case.type, [])):
             *parents, last = path.split("/")
@@ -31,6 +52,18 @@ def comparable(case, records):
             for key in parents:
                 holder = holder.get(key, {})
             holder.pop(last, None)
+        without_run(case, record)
+        if case.type == "zipkin":
+            # In protobuf, the Collector gives an IPv4 address the 16 bytes of IPv6, which that field can't have.
+            for endpoint in (record.get("localEndpoint", {}), record.get("remoteEndpoint", {})):
+                if str(endpoint.get("ipv4")).startswith("00" * 10 + "ffff"):
+                    endpoint["ipv4"] = endpoint["ipv4"][24:]
+            # The Collector loses a port that has no address or service.
+            if "remoteEndpoint" not in record:
+                record.setdefault("tags", {}).pop("net.peer.port", None)
+        # The Collector's syslog doesn't escape a bracket in structured data, so a server can't read its message.
+        if brackets := record.get("line", "").count("\\]"):
+            record["line"] = re.sub(r"^\d+", lambda length: str(int(length[0]) - brackets), record["line"].replace("\\]", "]"))
         # To Prometheus, an empty label is a missing one.
         if "labels" in record:
             record["labels"] = {name: value for name, value in record["labels"].items() if value}

@@ -30,6 +30,7 @@ import (
 	"github.com/open-telemetry/opentelemetry-collector-contrib/processor/metricstarttimeprocessor"
 	"github.com/open-telemetry/opentelemetry-collector-contrib/processor/probabilisticsamplerprocessor"
 	"github.com/open-telemetry/opentelemetry-collector-contrib/processor/redactionprocessor"
+	"github.com/open-telemetry/opentelemetry-collector-contrib/processor/resourcedetectionprocessor"
 	"github.com/open-telemetry/opentelemetry-collector-contrib/processor/resourceprocessor"
 	"github.com/open-telemetry/opentelemetry-collector-contrib/processor/spanprocessor"
 	"github.com/open-telemetry/opentelemetry-collector-contrib/processor/tailsamplingprocessor"
@@ -41,6 +42,7 @@ import (
 	"github.com/open-telemetry/opentelemetry-collector-contrib/receiver/jaegerreceiver"
 	"github.com/open-telemetry/opentelemetry-collector-contrib/receiver/kafkareceiver"
 	"github.com/open-telemetry/opentelemetry-collector-contrib/receiver/nginxreceiver"
+	"github.com/open-telemetry/opentelemetry-collector-contrib/receiver/prometheusreceiver"
 	"github.com/open-telemetry/opentelemetry-collector-contrib/receiver/syslogreceiver"
 	"github.com/open-telemetry/opentelemetry-collector-contrib/receiver/tcplogreceiver"
 	"github.com/open-telemetry/opentelemetry-collector-contrib/receiver/zipkinreceiver"
@@ -49,6 +51,7 @@ import (
 	"go.opentelemetry.io/collector/confmap/provider/envprovider"
 	"go.opentelemetry.io/collector/confmap/provider/fileprovider"
 	"go.opentelemetry.io/collector/connector"
+	"go.opentelemetry.io/collector/connector/forwardconnector"
 	"go.opentelemetry.io/collector/exporter"
 	"go.opentelemetry.io/collector/exporter/debugexporter"
 	"go.opentelemetry.io/collector/exporter/otlpexporter"
@@ -82,6 +85,7 @@ func factories() (otelcol.Factories, error) {
 			jaegerreceiver.NewFactory(),
 			kafkareceiver.NewFactory(),
 			nginxreceiver.NewFactory(),
+			prometheusreceiver.NewFactory(),
 			syslogreceiver.NewFactory(),
 			tcplogreceiver.NewFactory(),
 			zipkinreceiver.NewFactory(),
@@ -89,6 +93,7 @@ func factories() (otelcol.Factories, error) {
 		),
 		Connectors: byType[connector.Factory](
 			countconnector.NewFactory(),
+			forwardconnector.NewFactory(),
 			servicegraphconnector.NewFactory(),
 			spanmetricsconnector.NewFactory(),
 			signaltometricsconnector.NewFactory(),
@@ -114,6 +119,7 @@ func factories() (otelcol.Factories, error) {
 			metricstarttimeprocessor.NewFactory(),
 			probabilisticsamplerprocessor.NewFactory(),
 			redactionprocessor.NewFactory(),
+			resourcedetectionprocessor.NewFactory(),
 			resourceprocessor.NewFactory(),
 			spanprocessor.NewFactory(),
 			tailsamplingprocessor.NewFactory(),

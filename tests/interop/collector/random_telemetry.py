@@ -8,6 +8,9 @@ NAMES = ["get", "GET /api/v1/7", "put", ""]
 METRICS = ["requests", "http.duration", "a:b", "1st", "x_total", "total.x", "size_bytes", "two__parts", "größe", "_x"]
 UNITS = ["", "1", "s", "ms", "By", "By/s", "{items}", "{items}/s", "%", "1/h", "km/h", "Cel", "KiBy", "TiBy", "a b"]
 KINDS = ["gauge", "sum", "histogram", "exponentialHistogram", "summary"]
+CONVENTIONS = {"peer.service": ["pay", ""], "db.name": ["orders"], "db.system": ["mysql"], "error": ["true", "x"],
+               "net.peer.ip": ["10.1.2.3", "::1", "web"], "net.peer.port": ["80"], "net.host.ip": ["10.0.0.1"],
+               "network.peer.address": ["10.3.2.1"], "service.peer.name": ["bank"]}
 
 
 def pair(key, text):
@@ -110,6 +113,32 @@ class Telemetry(random.Random):
             return self.some(lambda: self.span(identity), 2, 1)
         return [self.request("Spans", "spans", trace) for _ in range(3)]
 
+    def calls(self):
+        """Returns one request of spans that call each other, with the attributes that conventions define."""
+        spans = [[], [], []]
+        for _ in range(12):
+            client, server = (self.span(trace) for trace in [self.ids()["traceId"]] * 2)
+            client["kind"], server["kind"] = self.choice([(3, 2), (3, 2), (4, 5)])
+            server["parentSpanId"] = client["spanId"]
+            sides = self.choice([[client, server], [client, server], [client], [server], [{**server, "parentSpanId": ""}]])
+            for span in sides:
+                known = [pair(key, self.choice(CONVENTIONS[key])) for key in self.sample(list(CONVENTIONS), self.randrange(3))]
+                self.choice(spans).append({**span, "attributes": span["attributes"] + known})
+        # Each scope repeats its resource, because the Collector's zipkin gives a scope the tags of the one before it.
+        return [{"resourceSpans": [{**resource, "scopeSpans": [{**scope, "spans": own[half::2]}]}
+                                   for (resource, scopes), own in zip(self.sources, spans) for half, scope in enumerate(scopes)]}]
+
+    def messages(self):
+        """Returns logs with the attributes of syslog."""
+        def log():
+            element = {"kvlistValue": {"values": self.some(lambda: pair("k", self.choice(TEXTS + ["a]\\"])), 1)}}
+            data = {"kvlistValue": {"values": [{"key": "a@1", "value": element}]}}
+            known = [*(pair(key, self.choice(["x", "7", "a b", ""])) for key in ("hostname", "appname", "proc_id", "msg_id", "message")),
+                     {"key": "priority", "value": {"intValue": self.randrange(192)}}, {"key": "version", "value": {"intValue": 1}},
+                     {"key": "structured_data", "value": data}]
+            return {**self.log(), "attributes": [each for each in known if self.random() < 0.7]}
+        return [self.request("Logs", "logRecords", lambda: self.some(log, 3, 1))]
+
     def logs(self):
         return [self.request("Logs", "logRecords", lambda: self.some(self.log, 3, 1)) for _ in range(2)]
 
@@ -117,3 +146,28 @@ class Telemetry(random.Random):
         series = [self.series() for _ in range(12)]
         made = (each(is_last) for is_last in (False, False, True) for each in series)
         return [self.request("Metrics", "metrics", lambda: [next(made), next(made)]) for _ in range(3)]
+
+    def served(self):
+        """Returns metrics of which the Collector's exporter prometheus drops none.
+
+        It drops series whose names or labels clash, deltas that can fall, totals before a gap between deltas, the points
+        behind one without a value, and exemplars of deltas and exponential histograms."""
+        requests, ends = self.metrics(), {}
+        for request in requests:
+            metrics = [metric for each in request["resourceMetrics"] for scope in each["scopeMetrics"] for metric in scope["metrics"]]
+            for number, metric in enumerate(metrics):
+                metric["name"] = metric["name"][0] + str(number) + metric["name"][1:]
+                data = next(metric[kind] for kind in KINDS if kind in metric)
+                data["dataPoints"][0]["flags"] = 0
+                for point in data["dataPoints"]:
+                    if "exponentialHistogram" in metric or data.get("aggregationTemporality") == 1:
+                        point["exemplars"] = []
+                    if data.get("aggregationTemporality") == 1:
+                        data |= {"isMonotonic": True} if "sum" in metric else {}
+                        stream = str(point["attributes"][-1])
+                        point["startTimeUnixNano"], ends[stream] = ends.get(stream, START), point["timeUnixNano"]
+                        point["flags"] = 0
+            for holder in (*(each["resource"] for each in request["resourceMetrics"]),
+                           *(point for metric in metrics for kind in KINDS for point in metric.get(kind, {}).get("dataPoints", []))):
+                holder["attributes"] = [each for each in holder["attributes"] if each["key"] not in ("job", "instance", "a_b")]
+        return requests

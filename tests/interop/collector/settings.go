@@ -15,6 +15,9 @@ import (
 	"go.opentelemetry.io/collector/otelcol"
 )
 
+// Prometheus reads the settings of the first by other tags. Most of the second's are for detectors of clouds.
+var notWalked = []string{"receivers/prometheus", "processors/resource_detection"}
+
 func printSettings(all otelcol.Factories) {
 	printSection("receivers", all.Receivers)
 	printSection("processors", all.Processors)
@@ -29,6 +32,9 @@ func printSection[F component.Factory](section string, factories map[component.T
 		byName[factory.Type().String()] = factory
 	}
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		if slices.Contains(notWalked, section+"/"+name) {
+			continue
+		}
 		fmt.Println(section, name)
 		walk("", reflect.ValueOf(byName[name].CreateDefaultConfig()), nil)
 	}
