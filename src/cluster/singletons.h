@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/holders.h"
 #include "cluster/ring.h"
 
 namespace alloy::cluster {
@@ -23,6 +24,7 @@ struct SingletonNotice {
   std::string node;
   uint64_t process = 0;  // A random number, which shows that a node has been restarted.
   SingletonGroups groups = {};
+  std::optional<Holding> holding = {};  // Older releases neither send nor read it.
 };
 
 struct SingletonOffers {

@@ -126,7 +126,8 @@ struct HttpService::State {
                .remote_components = [this] { return remote_directory.load(); },
                .log = options.recent_log,
                .targets = options.scraped_targets,
-               .cluster = options.is_clustered ? options.cluster : nullptr}) {}
+               .cluster = options.is_clustered ? options.cluster : nullptr,
+               .work_offers = options.work_offers}) {}
 
   HttpServiceOptions options;
   pages::ProgramWatch watch;

@@ -28,6 +28,7 @@
 namespace alloy {
 
 class Cluster;
+class WorkOffers;
 class MemoryBudget;
 class Tracer;
 
@@ -48,6 +49,7 @@ struct HttpServiceOptions {
   net::Handler cluster_transport;
   bool is_clustered = false;
   const Cluster* cluster = nullptr;  // Says which node scrapes what.
+  const WorkOffers* work_offers = nullptr;
   // The parts of /-/support; empty if it is disabled.
   std::optional<SupportBundleParts> support_bundle;
   std::string version;
