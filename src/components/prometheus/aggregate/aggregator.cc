@@ -348,7 +348,7 @@ Aggregator::Place Aggregator::look_up(const Series& series) {
   if (series.slot() < replica_places_.size()) replica_places_[series.slot()] = {id, replica, true};
   table_.declare(group, declared_kind(series), now_ms_);
   if (current_batch_facts().is_shared) group.head.is_shared = true;
-  if (current_batch_facts().is_aggregated) group.has_results = true;
+  if (current_batch_facts().is_aggregated) group.head.has_results = true;
   place.input = input & ((1U << 30) - 1);
   return place;
 }

@@ -177,6 +177,7 @@ class Closer {
   Closing close(const Group& group, const InputSummary& inputs) {
     const Progress& progress = group.progress;
     Closing closing{.from_ms = progress.next_ms(), .until_ms = std::min(inputs.newest_ms, now_ms_)};
+    if (!is_stop_ && awaits_further_results(group, inputs)) return {.has_live = inputs.has_live};
     if (inputs.is_waiting() && !is_stop_) {
       // One input that is far behind must not hold up the others without a limit.
       const int64_t oldest_ms = closing.until_ms - timing_.stale_after_ms - timing_.delay_max_ms;
@@ -201,6 +202,14 @@ class Closer {
   }
 
  private:
+  // An aggregation in front sends each result when that is complete, with the times that it has
+  // waited for. Those that haven't come yet can't be awaited one by one.
+  bool awaits_further_results(const Group& group, const InputSummary& inputs) const {
+    const int64_t turn_ms = std::max<int64_t>(inputs.step_ms, timing_.interval_ms);
+    return group.head.has_results && group.progress.sent_ms == never && inputs.is_waiting() &&
+           now_ms_ < int64_t{group.first_arrived_s} * 1000 + turn_ms + timing_.delay_max_ms;
+  }
+
   void follow_rollout(const Group& group, const InputSummary& inputs, Closing& closing) {
     // The results that have taken its gauges only show them from the end of the interval on.
     if (!group.is_total() && closing.marker_ms != never && group.progress.is_open &&
@@ -298,6 +307,7 @@ Closings::Closings(Table& table, int64_t now_ms, Occasion occasion)
     if (!group.result || !group.is_here || !group.has_state) continue;
     const InputSummary& inputs = summaries[i];
     group.step_ms = inputs.step_ms;
+    if (group.first_arrived_s == 0) group.first_arrived_s = inputs.arrived_s;
     if (inputs.has_live && !inputs.has_histogram) group.form = Group::Form::number;
     groups[i] = closer.close(group, inputs);
     if (occasion == Occasion::stop && group.is_total() && inputs.is_waiting())

@@ -189,6 +189,36 @@ TEST_CASE("an aggregation waits for a result that the one in front has held back
     CHECK(rate == doctest::Approx(2));
 }
 
+TEST_CASE("an aggregation waits for the first results of the one in front, which come one by one") {
+  Bench bench(10s);
+  Bench other_node(10s);
+  other_node.aggregator->place_groups([](uint64_t) { return false; },
+                                      [](uint64_t) { return true; });
+  Bench* taker = &bench;
+  SUBCASE("on its own node") { taker = &bench; }
+  SUBCASE("on another node") { taker = &other_node; }
+  const int64_t began_ms = bench.now_ms();
+  bench.pass(200, [&](int second) {
+    // The owners of a cluster that has just started settle after counting has begun.
+    if (second == 5)
+      bench.aggregator->place_groups([](uint64_t) { return true; }, [](uint64_t) { return false; });
+    const BatchTargetScope scope(nullptr, nullptr, {.is_aggregated = true});
+    for (const auto& [pod, first] : {std::pair("a", 10), std::pair("b", 35)}) {
+      for (int at = second == first ? 0 : second; second >= first && at <= second; ++at) {
+        if (at % 10 != 0) continue;
+        taker->push_at(began_ms + at * 1000, {{fmt::format("c_total,pod={}", pod), at},
+                                              {fmt::format("g,pod={}", pod), 5}});
+      }
+    }
+    bench.aggregator->take_records(other_node.aggregator->take_samples_for_others());
+    other_node.clock.advance(1s);
+  });
+  CHECK(bench.backend->histories.at("c_total").size() > 15);
+  for (const double rate : rates_of(bench.backend->histories.at("c_total")))
+    CHECK(rate == doctest::Approx(2));
+  for (const auto& [time_ms, sum] : bench.backend->histories.at("g")) CHECK(sum == 10);
+}
+
 TEST_CASE("the backlog of a replica doesn't count series again that have ended since") {
   Bench bench(1s);
   bench.arguments().replica_label = "r";

@@ -284,9 +284,11 @@ Counted Table::count_increase(InputNumber number, const Reading& sample, const B
                       .step_ms = sample.step_ms,
                       .arrived_ms = int64_t{sample.arrived_s} * 1000};
   if (last.is_start) {
+    // An aggregation in front sends its zero late, so that may be older than this node's ownership.
+    const int64_t since_ms = group_of(number).head.has_results ? first_time_ms_ : owned_since_ms_;
     // The life of an old series isn't news, and the former process may have counted it.
     if (sample.time_ms - last.time_ms > timing_.stale_after_ms ||
-        last.time_ms < owned_since_ms_ - timing_.delay_max_ms)
+        last.time_ms < since_ms - timing_.delay_max_ms)
       return Counted::yes;
     // One that has missed its first turn may have been counted under other labels.
     const int64_t step_ms = group_of(number).step_ms;
@@ -298,7 +300,7 @@ Counted Table::count_increase(InputNumber number, const Reading& sample, const B
       const Forgotten& known = forgotten_[id % forgotten_.size()];
       if (known.id == id && known.value <= sample.value) return Counted::yes;
     }
-    span.closed_ms = std::max(owned_since_ms_, first_time_ms_);
+    span.closed_ms = std::max(since_ms, first_time_ms_);
   } else if (span.from_ms < first_time_ms_) {
     const Progress& progress = group_of(number).progress;
     if (progress.sent_ms == never || progress.zero_ms >= first_time_ms_)

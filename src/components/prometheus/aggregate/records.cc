@@ -43,6 +43,7 @@ enum RecordField : uint8_t {
   forgotten_value_field,
   delivered_field,
   own_field,
+  results_field,
 };
 
 double read_double(ProtobufReader& in) { return std::bit_cast<double>(in.fixed(8)); }
@@ -216,6 +217,9 @@ bool read_field(const ProtobufReader& in, Record& record) {
     case replica_field:
       record.replica = static_cast<Replica>(in.number());
       return true;
+    case results_field:
+      record.head.has_results = true;
+      return true;
     case shared_field:
       record.head.is_shared = true;
       return true;
@@ -262,6 +266,7 @@ void RecordWriter::begin(const RecordHead& head, const Series& result, const Rul
   protobuf::append_fixed64_field(record_, owner_key_field, head.owner_key);
   protobuf::append_fixed64_field(record_, rule_key_field, head.rule_key);
   protobuf::append_varint_field(record_, declared_field, static_cast<uint64_t>(head.declared));
+  if (head.has_results) protobuf::append_varint_field(record_, results_field, 1);
   if (head.is_shared) protobuf::append_varint_field(record_, shared_field, 1);
   if (head.is_recalled) protobuf::append_varint_field(record_, recalled_field, 1);
   if (rule != nullptr) protobuf::append_bytes_field(record_, recipe_field, rule->recipe);

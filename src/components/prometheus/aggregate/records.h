@@ -48,6 +48,7 @@ struct RecordHead {
   uint64_t rule_key = 0;
   Kind declared = Kind::unknown;  // What the metadata says.
   bool is_shared = false;         // It has series of targets that the nodes share.
+  bool has_results = false;       // Some of its series come from another aggregation.
   bool is_recalled = false;       // The type was declared only for other results of its name.
 };
 

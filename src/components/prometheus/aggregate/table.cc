@@ -195,6 +195,7 @@ bool Table::match_rule(Group& group, const RulePointer& rule) {
 
 void Table::offer_rule(Group& group, const Record& record) {
   if (record.head.is_shared) group.head.is_shared = true;
+  if (record.head.has_results) group.head.has_results = true;
   const uint64_t key = record.head.rule_key;
   if (group.rule && (group.rule->key == key || group.is_rule_matched)) return;
   RulePointer rule = rules_.with_key(key);
@@ -355,6 +356,7 @@ void Table::give_up(const OwnerTest& is_chosen) {
     }
     group.progress = {};
     group.has_state = false;
+    group.first_arrived_s = 0;
   });
 }
 

@@ -114,7 +114,6 @@ struct Group {
   bool is_rule_matched = false;  // A series has led here by `rule` since the rules changed.
   bool asks_type = false;  // The next sample looks whether its sender has named a type by now.
   bool has_replicas = false;
-  bool has_results = false;     // Some of its series come from another aggregation on this node.
   bool is_own_input = false;    // A matched series has the labels of the result.
   bool is_inherited = false;    // It has come from another component.
   bool has_lost_owner = false;  // Its former owner has failed, and with it some of its samples.
@@ -122,6 +121,7 @@ struct Group {
   // Otherwise the second is 0.
   uint32_t agreed_s = 0;
   uint32_t disputed_s = 0;
+  uint32_t first_arrived_s = 0;  // When its first samples came, as far as this node has seen.
   uint32_t inputs = 0;
   uint32_t parts_min = 0;  // See Gathering::hold().
   uint32_t step_ms = 0;    // The longest step of its inputs at the last look.
@@ -302,7 +302,7 @@ class Table {
     // Another replica takes over up to one step after a sample was due.
     int64_t due_ms = int64_t{since_s} * 1000 + step_ms * (group.has_replicas ? 2 : 1);
     // An aggregation in front waits for an overdue sample itself, and then for its next closing.
-    if (group.has_results && !reading.has_ended) due_ms += step_ms + delay_ms;
+    if (group.head.has_results && !reading.has_ended) due_ms += step_ms + delay_ms;
     if (reading.is_scraped && !reading.has_ended && due_ms + delay_ms > new_round_.first_ms)
       due_ms = std::max(due_ms, new_round_.last_ms + std::max(step_ms, new_round_.step_ms));
     return int64_t{now_s} * 1000 >= due_ms + delay_ms;
