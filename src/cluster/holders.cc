@@ -38,17 +38,24 @@ bool Holders::has(const Node& node, uint64_t key) const {
 const std::string* Holders::owner(uint64_t key, const std::string* usual, const Ring& ring) const {
   const auto lacking = usual != nullptr ? lacking_.find(*usual) : lacking_.end();
   if (lacking == lacking_.end() || has(lacking->second, key)) return usual;
+  const auto is_member = [&](const Node& node) {
+    return std::ranges::binary_search(ring.names(), *node.name);
+  };
   const std::string* best = usual;
   uint64_t best_rank = 0;
+  ptrdiff_t able = 0;
   for (const Node& heir : heirs_) {
+    if (!has(heir, key) || !is_member(heir)) continue;
+    ++able;
     const uint64_t rank = rank_of_heir(heir.name_key, key);
-    if (rank < best_rank || !has(heir, key) ||
-        !std::ranges::binary_search(ring.names(), *heir.name))
-      continue;
+    if (rank < best_rank) continue;
     best = heir.name;
     best_rank = rank;
   }
-  return best;
+  const auto is_unable = [&](const auto& entry) {
+    return !has(entry.second, key) && is_member(entry.second);
+  };
+  return able >= std::ranges::count_if(lacking_, is_unable) ? best : usual;
 }
 
 bool Holders::is_lacked_in(const Ring& ring) const {

@@ -1,6 +1,9 @@
 // Gives a shared target only to a node that has it. A target stays with its usual owner, unless
 // that node has said that it neither has the component nor works on the target under another name.
 //
+// No node stands in while fewer have the target than lack it. A share thus at most doubles, where
+// the first node of a rollout would otherwise get the targets of the whole cluster.
+//
 // Nodes that say nothing keep their usual targets and get no others, since they wouldn't know.
 #pragma once
 

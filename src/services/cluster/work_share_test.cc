@@ -100,6 +100,15 @@ TEST_CASE_FIXTURE(SharingNodes, "the targets of a node that lacks the component 
   CHECK(has_usual_targets("c"));
 }
 
+TEST_CASE_FIXTURE(SharingNodes, "the first node of a rollout doesn't take all targets") {
+  add("a", {{"x"}});
+  for (const char* name : {"b", "c", "d"}) add(name, {});
+  settle();
+  CHECK(has_usual_targets("a"));
+  nodes["b"].components = {{"x"}};
+  CHECK(settle() == each_once);
+}
+
 TEST_CASE_FIXTURE(SharingNodes, "other work on the same targets is no stand-in for a component") {
   add("a", {{"x"}, {.id = "y", .kind = "logs"}});
   add("b", {{"x"}});
