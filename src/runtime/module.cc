@@ -248,9 +248,9 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Updat
 }
 
 Task<> Module::stop_moving_servers(StructurePointer next, const UpdateOrder* order) {
-  std::vector<uint32_t> moving;
-  std::set<std::string> closing;
+  std::map<uint32_t, std::set<std::string>> given_up;
   std::set<std::string> wanted;
+  bool is_wanted_unknown = false;
   for (const uint32_t index : order->changing_servers) {
     const auto& [node, binding] = next->members[index];
     const auto& server = static_cast<const ComponentNode&>(*node);
@@ -262,11 +262,22 @@ Task<> Module::stop_moving_servers(StructurePointer next, const UpdateOrder* ord
                          .file = std::move(file),
                          .scope = std::make_shared<NodeScope>(binding, next->content.variables),
                          .budget = share.budget});
+    is_wanted_unknown |= !ports;
     if (!ports) continue;
     wanted.insert(ports->begin(), ports->end());
-    if (std::ranges::includes(*ports, server.ports())) continue;
+    for (const std::string& port : server.ports())
+      if (!ports->contains(port)) given_up[index].insert(port);
+  }
+  std::vector<uint32_t> moving;
+  std::set<std::string> closing;
+  for (const auto& [index, ports] : given_up) {
+    const auto is_wanted = [&](const std::string& port) { return wanted.contains(port); };
+    if (!order->users_of_changes.contains(index) && !is_wanted_unknown &&
+        std::ranges::none_of(ports, is_wanted))
+      continue;
+    const auto& server = static_cast<const ComponentNode&>(*next->members[index].node);
     closing.merge(server.ports());
-    moving.push_back(*structure()->find(*node));
+    moving.push_back(*structure()->find(server));
   }
   if (moving.empty()) co_return;
   // A port that nobody takes over closes at once, or its senders would write into the void.

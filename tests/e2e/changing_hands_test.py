@@ -230,6 +230,17 @@ class ChangingHands(Story):
         table.write_text(json.dumps(entries))
         self.start(pipelines + change(table, json.dumps(entries)), flags)
         eventually(lambda: is_open(self.port) and is_open(port))
+        has_swapped = threading.Event()
+        self.addCleanup(has_swapped.set)
+
+        def send_meanwhile():
+            for _ in range(5000):
+                with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port), TIMEOUT) as connection:
+                    connection.sendall(b"<14>1 - h a - - - meanwhile\n")
+                if has_swapped.wait(0.002):
+                    return
+        threading.Thread(target=send_meanwhile, daemon=True).start()
+        eventually(lambda: not other.missing(["meanwhile"]))
         if (text := change(table, json.dumps(entries[::-1]))).startswith("locals"):
             self.assertEqual(self.alloy.reload(pipelines + text)[0], 200)
         eventually(lambda: f":{port}" in str(self.alloy.component("loki.source.syslog.p0").get("debugInfo")) and
@@ -237,6 +248,7 @@ class ChangingHands(Story):
         self.connect(self.port, "<14>1 - h a - - - own\n")
         self.connect(port, "<14>1 - h a - - - other\n")
         eventually(lambda: not self.sink.missing(["own"]) and not other.missing(["other"]))
+        self.assertEqual(set(self.sink.lines), {"own"})
 
     def test_ports_keep_their_backends_when_a_reload_renumbers_the_pipelines(self):
         self.swap_ports_and_backends([], lambda _, text: f"locals {{ table = encoding.from_json(`{text}`) }}\n")

@@ -153,7 +153,7 @@ class ImportGit(Story):
         flags = ["--config.on-failure=keep"]
         commit("first")
         self.alloy = self.enter(Alloy(self.folder, self.config(), flags))
-        commit("second", "\n// Accepted.")
+        commit("second")
         eventually(lambda: "second" in str(self.value()))
         commit("refused", "\nno_such_argument = 1")
         eventually(lambda: "refused the new content of a module" in self.alloy.log())
@@ -166,6 +166,15 @@ class ImportGit(Story):
         away.rename(self.repository)
         commit("third")
         eventually(lambda: "third" in str(self.value()))
+        # A start takes a commit that no poll has seen, and an outage must not bring the former one back.
+        self.alloy.stop()
+        commit("fourth")
+        rarely = self.config().replace("300ms", "1h")
+        self.alloy = self.enter(Alloy(self.folder, rarely, flags))
+        self.repository.rename(away)
+        self.assertEqual(self.alloy.reload(rarely + "// Unrelated.")[0], 200)
+        self.assertEqual([path.read_text() for path in self.folder.glob("*/import.git.m/repo/text")], ["fourth"])
+        self.assertIn("fourth", str(self.value()))
 
     def test_the_files_of_a_module_share_one_limit(self):
         self.alloy = self.enter(Alloy(self.folder, self.config(".")))

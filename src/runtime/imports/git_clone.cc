@@ -313,6 +313,7 @@ Result<GitClone::Update> update_repository(const GitLibrary& git, git_repository
   Error why = Error(fetched.error()).with_context("fetching " + shown(origin));
   if (!update) return std::unexpected(std::move(why));
   update->fetched = std::unexpected(std::move(why));
+  update->is_offline = true;
   return update;
 }
 

@@ -89,6 +89,12 @@ struct GitImport {
   }
 };
 
+GitRevision at_commit(GitRevision wanted, std::string commit) {
+  wanted.revision = std::move(commit);
+  wanted.is_commit = true;
+  return wanted;
+}
+
 // A repository's symbolic links and a path's ".." must not lead to other files of this machine.
 Result<> check_inside(const fs::path& folder, const fs::path& path) {
   std::error_code failed;
@@ -173,14 +179,12 @@ class GitSource final : public ImportSource {
     if (content.module_path != next_clone_.folder()) co_return content;
     const auto hold = co_await pulling_.lock(AsyncLock::Mode::exclusive);
     const GitImport arguments = present_arguments();
-    if (content.commit != installed_commit_) {
-      GitRevision wanted = arguments.wanted();
-      wanted.revision = content.commit;
-      wanted.is_commit = true;
+    if (content.commit != installed_commit_ || !is_installed_whole_) {
       CO_TRY(const auto update,
-             co_await clone_.update(std::move(wanted), environment_.options.stop));
-      // It is tried again if a submodule is missing.
-      installed_commit_ = update.fetched ? update.commit : "(incomplete)";
+             co_await clone_.update(at_commit(arguments.wanted(), content.commit),
+                                    environment_.options.stop));
+      installed_commit_ = update.commit;
+      is_installed_whole_ = update.fetched.has_value();
     }
     co_return co_await read_module(&clone_, arguments.path, content.commit);
   }
@@ -207,17 +211,23 @@ class GitSource final : public ImportSource {
       if (locked) wanted.revision = locked->commit;
       wanted.is_commit = locked.has_value();
     }
-    GitClone* clone = environment_.options.keeps_on_failure && !installed_commit_.empty()
-                          ? &next_clone_
-                          : &clone_;
+    const bool keeps_apart = environment_.options.keeps_on_failure && !installed_commit_.empty();
+    GitClone* clone = keeps_apart ? &next_clone_ : &clone_;
     auto updated = co_await clone->update(wanted, stop, silence_max);
-    if (clone == &next_clone_ && !updated) {
+    const bool is_same_revision = !wanted.is_commit && wanted == present_arguments().wanted();
+    // Without the remote, the branches of both clones may be older or newer than what is in use.
+    if (keeps_apart && (!updated || (updated->is_offline && is_same_revision))) {
+      const Error reason = updated ? updated->fetched.error() : updated.error();
+      if (is_same_revision) wanted = at_commit(std::move(wanted), installed_commit_);
       clone = &clone_;
-      if (auto former = co_await clone_.update_offline(wanted, updated.error(), stop))
-        updated = std::move(former);
+      auto former = co_await clone_.update_offline(wanted, reason, stop);
+      updated = former ? std::move(former) : std::unexpected(reason);
     }
     CO_TRY(const auto update, std::move(updated));
-    if (clone == &clone_) installed_commit_ = update.commit;
+    if (clone == &clone_) {
+      installed_commit_ = update.commit;
+      is_installed_whole_ = update.fetched.has_value();
+    }
     auto content = co_await read_module(clone, arguments.path, update.commit);
     if (content && module_lock != nullptr)
       CO_TRY(module_lock->admit(origin, *content, update.commit));
@@ -263,8 +273,9 @@ class GitSource final : public ImportSource {
   // components read the files in `clone_`, and so does a start without the network.
   GitClone next_clone_;
   AsyncLock pulling_;
-  std::string
-      installed_commit_;  // It is checked out in `clone_`. Only holders of `pulling_` use it.
+  // These two describe what is checked out in `clone_`. Only holders of `pulling_` use them.
+  std::string installed_commit_;
+  bool is_installed_whole_ = false;  // After a failed fetch, a submodule may be missing.
   Event changed_;
   Mutex mutex_;
   GitImport arguments_ GUARDED_BY(mutex_);

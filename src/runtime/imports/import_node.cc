@@ -71,6 +71,10 @@ Task<Outcome> ImportNode::evaluate(BlockContext context) {
   const Occasion occasion = context.occasion;
   const std::optional<Value> arguments =
       source_->is_remote() ? values_in(context.block->body, context.evaluation()) : std::nullopt;
+  // Between loads, only the import's own schedule asks the server again.
+  if (const MutexLock lock(mutex_); occasion == Occasion::change && is_good_ && !source_failed_ &&
+                                    arguments && arguments_ && equal(*arguments, *arguments_))
+    co_return Outcome();
   std::expected<ConfigSource, Failure> content;
   if (auto known = running_content(arguments)) {
     content = *std::move(known);

@@ -8,8 +8,10 @@ namespace alloy::runtime {
 namespace {
 
 // File names aren't compared, since the trial copy of an import has its clone in another folder.
-bool has_same_texts(const ConfigSource& left, const ConfigSource& right) {
-  return std::ranges::equal(left.files, right.files,
+// Commits are, since a module may read any file of its repository.
+bool is_same_content(const ConfigSource& left, const ConfigSource& right) {
+  return left.commit == right.commit &&
+         std::ranges::equal(left.files, right.files,
                             [](const auto& a, const auto& b) { return a->text == b->text; });
 }
 
@@ -35,13 +37,13 @@ ConfigSource ImportNode::content_to_use(const ConfigSource& newest, Occasion occ
     MutexLock lock(running->mutex_);
     const std::optional<Offer>& offered = running->offer_;
     const bool is_refused =
-        offered && !offered->refusal.empty() && has_same_texts(offered->content, newest);
+        offered && !offered->refusal.empty() && is_same_content(offered->content, newest);
     return is_refused ? running->good_content_.value_or(newest) : newest;
   }
   const auto prepared = occasion == Occasion::load ? environment_.prepared_modules.get() : nullptr;
   if (prepared == nullptr) return newest;
   const auto found = prepared->find(module_id_);
-  if (found == prepared->end() || has_same_texts(found->second, newest)) return newest;
+  if (found == prepared->end() || is_same_content(found->second, newest)) return newest;
   return {.files = found->second.files,
           .module_path = newest.module_path,
           .commit = found->second.commit};
@@ -66,7 +68,7 @@ bool ImportNode::has_nested_news() const {
            const auto found = prepared->find(each.first);
            if (nested == nullptr || found == prepared->end()) return false;
            MutexLock lock(nested->mutex_);
-           return !nested->good_content_ || !has_same_texts(*nested->good_content_, found->second);
+           return !nested->good_content_ || !is_same_content(*nested->good_content_, found->second);
          });
 }
 
@@ -74,13 +76,13 @@ bool ImportNode::has_nested_news() const {
 bool ImportNode::waits_for_reload(const ConfigSource& content) {
   if (!environment_.options.keeps_on_failure) return false;
   MutexLock lock(mutex_);
-  if (!is_running_ || !good_content_ || has_same_texts(*good_content_, content)) {
+  if (!is_running_ || !good_content_ || is_same_content(*good_content_, content)) {
     if (!std::exchange(offer_, std::nullopt)) return false;
     if (good_content_) health_.report(HealthState::healthy, "content updated", now());
     environment_.module_offered.notify();
     return false;
   }
-  if (!offer_ || !has_same_texts(offer_->content, content)) {
+  if (!offer_ || !is_same_content(offer_->content, content)) {
     offer_ = Offer{content};
     environment_.module_offered.notify();
   } else if (!offer_->refusal.empty()) {
@@ -102,7 +104,7 @@ void ImportNode::renew_offer() {
 void ImportNode::refuse_offer(const ConfigSource& content, std::string_view reason) {
   {
     MutexLock lock(mutex_);
-    if (!offer_ || !has_same_texts(offer_->content, content)) return;
+    if (!offer_ || !is_same_content(offer_->content, content)) return;
     offer_->refusal =
         fmt::format("the former content goes on, because the new one fails: {}", reason);
     health_.report(HealthState::unhealthy, offer_->refusal, now());

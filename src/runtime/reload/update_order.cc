@@ -77,7 +77,7 @@ std::vector<uint32_t> Comparison::find_changed_takers(std::vector<bool>& changes
     if (is_edited && moves_outputs(previous_.members[*before], member)) moving_.insert(index);
     if (before == nullptr || is_edited || is_other_argument(*member.node)) changes[index] = true;
     const bool takes = may_take_telemetry(*member.node);
-    if (takes) turns_[index] = Turn::pipelines;
+    if (takes || is_listening_source(*member.node)) turns_[index] = Turn::pipelines;
     if (takes && changes[index] && before != nullptr) takers.push_back(index);
     for (const uint32_t user : next_.graph.dependants(index)) {
       turns_[user] = std::max(turns_[user], turns_[index]);
@@ -166,11 +166,10 @@ void Comparison::note_sources_to_stop(const std::set<uint32_t>& leaving, UpdateO
 
 void Comparison::note_changing_servers(const std::vector<uint32_t>& takers,
                                        UpdateOrder& order) const {
-  std::vector<uint32_t>& servers = order.changing_servers;
   for (const uint32_t index : next_.order)
     if (order.changes[index] && is_listening_source(*next_.members[index].node))
-      servers.push_back(index);
-  if (servers.size() == 1 && !users_of(next_, takers).contains(servers.front())) servers.clear();
+      order.changing_servers.push_back(index);
+  if (!order.changing_servers.empty()) order.users_of_changes = users_of(next_, takers);
 }
 
 // Returns the number of each node's chain, or no_chain. A chain begins at a changing node that

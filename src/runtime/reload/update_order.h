@@ -22,10 +22,11 @@ struct UpdateOrder {
   size_t pipelines_at = 0;       // The nodes that provide values come before this element.
   size_t stop_at = 0;            // The sources stop before this element of `places`.
   std::vector<bool> changes;     // Tells for each node of the next structure whether it may change.
-  // These servers, of the next structure, must stop first if they give up a port: their pipeline
-  // changes too, so what still came to that port would take neither route, or another server may
-  // need the port.
+  // These sources of the next structure listen, and may change. One that gives up a port must stop
+  // first if another needs that port, or if it sends to a changing component: what still came to
+  // the port would take neither route.
   std::vector<uint32_t> changing_servers;
+  std::set<uint32_t> users_of_changes;
   // The next two lists hold node indices in the previous structure.
   std::vector<uint32_t> removed_sources;
   std::vector<uint32_t> rebuilt_sources;

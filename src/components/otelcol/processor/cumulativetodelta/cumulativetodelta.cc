@@ -305,7 +305,9 @@ class CumulativeToDelta final : public Processor<Arguments> {
   SeriesKeys keys_ GUARDED_BY(mutex_);  // For the current batch.
   SeriesTable<LastPoint> table_ GUARDED_BY(mutex_){options().services.find<MemoryBudget>()};
   const std::shared_ptr<void> sweeps_ = sweep_when_tight(options(), [this] {
-    const MutexLock lock(mutex_);
+    // A batch holds the lock while it passes other components, and forgets stale series by itself.
+    if (!mutex_.try_lock()) return;
+    const MutexLock lock(mutex_, std::adopt_lock);
     forget_stale();
   });
   std::map<MetricType, Counter*> converted_ GUARDED_BY(mutex_);

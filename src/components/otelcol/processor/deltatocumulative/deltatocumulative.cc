@@ -222,7 +222,9 @@ class DeltaToCumulative final : public Processor<Arguments> {
   // These last points were passed on.
   SeriesTable<Total> table_ GUARDED_BY(mutex_){options().services.find<MemoryBudget>()};
   const std::shared_ptr<void> sweeps_ = sweep_when_tight(options(), [this] {
-    const MutexLock lock(mutex_);
+    // A batch holds the lock while it passes other components, and forgets stale series by itself.
+    if (!mutex_.try_lock()) return;
+    const MutexLock lock(mutex_, std::adopt_lock);
     forget_stale();
   });
 };
