@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/mutex.h"
+#include "components/otelcol/connector/servicegraph/call.h"
 #include "components/otelcol/shared/processing/backlog_copy.h"
 #include "components/otelcol/shared/processing/connector_output.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
@@ -94,22 +95,6 @@ struct Arguments {
     if (store.ttl <= 0s) return fail("store.ttl must be greater than 0");
     return {};
   }
-};
-
-// A call of which one side or both are known.
-struct Call {
-  std::string sender;
-  std::string client;
-  std::string server;
-  std::string connection_type;
-  double client_seconds = 0;
-  double server_seconds = 0;
-  bool has_failed = false;
-  bool is_root = false;  // The server's span has no parent: the client is no service.
-  std::string virtual_node;
-  std::string peer;
-  std::map<std::string, std::string> dimensions;
-  SteadyTime expires;
 };
 
 struct Series {
@@ -275,6 +260,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     }
     if (!is_complete) return;
     count(*call);
+    waiting_bytes_ -= call->counted_bytes;
     if (call != &fresh) waiting_.erase(waiting);
   }
 
@@ -294,12 +280,15 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
   void wait_for_other_side(std::string key, Call call) REQUIRES(mutex_) {
     const auto is_full = [this] {
       mutex_.assume_held();
-      return static_cast<int64_t>(waiting_.size()) >= arguments_.store.max_items;
+      return static_cast<int64_t>(waiting_.size()) >= arguments_.store.max_items ||
+             share_.is_used_up(0, 2 * waiting_bytes_);
     };
     if (is_full()) expire();
     if (is_full()) return dropped_.add();
     total_.add();
     call.expires = options().clock.steady() + arguments_.store.ttl;
+    call.counted_bytes = call.text_bytes();
+    waiting_bytes_ += call.counted_bytes;
     waiting_.emplace(std::move(key), std::move(call));
   }
 
@@ -316,6 +305,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
       }
       expired_.add();
       count_virtual(each->second);
+      waiting_bytes_ -= each->second.counted_bytes;
       each = waiting_.erase(each);
     }
   }
@@ -381,6 +371,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     send_all(encode_all());
     if (kind != Flush::last) return;
     waiting_.clear();
+    waiting_bytes_ = 0;
     series_.clear();
     series_count_ = series_bytes_ = 0;
   }
@@ -475,6 +466,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
   // By the trace, the client's span and the sender.
   std::map<std::string, Call> waiting_ GUARDED_BY(mutex_);
   std::map<std::string, SeriesMap> series_ GUARDED_BY(mutex_);  // The key is the sender.
+  size_t waiting_bytes_ GUARDED_BY(mutex_) = 0;
   SeriesShare share_ GUARDED_BY(mutex_);
   size_t series_count_ GUARDED_BY(mutex_) = 0;
   size_t series_bytes_ GUARDED_BY(mutex_) = 0;
