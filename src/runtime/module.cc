@@ -272,10 +272,11 @@ Task<> Module::stop_moving_servers(StructurePointer next, const UpdateOrder* ord
   std::set<std::string> closing;
   for (const auto& [index, ports] : given_up) {
     const auto is_wanted = [&](const std::string& port) { return wanted.contains(port); };
-    if (!order->users_of_changes.contains(index) && !is_wanted_unknown &&
-        std::ranges::none_of(ports, is_wanted))
-      continue;
     const auto& server = static_cast<const ComponentNode&>(*next->members[index].node);
+    // A stop also ends the connections to ports that stay, so it then needs a certain reason.
+    const bool loses_all = ports == server.ports();
+    const bool has_reason = is_wanted_unknown || order->users_of_changes.contains(index);
+    if (!(loses_all && has_reason) && std::ranges::none_of(ports, is_wanted)) continue;
     closing.merge(server.ports());
     moving.push_back(*structure()->find(server));
   }

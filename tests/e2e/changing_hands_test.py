@@ -260,6 +260,17 @@ class ChangingHands(Story):
             return f'local.file "t" {{ filename = "{table}" }}\nlocals {{ table = encoding.from_json(local.file.t.content) }}\n'
         self.swap_ports_and_backends(KEEP, change)
 
+    def test_a_source_keeps_its_connections_when_another_of_its_ports_moves_with_its_writer(self):
+        source = 'loki.source.syslog "in" {\nlistener { address = "127.0.0.1:%d" }\nlistener { address = "127.0.0.1:%d" }\nforward_to = [' + OUT + "]\n}\n"
+        self.start(self.out + source % (self.port, free_port()), [])
+        eventually(lambda: is_open(self.port))
+        client = self.connect(self.port, "<14>1 - h a - - - before\n")
+        eventually(lambda: not self.sink.missing(["before"]))
+        changed = self.out.replace("url =", 'batch_size = "2MiB"\nurl =')
+        self.assertEqual(self.alloy.reload(changed + source % (self.port, free_port()))[0], 200)
+        client.sendall(b"<14>1 - h a - - - after\n")
+        eventually(lambda: not self.sink.missing(["after"]))
+
     def test_a_receiver_takes_the_port_that_another_leaves_and_says_when_it_gets_none(self):
         receiver = ('otelcol.receiver.otlp "%s" {\nhttp { endpoint = "127.0.0.1:%d" }\noutput { logs = [otelcol.exporter.nop.n.input] }\n}\n')
         nop, port, taken = 'otelcol.exporter.nop "n" { }\n', free_port(), free_port()

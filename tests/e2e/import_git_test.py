@@ -176,6 +176,19 @@ class ImportGit(Story):
         self.assertEqual([path.read_text() for path in self.folder.glob("*/import.git.m/repo/text")], ["fourth"])
         self.assertIn("fourth", str(self.value()))
 
+    def test_a_refused_commit_is_taken_during_an_outage_once_it_fits(self):
+        flags = ["--config.on-failure=keep"]
+        self.alloy = self.enter(Alloy(self.folder, self.config(), flags))
+        self.module.write_text(MODULE.format(2).replace("give", "renamed"))
+        self.commit()
+        eventually(lambda: "refused the new content of a module" in self.alloy.log())
+        self.repository.rename(self.folder / "away")
+        fitting = self.config().replace("m.give", "m.renamed")
+        self.assertEqual(self.alloy.reload(fitting)[0], 200)
+        self.alloy.stop()
+        self.alloy = self.enter(Alloy(self.folder, fitting, flags))
+        self.assertEqual(self.alloy.component("m.renamed.g")["exports"][0]["value"]["value"], 2)
+
     def test_the_files_of_a_module_share_one_limit(self):
         self.alloy = self.enter(Alloy(self.folder, self.config(".")))
         (self.repository / "blanks").write_text(" " * (1 << 20))

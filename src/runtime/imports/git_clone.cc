@@ -146,9 +146,10 @@ Result<> forget_settings(const GitLibrary& git, git_repository* repository) {
 Result<> fetch(const GitLibrary& git, git_repository* repository, const GitRevision& wanted,
                Progress& progress) {
   if (progress.silence) return std::unexpected(*progress.silence);
+  const bool is_mirrored = !wanted.mirror.empty();
+  const std::string source = is_mirrored ? fs::absolute(wanted.mirror).string() : wanted.repository;
   git_remote* made = nullptr;
-  if (const int code = git.remote_create_anonymous(&made, repository, wanted.repository.c_str());
-      code < 0)
+  if (const int code = git.remote_create_anonymous(&made, repository, source.c_str()); code < 0)
     return git_failure(git, code);
   const GitRemotePointer remote(made);
 
@@ -167,7 +168,8 @@ Result<> fetch(const GitLibrary& git, git_repository* repository, const GitRevis
   if (has_credentials) options.follow_redirects = GIT_REMOTE_REDIRECT_NONE;
   // The second refspec below fetches the tags.
   options.download_tags = GIT_REMOTE_DOWNLOAD_TAGS_NONE;
-  std::string branches = "+refs/heads/*:refs/remotes/origin/*";
+  std::string branches = is_mirrored ? "+refs/remotes/origin/*:refs/remotes/origin/*"
+                                     : "+refs/heads/*:refs/remotes/origin/*";
   std::string tags = "+refs/tags/*:refs/tags/*";
   std::array<char*, 2> references = {branches.data(), tags.data()};
   const git_strarray list{references.data(), references.size()};
@@ -274,6 +276,7 @@ Result<> update_submodules(const GitLibrary& git, git_repository* repository,
     inner.repository = submodule.url;
     inner.revision = submodule.commit;
     inner.is_commit = true;
+    if (!wanted.mirror.empty()) inner.mirror = wanted.mirror + "/" + submodule.path;
     const bool is_local = its_server.empty() && !server.empty();
     auto updated =
         is_local ? fail("a folder of this machine")

@@ -22,6 +22,8 @@ struct GitRevision {
   std::string ssh_passphrase;
   // The revision is the whole id of a commit, and no tag or branch of that name may take its place.
   bool is_commit = false;
+  // If it is set, this other clone of the repository is fetched from, and not the remote.
+  std::string mirror = {};
 
   bool operator==(const GitRevision&) const = default;
 };

@@ -180,9 +180,11 @@ class GitSource final : public ImportSource {
     const auto hold = co_await pulling_.lock(AsyncLock::Mode::exclusive);
     const GitImport arguments = present_arguments();
     if (content.commit != installed_commit_ || !is_installed_whole_) {
+      // The commit of a reload mustn't fail, so it doesn't depend on the remote.
+      GitRevision wanted = at_commit(arguments.wanted(), content.commit);
+      wanted.mirror = next_clone_.folder();
       CO_TRY(const auto update,
-             co_await clone_.update(at_commit(arguments.wanted(), content.commit),
-                                    environment_.options.stop));
+             co_await clone_.update(std::move(wanted), environment_.options.stop));
       installed_commit_ = update.commit;
       is_installed_whole_ = update.fetched.has_value();
     }
@@ -215,8 +217,9 @@ class GitSource final : public ImportSource {
     GitClone* clone = keeps_apart ? &next_clone_ : &clone_;
     auto updated = co_await clone->update(wanted, stop, silence_max);
     const bool is_same_revision = !wanted.is_commit && wanted == present_arguments().wanted();
-    // Without the remote, the branches of both clones may be older or newer than what is in use.
-    if (keeps_apart && (!updated || (updated->is_offline && is_same_revision))) {
+    // Until a fetch has worked, the second clone is that of an earlier run, and may be behind.
+    has_fetched_next_ |= keeps_apart && updated && !updated->is_offline;
+    if (keeps_apart && (!updated || (!has_fetched_next_ && is_same_revision))) {
       const Error reason = updated ? updated->fetched.error() : updated.error();
       if (is_same_revision) wanted = at_commit(std::move(wanted), installed_commit_);
       clone = &clone_;
@@ -276,6 +279,7 @@ class GitSource final : public ImportSource {
   // These two describe what is checked out in `clone_`. Only holders of `pulling_` use them.
   std::string installed_commit_;
   bool is_installed_whole_ = false;  // After a failed fetch, a submodule may be missing.
+  bool has_fetched_next_ = false;    // Only holders of `pulling_` use it.
   Event changed_;
   Mutex mutex_;
   GitImport arguments_ GUARDED_BY(mutex_);
