@@ -8,13 +8,7 @@ namespace alloy::cluster {
 namespace {
 
 constexpr size_t singleton_notice_bytes_max = 1 << 20;
-enum SingletonNoticeField : uint8_t {
-  sender_field = 1,
-  process_field,
-  singleton_group_field,
-  held_components_field,
-  held_targets_field
-};
+enum SingletonNoticeField : uint8_t { sender_field = 1, process_field, singleton_group_field };
 
 // During a rollout, a singleton may be in different groups. Only the largest of them runs.
 bool supersedes(const SingletonGroup& other, const SingletonGroup& own) {
@@ -22,14 +16,6 @@ bool supersedes(const SingletonGroup& other, const SingletonGroup& own) {
   return is_preferred && std::ranges::any_of(own, [&](uint64_t key) {
            return std::ranges::binary_search(other, key);
          });
-}
-
-std::vector<uint64_t> read_sorted_keys(ProtobufReader& in) {
-  std::vector<uint64_t> keys;
-  ProtobufReader list(in.bytes());
-  while (!list.at_end()) keys.push_back(list.varint());
-  if (list.is_broken() || !std::ranges::is_sorted(keys)) in.fail();
-  return keys;
 }
 
 std::vector<std::string> nodes_in_order(const Ring& ring, uint64_t key) {
@@ -76,8 +62,6 @@ std::string SingletonNotice::encode() const {
   out.text(sender_field, node);
   out.fixed64(process_field, process);
   for (const SingletonGroup& group : groups) out.packed(singleton_group_field, group);
-  if (holding) out.packed(held_components_field, holding->components);
-  if (holding && holding->targets) out.packed(held_targets_field, *holding->targets);
   return out.bytes();
 }
 
@@ -89,12 +73,11 @@ Result<SingletonNotice> SingletonNotice::decode(std::string_view message) {
   while (!in.is_broken() && in.next()) {
     if (in.field() == sender_field) notice.node = in.bytes();
     if (in.field() == process_field) notice.process = in.number();
-    if (in.field() == held_components_field) notice.holding = Holding{read_sorted_keys(in)};
-    if (in.field() == held_targets_field && notice.holding)
-      notice.holding->targets = read_sorted_keys(in);
     if (in.field() != singleton_group_field) continue;
-    SingletonGroup group = read_sorted_keys(in);
-    if (group.empty()) in.fail();
+    SingletonGroup group;
+    ProtobufReader keys(in.bytes());
+    while (!keys.at_end()) group.push_back(keys.varint());
+    if (keys.is_broken() || group.empty() || !std::ranges::is_sorted(group)) in.fail();
     notice.groups.insert(std::move(group));
   }
   if (in.is_broken()) return fail("the list of singletons is malformed", ErrorKind::invalid);

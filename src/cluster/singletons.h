@@ -8,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "cluster/holders.h"
 #include "cluster/ring.h"
 
 namespace alloy::cluster {
@@ -24,7 +23,6 @@ struct SingletonNotice {
   std::string node;
   uint64_t process = 0;  // A random number, which shows that a node has been restarted.
   SingletonGroups groups = {};
-  std::optional<Holding> holding = {};  // Older releases neither send nor read it.
 };
 
 struct SingletonOffers {

@@ -51,7 +51,6 @@ LIMITS = [
     ("object of Kubernetes", "components/shared/kubernetes", "object_bytes_max"),
     ("its name or id", "components/otelcol/receiver/k8s_cluster", "name_bytes_max"),
     ("that a receiver recognises", "components/shared/incoming", "requests_max"),
-    ("components that share targets on", "cluster", "held_components_max held_targets_max"),
     ("a plan for sharing", "cluster", "plan_pins_max"),
     ("types of remote write 1.0", "components/prometheus/receive_http", "families_max"),
     ("labels of all outputs", "components/prometheus/aggregate", "output_label_bytes_max"),

@@ -1,4 +1,4 @@
-"""Tests how singletons and shared targets are placed on the nodes that have them."""
+"""Tests how the singletons of a cluster are placed."""
 import json
 import math
 import subprocess
@@ -22,18 +22,15 @@ def scrape(name, targets, more=SINGLETON, receiver=""):
 
 
 class Singletons(Story):
-    def start(self, config, *args, names="abc"):
+    def start(self, config, *args):
         self.nodes = {}
-        for name in names:
-            self.add(name, config, *args)
-
-    def add(self, name, config, *args):
-        (self.folder / name).mkdir()
-        join = ",".join(f"127.0.0.1:{node.port}" for node in self.nodes.values())
-        node = Alloy(self.folder / name, config, [EXPERIMENTAL, "--cluster.enabled", f"--cluster.node-name={name}",
-                                                  f"--cluster.join-addresses={join}", "--cluster.rejoin-interval=5s", *args])
-        node._argv.append(f"--cluster.advertise-address=127.0.0.1:{node.port}")
-        self.nodes[name] = self.enter(node)
+        for name in "abc":
+            (self.folder / name).mkdir()
+            join = ",".join(f"127.0.0.1:{node.port}" for node in self.nodes.values())
+            node = Alloy(self.folder / name, config, [EXPERIMENTAL, "--cluster.enabled", f"--cluster.node-name={name}",
+                                                      f"--cluster.join-addresses={join}", "--cluster.rejoin-interval=5s", *args])
+            node._argv.append(f"--cluster.advertise-address=127.0.0.1:{node.port}")
+            self.nodes[name] = self.enter(node)
 
     def runner(self, component):
         (name,) = (name for name, node in self.nodes.items()
@@ -92,43 +89,6 @@ class Singletons(Story):
         eventually(lambda: any(map(math.isnan, sink.values("often_load")[before + 14:])), 60, "the marker")
         for name in ("single_total", "shared_total"):
             eventually(lambda: any(value > 3 for value in sink.values(name)), 60, name)
-
-    def test_the_sums_of_a_singleton_end_when_its_successor_lacks_their_rule(self):
-        sink = self.enter(Sink())
-        pages = self.enter(Pages(lambda pod: f"{pod}_load 1\n"))
-
-        def config(edited_rule, *pods):
-            text = WRITER % sink.write_url
-            for pod in pods:
-                text += scrape(pod, pages.targets([pod]), SINGLETON, f"prometheus.aggregate.{pod}.receiver")
-                summing = AGGREGATE.replace('"a"', f'"{pod}"') % SINGLETON
-                text += summing.replace('["pod"', edited_rule) if pod == "edited" else summing
-            return text
-        self.start(config('["pod"', "same", "edited", "removed"), names="a")
-        eventually(lambda: all(sink.values(f"{pod}_load") for pod in ("same", "edited", "removed")), 60, "the sums")
-        self.add("b", config('["job", "pod"', "same", "edited"))
-        eventually(lambda: any("participant" in name and value == 2 for name, value in self.nodes["a"].metrics().items()), 60, "the members")
-        self.assertEqual(self.nodes["a"].stop(), 0)
-        for pod in ("edited", "removed"):
-            eventually(lambda: math.isnan(sink.values(f"{pod}_load", job=pod)[-1]), 20, f"the marker of {pod}")
-        before = len(sink.values("same_load"))
-        eventually(lambda: len(sink.values("same_load")) > before, 60, "the sum that goes on")
-        self.assertEqual(set(sink.values("same_load")), {1})
-
-    def test_shared_targets_go_only_to_nodes_that_have_them(self):
-        def config(name):
-            targets = ", ".join(f'{{__address__ = "127.0.0.1:9", i = "{i}"}}' for i in range(30))
-            return scrape(name, targets, "clustering { enabled = true }").replace('interval = "1s"', 'interval = "24h"')
-
-        def shares():
-            return [sum(len(node.component(f"prometheus.scrape.{name}").get("debugInfo") or []) for name in ("old", "new"))
-                    for node in self.nodes.values()]
-        self.start(config("old"))
-        usual = eventually(lambda: sum(found := shares()) == 30 and all(found) and found, 60, "all nodes to have a share")
-        self.assertEqual(self.nodes["c"].reload("")[0], 200)
-        eventually(lambda: sum(shares()[:2]) == 30, 20, "the others to stand in")
-        self.assertEqual(self.nodes["c"].reload(config("new"))[0], 200)
-        eventually(lambda: shares() == usual, 20, "the targets to return to the renamed component")
 
     def test_a_reference_to_a_singleton_is_explained(self):
         node = Alloy(self.folder, relabel("one") + relabel("all", "discovery.relabel.one.output", ""),

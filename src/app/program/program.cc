@@ -8,7 +8,6 @@
 #include "app/plan/plan_api.h"
 #include "app/version.h"
 #include "component/registry.h"
-#include "services/cluster/work_offers.h"
 #include "services/pages/page_files.h"
 
 namespace alloy::app {
@@ -46,7 +45,6 @@ Program::Program(const RunOptions& options, std::string config_path, Console& co
   services_.add<Cluster>(cluster_);
   if (options_.cluster.enabled) services_.add<ClusterCalls>(cluster_.calls());
   if (options_.cluster.enabled) services_.add<StateCopies>(state_copies_);
-  if (options_.cluster.enabled) services_.add<WorkOffers>(*cluster_.work_offers());
   cluster_.register_metrics(metrics_.registry());
   http_.register_metrics(metrics_.registry());
   services_.add<SelfMetrics>(metrics_);
@@ -135,7 +133,6 @@ HttpService Program::make_http_service() {
        .cluster_transport = std::bind_front(&ClusterService::handle, &cluster_),
        .is_clustered = options_.cluster.enabled,
        .cluster = &cluster_,
-       .work_offers = cluster_.work_offers(),
        .support_bundle = support_bundle(),
        .version = std::string(version().version),
        .graphql = graphql_options(options_),

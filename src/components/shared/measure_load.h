@@ -5,7 +5,6 @@
 
 #include "component/singleton_host.h"
 #include "services/cluster/cluster_load.h"
-#include "services/cluster/work_offers.h"
 
 namespace alloy {
 
@@ -17,15 +16,10 @@ namespace alloy {
   const auto* const service = component.services.find<Cluster>();
   if (service == nullptr || service->load() == nullptr) return {};
   return service->load()->add_measure(
-      [&component, &is_clustered, measure = std::move(measure)](
+      [&host = component.host, &is_clustered, measure = std::move(measure)](
           const ClusterView& view, std::vector<cluster::TargetCost>& costs) {
-        if (!is_clustered && !is_singleton(component.host)) return;
-        // A plan would keep giving targets to a node that lacks the component and so looks idle.
-        const auto* const offers = component.services.find<WorkOffers>();
-        const bool is_fixed =
-            !is_clustered ||
-            (offers != nullptr &&
-             offers->holders_of(component.global_id(), view.self).is_lacked_in(view.ring));
+        const bool is_fixed = !is_clustered;
+        if (is_fixed && !is_singleton(host)) return;
         const size_t first = costs.size();
         measure(view, costs);
         for (cluster::TargetCost& cost : std::span(costs).subspan(first)) cost.is_fixed = is_fixed;

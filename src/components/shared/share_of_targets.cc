@@ -62,11 +62,10 @@ void divide(const TargetList& targets, ShareOfTargets& share, Take take) {
 
 }  // namespace
 
-ShareOfTargets share_of_targets(const TargetList& targets, WorkShare::Division division) {
+ShareOfTargets share_of_targets(const TargetList& targets, const ClusterView& view) {
   ShareOfTargets share;
-  divide(targets, share, [&](uint64_t key, const Target& target) {
-    return division.owns(key, division.view().zone_of(target));
-  });
+  divide(targets, share,
+         [&](uint64_t key, const Target& target) { return view.owns(key, view.zone_of(target)); });
   return share;
 }
 
@@ -77,11 +76,10 @@ TargetList targets_at(const TargetList& targets, std::span<const uint32_t> place
   return TargetList(std::move(selected));
 }
 
-ShareOfTargets share_of_targets_with_terms(const TargetList& targets,
-                                           WorkShare::Division division) {
+ShareOfTargets share_of_targets_with_terms(const TargetList& targets, const ClusterView& view) {
   ShareOfTargets share;
   divide(targets, share, [&](uint64_t key, const Target& target) {
-    const auto term = division.term(key, division.view().zone_of(target));
+    const auto term = view.term(key, view.zone_of(target));
     if (term) share.terms.push_back(*term);
     return term.has_value();
   });

@@ -5,8 +5,8 @@
 #include <span>
 #include <vector>
 
+#include "services/cluster/cluster.h"
 #include "services/cluster/cluster_key.h"
-#include "services/cluster/work_share.h"
 #include "signals/targets.h"
 
 namespace alloy {
@@ -38,10 +38,10 @@ struct ShareOfTargets {
 };
 
 // Returns the targets that belong to this node now, for components that work continuously.
-ShareOfTargets share_of_targets(const TargetList& targets, WorkShare::Division division);
+ShareOfTargets share_of_targets(const TargetList& targets, const ClusterView& view);
 // Returns the targets that belong to this node now or soon, with their terms, for work at
 // intervals. A component that respects the terms leaves no gaps and does nothing twice.
-ShareOfTargets share_of_targets_with_terms(const TargetList& targets, WorkShare::Division division);
+ShareOfTargets share_of_targets_with_terms(const TargetList& targets, const ClusterView& view);
 // Returns the targets at the given indices.
 TargetList targets_at(const TargetList& targets, std::span<const uint32_t> places);
 

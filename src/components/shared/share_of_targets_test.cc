@@ -8,11 +8,6 @@ namespace {
 
 Target target(std::vector<Label> labels) { return Target::from_sorted(labels); }
 
-ShareOfTargets share_in(const TargetList& targets, const ClusterView& view) {
-  WorkShare share(nullptr, "c");
-  return share_of_targets(targets, {share, view, ""});
-}
-
 TEST_CASE("a target's key is the one that real nodes compute") {
   CHECK(cluster_key(target({{"__address__", "localhost:9090"}, {"job", "prometheus"}})) ==
         0x8b4c4cd9760151ab);
@@ -28,7 +23,7 @@ TEST_CASE("two nodes share all targets between them, each with one owner") {
   all.push_back(all.front());
   const TargetList targets(all);
   const auto share = [&](std::string self) {
-    return share_in(targets, {.ring = cluster::Ring({"a", "b"}), .self = std::move(self)});
+    return share_of_targets(targets, {.ring = cluster::Ring({"a", "b"}), .self = std::move(self)});
   };
   const ShareOfTargets a = share("a");
   const ShareOfTargets b = share("b");
@@ -40,8 +35,8 @@ TEST_CASE("two nodes share all targets between them, each with one owner") {
 
 TEST_CASE("with nobody taking part all targets are ours, and none while too few nodes are there") {
   const TargetList targets({target({{"__address__", "h:1"}})});
-  CHECK(share_in(targets, {.ring = {}, .self = "a"}).own.size() == 1);
-  CHECK(share_in(targets, {.ring = {}, .self = "a", .is_ready = false}).own.empty());
+  CHECK(share_of_targets(targets, {.ring = {}, .self = "a"}).own.size() == 1);
+  CHECK(share_of_targets(targets, {.ring = {}, .self = "a", .is_ready = false}).own.empty());
 }
 
 TEST_CASE("a set of keys holds what was put into it, zero and neighbours included") {

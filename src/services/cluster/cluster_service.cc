@@ -4,7 +4,7 @@
 
 #include "cluster/addresses.h"
 #include "services/cluster/load_sharing.h"
-#include "services/cluster/offer_exchange.h"
+#include "services/cluster/singleton_exchange.h"
 
 namespace alloy {
 namespace {
@@ -47,7 +47,7 @@ ClusterService::ClusterService(ClusterServiceOptions options, Executor& executor
   snapshot_.view = std::make_shared<const ClusterView>(
       ClusterView{.ring = {}, .self = options_.node_name, .is_ready = !options_.is_enabled});
   if (!options_.is_enabled) return;
-  offers_ = std::make_unique<OfferExchange>(OfferExchange::Options{
+  singletons_ = std::make_unique<SingletonExchange>(SingletonExchange::Options{
       .name = options_.node_name,
       .process = random_() | 1U,
       .strand = strand_,
@@ -59,7 +59,6 @@ ClusterService::ClusterService(ClusterServiceOptions options, Executor& executor
           [this] {
             update_view();
             has_work_moved_ = true;
-            is_urgent_ |= next_step_.has_value();
             peers_changed_.notify();
           }});
   if (!options_.load_profile) return;
@@ -83,10 +82,8 @@ ClusterService::ClusterService(ClusterServiceOptions options, Executor& executor
 
 ClusterLoad* ClusterService::load() const { return load_.get(); }
 
-WorkOffers* ClusterService::work_offers() { return offers_ ? &offers_->work() : nullptr; }
-
 Cluster::Subscription ClusterService::offer_singletons(const cluster::SingletonGroup& group) {
-  return offers_ ? offers_->offer(group) : Subscription();
+  return singletons_ ? singletons_->offer(group) : Subscription();
 }
 
 // Grafana Alloy doesn't know this notice.
@@ -175,7 +172,7 @@ Task<> ClusterService::run(StopToken stop) {
     loops.spawn(tick_loop(loops_stop.get_token()));
     loops.spawn(join_loop(stop));
     loops.spawn(compare_loop(stop));
-    loops.spawn(offers_->run(goodbye.get_token()));
+    loops.spawn(singletons_->run(goodbye.get_token()));
   }
   TaskGroup sharing(load_strand_, TaskGroup::Strands::shared);
   if (load_) sharing.spawn(load_->run(loops_stop.get_token()));

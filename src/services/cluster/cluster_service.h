@@ -27,8 +27,7 @@
 namespace alloy {
 
 class LoadSharing;
-class OfferExchange;
-class WorkOffers;
+class SingletonExchange;
 
 struct ClusterServiceOptions {
   bool is_enabled = false;  // Otherwise, this is a cluster of one node that no other node can join.
@@ -67,9 +66,6 @@ class ClusterService final : public Cluster {
 
   // Components talk to those on other nodes through this. It outlasts run(), as long as they do.
   HttpClusterCalls& calls() { return calls_; }
-
-  // It is null without clustering.
-  WorkOffers* work_offers();
 
   // Answers a request below cluster::transport_path.
   Task<net::ServerResponse> handle(net::ServerRequest request);
@@ -169,7 +165,7 @@ class ClusterService final : public Cluster {
   bool has_had_peers_ = false;
   bool has_reached_all_ = false;  // In some attempt to join, no address has failed.
   cluster::Losses losses_;
-  std::unique_ptr<OfferExchange> offers_;  // Null without clustering.
+  std::unique_ptr<SingletonExchange> singletons_;  // Null without clustering.
   std::string singleton_claimant_;
   std::vector<cluster::Ring> recent_rings_;
   std::vector<std::shared_ptr<const cluster::Placement>> recent_placements_;

@@ -1,12 +1,12 @@
-// Says who owns a key or runs a singleton, as far as a view of the cluster knows.
+// From when until when a key is ours, as far as a view of the cluster knows.
+#include "cluster/placement.h"
 #include "cluster/singletons.h"
 #include "services/cluster/cluster.h"
-#include "services/cluster/terms.h"
 
 namespace alloy {
 
 const std::string* ClusterView::owner(uint64_t key, std::string_view zone) const {
-  return usual_owner(*this, key, zone);
+  return placement ? placement->owner(key, zone) : ring.owner(key);
 }
 
 // A node waits for --cluster.wait-for-size, which keeps the smaller side of a split from running
@@ -16,7 +16,31 @@ bool ClusterView::runs_singletons(const cluster::SingletonGroup& group) const {
 }
 
 std::optional<ClusterTerm> ClusterView::term(uint64_t key, std::string_view zone) const {
-  return find_term(*this, [&](const auto& step) { return usual_owner(step, key, zone); });
+  if (!is_ready) return std::nullopt;
+  const std::string* last = owner(key, zone);
+  bool is_own = is_self(last);
+  ClusterTerm term;
+  for (const Step& step : steps) {
+    const std::string* next =
+        step.placement ? step.placement->owner(key, zone) : step.ring.owner(key);
+    if (is_self(next) == is_own) {
+      last = next;
+      continue;
+    }
+    const std::string* other = is_own ? next : last;
+    const bool is_announced = other == nullptr || !unannounced.contains(*other);
+    if (is_own) {
+      // Handed over to a stranger, who has begun already.
+      if (!is_announced) return std::nullopt;
+      term.until = step.from;
+      return term;
+    }
+    is_own = true;
+    last = next;
+    if (is_announced) term.from = step.from;
+  }
+  if (!is_own) return std::nullopt;
+  return term;
 }
 
 }  // namespace alloy

@@ -126,8 +126,7 @@ struct HttpService::State {
                .remote_components = [this] { return remote_directory.load(); },
                .log = options.recent_log,
                .targets = options.scraped_targets,
-               .cluster = options.is_clustered ? options.cluster : nullptr,
-               .work_offers = options.work_offers}) {}
+               .cluster = options.is_clustered ? options.cluster : nullptr}) {}
 
   HttpServiceOptions options;
   pages::ProgramWatch watch;

@@ -28,7 +28,6 @@
 namespace alloy {
 
 class Cluster;
-class WorkOffers;
 class MemoryBudget;
 class Tracer;
 
@@ -49,7 +48,6 @@ struct HttpServiceOptions {
   net::Handler cluster_transport;
   bool is_clustered = false;
   const Cluster* cluster = nullptr;  // Says which node scrapes what.
-  const WorkOffers* work_offers = nullptr;
   // The parts of /-/support; empty if it is disabled.
   std::optional<SupportBundleParts> support_bundle;
   std::string version;

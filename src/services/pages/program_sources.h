@@ -9,10 +9,6 @@
 #include "services/cluster/cluster.h"
 #include "services/scraped_targets.h"
 
-namespace alloy {
-class WorkOffers;
-}
-
 namespace alloy::pages {
 
 class RecentLog;
@@ -25,7 +21,6 @@ struct ProgramSources {
   RecentLog* log = nullptr;                                      // May be missing, as
   const ScrapedTargets* targets = nullptr;                       // this.
   const Cluster* cluster = nullptr;                              // Null: it works alone.
-  const WorkOffers* work_offers = nullptr;                       // It is null without clustering.
 
   // Returns the directory that contains the component with this global id.
   const ComponentDirectory* directory_of(std::string_view id) const {

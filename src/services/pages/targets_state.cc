@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 
 #include "services/cluster/cluster_key.h"
-#include "services/cluster/work_offers.h"
 #include "signals/targets.h"
 
 namespace alloy::pages {
@@ -52,16 +51,14 @@ ScrapedTarget describe(uint64_t key, const Target& target, const Value& argument
 
 // Adds those targets of a component that other nodes scrape.
 void add_elsewhere(const std::string& component, const Value& arguments, const ClusterView& view,
-                   const WorkOffers* offers, std::vector<ShownTarget>& all) {
+                   std::vector<ShownTarget>& all) {
   const Value* list = member_of(arguments, "targets");
   if (list == nullptr || !list->is_array() || !is_shared(arguments)) return;
   const auto targets = to_targets(*list);
   if (!targets) return;
-  const auto holders = offers != nullptr ? offers->holders_of(component, view.self)
-                                         : cluster::Holders(view.self, nullptr, {});
   for (const Target& target : (*targets)->targets()) {
     const uint64_t key = cluster_key(target);
-    const std::string* owner = holders.owner(key, view.owner(key, view.zone_of(target)), view.ring);
+    const std::string* owner = view.owner(key, view.zone_of(target));
     if (owner != nullptr && *owner != view.self)
       all.push_back({component, *owner, describe(key, target, arguments)});
   }
@@ -84,7 +81,7 @@ TargetsState find_targets(const ProgramSources& sources) {
     for (const std::string& id : scrapers) {
       const ComponentDirectory* directory = sources.directory_of(id);
       const auto values = directory == nullptr ? std::nullopt : directory->values_of(id);
-      if (values) add_elsewhere(id, values->arguments, *view, sources.work_offers, state.targets);
+      if (values) add_elsewhere(id, values->arguments, *view, state.targets);
     }
   }
   std::ranges::sort(state.targets, {}, [](const ShownTarget& one) {

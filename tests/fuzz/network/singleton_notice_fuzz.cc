@@ -6,7 +6,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto notice = SingletonNotice::decode({reinterpret_cast<const char*>(data), size});
   if (!notice || notice->groups.empty()) return 0;
   const auto again = SingletonNotice::decode(notice->encode());
-  ASSERT(again && again->groups == notice->groups && again->holding == notice->holding);
+  ASSERT(again && again->groups == notice->groups);
   static const Ring ring(std::vector<std::string>{"a", "b"});
   SingletonOffers offers;
   offers.of_others["b"].groups = std::make_shared<const SingletonGroups>(notice->groups);

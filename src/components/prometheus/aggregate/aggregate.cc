@@ -188,18 +188,15 @@ Task<> Aggregate::run(StopToken stop) {
     if (sharing_) sharing_->set_mode(mode());
     if (sharing_) sharing_->notice_pause();
     const bool was_away = std::exchange(is_away, sharing_ && sharing_->has_lost_sources());
-    if (is_away && !was_away) {
-      const int64_t left_ms = to_unix_milliseconds(clock().wall());
-      if (sharing_->is_reconfigured() || sharing_->is_last_writer())
-        co_await send(aggregator_->close_at_stop(), stop);
-      if (!co_await sharing_->bequeath_gauges()) aggregator_->end_gauge_results({}, left_ms);
-    }
+    const bool ends_here = is_away && !was_away && sharing_->is_reconfigured();
+    if (ends_here || (is_away && !was_away && sharing_->is_last_writer()))
+      co_await send(aggregator_->close_at_stop(), stop);
+    if (ends_here) aggregator_->end_gauge_results({});
     if (is_away) sharing_->forget_totals();
     aggregator_->end_missed_switches(Closings::Occasion::usual);
     if (auto closed = aggregator_->close_intervals()) co_await send(*std::move(closed), stop);
   }
   moment_ = Moment::stop;
-  const int64_t stopped_ms = to_unix_milliseconds(clock().wall());
   aggregator_->stop_taking();
   aggregator_->end_missed_switches(Closings::Occasion::stop);
   const auto* const program = options().services.find<LoadStop>();
@@ -225,9 +222,8 @@ Task<> Aggregate::run(StopToken stop) {
     logger().warn("can't save the totals", {{"err", saved.error().message()}});
   }
   // In a cluster, only those results are still here that no other node has taken.
-  const bool lacks_successor = sharing_ && !is_away && !co_await sharing_->bequeath_gauges();
-  if (lacks_successor || (is_removed && (is_clustered_ || !moves)))
-    aggregator_->end_gauge_results(moved_rules, stopped_ms);
+  if (is_removed && (is_clustered_ || !moves || ends_singleton))
+    aggregator_->end_gauge_results(moved_rules);
   aggregator_->shut_down();
 }
 

@@ -52,10 +52,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   // stops, or their target has moved. It is called each second, and at a stop.
   void end_missed_switches(Closings::Occasion occasion);
   // Ends the results of gauges, whose series are sent raw once the component is removed.
-  void end_gauge_results(const std::set<uint64_t>& spared_rules, int64_t time_ms);
-  // Returns the state of the results that are no totals. Another node may inherit it.
-  std::string gauge_records();
-  void inherit_gauges(std::string_view records);
+  void end_gauge_results(const std::set<uint64_t>& spared_rules);
   // Follows configure() and restore(). Results whose rule has changed components follow it.
   void meet_neighbours();
   // A component that is removed says since when it has run. Its results then follow their rules

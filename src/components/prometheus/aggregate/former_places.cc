@@ -267,7 +267,7 @@ void Aggregator::end_missed_switches(Closings::Occasion occasion) {
   for (const auto& [sender, own] : markers) send_markers(own, {.has_new_rules = true});
 }
 
-void Aggregator::end_gauge_results(const std::set<uint64_t>& spared_rules, int64_t time_ms) {
+void Aggregator::end_gauge_results(const std::set<uint64_t>& spared_rules) {
   std::vector<SeriesRef> ended;
   std::vector<Sample> markers;
   MutexLock lock(mutex_);
@@ -279,34 +279,11 @@ void Aggregator::end_gauge_results(const std::set<uint64_t>& spared_rules, int64
     for (const SeriesRef& series : group.outputs) {
       if (contested_.contains(series->uid())) continue;
       markers.push_back({ended.emplace_back(series).get(),
-                         std::max(time_ms, group.progress.sent_ms + 1), stale_marker()});
+                         std::max(now_ms_, group.progress.sent_ms + 1), stale_marker()});
     }
   }
   lock.unlock();
   send_markers(markers, {.is_aggregated = true});
-}
-
-std::string Aggregator::gauge_records() {
-  const MutexLock lock(mutex_);
-  begin_batch();
-  std::unordered_set<uint64_t> chosen;
-  for (const Group& group : table_.groups())
-    if (group.has_state) chosen.insert(group.head.owner_key);
-  for (const Group& group : table_.groups())
-    if (group.has_state && group.is_total()) chosen.erase(group.head.owner_key);
-  std::string records;
-  table_.write([&](uint64_t key) { return chosen.contains(key); }, now_ms_, records);
-  return records;
-}
-
-// The series that have already come here hide the values that they had before.
-void Aggregator::inherit_gauges(std::string_view records) {
-  if (records.empty()) return;
-  restore(records);
-  const MutexLock lock(mutex_);
-  table_.doubt_pushed_gauges(now_ms_);
-  for (Group& group : table_.groups())
-    if (group.has_state && !group.is_total()) group.progress.skip_until(now_ms_);
 }
 
 void Aggregator::send_markers(std::span<const Sample> markers, const BatchFacts& facts) {

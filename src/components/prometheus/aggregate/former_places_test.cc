@@ -29,38 +29,6 @@ TEST_CASE("a sum over gauges holds when their rule comes, whatever their source 
   }
 }
 
-TEST_CASE("no gauge counts twice or is left out when a singleton's successor has other rules") {
-  const std::map<std::string_view, std::vector<std::string>> rules = {
-      {"none", {}}, {"fine", {"pod"}}, {"coarse", {"pod", "zone"}}};
-  for (const auto& [before, removed_before] : rules) {
-    for (const auto& [after, removed_after] : rules) {
-      INFO(before, " ", after);
-      Targets targets{.interval_s = 15, .labels = ",zone=a"};
-      Bench& bench = targets.bench;
-      const auto set_rule = [&](const std::vector<std::string>& removed) {
-        bench.selector = removed.empty() ? "none" : R"({pod!=""})";
-        if (!removed.empty()) bench.without = removed;
-      };
-      set_rule(removed_before);
-      bench.configure();
-      targets.scrape_for(290);
-      bench.send(bench.aggregator->close_at_stop());
-      const std::string records = bench.aggregator->gauge_records();
-      const std::string passed = std::exchange(bench.passed_on_disk, {});
-      CHECK_FALSE(records.contains("c_total"));
-      bench.disk.clear();
-      bench.backend->knows_series = false;
-      set_rule(removed_after);
-      bench.start();
-      bench.aggregator->inherit_gauges(records);
-      bench.aggregator->restore_passed_series(passed);
-      targets.scrape_for(400);
-      for (int64_t time_ms = targets.begin_ms + 150'000; time_ms < bench.now_ms(); time_ms += 1000)
-        REQUIRE_MESSAGE(targets.gauges_at(time_ms) == 100, (time_ms - targets.begin_ms));
-    }
-  }
-}
-
 TEST_CASE_FIXTURE(Targets, "each replica of a gauge gets its marker") {
   is_pushed = bench.ends_input = true;
   bench.arguments().replica_label = "r";

@@ -61,10 +61,8 @@ std::string PassedSeries::save(int64_t now_ms) {
 }
 
 void PassedSeries::restore(std::string_view saved) {
-  const size_t count = saved.size() / sizeof(Entry);
-  if (count == 0) return;
-  stored_.resize(stored_.size() + count);
-  std::memcpy(&stored_[stored_.size() - count], saved.data(), count * sizeof(Entry));
+  stored_.resize(saved.size() / sizeof(Entry));
+  if (!stored_.empty()) std::memcpy(stored_.data(), saved.data(), stored_.size() * sizeof(Entry));
   std::ranges::sort(stored_, {}, [](Entry one) { return uint64_t{one.hash}; });
 }
 

@@ -22,7 +22,6 @@ class PassedSeries {
   bool has_passed(const Series& series, int64_t now_ms);
 
   std::string save(int64_t now_ms);
-  // Adds to what it knows.
   void restore(std::string_view saved);
 
  private:

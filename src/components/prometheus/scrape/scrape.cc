@@ -43,14 +43,6 @@ RelabelRulesPointer compiled(const std::vector<RelabelRule>& rules, RelabelRules
   return std::make_shared<const RelabelRules>(rules);
 }
 
-// Two components may read different pages of the same targets.
-std::string kind_of_work(const TargetDefaults& defaults) {
-  std::string kind = "metrics " + defaults.metrics_path;
-  for (const auto& [name, values] : defaults.params)
-    for (const std::string& value : values) kind.append(" ").append(name).append("=").append(value);
-  return kind;
-}
-
 class Scrape final : public TakingArguments<Arguments, NoExports> {
  public:
   explicit Scrape(Options options);
@@ -82,8 +74,7 @@ class Scrape final : public TakingArguments<Arguments, NoExports> {
     std::shared_ptr<const LoopSettings> settings;
   };
   std::unique_ptr<const Shared> shared_;  // Null without clustering.
-  WorkShare share_{options().services.find<WorkOffers>(), options().global_id()};
-  TargetList own_targets_;  // The targets that belonged to this node.
+  TargetList own_targets_;                // The targets that belonged to this node.
   std::atomic<bool> is_clustered_ = false;
   std::atomic<bool> has_last_scrape_ = false;
   std::atomic<bool> cluster_has_changed_ = false;
@@ -165,7 +156,6 @@ Result<> Scrape::update(Arguments arguments) {
       !is_clustered_ && arguments.collector_rules && arguments.collector_rules->scrape_on_shutdown;
   if (!is_clustered_) {
     shared_ = nullptr;
-    share_.withdraw();
     own_targets_ = TargetList();
     targets_.update(arguments.targets, {}, defaults, settings, arguments.target_limit, {});
     return {};
@@ -178,9 +168,7 @@ Result<> Scrape::update(Arguments arguments) {
 
 void Scrape::distribute() {
   const Shared& all = *shared_;
-  const auto view = all.cluster.view();
-  const ShareOfTargets share =
-      share_of_targets_with_terms(all.targets, {share_, *view, kind_of_work(all.defaults)});
+  const ShareOfTargets share = share_of_targets_with_terms(all.targets, *all.cluster.view());
   std::vector<Target> moved;
   for (const Target& target : own_targets_)
     if (share.others.contains(cluster_key(target))) moved.push_back(target);

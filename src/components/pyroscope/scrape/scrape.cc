@@ -59,7 +59,7 @@ class Scrape final : public ComponentWith<Arguments> {
 
  private:
   Result<std::shared_ptr<net::HttpClient>> make_client(const HttpClientArguments& arguments) const;
-  TargetList own_targets();
+  TargetList own_targets() const;
   void distribute();
 
   ProfilesFanout fanout_;
@@ -73,7 +73,6 @@ class Scrape final : public ComponentWith<Arguments> {
   ShedScrapes shed_{logger(), clock(), wake_};
   std::atomic<bool> cluster_has_changed_ = false;
   ProfilingLoops<std::string, TargetLoop> loops_;  // The key is the key of the target.
-  WorkShare share_{options().services.find<WorkOffers>(), options().global_id()};
   std::atomic<bool> is_clustered_ = false;
   // Both exist while it runs. They come last, so that they go before what they call.
   Cluster::Subscription subscription_;
@@ -112,15 +111,10 @@ Result<> Scrape::update(Arguments arguments) {
   return {};
 }
 
-TargetList Scrape::own_targets() {
+TargetList Scrape::own_targets() const {
   auto* cluster = options().services.find<Cluster>();
-  if (!arguments_.clustering.enabled || cluster == nullptr) {
-    share_.withdraw();
-    return arguments_.targets;
-  }
-  const auto view = cluster->view();
-  const ShareOfTargets share = share_of_targets(arguments_.targets, {share_, *view, "profiles"});
-  return targets_at(arguments_.targets, share.own);
+  if (!arguments_.clustering.enabled || cluster == nullptr) return arguments_.targets;
+  return targets_at(arguments_.targets, share_of_targets(arguments_.targets, *cluster->view()).own);
 }
 
 // Begins with what is new, ends what is gone, and leaves the others at work.

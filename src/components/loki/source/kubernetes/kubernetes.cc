@@ -60,7 +60,6 @@ class SourceKubernetes final : public AwaitingComponentWith<Arguments> {
   std::optional<Arguments> arguments_;
   outgoing::PendingTargets pending_;
   Event cluster_changed_;
-  WorkShare share_{options().services.find<WorkOffers>(), options().global_id()};
   std::atomic<bool> is_clustered_ = false;
 };
 
@@ -85,11 +84,6 @@ void SourceKubernetes::distribute() {
   const auto* cluster =
       arguments_->clustering.enabled ? options().services.find<Cluster>() : nullptr;
   const auto view = cluster != nullptr ? cluster->view() : nullptr;
-  std::optional<WorkShare::Division> division;
-  if (view != nullptr)
-    division.emplace(share_, *view, "logs");
-  else
-    share_.withdraw();
   WantedPods wanted;
   wanted.pending = std::exchange(pending_, nullptr);
   wanted.has_peers = view != nullptr && view->has_had_peers;
@@ -101,7 +95,7 @@ void SourceKubernetes::distribute() {
     if (!target) {
       logger().error("failed to process input target",
                      {{"target", labels.describe()}, {"err", target.error()}});
-    } else if (division && !division->owns(key, view->zone_of(labels))) {
+    } else if (view != nullptr && !view->owns(key, view->zone_of(labels))) {
       wanted.elsewhere.insert(target->position_key().path);
     } else {
       wanted.own.push_back(*std::move(target));

@@ -6,7 +6,7 @@
 #include "components/loki/source/kubernetes_events/follower.h"
 #include "components/shared/clustering_arguments.h"
 #include "components/shared/cursors/saved_positions.h"
-#include "services/cluster/work_share.h"
+#include "services/cluster/cluster.h"
 #include "services/http/component_json.h"
 
 namespace alloy::loki::source_kubernetes_events {
@@ -82,7 +82,7 @@ class Events final : public AwaitingComponentWith<Arguments> {
     }
   };
 
-  std::set<std::string> own_namespaces();
+  std::set<std::string> own_namespaces() const;
   Task<> reconcile(StopToken stop);
   void start(const std::string& name_space);
   Task<> follow(Running* running);
@@ -96,7 +96,6 @@ class Events final : public AwaitingComponentWith<Arguments> {
   std::shared_ptr<const Setup> setup_;
   std::shared_ptr<const Setup> running_setup_;  // The settings of the running followers.
   kubernetes::ApiHealth health_{options().host};
-  WorkShare share_{options().services.find<WorkOffers>(), options().global_id()};
   TaskGroup tasks_;
   Event changed_;
   Event ended_;
@@ -130,19 +129,15 @@ Task<Result<>> Events::update(Arguments arguments) {
 }
 
 // The namespaces that are this node's; "" is all of them at once.
-std::set<std::string> Events::own_namespaces() {
+std::set<std::string> Events::own_namespaces() const {
   const Arguments& arguments = setup_->arguments;
   std::set<std::string> names(arguments.namespaces.begin(), arguments.namespaces.end());
   if (names.empty()) names.emplace();
   const auto* cluster = arguments.clustering.enabled ? options().services.find<Cluster>() : nullptr;
-  if (cluster == nullptr) {
-    share_.withdraw();
-    return names;
-  }
+  if (cluster == nullptr) return names;
   const auto view = cluster->view();
-  WorkShare::Division division(share_, *view, "events");
   std::erase_if(names,
-                [&](const std::string& name) { return !division.owns(cluster::string_key(name)); });
+                [&](const std::string& name) { return !view->owns(cluster::string_key(name)); });
   return names;
 }
 

@@ -9,7 +9,7 @@
 #include "components/shared/clustering_arguments.h"
 #include "components/shared/cursors/saved_positions.h"
 #include "components/shared/measure_load.h"
-#include "services/cluster/work_share.h"
+#include "services/cluster/cluster.h"
 
 namespace alloy::loki::source_podlogs {
 namespace {
@@ -105,7 +105,7 @@ class SourcePodLogs final : public AwaitingComponentWith<Arguments> {
   Task<> follow(StopToken stop);
   Task<> follow_once(StopToken stop);
   void reconcile(const kubernetes::ObjectWatch& cluster);
-  WantedPods distribute(std::vector<PodTarget> targets);
+  WantedPods distribute(std::vector<PodTarget> targets) const;
 
   const std::shared_ptr<Forwarder> forwarder_;
   PodTailers tailers_;
@@ -113,7 +113,6 @@ class SourcePodLogs final : public AwaitingComponentWith<Arguments> {
   std::shared_ptr<PositionsFile> positions_;
   std::shared_ptr<const Setup> setup_;
   outgoing::PendingTargets pending_;
-  WorkShare share_{options().services.find<WorkOffers>(), options().global_id()};
   std::atomic<bool> is_clustered_ = false;
   std::shared_ptr<kubernetes::ObjectWatch> cluster_;  // While it is followed.
   Event changed_;                                     // The setup, or who shares the work.
@@ -251,19 +250,15 @@ void SourcePodLogs::reconcile(const kubernetes::ObjectWatch& cluster) {
   infos_ = std::move(infos);
 }
 
-WantedPods SourcePodLogs::distribute(std::vector<PodTarget> targets) {
+WantedPods SourcePodLogs::distribute(std::vector<PodTarget> targets) const {
   const auto* cluster =
       setup_->arguments.clustering.enabled ? options().services.find<Cluster>() : nullptr;
-  if (cluster == nullptr) {
-    share_.withdraw();
-    return {.own = std::move(targets), .elsewhere = {}};
-  }
+  if (cluster == nullptr) return {.own = std::move(targets), .elsewhere = {}};
   const auto view = cluster->view();
-  WorkShare::Division division(share_, *view, "logs");
   WantedPods wanted;
   wanted.has_peers = view->has_had_peers;
   for (PodTarget& target : targets) {
-    if (division.owns(key_in_cluster(target.discovered), view->zone_of(target.discovered))) {
+    if (view->owns(key_in_cluster(target.discovered), view->zone_of(target.discovered))) {
       wanted.own.push_back(std::move(target));
     } else {
       wanted.elsewhere.insert(target.position_key().path);

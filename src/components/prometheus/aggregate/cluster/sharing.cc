@@ -92,7 +92,6 @@ Task<> Sharing::run(StopToken stop) {
   awake_ = component_.clock.wall();
   std::vector<Cluster::Subscription> serving;
   Cluster::Subscription as_twin;
-  Cluster::Subscription as_successor;
   TaskGroup calling(component_.strand, TaskGroup::Strands::shared);
   while (true) {
     // The other nodes see from this whether they may give us results.
@@ -107,7 +106,6 @@ Task<> Sharing::run(StopToken stop) {
       serving.push_back(calls_.serve(id + std::string(copy_suffix),
                                      [this](std::string_view text) { return take_copy(text); }));
     }
-    as_successor = mode_ == Mode::singleton ? await_bequests() : Cluster::Subscription();
     // The rules may have changed, or another component may have served this id and ended.
     as_twin =
         serving.empty()

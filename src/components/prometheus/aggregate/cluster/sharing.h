@@ -45,9 +45,6 @@ class Sharing {
   // After run(), hands all totals to the other nodes. What they don't take returns to the
   // aggregator.
   Task<> leave();
-  // Leaves the gauges of a singleton that ends here to its successor. Returns false if other nodes
-  // go on, but none of them with these results.
-  Task<bool> bequeath_gauges();
   // Finds out which of the other nodes have removed the component too.
   Task<> ask_who_goes_on();
 
@@ -70,7 +67,6 @@ class Sharing {
  private:
   struct Round;
   struct Deposit;
-  struct Bequest;
   static constexpr std::string_view handover_suffix = "/handover";
   static constexpr std::string_view copy_suffix = "/copy";
 
@@ -78,9 +74,6 @@ class Sharing {
   Result<> confirm_handover(std::string_view node);
   Result<> take_copy(std::string_view message);
   Result<> confirm_twin(std::string_view node);
-  Task<> offer_bequest(std::string node, Bequest* bequest);
-  Cluster::Subscription await_bequests();
-  Result<> take_bequest(std::string_view message);
   Deposit divide_state(std::string_view state);
   Task<> send_copy(std::string node, Deposit* deposit);
   std::shared_ptr<const std::vector<uint64_t>> followed() const;

@@ -7,7 +7,6 @@
 #include "components/prometheus/scrape/loop_settings.h"
 #include "components/prometheus/shared/live_metrics.h"
 #include "components/prometheus/shared/operator/job_targets.h"
-#include "services/cluster/work_share.h"
 
 namespace alloy::prometheus::operators {
 namespace {
@@ -48,7 +47,6 @@ struct ScrapePools::Pool {
   std::shared_ptr<const scrape::LoopSettings> settings;
   uint64_t target_limit = 0;
   std::vector<Target> own;  // With clustering: those that were ours.
-  std::optional<WorkShare> share;
   size_t count = 0;
   StopSource stop;
   bool has_ended = false;
@@ -149,22 +147,17 @@ void ScrapePools::set_targets(const std::string& job, const std::vector<Target>&
   std::vector<Target> own;
   std::vector<ClusterTerm> terms;
   std::set<uint64_t> others;
-  if (view == nullptr) {
-    pool.share.reset();
-    own = targets;
-  } else {
-    if (!pool.share) pool.share.emplace(options_.services.find<WorkOffers>(), options_.global_id());
-    WorkShare::Division division(*pool.share, *view, job);
-    for (const Target& target : targets) {
-      const uint64_t key = operator_cluster_key(target);
-      if (const auto term = division.term(key, view->zone_of(target))) {
-        own.push_back(target);
-        terms.push_back(*term);
-      } else {
-        others.insert(key);
-      }
+  for (const Target& target : targets) {
+    if (view == nullptr) break;
+    const uint64_t key = operator_cluster_key(target);
+    if (const auto term = view->term(key, view->zone_of(target))) {
+      own.push_back(target);
+      terms.push_back(*term);
+    } else {
+      others.insert(key);
     }
   }
+  if (view == nullptr) own = targets;
   std::vector<Target> moved;
   for (const Target& target : pool.own)
     if (others.contains(operator_cluster_key(target))) moved.push_back(target);

@@ -1,5 +1,5 @@
-// Tells the other nodes which singletons and shared targets this one has, and learns theirs. A node
-// without any only answers, so a cluster that has none sends nothing.
+// Tells the other nodes which singletons this one has, and learns theirs. A node without any only
+// answers, so a cluster that has none sends nothing.
 #pragma once
 
 #include <map>
@@ -8,11 +8,10 @@
 #include "base/mutex.h"
 #include "cluster/singletons.h"
 #include "services/cluster/http_cluster_calls.h"
-#include "services/cluster/work_offers.h"
 
 namespace alloy {
 
-class OfferExchange {
+class SingletonExchange {
  public:
   // The functions are called on the strand.
   struct Options {
@@ -27,11 +26,10 @@ class OfferExchange {
     std::function<void()> changed;
   };
 
-  explicit OfferExchange(Options options);
+  explicit SingletonExchange(Options options);
 
   // Thread-safe.
   Cluster::Subscription offer(cluster::SingletonGroup group);
-  WorkOffers& work() { return work_; }
   // These are used on the strand.
   Task<> run(StopToken stop);
   const std::shared_ptr<const cluster::SingletonOffers>& offers() const { return offers_; }
@@ -41,32 +39,28 @@ class OfferExchange {
   struct Contact {
     cluster::Peer peer;
     std::optional<cluster::SingletonOffers::Offer> offer;
-    std::shared_ptr<const cluster::Holding> holding;  // It is null if the node hasn't said.
     uint64_t process = 0;
     std::optional<SteadyTime> due;  // When it is told next.
     bool is_busy = false;
   };
 
   Result<> take(std::string_view message);
-  bool has_offers() const REQUIRES(mutex_) { return !own_.empty() || !components_->empty(); }
   void follow_peers() REQUIRES(mutex_);
   std::vector<cluster::Peer> take_due();
-  std::string own_notice(const std::string& to);
+  std::string own_notice();
   Task<> tell(cluster::Peer peer);
-  Task<Result<std::optional<Claim>>> call(cluster::Peer peer);
+  Task<Result<std::optional<Claim>>> call(cluster::Address to);
   void note_answer(const std::string& name, const Result<std::optional<Claim>>& answer);
   void publish();
 
   const Options options_;
   Event news_;
-  WorkOffers work_{[this] { news_.notify(); }};
   std::shared_ptr<const cluster::SingletonOffers> offers_ =
       std::make_shared<cluster::SingletonOffers>();
 
   Mutex mutex_;
   std::map<cluster::SingletonGroup, size_t> own_ GUARDED_BY(mutex_);  // It counts the offers.
   bool has_own_changed_ GUARDED_BY(mutex_) = false;
-  std::shared_ptr<const std::vector<uint64_t>> components_ GUARDED_BY(mutex_) = work_.components();
   Cluster::Subscription answering_older_ GUARDED_BY(mutex_);
   std::map<std::string, Contact> contacts_ GUARDED_BY(mutex_);
   // They are served from the start, or another node would take this one for an older release.
