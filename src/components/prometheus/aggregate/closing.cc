@@ -320,7 +320,7 @@ Closings::Closings(Table& table, int64_t now_ms, Occasion occasion)
     if (!inputs.is_waiting() || groups[i].until_ms >= due_ms) continue;
     ++waiting;
     unready += groups[i].is_ready ? 0U : 1U;
-    lag_ms = std::max(lag_ms, now_ms - groups[i].until_ms);
+    if (groups[i].until_ms != never) lag_ms = std::max(lag_ms, now_ms - groups[i].until_ms);
   }
 }
 
