@@ -15,7 +15,7 @@ def job_of(options: argparse.Namespace) -> str:
 def start_pipeline(run: Run) -> str:
     """Returns the address that clients send to."""
     options = run.options
-    url = run.start_sink("otlpsink")
+    url = run.start_sink("otlpsink", *["-count-later"] * options.prepared)
     addresses = {protocol: f"127.0.0.1:{free_port()}" for protocol in ("http", "grpc")}
     is_http = options.otlp_out == "http"
     run.start_agent(job_of(options), HTTP_ADDR=addresses["http"], GRPC_ADDR=addresses["grpc"],
@@ -30,7 +30,8 @@ def start_clients(run: Run, address: str, items: int, rate: float) -> Process:
     options = run.options
     return run.start_load("otlp", "-to", address, "-proto", options.otlp_in, "-signal", options.signal,
                           "-batch", options.otlp_batch, "-conns", options.conns, "-total", items,
-                          "-rate", rate, "-limit", f"{options.limit}s", *["-gzip"] * options.gzip)
+                          "-rate", rate, "-limit", f"{options.limit}s", *["-gzip"] * options.gzip,
+                          *["-prepared"] * options.prepared)
 
 
 def closed_loop(run: Run) -> Figures:
@@ -38,6 +39,8 @@ def closed_loop(run: Run) -> Figures:
     before = run.now()
     clients = start_clients(run, address, run.options.items, run.options.rate)
     report = json.loads(clients.wait(run.options.limit + 40))
+    if run.options.prepared:
+        time.sleep(4)  # Asking the sink makes it count, which would take a core from the last traces.
     run.wait_for_arrival(report["sent"], quiet_seconds=5)
     after, arrived = run.now(), run.arrived()
     items = arrived["unique"]

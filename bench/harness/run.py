@@ -33,7 +33,7 @@ def free_port() -> int:
 
 
 def get_json(url: str) -> Any:
-    with urllib.request.urlopen(url, timeout=10) as answer:
+    with urllib.request.urlopen(url, timeout=60) as answer:
         return json.load(answer)
 
 
@@ -116,11 +116,11 @@ class Run(contextlib.ExitStack):
         self._load.append(process)
         return process
 
-    def start_sink(self, kind: str) -> str:
+    def start_sink(self, kind: str, *flags: str) -> str:
         """Returns the URL that the agent writes to."""
         port = free_port()
         self._sink = f"http://127.0.0.1:{port}"
-        sink = self.start_load(kind, "-addr", f"127.0.0.1:{port}", "-latency", self.options.latency)
+        sink = self.start_load(kind, "-addr", f"127.0.0.1:{port}", "-latency", self.options.latency, *flags)
         if not wait_until(lambda: answers(f"{self._sink}/stats"), 10):
             raise RuntimeError(f"{kind} doesn't start: {sink.last_words()}")
         return f"https://localhost:{port}" if self._pem else self._sink
