@@ -1,6 +1,9 @@
 // otelcol.processor.tail_sampling waits for the spans of a trace and then decides whether the whole
 // trace is kept.
 
+#include <boost/asio/post.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
 #include "base/current.h"
 #include "base/memory/memory_budget.h"
 #include "base/mutex.h"
@@ -19,6 +22,8 @@ namespace {
 
 // After so many decisions, the lock is given up for a moment, so that others can bring spans.
 constexpr int decisions_at_once = 100;
+// A queue needs one turn to wake up, and another one to pass a batch on.
+constexpr int turns_per_batch = 2;
 // When memory is short, this many bytes go to disk at once.
 constexpr uint64_t relief_bytes = 4 << 20;
 constexpr uint64_t early_bytes_min = 4 << 20;
@@ -94,6 +99,7 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     TaskGroup sharing(options().strand, TaskGroup::Strands::shared);
     if (sharing_) sharing.spawn(sharing_->run(over.get_token()));
     std::string fault;
+    SteadyTime start = options().clock.steady();
     while (true) {
       Duration tick = 1s;
       {
@@ -101,19 +107,30 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
         fault = fault_;
         tick = std::clamp<Duration>(arguments_.decision_wait, 10ms, 1s);
       }
-      if (!fault.empty() || co_await options().clock.sleep(tick, stop) == Wake::stopped) break;
-      const SteadyTime start = options().clock.steady();
-      // While the outputs take nothing, traces wait where they are packed and can go to disk.
-      const Admit admit = held().begin_round();
-      while (!held().is_blocked(admit) && decide_batch(start)) {
-      }
-      metrics_.decision_time.observe(
-          std::chrono::duration<double, std::milli>(options().clock.steady() - start).count());
+      if (!fault.empty()) break;
+      if (co_await options().clock.sleep_until(start + tick, stop) == Wake::stopped) break;
+      start = options().clock.steady();
+      co_await decide_round(start, tick);
     }
     over.request_stop();
     co_await sharing.join();
     if (!fault.empty()) co_return fail("no components started successfully: " + fault);
     co_return Result<>();
+  }
+
+  // The next components get a turn after each batch. If a whole round reached their queues at once,
+  // each of them would write it to disk and read it again. Input gets these turns too, so they end
+  // in time for the next round.
+  Task<> decide_round(SteadyTime start, Duration tick) {
+    Clock& clock = options().clock;
+    // While the outputs take nothing, traces wait where they are packed and can go to disk.
+    const Admit admit = held().begin_round();
+    while (!held().is_blocked(admit) && decide_batch(start)) {
+      for (int i = 0; i < turns_per_batch && clock.steady() < start + tick / 2; ++i)
+        co_await boost::asio::post(options().strand, boost::asio::use_awaitable);
+    }
+    metrics_.decision_time.observe(
+        std::chrono::duration<double, std::milli>(clock.steady() - start).count());
   }
 
   void send_rest() override {
