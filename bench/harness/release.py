@@ -39,6 +39,11 @@ COUNTED_WORKS = [
     Work("a million samples", "metrics-steady --series 50000 --interval 2 --duration 20"),
     Work("a GiB of log lines", "logs-max --log-mib 512", "cpu_s_per_GiB"),
     Work("a million spans", "otlp-max --items 1000000")]
+# Small requests cost the clients nearly as much as the gateway, and they share its cores.
+GATEWAY_ON_CORES = "otlp-max --field --gateway --prepared --otlp-batch 200 --items 3000000"
+# The first cells of the tables.
+CPU, MEMORY, COUNTING, CORES = "CPU seconds for", "peak memory for", "CPU seconds, near, for", "cores"
+TABLES_OF_PAGE = {"docs/benchmarks.md": [CPU, MEMORY, COUNTING, CORES], "README.md": [CPU]}
 
 
 def title_of(peer: Agent) -> str:
@@ -47,48 +52,59 @@ def title_of(peer: Agent) -> str:
     return PEER_TITLES[peer.kind] + (f" {version[0]}" if version else "")
 
 
-def with_table(page: str, rows: Rows) -> str:
-    """Replaces the table whose first cell is that of the rows."""
+def place_of_table(path: str, first_cell: str) -> re.Match[str]:
+    found = list(re.finditer(rf"(?m)^\| {re.escape(first_cell)} \|.*\n(\|.*\n)*", (PROJECT / path).read_text()))
+    if len(found) != 1:
+        raise SystemExit(f'{path} must have one table that begins with "{first_cell}".')
+    return found[0]
+
+
+def write_table(path: str, rows: Rows) -> None:
+    place = place_of_table(path, rows[0][0])
     lines = [rows[0], ["---", *["---:"] * (len(rows[0]) - 1)], *rows[1:]]
     table = "".join(f"| {' | '.join(line)} |\n" for line in lines)
-    page, count = re.subn(rf"(?m)^\| {re.escape(rows[0][0])} \|.*\n(\|.*\n)*", lambda _found: table, page)
-    if count != 1:
-        raise SystemExit(f'The page must have one table that begins with "{rows[0][0]}", for:\n{table}')
-    return page
+    (PROJECT / path).write_text(place.string[:place.start()] + table + place.string[place.end():])
 
 
-def write_tables(path: str, all_rows: list[Rows]) -> None:
-    page = (PROJECT / path).read_text()
-    for rows in all_rows:
-        page = with_table(page, rows)
-    (PROJECT / path).write_text(page)
+def rates_on_cores(ours: Agent, measure: Compare) -> Rows:
+    rates = {cores: measure(f"{GATEWAY_ON_CORES} --cores {cores}".split(), [ours]).figure(ours.name, "items_per_s") or 0
+             for cores in (1, 2)}
+    return [[CORES, "spans per second", "ratio"],
+            *([str(cores), f"{round(rate, -3):,.0f}", f"{rate / rates[1]:.2f}×"] for cores, rate in rates.items())]
 
 
 def publish(agents: list[Agent], compare: Compare) -> None:
-    """The first agent is this program. Nothing is written unless each agent has delivered everything."""
+    """The first agent is this program. Nothing is written unless it has delivered everything once and in order."""
     ours, *peers = agents
     original = next((peer for peer in peers if peer.kind == "alloy"), None)
     if original is None:
         raise SystemExit("--agents has to name this program first, and Grafana Alloy among the others.")
     titles = {ours: "this program"} | {peer: title_of(peer) for peer in peers}
+    # A page that lacks a table would otherwise be noticed when all measuring is done.
+    for path, first_cells in TABLES_OF_PAGE.items():
+        for first_cell in first_cells:
+            place_of_table(path, first_cell)
 
-    def measure(command: str, chosen: list[Agent]) -> Outcome:
-        outcome = compare(command.split(), chosen)
-        if problems := [*outcome.errors.values(), *faults_of(outcome)]:
-            raise SystemExit(f"{command}: {'; '.join(problems)}")
+    def measure(words: list[str], chosen: list[Agent]) -> Outcome:
+        outcome = compare(words, chosen)
+        if problems := [*outcome.errors.values(), *faults_of(outcome, ours.name)]:
+            raise SystemExit(f"{' '.join(words)}: {'; '.join(problems)}")
         return outcome
+
+    def cell(work: Work, agent: Agent, column: str) -> str:
+        remarks = [] if column else faults_of(outcomes[work], agent.name)
+        return ", ".join([tables.cell(outcomes[work], agent.name, column or work.cpu_column), *remarks])
 
     def table(head: str, works: list[Work], chosen: list[Agent], column: str = "") -> Rows:
         return [[head, *(titles[agent] for agent in chosen)],
-                *([work.title, *(tables.cell(outcomes[work], agent.name, column or work.cpu_column) for agent in chosen)]
-                  for work in works)]
+                *([work.title, *(cell(work, agent, column) for agent in chosen)] for work in works)]
 
-    outcomes = {work: measure(work.command, agents) for work in WORKS}
+    outcomes = {work: measure(work.command.split(), agents) for work in WORKS}
     # Grafana Alloy has no component that aggregates.
-    outcomes[AGGREGATION] = measure(AGGREGATION.command, [ours, *(peer for peer in peers if peer.kind != "alloy")])
-    counting = [[work.title, *(tables.cell(measure(f"{work.command} {flag}", [ours]), ours.name, work.cpu_column)
+    outcomes[AGGREGATION] = measure(AGGREGATION.command.split(), [ours, *(peer for peer in peers if peer.kind != "alloy")])
+    counting = [[work.title, *(tables.cell(measure(f"{work.command} {flag}".split(), [ours]), ours.name, work.cpu_column)
                                for flag in ("", "--alloy-args=--cost.count-always"))] for work in COUNTED_WORKS]
-    write_tables("docs/benchmarks.md", [
-        table("CPU seconds for", list(outcomes), agents), table("peak memory for", list(outcomes), agents, "rss_peak"),
-        [["CPU seconds, near, for", "not counting", "counting"], *counting]])
-    write_tables("README.md", [table("CPU seconds for", [work for work in WORKS if work.is_headline], [ours, original])])
+    for rows in (table(CPU, list(outcomes), agents), table(MEMORY, list(outcomes), agents, "rss_peak"),
+                 [[COUNTING, "not counting", "counting"], *counting], rates_on_cores(ours, measure)):
+        write_table("docs/benchmarks.md", rows)
+    write_table("README.md", table(CPU, [work for work in WORKS if work.is_headline], [ours, original]))

@@ -42,8 +42,8 @@ SUITES = {
 }
 
 
-def faults_of(outcome: Outcome) -> list[str]:
-    return [f"{agent}: {count:,.0f} {name}" for agent in outcome.rounds
+def faults_of(outcome: Outcome, agent: str) -> list[str]:
+    return [f"{count:,.0f} {name}"
             for column, name in (("lost", "lost"), ("dups", "twice"), ("reordered", "out of order"))
             if (count := outcome.figure(agent, column))]
 
@@ -58,6 +58,6 @@ def run_suite(suite: Suite, compare: Callable[[list[str]], Outcome]) -> None:
                 rows += [[meaning if place == 0 else "", agent,
                           *(tables.cell(outcome, agent, column) for outcome in outcomes.values())]
                          for place, agent in enumerate(next(iter(outcomes.values())).rounds)]
-            remarks += [f"{work.command}, {condition}, {fault}\n"
-                        for condition, outcome in outcomes.items() for fault in faults_of(outcome)]
+            remarks += [f"{work.command}, {condition}, {agent}: {fault}\n" for condition, outcome in outcomes.items()
+                        for agent in outcome.rounds for fault in faults_of(outcome, agent)]
         print(f"## {title}\n\n{tables.markdown(rows)}\n{''.join(remarks)}", flush=True)
