@@ -28,11 +28,13 @@ bool begins_with_priority(std::string_view text) {
   return text.size() > 1 && text[0] == '<' && ascii::is_digit(text[1]);
 }
 
+// Only a whole priority counts, since the lines of a text such as XML also begin with '<'.
 bool begins_message(std::string_view text) {
+  if (text[0] == '\0') return true;
   bool is_cut = false;
-  const size_t digits = length_digits(text, is_cut);
-  return text[0] == '<' || text[0] == '\0' ||
-         (digits > 0 && begins_with_priority(text.substr(digits + 1)));
+  if (const size_t digits = length_digits(text, is_cut)) text.remove_prefix(digits + 1);
+  const size_t end = text.find_first_not_of("0123456789", 1);
+  return begins_with_priority(text) && end != text.npos && text[end] == '>';
 }
 
 // Returns the size of the first piece of a long text. It doesn't end within a character of UTF-8.

@@ -18,7 +18,7 @@ Messages split(std::string_view stream, size_t piece, Splitter::Options options 
   };
   for (size_t at = 0; at < stream.size(); at += piece) {
     splitter.add(stream.substr(at, piece));
-    take();
+    if (!options.is_datagram) take();  // A datagram is finished before it is split.
   }
   splitter.finish();
   take();
@@ -48,6 +48,13 @@ TEST_CASE("a line that begins no message belongs to the one before, if it is the
   CHECK(split("<1>one\n  more", 100) == Messages{"<1>one", "  more"});
   CHECK(split("<1>one\n6 <2>a\nb<3>c\n", 100) == Messages{"<1>one", "<2>a\nb", "<3>c"});
   CHECK(split("junk\n<1>one\n", 100) == Messages{"junk", "<1>one"});
+}
+
+TEST_CASE("only a whole priority begins another message within a datagram") {
+  const std::string xml = "<1>answer:\n<a>\n<3 items>\n2 <3 is true\n</a>";
+  CHECK(split(xml, 100, {.is_datagram = true}) == Messages{xml});
+  CHECK(split(xml + "\n<2>two\n", 100, {.is_datagram = true}) == Messages{xml, "<2>two"});
+  CHECK(split(xml + "\n", 100) == Messages{xml});
 }
 
 TEST_CASE("messages that say their length may hold anything") {
