@@ -189,7 +189,7 @@ void ContainerTail::begin_answer(LogStream::Form form) {
   answer_->log.set_latest_run(latest_run_);
   answer_->log.observe([this](int64_t time_ns, size_t bytes) {
     // A run's last words may lack their line break, so lines of the next run can overtake them.
-    answer_->has_begun |= time_ns == place_.latest().timestamp_ns;
+    answer_->has_begun |= place_.may_be_latest(time_ns);
     if (check_) check_->note_record(time_ns, bytes);
   });
 }
@@ -261,7 +261,7 @@ Task<bool> ContainerTail::has_skipped_files(StopToken stop) {
 
 // An answer begins with the last known line, as long as the engine has that.
 bool ContainerTail::begins_behind_place(const std::vector<LogLine>& lines) const {
-  return !lines.empty() && !answer_->has_begun && place_.latest().count > 0 &&
+  return !lines.empty() && !answer_->has_begun && place_.latest().timestamp_ns > 0 &&
          lines.front().timestamp_ns > place_.latest().timestamp_ns;
 }
 
@@ -379,7 +379,8 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
     const bool stays_open = bytes.empty() && is_alive && fed && log.is_within_long_line();
     if (bytes.empty() && !stays_open) log.finish(lines);
     // If its oldest archive is older than the time asked for, the engine leaves out all archives.
-    if (rotation_.compresses && from_ == From::place && begins_behind_place(lines))
+    if (rotation_.compresses && from_ == From::place &&
+        (begins_behind_place(lines) || (!lines.empty() && place_.has_only_second())))
       co_return ask_again(From::beginning);
     if (check_ && co_await has_skipped_files(stop)) co_return ask_again(From::place);
     set_error("");

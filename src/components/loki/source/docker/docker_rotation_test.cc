@@ -1,10 +1,14 @@
 // Tests loki.source.docker with an engine that leaves rotated files out of its answers.
+#include <filesystem>
+#include <fstream>
+
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
 #include "component/testing/component_harness.h"
 #include "components/loki/shared/testing/test_collector.h"
 #include "components/loki/source/docker/testing/fake_engine.h"
+#include "components/shared/positions.h"
 
 namespace alloy {
 
@@ -16,7 +20,12 @@ namespace {
 struct RotatedLog {
   using Texts = std::vector<std::string>;
 
-  RotatedLog() {
+  // `stored` has the position in each file that an earlier run has left.
+  explicit RotatedLog(const std::map<std::string, std::string>& stored = {}) {
+    const std::filesystem::path folder = docker.make_options().data_path;
+    std::filesystem::create_directories(folder);
+    for (const auto& [name, position] : stored)
+      std::ofstream(folder / name) << write_positions({{{"cursor-a", "{}"}, position}});
     docker.services().add(store);
     docker.variables().set("next", encapsulate<LogsReceiver>(collector));
     engine.set_local_driver();
@@ -58,6 +67,35 @@ TEST_CASE_FIXTURE(RotatedLog, "a compressed log without its last known line is r
   CHECK((first_sinces(5) == Texts{"0", "1", "0", "3", "3"}));
   CHECK((collector->lines() == Texts{received(1), received(2), received(3)}));
   CHECK(docker.metric("loki_source_docker_log_gaps_total") == (is_kept ? 0 : 1));
+}
+
+TEST_CASE("a position that is only a second loses no archive, and notices a deleted one") {
+  std::map<std::string, std::string> stored = {{"positions.yml", "2"}};
+  const std::string of_second = "1970-01-01T00:00:02.1Z 2\n";
+  std::string archives = RotatedLog::logged(1) + of_second + "1970-01-01T00:00:02.2Z 3\n";
+  std::string current = RotatedLog::logged(4);
+  int first = 2;
+  SUBCASE("it is Grafana Alloy's") {}
+  SUBCASE("a kill has left the exact position behind") {
+    stored["positions_exact.yml"] = "1000000000 1";
+  }
+  SUBCASE("the log was rotated within that second") { current = "1970-01-01T00:00:02.3Z 4\n"; }
+  SUBCASE("the oldest archive begins within that second") {
+    archives.erase(0, archives.find(of_second));
+  }
+  SUBCASE("the archive of that second is gone") {
+    archives = RotatedLog::logged(3);
+    first = 3;
+  }
+  RotatedLog log(stored);
+  log.engine.set_archives(archives);
+  log.engine.set_logs("a", current);
+  log.docker.start();
+  log.first_sinces(3);
+  RotatedLog::Texts expected;
+  for (int n = first; n <= 4; ++n) expected.push_back(RotatedLog::received(n));
+  CHECK(log.collector->lines() == expected);
+  CHECK(log.docker.metric("loki_source_docker_log_gaps_total") == (first == 2 ? 0 : 1));
 }
 
 TEST_CASE_FIXTURE(RotatedLog, "a log is requested again if its follower has left lines out") {

@@ -37,6 +37,13 @@ struct Place {
 
   OutputPlace& of(Output output) { return outputs[static_cast<size_t>(output)]; }
   OutputPlace latest() const { return std::max(outputs[0], outputs[1]); }
+  // Grafana Alloy stores no more than the second, and a kill may leave the exact time out of step.
+  bool has_only_second() const {
+    return since_ns > 0 && latest() == OutputPlace{.timestamp_ns = since_ns};
+  }
+  bool may_be_latest(int64_t time_ns) const {
+    return latest().timestamp_ns == time_ns - (has_only_second() ? time_ns % second_ns : 0);
+  }
 };
 
 // The positions of a component's tails. They are stored in the same file as in Grafana Alloy, which
