@@ -81,6 +81,35 @@ class Files(RulesStory):
         self.run_collector(self.receiver("max_log_size_behavior: truncate, multiline: {line_start_pattern: ^A}"), NO_METRICS)
         self.assertEqual(self.bodies_until("A end")[:4], ["A 23456789", "A 2 is lon", "A 3\nx", "A end"])
 
+    def check_lines_of_windows(self, settings, expected, encoding="utf-8"):
+        (self.folder / "in").write_bytes("A 1\r\nx;\r\nA 2;\r\n".encode(encoding))
+        self.run_collector(self.receiver(f"encoding: {encoding}, {settings}"), NO_METRICS)
+        self.assertEqual(self.bodies_until("A 2;"), [*expected, "A 2;"])
+
+    def test_a_record_of_several_lines_keeps_its_carriage_returns(self):
+        self.check_lines_of_windows("multiline: {line_start_pattern: ^A}", ["A 1\r\nx;"])
+
+    def test_the_end_of_a_line_matches_before_its_carriage_return_in_any_encoding(self):
+        self.check_lines_of_windows("multiline: {line_end_pattern: ';$$'}", ["A 1\r\nx;"], "utf-16le")
+
+    def test_each_line_of_a_record_keeps_its_own_end(self):
+        (self.folder / "in").write_bytes(b"A\r\nx\ny\r\nz\nA\n1\n2\r\n3\r\nA\nend\n")
+        self.run_collector(self.receiver("multiline: {line_start_pattern: '^A$$'}"), NO_METRICS)
+        self.assertEqual(self.bodies_until("A\nend"), ["A\r\nx\ny\r\nz", "A\n1\n2\r\n3", "A\nend"])
+
+    def test_a_single_line_loses_its_carriage_return(self):
+        self.check_lines_of_windows("preserve_trailing_whitespaces: true", ["A 1", "x;"])
+
+    def test_a_carriage_return_behind_a_record_does_not_repeat_it_after_a_restart(self):
+        settings = "force_flush_period: 1h, multiline: {line_end_pattern: ;}"
+        self.check_lines_of_windows(settings, ["A 1\r\nx;"])
+        self.collector.stop()
+        (self.folder / "new/out").unlink()
+        with (self.folder / "in").open("ab") as log:
+            log.write(b"A 3;\r\n")
+        self.run_collector(self.receiver(settings), NO_METRICS)
+        self.assertEqual(self.bodies_until("A 3;"), ["A 3;"])
+
     def test_an_unknown_behaviour_is_a_warning(self):
         status, said = self.check(self.receiver("max_log_size_behavior: cut").replace("[health_check]", "[]"))
         self.assertEqual(status, 0, said)

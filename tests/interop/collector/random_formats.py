@@ -71,7 +71,7 @@ class Formats(Telemetry):
         return self.text(line, 16) + b"2025-06-30T00:00:00Z INFO end\n"
 
     def unix_lines(self):
-        """Within a record of several lines, our file_log lacks the carriage returns that the Collector keeps."""
+        """Unlike in the Collector, the patterns of our file_log see no carriage return at the end of a line."""
         return self.lines(ends=("", "", " \t"))
 
     def json_lines(self):

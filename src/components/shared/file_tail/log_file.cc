@@ -53,6 +53,7 @@ Result<> LogFile::open(FoundFile found, const ReadSettings& settings) {
   is_let_go_ = false;
   compression_ = settings.compression;
   piece_bytes_ = settings.piece_bytes;
+  keeps_carriage_returns_ = settings.keeps_carriage_returns;
   source_.reset();
   TRY(const FileInfo info, inspect(file_.get()));
   open_inode_ = info.inode;
@@ -391,9 +392,11 @@ size_t LogFile::split(std::string_view text, int64_t offset, size_t lines_max, R
     if (entries.empty() && continues_line_at(offset))
       line = buffers.batch.keep(cut_first_->text + std::string(line));
     if (encoding_.is_verbatim()) {
-      line = encoding_.without_carriage_return(line);
+      if (!keeps_carriage_returns_) line = encoding_.without_carriage_return(line);
     } else {
       encoding_.append_decoded(buffers.text, line);
+      if (keeps_carriage_returns_ && encoding_.without_carriage_return(line).size() < line.size())
+        buffers.text += '\r';
       ends.push_back(buffers.text.size());
     }
     // Timestamps are a nanosecond apart, so that they preserve the order of the lines.

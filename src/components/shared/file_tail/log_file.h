@@ -46,6 +46,7 @@ struct ReadSettings {
   // Binary files are passed on in pieces of up to this size. 0 means that files are read as lines.
   size_t piece_bytes = 0;
   bool reads_earlier = false;  // The receiver uses FilePlace::read_earlier.
+  bool keeps_carriage_returns = false;
 };
 
 // The state that all files of a component share. It must outlive the files.
@@ -303,6 +304,7 @@ class LogFile {
   size_t piece_bytes_ = 0;
   std::optional<FileEvents::Watch> watch_;
   Compression compression_ = Compression::none;
+  bool keeps_carriage_returns_ = false;
   Print text_print_;
   Head head_;
   Print print_;  // Describes the last bytes that were read.

@@ -160,10 +160,11 @@ Result<> RecordMaker::count_earlier(const FilePlace& place, const Source& source
 
 void RecordMaker::end_record(Source& source, const Rules& rules, Batch& batch,
                              std::vector<Entry>& entries) const {
-  if (!trim(source.text).empty()) add_record(source.text, source, rules, batch, entries);
+  if (!trim(source.text).empty()) add_with_returns(source.text, source, rules, batch, entries);
   for (Part& part : std::exchange(source.parts, {}))
     if (part.delivery) batch.released.push_back(std::move(part.delivery));
   source.text.clear();
+  source.had_return = std::vector<bool>();
   source.is_truncated = false;
 }
 
@@ -198,6 +199,18 @@ void RecordMaker::add_attributes(const Rules& rules, Entry& entry, Scratch& scra
   };
   add(rules.attributes, entry.attributes);
   add(rules.resource, entry.resource);
+}
+
+void RecordMaker::add_with_returns(std::string_view record, Source& source, const Rules& rules,
+                                   Batch& batch, std::vector<Entry>& entries) const {
+  auto at = static_cast<size_t>(record.data() - source.text.data());
+  if (at >= source.had_return.size()) return add_record(record, source, rules, batch, entries);
+  std::string whole;
+  for (const char c : record) {
+    if (at < source.had_return.size() && source.had_return[at++]) whole += '\r';
+    whole += c;
+  }
+  add_record(whole, source, rules, batch, entries);
 }
 
 void RecordMaker::add_record(std::string_view text, Source& source, const Rules& rules,
@@ -257,6 +270,8 @@ void RecordMaker::add_entry(AnyValue body, Source& source, const Rules& rules, B
 
 void RecordMaker::add_line(std::string_view line, Source& source, const Rules& rules, Batch& batch,
                            std::vector<Entry>& entries) {
+  const bool has_return = line.ends_with('\r') && rules.arguments.encoding != "nop";
+  if (has_return) line.remove_suffix(1);
   if (Progress& file = source.file->now; file.facts == nullptr) {
     if (rules.inspector->is_header(line)) {
       if (file.header.size() + line.size() < header_text_max) (file.header += line) += '\n';
@@ -271,6 +286,8 @@ void RecordMaker::add_line(std::string_view line, Source& source, const Rules& r
     return;
   }
   (source.text += line) += '\n';
+  if (has_return) source.had_return.resize(source.text.size() - 1);
+  if (has_return) source.had_return.push_back(true);
   source.parts.push_back({line.size() + 1, batch.delivery, line});
   source.unsearched += line.size() + 1;
   source.grown_at = options_.clock.steady();
@@ -301,15 +318,18 @@ void RecordMaker::add_joined(Source& source, const Rules& rules, Batch& batch,
   std::string_view rest = source.text;
   if (source.is_truncated && rules.pattern->is_at_start(rest)) source.is_truncated = false;
   while (const auto record = rules.pattern->take(rest))
-    add_record(*record, source, rules, batch, entries);
+    add_with_returns(*record, source, rules, batch, entries);
   if (rest.size() > static_cast<size_t>(rules.arguments.max_log_size.bytes)) {
-    add_record(rest, source, rules, batch, entries);
+    add_with_returns(rest, source, rules, batch, entries);
     source.is_truncated = rules.arguments.max_log_size_behavior == LongRecords::truncate;
     rest = {};
   }
   const size_t taken = source.text.size() - rest.size();
   release(taken);
   source.text.erase(0, taken);
+  auto& marks = source.had_return;
+  const auto marks_taken = static_cast<ptrdiff_t>(std::min(taken, marks.size()));
+  if (marks_taken > 0) marks = std::vector<bool>(marks.begin() + marks_taken, marks.end());
 }
 
 void RecordMaker::add_lines(const LogBatch& lines, const FilePlace& place, Source& source,

@@ -86,6 +86,9 @@ class RecordMaker final : public LogsReceiver,
     bool is_truncated = false;  // The text is the rest of a record that has been passed on.
     // Lines that belong to a record which may go on, and whose they are.
     std::string text;
+    // Patterns see the text without the carriage returns of its line ends, so that `$` matches
+    // there. This marks the newlines that had one, up to the last of them.
+    std::vector<bool> had_return;
     std::deque<Part> parts;
     size_t counted = 0;     // So many of its bytes are in `held_bytes_`.
     size_t unsearched = 0;  // Bytes at the end of the text in which no record was looked for yet.
@@ -121,6 +124,9 @@ class RecordMaker final : public LogsReceiver,
   // Looks for records in what was added since the last time.
   void add_joined(Source& source, const Rules& rules, operators::Batch& batch,
                   std::vector<operators::Entry>& entries);
+  // `record` is a part of the source's text.
+  void add_with_returns(std::string_view record, Source& source, const Rules& rules,
+                        operators::Batch& batch, std::vector<operators::Entry>& entries) const;
   void add_record(std::string_view text, Source& source, const Rules& rules,
                   operators::Batch& batch, std::vector<operators::Entry>& entries) const;
   void add_entry(otlp::AnyValue body, Source& source, const Rules& rules, operators::Batch& batch,
