@@ -4,6 +4,7 @@
 #include "base/backoff.h"
 #include "base/error_context.h"
 #include "component/log_readers.h"
+#include "components/discovery/docker/missed_jobs.h"
 #include "components/discovery/shared/docker_client.h"
 #include "components/discovery/shared/refresh.h"
 #include "net/http/client/answer_stream.h"
@@ -77,6 +78,7 @@ class Docker final : public RefreshDiscoverer {
   Arguments arguments_;
   DockerClient client_;
   std::map<std::string, Container> known_;  // The key is the id.
+  MissedJobs missed_{context()};
 };
 
 Networks present(JsonNode networks) {
@@ -190,8 +192,13 @@ Task<> Docker::follow_events(TargetSink* sink, StopToken stop) {
       net::escape_query(R"({"type":{"container":true},"event":{"start":true,"die":true}})");
   for (Backoff backoff(10ms, 1s); !has_log_readers();)
     if (co_await context().clock.sleep(backoff.next(), stop) == Wake::stopped) co_return;
+  co_await missed_.open();
+  TaskGroup saving(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
+  saving.spawn(missed_.run(stop));
   for (Backoff backoff(1s, 1min); !stop.stop_requested();) {
-    if (auto url = co_await client_.engine().url_of(path, stop)) {
+    int status = 0;
+    if (auto url =
+            co_await client_.engine().url_of(path + "&since=" + missed_.begin_answer(), stop)) {
       TaskGroup filling(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
       const auto events = std::make_shared<net::AnswerStream>();
       net::Request request{.url = *std::move(url), .timeout = 0s, .body_size_max = 0};
@@ -199,10 +206,13 @@ Task<> Docker::follow_events(TargetSink* sink, StopToken stop) {
           net::AnswerStream::fill(events, client_.engine().client(), std::move(request), stop));
       (void)co_await refresh_at_events(events, sink, stop);
       co_await filling.join();
-      if (events->status() == 200) backoff.reset();
+      status = events->status();
     }
+    // Only a refusal is likely to last. An engine that returns begins its jobs at once.
+    if (status / 100 != 4) backoff.reset();
     co_await context().clock.sleep(backoff.next(), stop);
   }
+  co_await saving.join();
 }
 
 Task<Result<>> Docker::refresh_at_events(std::shared_ptr<net::AnswerStream> events,
@@ -214,6 +224,9 @@ Task<Result<>> Docker::refresh_at_events(std::shared_ptr<net::AnswerStream> even
     if (events->status() != 200) continue;
     sink->publish_promptly();
     if (auto groups = co_await refresh(stop)) sink->replace(*std::move(groups));
+    for (MissedJobs::Start& start : missed_.read(news.value_or("")))
+      if (!known_.contains(start.id))
+        co_await missed_.count_if_ended(&client_.engine(), std::move(start), stop);
     again = news ? std::optional(clock.steady() + target_life_min) : std::nullopt;
     co_await clock.sleep(event_pause, stop);
   }

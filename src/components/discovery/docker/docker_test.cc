@@ -1,3 +1,5 @@
+#include <filesystem>
+
 #include "component/log_readers.h"
 #include "components/discovery/shared/testing/fake_server.h"
 
@@ -11,6 +13,51 @@ namespace {
 void answer_ping(FakeServer& server, std::string_view version = "1.44") {
   server.set("/_ping", "OK", 200, {{"Api-Version", std::string(version)}});
 }
+
+std::string start_event(std::string_view id, int second) {
+  return fmt::format(R"({{"Action":"start","Actor":{{"ID":"{}"}},"timeNano":{}000000001}})"
+                     "\n",
+                     id, second);
+}
+
+// A discovery beside a source of logs. Only events make it refresh.
+struct EventWatcher {
+  // `former` is null for the first run.
+  explicit EventWatcher(FakeServer& server, EventWatcher* former = nullptr) : server(server) {
+    answer_ping(server);
+    server.set("/v1.44/networks", "[]");
+    server.set("/v1.44/containers/json", R"([{"Id":"web","Names":["/web"],
+        "NetworkSettings":{"Networks":{"bridge":{}}}}])");
+    readers.docker_sources = 1;
+    harness.services().add(readers);
+    const std::string folder = harness.make_options().data_path;
+    std::filesystem::create_directories(folder);
+    if (former != nullptr) std::filesystem::copy(former->harness.make_options().data_path, folder);
+    REQUIRE(
+        harness.update(fmt::format("host = \"{}\"\nrefresh_interval = \"10000h\"", server.url())));
+    harness.start();
+  }
+  std::vector<std::string> event_requests() const {
+    std::vector<std::string> requests = server.requests();
+    std::erase_if(requests, [](const std::string& each) { return !each.contains("/events?"); });
+    return requests;
+  }
+  // Returns the time that has passed until the next request for events.
+  Duration await_request() {
+    const size_t before = event_requests().size();
+    const SteadyTime began = harness.clock().steady();
+    REQUIRE(harness.wait_until([&] {
+      if (event_requests().size() > before) return true;
+      harness.clock().advance(500ms);
+      return false;
+    }));
+    return harness.clock().steady() - began;
+  }
+
+  FakeServer& server;
+  LogReaders readers;
+  ComponentHarness harness{discovery_docker};
+};
 
 }  // namespace
 
@@ -92,6 +139,39 @@ TEST_CASE("discovery.docker exports at once after an event") {
   readers.docker_sources = 1;
   harness.clock().advance(1s);
   CHECK(harness.wait_until([&] { return targets_of(harness).contains("job"); }));
+}
+
+TEST_CASE("discovery.docker counts the jobs that have come and gone during a stop") {
+  FakeServer server;
+  server.set("/v1.44/events", start_event("known", 5));
+  server.then("/v1.44/events", "");
+  EventWatcher first(server);
+  while (first.event_requests().size() < 2) first.await_request();
+  first.harness.stop();
+  server.set("/v1.44/containers/filtered/json", R"({"State":{"Running":true}})");
+  server.set("/v1.44/containers/ended/json", R"({"State":{"Running":false}})");
+  server.set("/v1.44/events", start_event("known", 5) + start_event("web", 6) +
+                                  start_event("filtered", 7) + start_event("ended", 8) +
+                                  start_event("removed", 9));
+  server.then("/v1.44/events", start_event("removed", 9));
+  const size_t asked = first.event_requests().size();
+  EventWatcher next(server, &first);
+  while (next.event_requests().size() < asked + 3) next.await_request();
+  CHECK(next.event_requests()[asked].ends_with("&since=5.000000001"));
+  CHECK(next.event_requests().back().ends_with("&since=9.000000001"));
+  CHECK(next.harness.metric("discovery_docker_missed_containers_total") == 2);
+  CHECK_FALSE(targets_of(next.harness).contains("ended"));
+}
+
+TEST_CASE("discovery.docker asks an engine that is away every second, unlike one that refuses") {
+  FakeServer server;
+  bool is_away = true;
+  SUBCASE("it is away") {}
+  SUBCASE("it refuses") { is_away = false; }
+  server.set("/v1.44/events", "", is_away ? 503 : 403);
+  EventWatcher watcher(server);
+  for (int attempt = 0; attempt < 6; ++attempt) watcher.await_request();
+  CHECK((watcher.await_request() < 30s) == is_away);
 }
 
 TEST_CASE("discovery.docker says what the engine says when it fails") {

@@ -22,7 +22,8 @@ DiscoveryContext make_context(const Options& options, Summaries& summaries) {
           .services = options.services,
           .logger = options.logger,
           .user_agent = "Prometheus/" + (identity != nullptr ? identity->version : "unknown"),
-          .summaries = summaries};
+          .summaries = summaries,
+          .data_path = options.data_path};
 }
 
 }  // namespace

@@ -88,6 +88,7 @@ struct DiscoveryContext {
   Logger logger;
   std::string user_agent;  // "Prometheus/v1.18.0": what discovery calls itself.
   Summaries& summaries;
+  std::string data_path;  // The folder may not exist yet.
 };
 
 // Runs one discoverer after the other, as arguments change, and publishes what they find.

@@ -1,0 +1,84 @@
+#include "components/discovery/docker/missed_jobs.h"
+
+#include <charconv>
+
+#include <fmt/format.h>
+
+#include "base/system/private_storage.h"
+#include "base/text.h"
+
+namespace alloy::discovery::docker {
+namespace {
+
+constexpr size_t event_bytes_max = 1 << 20;
+
+PositionKey events_key() { return {"cursor-events", "{}"}; }
+
+}  // namespace
+
+Task<> MissedJobs::open() {
+  latest_ns_ = context_.clock.wall().time_since_epoch().count();
+  const auto open_file = [this]() -> Result<std::unique_ptr<PositionsFile>> {
+    TRY(make_private_folder(context_.data_path));
+    return PositionsFile::open(context_.data_path + "/positions.yml", nullptr);
+  };
+  auto stored = co_await run_blocking(context_.executor.blocking(), open_file);
+  if (!stored) {
+    context_.logger.warn("jobs that end during a stop can't be counted", {{"err", stored.error()}});
+    co_return;
+  }
+  stored_ = *std::move(stored);
+  if (const auto text = stored_->get(events_key()))
+    std::from_chars(text->data(), text->data() + text->size(), latest_ns_);
+}
+
+Task<> MissedJobs::run(StopToken stop) {
+  for (int64_t saved_ns = 0; stored_ && !stop.stop_requested();) {
+    co_await context_.clock.sleep(1s, stop);
+    if (std::exchange(saved_ns, latest_ns_) == latest_ns_) continue;
+    stored_->put(events_key(), std::to_string(latest_ns_));
+    const auto saved =
+        co_await run_blocking(context_.executor.blocking(), [this] { return stored_->save(); });
+    if (!saved) context_.logger.error("error writing positions file", {{"error", saved.error()}});
+  }
+}
+
+std::string MissedJobs::begin_answer() {
+  constexpr int64_t second_ns = 1'000'000'000;
+  unfinished_.clear();
+  return fmt::format("{}.{:09}", latest_ns_ / second_ns, latest_ns_ % second_ns);
+}
+
+std::vector<MissedJobs::Start> MissedJobs::read(std::string_view bytes) {
+  std::vector<Start> starts;
+  unfinished_ += bytes;
+  const size_t end = unfinished_.rfind('\n') + 1;
+  for (const std::string_view line : split(std::string_view(unfinished_).substr(0, end), '\n')) {
+    const auto document = JsonDocument::parse(line);
+    if (!document) continue;
+    const JsonNode event = document->root();
+    const int64_t time_ns = event["timeNano"].integer();
+    // An answer begins with the last known event.
+    if (time_ns <= 0 || std::exchange(latest_ns_, time_ns) == time_ns) continue;
+    if (event["Action"].text() != "start") continue;
+    starts.push_back({.id = std::string(event["Actor"]["ID"].text()),
+                      .name = std::string(event["Actor"]["Attributes"]["name"].text())});
+  }
+  unfinished_.erase(0, unfinished_.size() - end > event_bytes_max ? unfinished_.npos : end);
+  return starts;
+}
+
+Task<> MissedJobs::count_if_ended(DockerEngine* engine, Start start, StopToken stop) {
+  const auto about = co_await engine->get(fmt::format("/containers/{}/json", start.id), stop);
+  if (about ? about->root()["State"]["Running"].boolean()
+            : about.error().kind() != ErrorKind::not_found)
+    co_return;
+  context_.metrics
+      .counter("discovery_docker_missed_containers_total",
+               "Number of containers that had ended before they could become targets.")
+      .add();
+  context_.logger.warn("a container has ended before it was found, so its log isn't read",
+                       {{"container", "docker/" + start.id}, {"name", start.name}});
+}
+
+}  // namespace alloy::discovery::docker
