@@ -1,5 +1,6 @@
 #include "ottl/json_text.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cmath>
 
@@ -8,185 +9,201 @@
 #include "base/text.h"
 #include "signals/otlp/attributes_filler.h"
 #include "signals/otlp/request_budget.h"
+#include "text/json/plain_text.h"
 
 namespace alloy::ottl {
 namespace {
 
 using otlp::AnyValue;
 
+bool is_in_number(char c) {
+  return (c >= '0' && c <= '9') || c == '.' || c == 'e' || c == 'E' || c == '+' || c == '-';
+}
+
+// Its steps return false after refuse(), because a Result for each value would double the time.
 class Reader {
  public:
   Reader(std::string_view text, Scratch& scratch)
-      : rest_(text), size_(text.size()), scratch_(scratch) {}
+      : text_(text), next_(text.data()), end_(text.data() + text.size()), scratch_(scratch) {}
 
   void keep_digits(KeptIntegers kept) { integer_min_ = kept == KeptIntegers::all ? 0 : 0x1p53; }
 
   Result<AnyValue> document() {
-    TRY(const AnyValue value, read(0));
-    skip_blanks();
-    if (!rest_.empty()) return error("there is more behind the value");
-    return value;
+    if (AnyValue value; read(0, value)) {
+      skip_blanks();
+      if (next_ == end_) return value;
+      refuse("there is more behind the value");
+    }
+    return fail(fmt::format("invalid JSON at byte {}: {}", next_ - text_.data(), refusal_));
   }
 
  private:
-  std::unexpected<Error> error(std::string_view what) const {
-    return fail(fmt::format("invalid JSON at byte {}: {}", size_ - rest_.size(), what));
+  bool refuse(std::string_view why) {
+    refusal_ = why;
+    return false;
   }
-  // find_first_of() and its kin would search their list of characters for each byte.
-  size_t count_leading(auto is_wanted) const {
-    size_t count = 0;
-    while (count < rest_.size() && is_wanted(rest_[count])) ++count;
-    return count;
-  }
+  std::string_view rest() const { return {next_, end_}; }
   void skip_blanks() {
-    rest_.remove_prefix(
-        count_leading([](char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; }));
+    while (next_ != end_ && (*next_ == ' ' || *next_ == '\t' || *next_ == '\r' || *next_ == '\n'))
+      ++next_;
   }
-  size_t count_plain() const {
-    return count_leading([](char c) { return c != '"' && c != '\\'; });
+  // Takes the character if it is the next one that isn't blank.
+  bool take(char expected) {
+    if (next_ == end_ || *next_ != expected) skip_blanks();
+    if (next_ == end_ || *next_ != expected) return false;
+    ++next_;
+    return true;
   }
-  bool take(std::string_view expected) {
-    if (!rest_.starts_with(expected)) return false;
-    rest_.remove_prefix(expected.size());
+  bool take_word(std::string_view expected) {
+    if (!rest().starts_with(expected)) return false;
+    next_ += expected.size();
     return true;
   }
 
-  Result<AnyValue> read(int depth) {
-    if (depth > otlp::any_value_depth_max / 2) return error("nested too deeply");
-    if (!values_.add_items(1)) return error("it has too many values");
-    skip_blanks();
-    if (take("{")) return object(depth);
-    if (take("[")) return array(depth);
-    if (take("\"")) {
-      TRY(const std::string_view text, string());
-      return AnyValue::text(text);
+  bool read(int depth, AnyValue& into) {
+    if (depth > otlp::any_value_depth_max / 2) return refuse("nested too deeply");
+    if (!values_.add_items(1)) return refuse("it has too many values");
+    if (take('"')) {
+      std::string_view text;
+      if (!string(text)) return false;
+      into = AnyValue::text(text);
+      return true;
     }
-    if (take("true")) return AnyValue::boolean(true);
-    if (take("false")) return AnyValue::boolean(false);
-    if (take("null")) return AnyValue();
-    return number();
+    if (integer(into)) return true;
+    if (take('{')) return object(depth, into);
+    if (take('[')) return array(depth, into);
+    if (take_word("true"))
+      into = AnyValue::boolean(true);
+    else if (take_word("false"))
+      into = AnyValue::boolean(false);
+    else if (take_word("null"))
+      into = AnyValue();
+    else
+      return other_number(into);
+    return true;
   }
 
-  Result<AnyValue> object(int depth) {
-    const AnyValue made = AnyValue::map(scratch_);
-    otlp::AttributesFiller members(made.as_map(), scratch_);
-    skip_blanks();
-    if (take("}")) return made;
+  bool object(int depth, AnyValue& into) {
+    into = AnyValue::map(scratch_);
+    otlp::AttributesFiller members(into.as_map(), scratch_);
+    if (take('}')) return true;
     constexpr uint32_t usual_members = 8;
-    if (depth == 0) made.as_map().reserve(scratch_, usual_members);
+    if (depth == 0) into.as_map().reserve(scratch_, usual_members);
     do {
-      skip_blanks();
-      if (!take("\"")) return error("a key is expected");
-      TRY(const std::string_view key, string());
-      skip_blanks();
-      if (!take(":")) return error("a colon is expected");
-      TRY(const AnyValue value, read(depth + 1));
+      std::string_view key;
+      AnyValue value;
+      if (!take('"')) return refuse("a key is expected");
+      if (!string(key)) return false;
+      if (!take(':')) return refuse("a colon is expected");
+      if (!read(depth + 1, value)) return false;
       members.set(key, value);
-      skip_blanks();
-    } while (take(","));
-    if (!take("}")) return error("a comma or } is expected");
-    return made;
+    } while (take(','));
+    return take('}') || refuse("a comma or } is expected");
   }
 
-  Result<AnyValue> array(int depth) {
-    const AnyValue made = AnyValue::array(scratch_);
-    skip_blanks();
-    if (take("]")) return made;
+  bool array(int depth, AnyValue& into) {
+    into = AnyValue::array(scratch_);
+    if (take(']')) return true;
     do {
-      TRY(const AnyValue value, read(depth + 1));
-      made.as_array().push_back(scratch_, value);
-      skip_blanks();
-    } while (take(","));
-    if (!take("]")) return error("a comma or ] is expected");
-    return made;
+      if (!read(depth + 1, into.as_array().push_back(scratch_, {}))) return false;
+    } while (take(','));
+    return take(']') || refuse("a comma or ] is expected");
   }
 
-  Result<AnyValue> number() {
-    const size_t size = std::min(rest_.find_first_not_of("+-.0123456789eE"), rest_.size());
-    const char* end = rest_.data() + size;
+  // Takes an integer of 64 bits, and nothing else. Most numbers are such, and floats are slow.
+  bool integer(AnyValue& into) {
+    int64_t value = 0;
+    const auto [end, failure] = std::from_chars(next_, end_, value);
+    if (failure != std::errc() || (end != end_ && is_in_number(*end))) return false;
+    next_ = end;
+    const auto real = static_cast<double>(value);
+    into = std::abs(real) >= integer_min_ ? AnyValue::integer(value) : AnyValue::real(real);
+    return true;
+  }
+
+  bool other_number(AnyValue& into) {
+    const char* const end = std::find_if_not(next_, end_, is_in_number);
+    const std::string_view written(next_, end);
+    const std::string_view digits = written.substr(written.starts_with('-') ? 1 : 0);
+    if (digits.empty() || digits[0] < '0' || digits[0] > '9') return refuse("a value is expected");
     double value = 0;
-    const bool has_digit =
-        size > 0 && (rest_[0] == '-' ? size > 1 && rest_[1] >= '0' && rest_[1] <= '9'
-                                     : rest_[0] >= '0' && rest_[0] <= '9');
-    if (!has_digit) return error("a value is expected");
-    const auto [stopped, failure] = std::from_chars(rest_.data(), end, value);
+    const auto [stopped, failure] = std::from_chars(next_, end, value);
     if (failure == std::errc::result_out_of_range) {
       // Too small is zero, too large an error.
-      value = std::strtod(std::string(rest_.substr(0, size)).c_str(), nullptr);
-      if (std::isinf(value)) return error("the number is too large");
+      value = std::strtod(std::string(written).c_str(), nullptr);
+      if (std::isinf(value)) return refuse("the number is too large");
     }
-    if (stopped != end || end[-1] == '.') return error("the number is malformed");
-    const std::string_view digits = rest_.substr(0, size);
-    rest_.remove_prefix(size);
-    if (std::abs(value) >= integer_min_ && digits.find_first_of(".eE") == digits.npos) {
-      int64_t integer = 0;
-      const bool fits = std::from_chars(digits.data(), end, integer).ec == std::errc();
-      return fits ? AnyValue::integer(integer) : AnyValue::text(digits);
-    }
-    return AnyValue::real(value == 0 ? 0 : value);
+    if (stopped != end || end[-1] == '.') return refuse("the number is malformed");
+    next_ = end;
+    const bool keeps_digits =
+        std::abs(value) >= integer_min_ && digits.find_first_of(".eE") == digits.npos;
+    into = keeps_digits ? AnyValue::text(written) : AnyValue::real(value == 0 ? 0 : value);
+    return true;
   }
 
   // Parses the rest of a string after the opening quote.
-  Result<std::string_view> string() {
-    const size_t plain = count_plain();
-    if (plain == rest_.size() || rest_[plain] != '"') return string_with_escapes();
-    const std::string_view text = rest_.substr(0, plain);
-    rest_.remove_prefix(plain + 1);
-    return text;
+  bool string(std::string_view& into) {
+    const char* const end = find_json_special(next_, end_);
+    if (end == end_ || *end != '"') return unusual_string(into);
+    into = {next_, end};
+    next_ = end + 1;
+    return true;
   }
 
-  Result<std::string_view> string_with_escapes() {
+  bool unusual_string(std::string_view& into) {
     std::string text;
     while (true) {
-      const size_t next = count_plain();
-      if (next == rest_.size()) return error("a text has no end");
-      text += rest_.substr(0, next);
-      const char c = rest_[next];
-      rest_.remove_prefix(next + 1);
-      if (c == '"') return scratch_.keep(std::string_view(text));
-      TRY(escape(text));
+      const char* end = find_json_special(next_, end_);
+      while (end != end_ && *end != '"' && *end != '\\') end = find_json_special(end + 1, end_);
+      if (end == end_) return refuse("a text has no end");
+      text.append(next_, end);
+      next_ = end + 1;
+      if (*end == '"') break;
+      if (!escape(text)) return false;
     }
+    into = scratch_.keep(std::string_view(text));
+    return true;
   }
 
-  Result<> escape(std::string& out) {
+  bool escape(std::string& out) {
     constexpr std::string_view letters = "\"\\/bfnrt";
     constexpr std::string_view meanings = "\"\\/\b\f\n\r\t";
-    if (rest_.empty()) return error("a text has no end");
-    const char letter = rest_[0];
-    rest_.remove_prefix(1);
+    if (next_ == end_) return refuse("a text has no end");
+    const char letter = *next_++;
     if (const size_t known = letters.find(letter); known != std::string_view::npos) {
       out += meanings[known];
-      return {};
+      return true;
     }
-    if (letter != 'u') return error("an unknown escape");
-    TRY(char32_t code, hexadecimal());
-    if (code >= 0xd800 && code < 0xdc00 && rest_.starts_with("\\u")) {
-      const std::string_view before = rest_;
-      rest_.remove_prefix(2);
-      TRY(const char32_t low, hexadecimal());
+    if (letter != 'u') return refuse("an unknown escape");
+    uint32_t code = 0;
+    if (!hexadecimal(code)) return false;
+    const char* const before = next_;
+    if (code >= 0xd800 && code < 0xdc00 && take_word("\\u")) {
+      uint32_t low = 0;
+      if (!hexadecimal(low)) return false;
       if (low >= 0xdc00 && low < 0xe000) {
         code = 0x10000 + ((code - 0xd800) << 10) + (low - 0xdc00);
       } else {
-        rest_ = before;
+        next_ = before;
       }
     }
-    append_utf8(out, code >= 0xd800 && code < 0xe000 ? U'\ufffd' : code);
-    return {};
+    append_utf8(out, code >= 0xd800 && code < 0xe000 ? U'\ufffd' : char32_t{code});
+    return true;
   }
 
-  Result<char32_t> hexadecimal() {
-    uint32_t code = 0;
-    const size_t size = std::min<size_t>(4, rest_.size());
-    const auto [end, failure] = std::from_chars(rest_.data(), rest_.data() + size, code, 16);
-    if (failure != std::errc{} || end != rest_.data() + 4)
-      return error("four hexadecimal digits are expected");
-    rest_.remove_prefix(4);
-    return static_cast<char32_t>(code);
+  bool hexadecimal(uint32_t& into) {
+    constexpr std::ptrdiff_t size = 4;
+    if (end_ - next_ < size || std::from_chars(next_, next_ + size, into, 16).ptr != next_ + size)
+      return refuse("four hexadecimal digits are expected");
+    next_ += size;
+    return true;
   }
 
-  std::string_view rest_;
-  otlp::RequestBudget values_{rest_.size()};  // Each takes far more memory than its text.
-  size_t size_;
+  const std::string_view text_;  // The caller owns it.
+  const char* next_;
+  const char* const end_;
+  std::string_view refusal_;                  // It is a literal.
+  otlp::RequestBudget values_{text_.size()};  // Each takes far more memory than its text.
   Scratch& scratch_;
   double integer_min_ = HUGE_VAL;  // Smaller integers become floats.
 };

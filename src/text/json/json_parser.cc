@@ -1,4 +1,4 @@
-// A recursive parser over bytes; strings are searched 16 bytes at a time.
+// A recursive parser over bytes.
 #include "text/json/json_parser.h"
 
 #include <array>
@@ -6,11 +6,9 @@
 #include <cmath>
 #include <cstdlib>
 #include <map>
-#ifdef __SSE2__
-#include <emmintrin.h>
-#endif
 
 #include "base/text.h"
+#include "text/json/plain_text.h"
 
 namespace alloy {
 
@@ -61,7 +59,6 @@ class JsonParser {
     next_ += word.size();
     return true;
   }
-  static const char* find_special(const char* from, const char* end);
   bool text(std::string_view& into);
   bool unescape(const char* start, std::string_view& into);
   bool unescape_one(char*& out);
@@ -83,33 +80,10 @@ class JsonParser {
   std::vector<JsonMember> members_;  // The members of all open objects, one after the other.
 };
 
-// The first quote, backslash or control character.
-const char* JsonParser::find_special(const char* from, const char* end) {
-#ifdef __SSE2__
-  const __m128i quote = _mm_set1_epi8('"');
-  const __m128i backslash = _mm_set1_epi8('\\');
-  const __m128i control = _mm_set1_epi8(0x1f);
-  while (end - from >= 16) {
-    const __m128i bytes = _mm_loadu_si128(reinterpret_cast<const __m128i*>(from));
-    const __m128i is_control = _mm_cmpeq_epi8(_mm_min_epu8(bytes, control), bytes);
-    const __m128i is_special = _mm_or_si128(
-        _mm_or_si128(_mm_cmpeq_epi8(bytes, quote), _mm_cmpeq_epi8(bytes, backslash)), is_control);
-    const int mask = _mm_movemask_epi8(is_special);
-    if (mask != 0) return from + __builtin_ctz(static_cast<unsigned>(mask));
-    from += 16;
-  }
-#endif
-  while (from != end && *from != '"' && *from != '\\' &&
-         static_cast<unsigned char>(*from) >= 0x20) {
-    ++from;
-  }
-  return from;
-}
-
 // Reads the rest of a string after the opening quote.
 bool JsonParser::text(std::string_view& into) {
   const char* start = next_;
-  next_ = find_special(next_, end_);
+  next_ = find_json_special(next_, end_);
   if (next_ == end_) return false;
   if (*next_ == '"') {
     into = {start, static_cast<size_t>(next_ - start)};
@@ -200,7 +174,7 @@ bool JsonParser::unescape(const char* start, std::string_view& into) {
 }
 
 bool JsonParser::skip_text() {
-  next_ = find_special(next_, end_);
+  next_ = find_json_special(next_, end_);
   if (next_ == end_) return false;
   if (*next_ == '"') {
     ++next_;
