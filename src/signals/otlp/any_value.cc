@@ -2,6 +2,7 @@
 
 #include <charconv>
 #include <cmath>
+#include <cstring>
 
 #include "base/protobuf.h"
 #include "base/text.h"
@@ -18,6 +19,8 @@ namespace {
 constexpr char key_tag = 1 << 3 | static_cast<char>(WireType::bytes);
 constexpr char value_tag = 2 << 3 | static_cast<char>(WireType::bytes);
 constexpr char text_tag = 1 << 3 | static_cast<char>(WireType::bytes);
+constexpr char integer_tag = 3 << 3 | static_cast<char>(WireType::varint);
+constexpr char real_tag = 4 << 3 | static_cast<char>(WireType::fixed64);
 constexpr size_t short_pair_overhead = 6;
 constexpr size_t short_size_max = 0x7f;
 
@@ -36,10 +39,34 @@ bool read_short_pair(std::string_view encoded, KeyValue& pair) {
   return true;
 }
 
+// Returns the size of an encoded text or number. Other values count as too large.
+size_t short_value_size(const AnyValue& value) {
+  if (value.is(AnyKind::text)) return 2 + value.as_text().size();
+  if (value.is(AnyKind::real)) return 1 + sizeof(double);
+  if (value.is(AnyKind::integer))
+    return 1 + protobuf::varint_size(static_cast<uint64_t>(value.as_integer()));
+  return short_size_max;
+}
+
+char* write_short_value(char* at, const AnyValue& value) {
+  if (value.is(AnyKind::text)) {
+    *at++ = text_tag;
+    *at++ = static_cast<char>(value.as_text().size());
+    return ByteWriter::write(at, value.as_text());
+  }
+  if (value.is(AnyKind::integer)) {
+    *at++ = integer_tag;
+    return protobuf::write_varint(at, static_cast<uint64_t>(value.as_integer()));
+  }
+  const double real = value.as_real();
+  *at++ = real_tag;
+  std::memcpy(at, &real, sizeof real);
+  return at + sizeof real;
+}
+
 bool write_short_pair(uint32_t field, const KeyValue& pair, ByteWriter& out) {
-  if (!pair.value.is(AnyKind::text)) return false;
-  const std::string_view text = pair.value.as_text();
-  const size_t size = short_pair_overhead + pair.key.size() + text.size();
+  const size_t value_size = short_value_size(pair.value);
+  const size_t size = 2 + pair.key.size() + 2 + value_size;
   if (size > short_size_max) return false;
   char* at = ByteWriter::write_tag(out.room(8 + size), field, WireType::bytes);
   *at++ = static_cast<char>(size);
@@ -47,10 +74,8 @@ bool write_short_pair(uint32_t field, const KeyValue& pair, ByteWriter& out) {
   *at++ = static_cast<char>(pair.key.size());
   at = ByteWriter::write(at, pair.key);
   *at++ = value_tag;
-  *at++ = static_cast<char>(text.size() + 2);
-  *at++ = text_tag;
-  *at++ = static_cast<char>(text.size());
-  out.advance_to(ByteWriter::write(at, text));
+  *at++ = static_cast<char>(value_size);
+  out.advance_to(write_short_value(at, pair.value));
   return true;
 }
 

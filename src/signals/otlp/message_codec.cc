@@ -216,7 +216,9 @@ struct EncodeField {
   }
   void value(uint32_t field, const char*, const AnyValue& value) const {
     if (value.is(AnyKind::none)) return;
-    out.message_field(field, 0, [&] { encode_any_value(value, out); });
+    // With too little room for its length, a long text would have to be moved.
+    const size_t size_expected = value.is(AnyKind::text) ? value.as_text().size() + 2 : 0;
+    out.message_field(field, size_expected, [&] { encode_any_value(value, out); });
   }
   void attributes(uint32_t field, const char*, const Attributes& attributes) const {
     for (const KeyValue& pair : attributes) encode_key_value_field(field, pair, out);
