@@ -32,18 +32,6 @@ bool has_node(const Node& node, bool (*test)(const Node&)) {
          });
 }
 
-// Returns the nodes that depend on any node in `open`, directly or indirectly.
-std::set<uint32_t> users_of(const Structure& structure, std::vector<uint32_t> open) {
-  std::set<uint32_t> users;
-  while (!open.empty()) {
-    const uint32_t at = open.back();
-    open.pop_back();
-    for (const uint32_t user : structure.graph.dependants(at))
-      if (users.insert(user).second) open.push_back(user);
-  }
-  return users;
-}
-
 // Compares the previous structure with the next one. The data members use the node indices of the
 // next structure.
 class Comparison {
@@ -299,6 +287,17 @@ bool may_lead_to_itself(const Structure& structure, const NodePointer& start) {
 
 }  // namespace
 
+std::set<uint32_t> users_of(const Structure& structure, std::vector<uint32_t> open) {
+  std::set<uint32_t> users;
+  while (!open.empty()) {
+    const uint32_t at = open.back();
+    open.pop_back();
+    for (const uint32_t user : structure.graph.dependants(at))
+      if (users.insert(user).second) open.push_back(user);
+  }
+  return users;
+}
+
 bool may_take_telemetry(const Node& node) {
   const auto* const built_in = dynamic_cast<const ComponentNode*>(&node);
   return built_in != nullptr ? takes_telemetry(built_in->type()) : node.is_component();
@@ -308,6 +307,12 @@ bool is_listening_source(const Node& node) {
   const auto* const built_in = dynamic_cast<const ComponentNode*>(&node);
   return built_in != nullptr && role_of(built_in->type()) == Role::source &&
          listens(built_in->type());
+}
+
+bool has_listening_source(const Structure& structure) {
+  return std::ranges::any_of(structure.members, [](const Member& member) {
+    return has_node(*member.node, is_listening_source);
+  });
 }
 
 bool has_source(const Node& node) {
@@ -341,6 +346,20 @@ void note_evaluation(const Structure& structure, const Member& member, const Out
   } else if (node.used_nodes.get() != nullptr && may_lead_to_itself(structure, member.node)) {
     node.set_left_behind(true);
   }
+}
+
+bool may_reach_server(const Structure& structure, std::vector<uint32_t> nodes) {
+  std::set<uint32_t> reached(nodes.begin(), nodes.end());
+  while (!nodes.empty()) {
+    const uint32_t at = nodes.back();
+    nodes.pop_back();
+    const Node& node = *structure.members[at].node;
+    if (is_export(node) || has_node(node, is_listening_source)) return true;
+    if (is_built_in(node) && may_take_telemetry(node)) continue;
+    for (const uint32_t user : structure.graph.dependants(at))
+      if (reached.insert(user).second) nodes.push_back(user);
+  }
+  return false;
 }
 
 bool needs_update_order(const Structure& structure, std::vector<uint32_t> nodes) {
