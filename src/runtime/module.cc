@@ -6,7 +6,6 @@
 #include "component/load_observer.h"
 #include "component/log_readers.h"
 #include "component/removal_listener.h"
-#include "net/socket/served_ports.h"
 #include "runtime/lifecycle.h"
 #include "runtime/nodes/component_node.h"
 #include "runtime/nodes/node_failure.h"
@@ -258,54 +257,20 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Updat
   co_return diagnostics;
 }
 
-Task<> Module::stop_moving_servers(StructurePointer next, const UpdateOrder* order) {
-  if (order->changing_servers.empty()) co_return;
-  PortForecast forecast(environment_.options);
-  std::map<uint32_t, std::vector<PortForecast::Move>> moves;
-  for (const uint32_t index : order->changing_servers) {
-    const Member& member = next->members[index];
-    auto [file, block, attribute] = member.binding->text.tree();
-    const LoadBudget::Share share = environment_.load_budget.share_for_block(
-        input_bytes(*member.binding, block, attribute), environment_.options.stop);
-    moves[index] = co_await forecast.add(
-        {shared_from_this(), member},
-        {.block = block,
-         .attribute = attribute,
-         .file = std::move(file),
-         .scope = std::make_shared<NodeScope>(member.binding, next->content.variables),
-         .declares = next->declares,
-         .occasion = next->content.occasion,
-         .budget = share.budget});
-  }
-  const auto is_wanted = [&](const std::string& port) { return forecast.is_wanted(port); };
-  std::vector<RunningNode> moving;
-  std::set<std::string> closing;
-  for (auto& [index, of_node] : moves) {
-    const bool has_reason = !forecast.is_complete() || order->users_of_changes.contains(index);
-    for (auto& [source, ports, given_up] : of_node) {
-      // A stop also ends the connections to ports that stay, so it then needs a certain reason.
-      if (!(has_reason && given_up == ports) && std::ranges::none_of(given_up, is_wanted)) continue;
-      closing.merge(ports);
-      moving.push_back(source);
-    }
-  }
-  if (moving.empty()) co_return;
-  // A port that nobody takes over closes at once, or its senders would write into the void.
-  net::KeptPorts& kept = *kept_ports_.emplace_back(std::make_unique<net::KeptPorts>());
-  for (const net::BoundPort& where : net::served_ports()) {
-    const std::string number = where.port.substr(where.port.find(' ') + 1);
-    if (closing.contains(number) && is_wanted(number)) kept.keep(where);
-  }
-  std::vector<uint32_t> own;
-  TaskGroup inner(environment_.options.executor.any());
-  for (const auto& [module, member] : moving) {
-    if (module.get() == this)
-      own.push_back(*structure()->find(*member.node));
-    else
-      inner.spawn(module->stop_for_rebuilding(member.node));
-  }
-  co_await stop_and_discard(structure(), std::move(own));
-  co_await inner.join();
+Task<NodeForecast> Module::add_to(PortForecast* forecast, StructurePointer next, uint32_t index) {
+  const Member& member = next->members[index];
+  auto [file, block, attribute] = member.binding->text.tree();
+  const LoadBudget::Share share = environment_.load_budget.share_for_block(
+      input_bytes(*member.binding, block, attribute), environment_.options.stop);
+  co_return co_await forecast->add(
+      {shared_from_this(), member},
+      {.block = block,
+       .attribute = attribute,
+       .file = std::move(file),
+       .scope = std::make_shared<NodeScope>(member.binding, next->content.variables),
+       .declares = next->declares,
+       .occasion = next->content.occasion,
+       .budget = share.budget});
 }
 
 // Evaluates one node. It must not be called concurrently for the same node.

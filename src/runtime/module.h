@@ -40,7 +40,9 @@ struct TraceContext;
 
 namespace alloy::runtime {
 
+class PortForecast;
 class SingletonElection;
+struct NodeForecast;
 struct UpdateOrder;
 
 struct ModuleOptions {
@@ -161,6 +163,8 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   Task<> start_new();
   Task<> stop_leaving_sources(const UpdateOrder* order);
   Task<> stop_moving_servers(StructurePointer next, const UpdateOrder* order);
+  Task<std::set<uint32_t>> find_redirected(StructurePointer next, const UpdateOrder* order);
+  Task<NodeForecast> add_to(PortForecast* forecast, StructurePointer next, uint32_t index);
   Task<> stop_senders_of(StructurePointer next, NodePointer module);
   Task<> stop_keeping_ports(std::vector<uint32_t> sources);
   Task<> stop_pipelines(std::vector<uint32_t> indices);

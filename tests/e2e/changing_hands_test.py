@@ -310,6 +310,16 @@ class ChangingHands(Story):
         client.sendall(b"<14>1 - h a - - - after\n")
         eventually(lambda: not self.sink.missing(["after"]))
 
+    def test_a_source_leaves_one_of_its_ports_before_its_writer_gets_another_backend(self):
+        other, staying = self.enter(LogSink()), free_port()
+        source = 'loki.source.syslog "in" {\nlistener { address = "127.0.0.1:%d" }\nlistener { address = "127.0.0.1:%d" }\nforward_to = [' + OUT + "]\n}\n"
+        self.start(self.out + source % (staying, self.port))
+        eventually(lambda: is_open(self.port))
+        with self.committing(writer([other.url]) + AFTER_WRITER + source % (staying, free_port())):
+            self.assertFalse(is_open(self.port))
+            self.connect(staying, "<14>1 - h a - - - meanwhile\n")
+        eventually(lambda: not other.missing(["meanwhile"]))
+
     def test_a_receiver_takes_the_port_that_another_leaves_and_says_when_it_gets_none(self):
         receiver = ('otelcol.receiver.otlp "%s" {\nhttp { endpoint = "127.0.0.1:%d" }\noutput { logs = [otelcol.exporter.nop.n.input] }\n}\n')
         nop, port, taken = 'otelcol.exporter.nop "n" { }\n', free_port(), free_port()

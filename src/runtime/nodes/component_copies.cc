@@ -15,7 +15,37 @@ bool only_reads_text(const ComponentType& type) {
          type.exports->fields.front().type->kind == MemberKind::optional_secret;
 }
 
+bool equal_but_for_amounts(const MemberType& type, const void* left, const void* right);
+
+bool equal_but_for_amounts(const Schema& schema, const void* left, const void* right) {
+  return std::ranges::all_of(schema.fields, [&](const Field& field) {
+    return equal_but_for_amounts(*field.type, field.member_of(left), field.member_of(right));
+  });
+}
+
+bool equal_but_for_amounts(const MemberType& type, const void* left, const void* right) {
+  const MemberKind kind = type.kind == MemberKind::optional ? type.element->kind : type.kind;
+  if (kind == MemberKind::duration || kind == MemberKind::byte_size) return true;
+  if (type.kind == MemberKind::structure) return equal_but_for_amounts(type.schema(), left, right);
+  void* const a = const_cast<void*>(left);
+  void* const b = const_cast<void*>(right);
+  if (type.kind == MemberKind::optional && type.optional->get(a) && type.optional->get(b))
+    return equal_but_for_amounts(*type.element, type.optional->get(a), type.optional->get(b));
+  if (type.kind != MemberKind::list || type.list->size(a) != type.list->size(b))
+    return equal_members(type, left, right);
+  for (size_t i = 0; i < type.list->size(a); ++i)
+    if (!equal_but_for_amounts(*type.element, type.list->element(a, i), type.list->element(b, i)))
+      return false;
+  return true;
+}
+
 }  // namespace
+
+bool ComponentNode::differs_only_in_amounts(const ComponentNode& copy) const {
+  const MutexPairLock locks(mutex_, copy.mutex_);
+  return arguments_ != nullptr && copy.arguments_ != nullptr &&
+         equal_but_for_amounts(*type_.arguments, arguments_.get(), copy.arguments_.get());
+}
 
 Outcome ComponentNode::forecast(Arguments arguments) {
   const auto* const running =

@@ -31,6 +31,9 @@ class ComponentNode final : public Node, private SingletonHost {
   bool is_half_moved() const { return is_half_moved_; }
   // Returns the numbers of the ports that the component's arguments name.
   std::set<std::string> ports() const;
+  // Tells whether the copy has the same arguments, apart from durations and sizes in bytes. These
+  // choose no destination.
+  bool differs_only_in_amounts(const ComponentNode& copy) const;
   // Notes the guards with which the component runs, or would run if it were switched on.
   void note_guards(const BlockContext& context);
   // See text_offers.h.

@@ -73,7 +73,7 @@ PortForecast::PortForecast(const ControllerOptions& running)
   environment_.load_budget.begin_load();
 }
 
-Task<std::vector<PortForecast::Move>> PortForecast::add(RunningNode node, BlockContext context) {
+Task<NodeForecast> PortForecast::add(RunningNode node, BlockContext context) {
   const RunningNodes before = with_inner_nodes(node);
   const NodePointer copy = make_node_like(*node.member.node, {environment_, node.module->id(), {}});
   context.scope = std::make_shared<ForecastScope>(context.scope, values_);
@@ -87,17 +87,22 @@ Task<std::vector<PortForecast::Move>> PortForecast::add(RunningNode node, BlockC
 
   const RunningNodes after = with_inner_nodes({node.module, {copy, nullptr}});
   for (const auto& [id, each] : after) wanted_.merge(ports_of_source(each));
-  std::vector<Move> moves;
+  NodeForecast found{.moves = {}, .may_redirect = !outcome};
   for (const auto& [id, each] : before) {
     const auto next = after.find(id);
     const bool stays = next != after.end();
+    if (const auto* const running = find_node<ComponentNode>(before, id);
+        running != nullptr && may_take_telemetry(*running)) {
+      const auto* const changed = find_node<ComponentNode>(after, id);
+      found.may_redirect |= changed == nullptr || !running->differs_only_in_amounts(*changed);
+    }
     if (stays ? next->second.member.node->failure.get() != nullptr : !outcome) continue;
-    Move move{each, ports_of_source(each), ports_of_source(each)};
+    NodeForecast::Move move{each, ports_of_source(each), ports_of_source(each)};
     if (stays)
       for (const std::string& port : ports_of_source(next->second)) move.given_up.erase(port);
-    if (!move.given_up.empty()) moves.push_back(std::move(move));
+    if (!move.given_up.empty()) found.moves.push_back(std::move(move));
   }
-  co_return moves;
+  co_return found;
 }
 
 }  // namespace alloy::runtime

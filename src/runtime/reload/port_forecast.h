@@ -11,20 +11,25 @@
 
 namespace alloy::runtime {
 
-class PortForecast {
- public:
-  using Values = std::map<const Node*, Value>;
+struct NodeForecast {
   struct Move {
     RunningNode source;
     std::set<std::string> ports;     // The numbers of the ports that it has now.
     std::set<std::string> given_up;  // It is never empty.
   };
+  std::vector<Move> moves;    // These sources give up ports.
+  bool may_redirect = false;  // The data that the node takes may reach another destination.
+};
+
+class PortForecast {
+ public:
+  using Values = std::map<const Node*, Value>;
 
   explicit PortForecast(const ControllerOptions& running);
 
-  // Returns the sources that give up ports if the node, which may be a module, gets this block.
+  // Tells what happens if the node, which may be a module, gets this block.
   // Nodes that are added later see its new value.
-  Task<std::vector<Move>> add(RunningNode node, BlockContext context);
+  Task<NodeForecast> add(RunningNode node, BlockContext context);
   // Tells whether a source among the added nodes will listen there.
   bool is_wanted(const std::string& port) const { return wanted_.contains(port); }
   // Tells whether all blocks could be evaluated. The others may want any port.

@@ -1,0 +1,67 @@
+// Stops the sources that give up ports, before their pipelines change.
+#include "net/socket/served_ports.h"
+#include "runtime/module.h"
+#include "runtime/reload/port_forecast.h"
+#include "runtime/reload/update_order.h"
+
+namespace alloy::runtime {
+
+Task<> Module::stop_moving_servers(StructurePointer next, const UpdateOrder* order) {
+  if (order->changing_servers.empty()) co_return;
+  PortForecast forecast(environment_.options);
+  std::map<uint32_t, std::vector<NodeForecast::Move>> moves;
+  for (const uint32_t index : order->changing_servers)
+    moves[index] = (co_await add_to(&forecast, next, index)).moves;
+  const auto is_wanted = [&](const std::string& port) { return forecast.is_wanted(port); };
+  std::optional<std::set<uint32_t>> redirected;
+  std::vector<RunningNode> moving;
+  std::set<std::string> closing;
+  for (auto& [index, of_node] : moves) {
+    const bool meets_change = order->users_of_changes.contains(index);
+    for (auto& [source, ports, given_up] : of_node) {
+      bool stops = std::ranges::any_of(given_up, is_wanted);
+      if (given_up == ports) {
+        stops |= meets_change || !forecast.is_complete();
+      } else if (!stops && meets_change) {
+        // A stop also ends the connections to ports that stay, so not every change is a reason.
+        if (!redirected) redirected = co_await find_redirected(next, order);
+        stops = redirected->contains(index);
+      }
+      if (!stops) continue;
+      closing.merge(ports);
+      moving.push_back(source);
+    }
+  }
+  if (moving.empty()) co_return;
+  // A port that nobody takes over closes at once, or its senders would write into the void.
+  net::KeptPorts& kept = *kept_ports_.emplace_back(std::make_unique<net::KeptPorts>());
+  for (const net::BoundPort& where : net::served_ports()) {
+    const std::string number = where.port.substr(where.port.find(' ') + 1);
+    if (closing.contains(number) && is_wanted(number)) kept.keep(where);
+  }
+  std::vector<uint32_t> own;
+  TaskGroup inner(environment_.options.executor.any());
+  for (const auto& [module, member] : moving) {
+    if (module.get() == this)
+      own.push_back(*structure()->find(*member.node));
+    else
+      inner.spawn(module->stop_for_rebuilding(member.node));
+  }
+  co_await stop_and_discard(structure(), std::move(own));
+  co_await inner.join();
+}
+
+// Returns the nodes whose data may be about to reach another destination.
+Task<std::set<uint32_t>> Module::find_redirected(StructurePointer next, const UpdateOrder* order) {
+  PortForecast forecast(environment_.options);
+  std::vector<uint32_t> redirecting;
+  for (const uint32_t index : next->order) {
+    const Node& node = *next->members[index].node;
+    if (!order->changes[index] || !(may_take_telemetry(node) || node.kind() == Node::Kind::local))
+      continue;
+    if ((co_await add_to(&forecast, next, index)).may_redirect) redirecting.push_back(index);
+  }
+  co_return users_of(*next, std::move(redirecting));
+}
+
+}  // namespace alloy::runtime
