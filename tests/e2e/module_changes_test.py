@@ -153,6 +153,36 @@ class Changes(Story):
         self.files(token="second")
         eventually(lambda: self.runs_with("discovery.relabel.r", "second"), what="the new token")
 
+    def refuse_text_that_also_reaches(self, user, first, second):
+        config = (self.files(text=json.dumps({"pattern": "first", "other": first})) + user + "locals { all = encoding.from_json(local.file.text.content) }\n"
+                  + self.relabel("easy", "locals.all.pattern") + self.relabel("strict", '"a"', "locals.all.pattern"))
+        self.alloy = self.enter(Alloy(self.folder, config, [*KEEP, "--stability.level=experimental"]))
+        self.files(text=json.dumps({"pattern": "(", "other": second}))
+        eventually(self.concerns, what="the failure")
+        self.assertEqual(list(self.concerns()), ["local.file.text"])
+        self.assertTrue(self.runs_with("discovery.relabel.easy", "first"))
+        self.files(text=json.dumps({"pattern": "mended", "other": second}))
+        eventually(lambda: self.runs_with("discovery.relabel.easy", "mended"), what="the mended text")
+
+    def test_a_text_that_reaches_an_import_is_refused_for_a_failure_that_no_module_can_mend(self):
+        self.refuse_text_that_also_reaches('import.string "lib" { content = locals.all.other }\n' + USER, module("first"), module("second"))
+
+    def test_a_text_that_changes_a_reader_is_refused_for_a_failure_that_no_content_can_mend(self):
+        self.files(a="", b="")
+        self.refuse_text_that_also_reaches('local.file "next" { filename = locals.all.other }\n', f"{self.folder}/a", f"{self.folder}/b")
+
+    def test_a_text_that_changes_the_credentials_of_an_exporter_is_refused(self):
+        self.refuse_text_that_also_reaches('otelcol.auth.bearer "a" { token = locals.all.other }\notelcol.exporter.otlphttp "e" {\n'
+                                           f'client {{\nendpoint = "http://127.0.0.1:{free_port()}"\nauth = otelcol.auth.bearer.a.handler\n}}\n}}\n', "a", "b")
+
+    def test_a_text_comes_with_the_reader_whose_next_content_it_needs(self):
+        self.files(first='{"first": "a"}', second='{"second": "b"}')
+        config = (f'local.file "next" {{ filename = "{self.folder}/" + local.file.text.content }}\n'
+                  + self.relabel("r", "encoding.from_json(local.file.next.content)[convert.nonsensitive(local.file.text.content)]"))
+        self.alloy = self.enter(Alloy(self.folder, self.files(text="first") + config, KEEP))
+        self.files(text="second")
+        eventually(lambda: self.runs_with("discovery.relabel.r", "b"), what="the pair")
+
     def test_an_emptied_password_is_revoked(self):
         config = self.files(password="secret") + self.relabel("fails", '"a"', 'local.file.password.content + "*"') + """
             http {

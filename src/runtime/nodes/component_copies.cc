@@ -139,7 +139,7 @@ Task<Outcome> ComponentNode::prepare(Arguments arguments, Arguments running_argu
     co_return Outcome();
   // The outage of a server that a token is used for must not keep the token from its other users.
   if (preparation.tries_only_texts() && running_arguments && exports_only_texts(type_)) {
-    preparation.must_pass_texts = true;
+    preparation.changed_readers.insert(global_id);
     co_return Outcome();
   }
   preparation.note_emptied_guard(*type_.arguments, running_arguments.get(), arguments.get());

@@ -93,16 +93,6 @@ std::set<std::string> failed_ids_of(const RunningNodes& nodes) {
   return ids;
 }
 
-// Adds the ids of the enclosing modules, because a module only notices the failure of one of its
-// nodes when it is loaded.
-std::set<std::string> with_their_modules(std::set<std::string> ids) {
-  for (const std::string& id : std::set(ids)) {
-    for (size_t end = 0; (end = id.find('/', end + 1)) != std::string::npos;)
-      ids.insert(id.substr(0, end));
-  }
-  return ids;
-}
-
 // If no copy has failed, only a port that is in use can still refuse the load.
 std::set<std::string> suspected_texts(const RunningNodes& copies, const Preparation& preparation) {
   std::set<std::string> failing = failed_ids_of(copies);
@@ -110,9 +100,14 @@ std::set<std::string> suspected_texts(const RunningNodes& copies, const Preparat
   if (failing.empty())
     for (const Preparation::PortWish& wish : preparation.port_wishes)
       failing.insert(wish.component);
-  auto suspects = preparation.texts_used_by(with_their_modules(std::move(failing)), copies);
-  if (preparation.passes_new_texts(copies))
-    std::erase_if(suspects, [&](const auto& id) { return !preparation.texts.at(id).is_refused; });
+  auto suspects = preparation.texts_used_by(with_their_modules(failing), copies);
+  if (!preparation.tries_only_texts()) return suspects;
+  if (preparation.may_revoke_password(copies)) failing.clear();
+  const auto certain = preparation.texts_used_by(
+      with_their_modules(preparation.certain_failures(std::move(failing), copies)), copies);
+  std::erase_if(suspects, [&](const std::string& id) {
+    return !preparation.texts.at(id).is_refused && !certain.contains(id);
+  });
   return suspects;
 }
 

@@ -1,5 +1,6 @@
 #include "runtime/reload/preparation.h"
 
+#include "component/role.h"
 #include "runtime/imports/import_node.h"
 #include "runtime/module.h"
 #include "runtime/nodes/component_node.h"
@@ -58,6 +59,23 @@ bool uses_same_values(const Binding& running, const Binding& copy) {
                             [](const Value& a, const Value& b) { return equal(a, b); });
 }
 
+bool waits_for_another(const RunningNode& copy) {
+  const auto failure = copy.member.node->failure.get();
+  return failure != nullptr && failure->cause != failure->health.message;
+}
+
+// Tells whether no server can get the handler of this authenticator.
+bool is_only_used_for_sending(const RunningNode& authenticator) {
+  const StructurePointer structure = authenticator.module->structure();
+  const uint32_t index = *structure->find(*authenticator.member.node);
+  return std::ranges::all_of(structure->graph.dependants(index), [&](uint32_t user) {
+    const auto* const built_in =
+        dynamic_cast<const ComponentNode*>(structure->members[user].node.get());
+    return built_in != nullptr && role_of(built_in->type()) == Role::destination &&
+           !listens(built_in->type());
+  });
+}
+
 }  // namespace
 
 ControllerOptions options_for_copies(const ControllerOptions& running, Executor& executor,
@@ -97,6 +115,14 @@ RunningNodes nodes_of(const std::shared_ptr<Module>& root) {
       nodes.merge(nodes_of(import->imported()));
   }
   return nodes;
+}
+
+std::set<std::string> with_their_modules(std::set<std::string> ids) {
+  for (const std::string& id : std::set(ids)) {
+    for (size_t end = 0; (end = id.find('/', end + 1)) != std::string::npos;)
+      ids.insert(id.substr(0, end));
+  }
+  return ids;
 }
 
 // A node with a loaded module is never excused: its failure comes from a node inside the module,
@@ -141,8 +167,8 @@ void Preparation::note_added_and_removed(const RunningNodes& copies) {
   }
 }
 
-std::set<std::string> Preparation::texts_used_by(std::set<std::string> ids,
-                                                 const RunningNodes& copies) const {
+std::set<std::string> Preparation::with_used_values(std::set<std::string> ids,
+                                                    const RunningNodes& copies) const {
   std::vector<std::string> open(ids.begin(), ids.end());
   while (!open.empty()) {
     const auto user = copies.find(open.back());
@@ -157,28 +183,54 @@ std::set<std::string> Preparation::texts_used_by(std::set<std::string> ids,
         if (inner.starts_with(id + "/")) ids.insert(inner);
     }
   }
+  return ids;
+}
+
+std::set<std::string> Preparation::texts_used_by(std::set<std::string> ids,
+                                                 const RunningNodes& copies) const {
+  ids = with_used_values(std::move(ids), copies);
   std::erase_if(ids, [&](const std::string& id) { return !texts.contains(id); });
   return ids;
 }
 
 void Preparation::note_emptied_guard(const Schema& schema, const void* before, const void* after) {
-  must_pass_texts |= tries_only_texts() && before != nullptr && check_guards(schema, before) &&
-                     !check_guards(schema, after);
+  has_emptied_guard |= tries_only_texts() && before != nullptr && check_guards(schema, before) &&
+                       !check_guards(schema, after);
 }
 
-bool Preparation::passes_new_texts(const RunningNodes& copies) const {
-  if (must_pass_texts || !tries_only_texts()) return must_pass_texts;
+bool Preparation::may_revoke_password(const RunningNodes& copies) const {
+  return has_emptied_guard || std::ranges::any_of(copies, [&](const auto& each) {
+           const auto& [id, copy] = each;
+           const auto* const component = find_running<ComponentNode>(id);
+           return component != nullptr && component->is_authenticator() && !keeps(id) &&
+                  !waits_for_another(copy) && !is_only_used_for_sending(copy);
+         });
+}
+
+std::set<std::string> Preparation::certain_failures(std::set<std::string> failing,
+                                                    const RunningNodes& copies) const {
   std::set<std::string> imports;
-  for (const auto& [id, copy] : copies) {
-    const auto* const component = find_running<ComponentNode>(id);
-    const auto failure = copy.member.node->failure.get();
-    const bool is_waiting = failure != nullptr && failure->cause != failure->health.message;
-    if (component != nullptr && component->is_authenticator() && !keeps(id) && !is_waiting)
-      return true;
+  for (const auto& [id, copy] : copies)
     if (find_running<ImportNode>(id) != nullptr) imports.insert(id);
+  const auto is_new = [&](const std::string& id) { return !texts.at(id).is_refused; };
+  std::set<std::string> unknown = with_their_modules(changed_readers);
+  // Any custom component may come from such an import, or contain one that does.
+  if (std::ranges::any_of(texts_used_by(imports, copies), is_new)) {
+    unknown.merge(imports);
+    for (const auto& [id, copy] : copies)
+      if (copy.member.node->is_component() && find_node<ComponentNode>(copies, id) == nullptr)
+        unknown.insert(id);
   }
-  return std::ranges::any_of(texts_used_by(std::move(imports), copies),
-                             [&](const std::string& id) { return !texts.at(id).is_refused; });
+  if (unknown.empty()) return failing;
+  std::erase_if(failing, [&](const std::string& id) {
+    const auto copy = copies.find(id);
+    // A copy without a failure lacks a port, which any other may be about to give up.
+    return copy == copies.end() || copy->second.member.node->failure.get() == nullptr ||
+           waits_for_another(copy->second) ||
+           std::ranges::any_of(with_used_values(with_their_modules({id}), copies),
+                               [&](const std::string& used) { return unknown.contains(used); });
+  });
+  return failing;
 }
 
 bool Preparation::keeps(const std::string& global_id) const {

@@ -33,6 +33,10 @@ Kind* find_node(const RunningNodes& nodes, const std::string& global_id) {
 // and haven't failed.
 RunningNodes nodes_of(const std::shared_ptr<Module>& root);
 
+// Adds the ids of the enclosing modules, because a module only notices the failure of one of its
+// nodes when it is loaded.
+std::set<std::string> with_their_modules(std::set<std::string> ids);
+
 // Returns the options of a graph that is only tried, and logs nothing.
 ControllerOptions options_for_copies(const ControllerOptions& running, Executor& executor,
                                      const Services& services);
@@ -65,8 +69,9 @@ struct Preparation {
   PreparedNodes readers = {};       // See ComponentNode::prepare_reader().
   InheritedExports inherited = {};  // See ComponentNode::inherit_exports().
   bool lacks_exports = false;  // A new component only exports once it runs, as a discovery does.
-  // The new texts revoke a password, or bring content that the trial doesn't know.
-  bool must_pass_texts = false;
+  bool has_emptied_guard = false;
+  // The new texts change these, whose next content the trial doesn't know.
+  std::set<std::string> changed_readers = {};
   ReloadEffects effects = {};
   std::set<std::string> excused = {};
   ModuleContents modules = {};
@@ -89,13 +94,19 @@ struct Preparation {
                const void* after);
   // Completes the effects, once all copies are evaluated.
   void note_added_and_removed(const RunningNodes& copies);
-  // Returns the ids of the `texts` that reach these copies, directly or through other values.
+  // Adds the ids of the nodes whose values reach these copies, directly or through other values.
+  std::set<std::string> with_used_values(std::set<std::string> ids,
+                                         const RunningNodes& copies) const;
+  // Returns only the `texts` among them.
   std::set<std::string> texts_used_by(std::set<std::string> ids, const RunningNodes& copies) const;
   bool tries_only_texts() const { return offered_modules == OfferedModules::none; }
   // Emptying its file revokes a password, which a refusal would leave valid. `before` may be null.
   void note_emptied_guard(const Schema& schema, const void* before, const void* after);
   // Tells whether the texts that haven't been refused yet must pass, even if a copy has failed.
-  bool passes_new_texts(const RunningNodes& copies) const;
+  bool may_revoke_password(const RunningNodes& copies) const;
+  // Leaves out the failures that the unknown next content of a reader or an import might mend.
+  std::set<std::string> certain_failures(std::set<std::string> failing,
+                                         const RunningNodes& copies) const;
   bool keeps(const std::string& global_id) const;
   // Collects the errors, queue readers and refused ports from building a trial copy. Fails on any
   // error other than a port that is in use.
