@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/cut_at_character.h"
 #include "base/formats/unicode.h"
 #include "base/protobuf.h"
 #include "components/otelcol/exporter/datadog/span_names.h"
@@ -18,6 +19,8 @@ namespace alloy::otelcol::exporter_datadog {
 namespace {
 
 using otlp::AnyKind;
+
+constexpr size_t service_length_max = 100;
 
 std::string json_attributes(const otlp::Attributes& attributes) {
   std::string json;
@@ -154,11 +157,26 @@ std::string normalized_tag(std::string_view text, size_t length_max) {
   return tag;
 }
 
+otlp::Attributes with_short_names(const otlp::Attributes& resource, Scratch& scratch) {
+  otlp::Attributes shortened;
+  for (otlp::KeyValue pair : resource) {
+    if (meta_name(pair.key).empty()) {
+      const std::string text = pair.value.to_text();
+      const std::string kept = pair.key == "service.name"
+                                   ? normalized_tag(text, service_length_max)
+                                   : std::string(cut_at_character(text, resource_length_max));
+      pair.value = otlp::AnyValue::text(scratch.keep(std::string_view(kept)));
+    }
+    shortened.push_back(scratch, pair);
+  }
+  return shortened;
+}
+
 DatadogSpan datadog_span(const otlp::Span& span, const otlp::Attributes& resource,
                          const otlp::Scope& scope, const TraceArguments& arguments) {
   const SpanLookup lookup(span, resource);
   DatadogSpan made;
-  made.service = normalized_tag(lookup.get({"service.name"}), 100);
+  made.service = normalized_tag(lookup.get({"service.name"}), service_length_max);
   if (made.service.empty()) made.service = "otlpresourcenoservicename";
   made.name = operation_name(lookup, scope, arguments);
   made.resource = resource_name(lookup, arguments);

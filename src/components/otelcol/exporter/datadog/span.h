@@ -33,7 +33,7 @@ struct DatadogSpan {
     return found == meta.end() ? std::string() : found->second;
   }
   size_t bytes() const {
-    size_t sum = sizeof *this + service.size() + name.size() + resource.size();
+    size_t sum = sizeof *this + service.size() + name.size() + resource.size() + type.size();
     for (const auto& [key, value] : meta) sum += 2 * sizeof key + key.size() + value.size();
     for (const auto& [key, value] : metrics) sum += 2 * sizeof key + key.size();
     return sum;
@@ -41,6 +41,10 @@ struct DatadogSpan {
   // datadog.trace.Span
   std::string message() const;
 };
+
+// Returns the resource for datadog_span(). The names that each span takes from it are cut once, so
+// that no span has to read more of them than it keeps.
+otlp::Attributes with_short_names(const otlp::Attributes& resource, Scratch& scratch);
 
 // Spans are only marked as entry points if their kind requires it.
 DatadogSpan datadog_span(const otlp::Span& span, const otlp::Attributes& resource,

@@ -14,7 +14,6 @@ namespace {
 
 constexpr uint32_t kind_server = 2;
 constexpr uint32_t kind_client = 3;
-constexpr size_t resource_length_max = 5000;
 
 std::string joined(std::string first, const std::string& second) {
   return second.empty() ? std::move(first) : std::move(first) + " " + second;

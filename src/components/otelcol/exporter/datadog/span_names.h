@@ -8,6 +8,8 @@
 
 namespace alloy::otelcol::exporter_datadog {
 
+inline constexpr size_t resource_length_max = 5000;
+
 // Looks at the span first, then at what it belongs to.
 class SpanLookup {
  public:

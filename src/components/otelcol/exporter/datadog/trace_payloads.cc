@@ -88,6 +88,7 @@ class TraceWriter {
   const TraceContext& context_;
   OutputBudget& budget_;
   std::vector<std::shared_ptr<const RE2>> ignored_;
+  Scratch names_;
   Statistics statistics_;
   std::vector<Payload> payloads_;
 };
@@ -119,7 +120,9 @@ std::vector<TraceWriter::Chunk> TraceWriter::write_chunks(Trace& trace) {
 }
 
 void TraceWriter::add(const otlp::ResourceItems<otlp::Span>& resource_spans) {
-  const otlp::Attributes& resource = resource_spans.resource.read().attributes;
+  names_.reset();
+  const otlp::Attributes resource =
+      with_short_names(resource_spans.resource.read().attributes, names_);
   std::map<uint64_t, Trace> traces;
   for (const auto& scope_spans : resource_spans.scopes) {
     for (const auto& span : scope_spans.read().items) {
