@@ -29,7 +29,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto content = message_reader_of(signal, encoding).value()(message, 5, encoded);
   if (!content) return 0;
   ASSERT(otlp::check_and_count(signal, encoded) == content->items);
-  add_to_resources(signal, {{"kafka.header.a", "b"}}, encoded);
+  (void)add_to_resources(signal, {{"kafka.header.a", "b"}}, encoded);
   ASSERT(otlp::check_and_count(signal, encoded) == content->items);
   return 0;
 }

@@ -33,6 +33,8 @@ class Gatherer {
   virtual void forget(const Partition& partition) = 0;
   // Returns the number of items in the current batch.
   virtual size_t items() const = 0;
+  // Returns the memory of the current batch, if it can be far more than the values of its messages.
+  virtual size_t bytes() const { return 0; }
   // Delivers the current batch and waits until it is durable. A new batch must begin before the
   // first suspension. An error means that a stop was requested.
   virtual Task<Result<>> deliver(StopToken stop) = 0;

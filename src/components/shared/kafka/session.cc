@@ -93,7 +93,8 @@ Task<> Session::follow_topics(StopToken stop) {
 }
 
 bool Session::is_full() const {
-  return gatherer_->items() >= pending_items_max || bytes_ >= pending_bytes_max;
+  return gatherer_->items() >= pending_items_max ||
+         std::max(bytes_, gatherer_->bytes()) >= pending_bytes_max;
 }
 
 Task<> Session::poll(StopToken stop) {

@@ -237,9 +237,12 @@ Result<KafkaMessages> make_messages(const ExportRequest& request, const MessageS
     }
   }
   MessageSettings effective = settings;
-  Place usual = {settings.topic, metadata_of(request, settings.key_from_metadata_key)};
-  if (std::string topic = metadata_of(request, settings.topic_from_metadata_key); !topic.empty()) {
-    usual.first = std::move(topic);
+  // The sender's key is added last, or it would be copied and compared for each item.
+  const std::string key = metadata_of(request, settings.key_from_metadata_key);
+  Place usual = {settings.topic, ""};
+  if (const std::string topic = metadata_of(request, settings.topic_from_metadata_key);
+      !topic.empty()) {
+    usual.first = topic.substr(0, topic_bytes_max + 1);
     effective.topic_from_attribute.clear();
   }
   ExportRequest fitting = request;
@@ -251,10 +254,14 @@ Result<KafkaMessages> make_messages(const ExportRequest& request, const MessageS
   }
   OutputList<KafkaMessage> messages(budget);
   for (auto& [place, encoded] : parts_of(fitting, usual, effective)) {
+    if (!key.empty()) place.second = key;
     TRY(add_messages(request.signal, settings.encoding, place, std::move(encoded), messages));
     if (budget.is_exceeded()) break;
   }
   made.messages = messages.take();
+  // The library copies the headers into each message. The caller asks the budget.
+  for (const auto& [name, value] : made.headers)
+    (void)budget.take((sizeof name + name.size() + value.size()) * made.messages.size());
   return made;
 }
 

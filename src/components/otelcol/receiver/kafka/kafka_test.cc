@@ -420,7 +420,8 @@ TEST_CASE("headers become attributes of each resource") {
   const auto read = receiver_kafka::message_reader_of(Signal::logs, "text").value();
   std::string telemetry;
   REQUIRE(read("a", 5, telemetry));
-  receiver_kafka::add_to_resources(Signal::logs, {{"kafka.header.tenant", "t"}}, telemetry);
+  REQUIRE(
+      receiver_kafka::add_to_resources(Signal::logs, {{"kafka.header.tenant", "t"}}, telemetry));
   std::string json;
   wire::append_otlp_json(Signal::logs, telemetry, json);
   CHECK(json.contains(

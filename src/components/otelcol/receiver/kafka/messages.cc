@@ -14,6 +14,7 @@
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "components/shared/file_tail/decoding/text_encoding.h"
 #include "ottl/json_text.h"
+#include "signals/otlp/request_budget.h"
 #include "wire/otlp_json.h"
 
 namespace alloy::otelcol::receiver_kafka {
@@ -158,17 +159,20 @@ Result<MessageReader> logs_reader_of(const std::string& encoding,
 }
 
 template <class Item>
-void add_to_each(const TextPairs& attributes, std::string& encoded) {
+Result<> add_to_each(const TextPairs& attributes, std::string& encoded) {
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<Item>> telemetry(encoded, scratch);
+  otlp::RequestBudget budget(encoded.size());
   for (const auto& resource : telemetry.read().resources) {
     for (const auto& [name, value] : attributes) {
+      if (!budget.add_written(name.size() + value.size())) return budget.check();
       put(scratch, resource.edit().resource.edit().attributes, name, AnyValue::text(value));
     }
   }
   std::string changed;
   telemetry.append_to(changed);
   encoded = std::move(changed);
+  return {};
 }
 
 }  // namespace
@@ -197,11 +201,11 @@ Result<MessageReader> message_reader_of(Signal signal, const std::string& encodi
               ErrorKind::invalid);
 }
 
-void add_to_resources(Signal signal, const TextPairs& attributes, std::string& encoded) {
-  if (attributes.empty()) return;
-  if (signal == Signal::traces) add_to_each<otlp::Span>(attributes, encoded);
-  if (signal == Signal::metrics) add_to_each<otlp::Metric>(attributes, encoded);
-  if (signal == Signal::logs) add_to_each<otlp::LogRecord>(attributes, encoded);
+Result<> add_to_resources(Signal signal, const TextPairs& attributes, std::string& encoded) {
+  if (attributes.empty()) return {};
+  if (signal == Signal::traces) return add_to_each<otlp::Span>(attributes, encoded);
+  if (signal == Signal::metrics) return add_to_each<otlp::Metric>(attributes, encoded);
+  return add_to_each<otlp::LogRecord>(attributes, encoded);
 }
 
 }  // namespace alloy::otelcol::receiver_kafka

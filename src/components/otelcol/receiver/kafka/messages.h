@@ -30,8 +30,8 @@ using MessageReader = std::function<Result<MessageContent>(std::string_view mess
 Result<MessageReader> message_reader_of(otlp::Signal signal, const std::string& encoding,
                                         const std::string& program_version = "");
 
-// Puts attributes on each resource.
+// Puts attributes on each resource. Fails if their copies exceed the budget of a request.
 using TextPairs = std::vector<std::pair<std::string, std::string>>;
-void add_to_resources(otlp::Signal signal, const TextPairs& attributes, std::string& encoded);
+Result<> add_to_resources(otlp::Signal signal, const TextPairs& attributes, std::string& encoded);
 
 }  // namespace alloy::otelcol::receiver_kafka

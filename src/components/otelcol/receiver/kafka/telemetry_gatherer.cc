@@ -49,17 +49,25 @@ std::shared_ptr<const otlp::ClientContext> context_of(const kafka::Message& mess
               {"kafka.partition", {std::to_string(message.partition)}},
               {"kafka.offset", {std::to_string(message.offset)}}};
   if (message.details == nullptr) return context;
-  for (const auto& [name, value] : message.details->headers()) {
-    const std::string key = to_lower(name);
-    const auto known =
-        std::ranges::find(metadata, key, [](const auto& each) { return each.first; });
-    if (known == metadata.end()) {
-      metadata.push_back({key, {std::string(value)}});
-    } else {
-      known->second.emplace_back(value);
-    }
+  const auto headers = message.details->headers();
+  if (headers.empty()) return context;
+  std::map<std::string, size_t> places;
+  for (size_t i = 0; i < metadata.size(); ++i) places.emplace(metadata[i].first, i);
+  for (const auto& [name, value] : headers) {
+    const auto [place, is_new] = places.try_emplace(to_lower(name), metadata.size());
+    if (is_new) metadata.push_back({place->first, {}});
+    metadata[place->second].second.emplace_back(value);
   }
   return context;
+}
+
+size_t bytes_of(const otlp::ClientContext& context) {
+  size_t bytes = 0;
+  for (const auto& [name, values] : context.metadata) {
+    bytes += sizeof name + name.size();
+    for (const std::string& value : values) bytes += sizeof value + value.size();
+  }
+  return bytes;
 }
 
 }  // namespace
@@ -151,7 +159,7 @@ Result<MessageContent> TelemetryGatherer::read(const kafka::Message& message, ui
     if (found == headers.end()) continue;
     attributes.emplace_back("kafka.header." + wanted, valid_utf8(found->second));
   }
-  add_to_resources(settings_.signal, attributes, own);
+  TRY(add_to_resources(settings_.signal, attributes, own));
   encoded += own;
   return content;
 }
@@ -227,7 +235,9 @@ bool TelemetryGatherer::add(const kafka::Message& message) {
                         .client = are_joined_ ? nullptr : context_of(message)});
   }
   Item& item = growing_.back();
+  const size_t bytes_before = item.encoded->size();
   const auto content = read(message, now, *item.encoded);  // Which joins it with those before.
+  bytes_ += item.encoded->size() - bytes_before + (item.client ? bytes_of(*item.client) : 0);
   if (!content) {
     note_unreadable(message, content.error().message(), 1);
     if (is_next) {
@@ -250,12 +260,13 @@ void TelemetryGatherer::forget(const kafka::Partition& partition) {
     messages_ -= item.messages;
     return true;
   });
+  if (growing_.empty()) bytes_ = 0;  // No delivery would reset the count.
 }
 
 Task<Result<>> TelemetryGatherer::deliver(StopToken stop) {
   delivering_ = std::exchange(growing_, {});
   ended_.clear();
-  messages_ = 0;
+  messages_ = bytes_ = 0;
   const auto is_finished = [](const Item& item) { return item.state == Item::State::finished; };
   StopSource abandon;
   TaskGroup passing(options_.strand, TaskGroup::Strands::shared);

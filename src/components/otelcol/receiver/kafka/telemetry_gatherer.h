@@ -41,6 +41,7 @@ class TelemetryGatherer final : public kafka::Gatherer {
   bool add(const kafka::Message& message) override;
   void forget(const kafka::Partition& partition) override;
   size_t items() const override { return messages_; }
+  size_t bytes() const override { return bytes_; }
   Task<Result<>> deliver(StopToken stop) override;
   std::optional<int64_t> finished_until(const kafka::Partition& partition,
                                         int64_t end) const override;
@@ -102,6 +103,7 @@ class TelemetryGatherer final : public kafka::Gatherer {
   const GathererSettings settings_;
   std::vector<Item> growing_;
   size_t messages_ = 0;      // In the growing batch.
+  size_t bytes_ = 0;         // What they have become, with their headers.
   bool are_joined_ = false;  // Whether the growing batch joins messages.
   std::vector<Item> delivering_;
   size_t under_way_ = 0;  // This many items wait for the next component's answer.
