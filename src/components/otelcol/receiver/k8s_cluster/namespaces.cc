@@ -77,7 +77,7 @@ ObservedQuota read_openshift_quota(JsonNode object) {
   quota.read("openshift.clusterquota.limit", status["total"]["hard"]);
   quota.read("openshift.clusterquota.used", status["total"]["used"]);
   for (const JsonNode share : status["namespaces"].elements()) {
-    const std::string_view name_space = share["namespace"].text();
+    const std::string name_space = read_name(share["namespace"]);
     quota.read("openshift.appliedclusterquota.limit", share["status"]["hard"], name_space);
     quota.read("openshift.appliedclusterquota.used", share["status"]["used"], name_space);
   }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/contains.h"
 #include "components/otelcol/receiver/k8s_cluster/cluster_state.h"
 #include "components/otelcol/receiver/k8s_cluster/kinds.h"
 
@@ -26,7 +25,7 @@ struct ObservedSlice final : ObservedObject {
 ObservedSlice read_slice(JsonNode object) {
   ObservedSlice slice;
   slice.service = object["metadata"]["labels"]["kubernetes.io/service-name"].text();
-  const std::string address_type(object["addressType"].text());
+  const std::string address_type = read_name(object["addressType"]);
   for (const JsonNode endpoint : object["endpoints"].elements()) {
     const JsonNode conditions = endpoint["conditions"];
     const std::string zone(endpoint["zone"].text());
@@ -95,9 +94,13 @@ ObservedService read_service(JsonNode object) {
 std::vector<std::string> services_that_select(const kubernetes::ObjectMeta& pod,
                                               const ClusterState& cluster) {
   std::vector<std::string> names;
+  Texts labels = pod.labels;
+  std::ranges::sort(labels);
   for (const auto& [key, service] : cluster.in_namespace(services, pod.name_space)) {
     const Texts& selector = static_cast<const ObservedService&>(*service).selector;
-    const auto has_label = [&](const auto& label) { return contains(pod.labels, label); };
+    const auto has_label = [&](const auto& label) {
+      return std::ranges::binary_search(labels, label);
+    };
     if (!selector.empty() && std::ranges::all_of(selector, has_label))
       names.push_back(service->meta.name);
   }

@@ -103,6 +103,7 @@ class SummaryReader {
     const bool wants_id = contains(selection_.extra_labels, ExtraLabel::container_id);
     if (wants_id && (details == nullptr || details->id.empty()))
       return unlabelled_.push_back(fmt::format("{}/{}", pod.name, name));
+    if (wants_id && !budget_.add_repeated(details->id.size())) return;
     begin_in(pod, stats);
     builder_.add_to_resource("k8s.container.name", name);
     if (wants_id) builder_.add_to_resource("container.id", details->id);
@@ -122,7 +123,8 @@ class SummaryReader {
     begin_in(pod, stats);
     builder_.add_to_resource("k8s.volume.name", name);
     if (wants_type)
-      for (const auto& [key, value] : details->attributes) builder_.add_to_resource(key, value);
+      for (const auto& [key, value] : details->attributes)
+        if (budget_.add_repeated(value.size())) builder_.add_to_resource(key, value);
     add_whole("k8s.volume.available", stats["availableBytes"]);
     add_whole("k8s.volume.capacity", stats["capacityBytes"]);
     add_whole("k8s.volume.inodes", stats["inodes"]);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/formats/cut_at_character.h"
 #include "text/json_document.h"
 
 namespace alloy::kubernetes {
@@ -11,6 +12,13 @@ constexpr Duration discovery_timeout = 30s;
 
 std::string_view group_of(std::string_view api_version) {
   return api_version.contains('/') ? api_version.substr(0, api_version.find('/')) : "";
+}
+
+// These names are repeated with each kind or object, so one that is far longer than Kubernetes
+// allows is cut.
+std::string read_api_name(JsonNode name) {
+  constexpr size_t name_bytes_max = 512;
+  return std::string(cut_at_character(name.text(), name_bytes_max));
 }
 
 }  // namespace
@@ -37,13 +45,13 @@ Result<std::vector<std::string>> parse_api_versions(std::string_view json) {
 
 Result<std::vector<ApiResource>> parse_api_resources(std::string_view json) {
   TRY(const auto document, JsonDocument::parse(json));
-  const std::string api_version(document.root()["groupVersion"].text());
+  const std::string api_version = read_api_name(document.root()["groupVersion"]);
   std::vector<ApiResource> resources;
   for (const JsonNode& resource : document.root()["resources"].elements()) {
     if (resource["name"].text().contains('/')) continue;
     resources.push_back({.api_version = api_version,
-                         .plural = std::string(resource["name"].text()),
-                         .kind = std::string(resource["kind"].text()),
+                         .plural = read_api_name(resource["name"]),
+                         .kind = read_api_name(resource["kind"]),
                          .is_namespaced = resource["namespaced"].boolean()});
   }
   TRY(document.check());
