@@ -1,11 +1,15 @@
 #include "signals/otlp/batch.h"
 
+#include <algorithm>
 #include <array>
+
+#include <fmt/format.h>
 
 #include "base/formats/unicode.h"
 #include "base/protobuf.h"
 #include "base/text.h"
 #include "signals/otlp/any_value.h"
+#include "signals/otlp/bucket_limit.h"
 #include "signals/otlp/field_table.h"
 #include "signals/otlp/request_budget.h"
 
@@ -129,8 +133,20 @@ inline bool is_plain_attribute(const char* at, size_t size) {
 
 struct Tally {
   size_t items = 0;
-  size_t messages = 0;  // Without plain attributes.
+  size_t messages = 0;      // Without plain attributes.
+  size_t bucket_bytes = 0;  // The latest item has these, perhaps in several parts.
+  size_t bucket_bytes_max = 0;
   bool are_texts_valid = true;
+
+  void add(Shape message, size_t bytes) {
+    ++messages;
+    if (is_item(message)) {
+      ++items;
+      bucket_bytes = 0;
+    } else if (message == exponential_buckets) {
+      bucket_bytes_max = std::max(bucket_bytes_max, bucket_bytes += bytes);
+    }
+  }
 };
 
 // Goes through a message and what is in it. False if it is broken. Every byte that arrives passes
@@ -166,8 +182,7 @@ bool check(Shape shape, const char* at, const char* end, int depth, Tally& tally
     } else if (step > check_message) {
       const auto message = static_cast<Shape>(step - check_message);
       if (message == key_value && is_plain_attribute(content, size.value)) continue;
-      if (is_item(message)) ++tally.items;
-      ++tally.messages;
+      tally.add(message, size.value);
       if (!check(message, content, at, depth + 1, tally)) return false;
     } else if (step == check_packed_fixed64) {
       if (size.value % 8 != 0) return false;
@@ -189,6 +204,12 @@ Result<Tally> examine(Signal signal, std::string_view encoded) {
   Tally tally;
   if (!check(shape_of(signal), encoded.data(), encoded.data() + encoded.size(), 0, tally)) {
     return fail("malformed protobuf message", ErrorKind::invalid);
+  }
+  if (tally.bucket_bytes_max > point_buckets_max) {
+    return std::unexpected(Error::too_large(
+        fmt::format("the request is too large to process: the buckets of an exponential histogram "
+                    "take more than {} KiB",
+                    point_buckets_max >> 10)));
   }
   // Two bytes stand for an empty message, which takes far more once it is decoded.
   RequestBudget budget(encoded.size());

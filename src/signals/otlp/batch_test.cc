@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "base/protobuf.h"
+#include "signals/otlp/bucket_limit.h"
 #include "signals/otlp/messages.h"
 
 namespace alloy::otlp {
@@ -94,6 +95,28 @@ TEST_CASE("otlp: an attribute of any form is accepted, and with a wrong size any
       changed[place + 1] = '\x7f';
       CHECK(!check_and_count(Signal::logs, logs_with(changed)));
     }
+  }
+}
+
+TEST_CASE("otlp: the buckets of each exponential histogram have a limit, in any form") {
+  const auto field = [](uint32_t number, std::string_view bytes) {
+    std::string encoded;
+    protobuf::append_bytes_field(encoded, number, bytes);
+    return encoded;
+  };
+  const auto check_points = [&](const std::string& points) {
+    return check_and_count(Signal::metrics, field(1, field(2, field(2, field(10, points)))));
+  };
+  const std::string counts = field(2, std::string(point_buckets_max * 2 / 3, '\1'));
+  const std::string positive = field(8, counts);
+  CHECK(check_points(field(1, positive) + field(1, positive)) == 2);
+  std::string unpacked;
+  for (size_t i = 0; i < point_buckets_max; ++i) protobuf::append_varint_field(unpacked, 2, 1);
+  for (const std::string& wide : {field(8, counts + counts), positive + positive,
+                                  positive + field(9, counts), field(8, unpacked)}) {
+    const auto checked = check_points(field(1, wide) + field(1, ""));
+    REQUIRE(!checked);
+    CHECK(checked.error().is_too_large());
   }
 }
 

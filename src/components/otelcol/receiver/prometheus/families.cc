@@ -4,6 +4,7 @@
 #include <array>
 #include <cmath>
 
+#include "signals/otlp/bucket_limit.h"
 #include "wire/float_text.h"
 
 namespace alloy::otelcol::receiver_prometheus {
@@ -77,6 +78,11 @@ uint64_t empty_buckets_of(const std::vector<BucketSpan>& spans) {
     count += static_cast<uint64_t>(std::max(spans[i].offset, 0));
   }
   return count;
+}
+
+uint64_t listed_buckets_of(const NativeHistogram& histogram) {
+  return histogram.positive_deltas.size() + histogram.negative_deltas.size() +
+         histogram.positive_counts.size() + histogram.negative_counts.size();
 }
 
 // The label by which the samples of one point differ; empty: there is one sample a point.
@@ -309,7 +315,8 @@ Result<> Families::add(const MetricBatch& batch) {
     constexpr uint64_t empty_buckets_max = 10'000'000;
     const uint64_t empty_buckets = empty_buckets_of(sample.histogram->positive_spans) +
                                    empty_buckets_of(sample.histogram->negative_spans);
-    if (empty_buckets_ + empty_buckets > empty_buckets_max) {
+    if (empty_buckets + listed_buckets_of(*sample.histogram) > otlp::point_buckets_max ||
+        empty_buckets_ + empty_buckets > empty_buckets_max) {
       ++too_wide_;
       continue;
     }

@@ -222,7 +222,7 @@ TEST_CASE("otelcol.receiver.prometheus describes the target that was scraped") {
   CHECK(text.contains(R"({"key":"service.name","value":{"stringValue":"federation"}})"));
 }
 
-TEST_CASE("otelcol.receiver.prometheus leaves out histograms with buckets billions apart") {
+TEST_CASE("otelcol.receiver.prometheus leaves out histograms with buckets very far apart") {
   Fixture f;
   NativeHistogram histogram;
   histogram.count = 2;
@@ -230,7 +230,8 @@ TEST_CASE("otelcol.receiver.prometheus leaves out histograms with buckets billio
   histogram.positive_deltas = {1, 0};
   f.histograms.push_back({f.series({{"__name__", "near"}}), 1000, &histogram});
   NativeHistogram wide = histogram;
-  wide.positive_spans[1].offset = 2'000'000'000;
+  SUBCASE("billions") { wide.positive_spans[1].offset = 2'000'000'000; }
+  SUBCASE("more than a point may have") { wide.positive_spans[1].offset = 300'000; }
   f.histograms.push_back({f.series({{"__name__", "wide"}}), 1000, &wide});
   const std::string text = f.sent();
   CHECK(text.contains(R"("bucketCounts":["1","0","0","0","1"])"));
