@@ -5,6 +5,7 @@ import pathlib
 import re
 import resource
 import socket
+import struct
 import subprocess
 import unittest
 import urllib.error
@@ -13,7 +14,7 @@ import urllib.request
 from entrance_test import post
 from http_targets import CountingTarget, Quiet, Server
 from peers import ALLOY, BUSY, Alloy, Story, eventually, free_port, http
-from products_test import peak_bytes
+from products_test import field, peak_bytes
 
 RECEIVER = 'otelcol.receiver.otlp "in" {\nhttp { endpoint = "127.0.0.1:%d" }\noutput { %s = [%s.input] }\n}\n'
 LONG_LOG = {"resourceLogs": [{"scopeLogs": [{"logRecords": [{"body": {"stringValue": "a" * 2_000_000}}]}]}]}
@@ -75,6 +76,17 @@ class CostlyWork(Story):
             self.assertEqual(push([{"name": "q", "summary": {"dataPoints": [point]}}]), status)
         self.assertLess(peak_bytes(alloy.child.pid), 500 << 20)
         self.assertEqual(push([{"name": f"m{i}", "summary": {"dataPoints": [{}]}} for i in range(100_000)]), 200)
+
+    def test_exemplars_find_their_buckets_in_little_time(self):
+        port = free_port()
+        alloy = self.enter(Alloy(self.folder, RECEIVER % (port, "metrics", "otelcol.exporter.prometheus.p")
+                                 + 'otelcol.exporter.prometheus "p" { forward_to = [] }\n'))
+        resource.prlimit(alloy.child.pid, resource.RLIMIT_CPU, (15, 15))
+        buckets = 100_000
+        above_all = field(8, b"\x19" + struct.pack("<d", 1e9))
+        point = field(6, bytes(8 * (buckets + 1))) + field(7, struct.pack(f"<{buckets}d", *range(buckets))) + above_all * 600_000
+        body = field(1, field(2, field(2, field(1, b"h") + field(9, field(1, point) + b"\x10\x02"))))
+        self.assertEqual(eventually(lambda: post(port, "/v1/metrics", body, {})), 200)
 
     def test_hints_for_labels_take_little_time(self):
         many = [{"key": f"k{i}"} for i in range(50_000)] + [{"key": "a", "value": {"stringValue": "x" * 500_000}}]

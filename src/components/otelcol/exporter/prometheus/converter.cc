@@ -258,8 +258,8 @@ void Converter::add_histogram(const otlp::HistogramDataPoint& point) {
     const otlp::Exemplar& exemplar = lazy.read();
     const double value = exemplar.value.as_real();
     // In Grafana Alloy, a value at a bound goes to the next bucket.
-    const auto bucket = std::ranges::find_if(buckets, [&](const auto& each) {
-      return arguments_.collector_rules ? value <= each.first : value < each.first;
+    const auto bucket = std::ranges::partition_point(buckets, [&](const auto& each) {
+      return !(arguments_.collector_rules ? value <= each.first : value < each.first);
     });
     add_exemplar(bucket == buckets.end() ? last : bucket->second, exemplar);
   }
