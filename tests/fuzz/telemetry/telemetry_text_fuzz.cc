@@ -16,7 +16,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (!items) return 0;
   otelcol::OutputBudget budget(otelcol::OutputLimits::piece_bytes_max);
   const std::string brief = otelcol::exporter_debug::brief_text(signal, encoded, budget);
-  const std::string full = otelcol::exporter_debug::full_text(signal, encoded);
+  const std::string full = otelcol::exporter_debug::full_text(signal, encoded, budget);
   if (*items > 0 && (brief.empty() || full.empty())) std::abort();
   return 0;
 }

@@ -141,7 +141,7 @@ std::string brief_text(otlp::Signal signal, std::string_view encoded, OutputBudg
       signal == otlp::Signal::traces    ? append_all<otlp::Span>(encoded, "Traces", out)
       : signal == otlp::Signal::metrics ? append_all<otlp::Metric>(encoded, "Metrics", out)
                                         : append_all<otlp::LogRecord>(encoded, "Log", out);
-  return out.take() + (is_whole ? "" : "The rest is too long to be shown.\n");
+  return out.take().append(is_whole ? "" : rest_too_long);
 }
 
 }  // namespace alloy::otelcol::exporter_debug

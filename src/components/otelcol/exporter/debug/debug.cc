@@ -95,7 +95,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
       OutputBudget budget(limits_.bytes_for_whole(batch.encoded.size()));
       const std::string text = setup->verbosity == Verbosity::normal
                                    ? brief_text(batch.signal, batch.encoded, budget)
-                                   : full_text(batch.signal, batch.encoded);
+                                   : full_text(batch.signal, batch.encoded, budget);
       print(*setup, text, {});
     }
     metrics_.sent(batch.signal, batch.items);

@@ -52,7 +52,12 @@ TEST_CASE("telemetry in brief is a line an item") {
 }
 
 TEST_CASE("telemetry in full has every field that is set") {
-  const std::string text = full_text(otlp::Signal::metrics, encode(otlp::Signal::metrics, metrics));
+  const std::string encoded = encode(otlp::Signal::metrics, metrics);
+  OutputBudget small(20);
+  CHECK(full_text(otlp::Signal::metrics, encoded, small) ==
+        "ResourceMetrics #0\nThe rest is too long to be shown.\n");
+  OutputBudget budget(1 << 20);
+  const std::string text = full_text(otlp::Signal::metrics, encoded, budget);
   CHECK(text.contains("NumberDataPoints #0\nStartTimestamp: 1970-01-01 00:00:00 +0000 UTC\n"));
   CHECK(text.contains("Value: 3\nExemplars:\nExemplar #0\n     -> Trace ID: \n"));
   CHECK(text.contains("     -> Value: 0.500000\n"));
@@ -64,7 +69,8 @@ TEST_CASE("telemetry in full has every field that is set") {
                 encode(otlp::Signal::logs,
                        R"({"resourceLogs":[{"scopeLogs":[{"logRecords":[{"severityNumber":18,
         "timeUnixNano":"1750000001500000000","body":{"kvlistValue":{"values":[{"key":"a","value":
-        {"boolValue":true}}]}}}]}]}]})"));
+        {"boolValue":true}}]}}}]}]}]})"),
+                budget);
   CHECK(logs.contains("Timestamp: 2025-06-15 15:06:41.5 +0000 UTC\n"));
   CHECK(logs.contains("SeverityNumber: Error2(18)\nBody: Map({\"a\":true})\nTrace ID: \n"));
 }

@@ -54,12 +54,13 @@ std::string value_with_type(const otlp::AnyValue& value) {
 
 class Writer {
  public:
-  std::string take() { return std::move(out_); }
+  explicit Writer(OutputBudget& budget) : out_(budget) {}
+
+  std::string take() { return out_.take().append(fits_ ? "" : rest_too_long); }
 
   template <class... Arguments>
   void line(fmt::format_string<Arguments...> format, Arguments&&... arguments) {
-    fmt::format_to(std::back_inserter(out_), format, std::forward<Arguments>(arguments)...);
-    out_ += '\n';
+    fits_ = fits_ && out_.add(fmt::format(format, std::forward<Arguments>(arguments)...) + '\n');
   }
 
   void attributes(std::string_view header, const otlp::Attributes& attributes,
@@ -255,7 +256,8 @@ class Writer {
     }
   }
 
-  std::string out_;
+  OutputText out_;
+  bool fits_ = true;
 };
 
 // Grafana Alloy calls the same things differently from signal to signal.
@@ -265,10 +267,10 @@ struct Titles {
 };
 
 template <class Item>
-std::string full_of(std::string_view encoded, Titles titles) {
+std::string full_of(std::string_view encoded, Titles titles, OutputBudget& budget) {
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<Item>> telemetry(encoded, scratch);
-  Writer writer;
+  Writer writer(budget);
   int resource_number = 0;
   for (const auto& lazy_resource : telemetry.read().resources) {
     const auto& resource = lazy_resource.read();
@@ -290,14 +292,14 @@ std::string full_of(std::string_view encoded, Titles titles) {
 
 }  // namespace
 
-std::string full_text(otlp::Signal signal, std::string_view encoded) {
+std::string full_text(otlp::Signal signal, std::string_view encoded, OutputBudget& budget) {
   switch (signal) {
     case otlp::Signal::traces:
-      return full_of<otlp::Span>(encoded, {"ResourceSpans", "ScopeSpans"});
+      return full_of<otlp::Span>(encoded, {"ResourceSpans", "ScopeSpans"}, budget);
     case otlp::Signal::metrics:
-      return full_of<otlp::Metric>(encoded, {"ResourceMetrics", "ScopeMetrics"});
+      return full_of<otlp::Metric>(encoded, {"ResourceMetrics", "ScopeMetrics"}, budget);
     case otlp::Signal::logs:
-      return full_of<otlp::LogRecord>(encoded, {"ResourceLog", "ScopeLogs"});
+      return full_of<otlp::LogRecord>(encoded, {"ResourceLog", "ScopeLogs"}, budget);
   }
   return {};
 }

@@ -9,9 +9,12 @@
 
 namespace alloy::otelcol::exporter_debug {
 
-// A line for each span, data point or log record. It ends with a note at the end of the budget.
+// A text ends with this line if its budget is exceeded.
+inline constexpr std::string_view rest_too_long = "The rest is too long to be shown.\n";
+
+// A line for each span, data point or log record.
 std::string brief_text(otlp::Signal signal, std::string_view encoded, OutputBudget& budget);
 // All there is, on many lines.
-std::string full_text(otlp::Signal signal, std::string_view encoded);
+std::string full_text(otlp::Signal signal, std::string_view encoded, OutputBudget& budget);
 
 }  // namespace alloy::otelcol::exporter_debug
