@@ -1,5 +1,6 @@
 // Functions with random results.
 #include <algorithm>
+#include <array>
 
 #include <openssl/rand.h>
 
@@ -13,10 +14,15 @@ namespace {
 
 constexpr int64_t count_max = 1 << 20;
 
+// A call of the library takes microseconds, which is far more than a template pays for a letter.
 uint64_t random_bits() {
-  uint64_t bits = 0;
-  RAND_bytes(reinterpret_cast<unsigned char*>(&bits), sizeof bits);
-  return bits;
+  thread_local std::array<uint64_t, 128> supply;
+  thread_local size_t left = 0;
+  if (left == 0) {
+    RAND_bytes(reinterpret_cast<unsigned char*>(supply.data()), sizeof supply);
+    left = supply.size();
+  }
+  return supply[--left];
 }
 
 bool letters(Arguments in, std::string_view alphabet, Value& out, Failure& failure) {
