@@ -103,6 +103,15 @@ class KnownFiles(Story):
         self.start(self.source("c", "link"))
         self.stop()
 
+    def test_a_renamed_component_without_logs_reads_what_was_rotated_during_the_stop(self):
+        self.start(self.source("a"))
+        self.stop()
+        for number in (1, 2):
+            self.write()
+            self.shell(f"mv app.log app.log-2026010{number}")
+        self.write()
+        self.start(self.source("b"))
+
     def test_a_file_moves_between_components_by_reloads(self):
         module = 'declare "m" {\nargument "to" { }\n%s}\nm "m" { to = loki.write.sink.receiver }' % self.source("a").replace(
             "loki.write.sink.receiver", "argument.to.value")

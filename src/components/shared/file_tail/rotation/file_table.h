@@ -117,8 +117,9 @@ class FileTable {
   std::vector<std::shared_ptr<const Section>> sections() const;
   void find_left_folders(const std::string& root, const HangingMounts& hanging)
       REQUIRES(handover_mutex_);
-  void note_left(const std::string& folder, const StoredPositions& stored)
+  void note_left(const std::string& folder, const StoredPositions& stored, int64_t ended_ns)
       REQUIRES(handover_mutex_);
+  void succeed_one_without_logs(const Section& heir) REQUIRES(handover_mutex_);
   std::vector<const Section*> open_left(Claim& claim, const std::vector<uint64_t>& sought,
                                         std::map<std::string, Section>& opened)
       REQUIRES(handover_mutex_);
@@ -135,6 +136,8 @@ class FileTable {
   struct Left {
     std::string folder;
     std::vector<uint64_t> keys;  // The keys are sorted.
+    int64_t ended_ns = 0;
+    bool has_logs = false;
     std::vector<PositionKey> vanished = {};
     std::vector<PositionKey> unchecked = {};  // Nobody has looked yet whether these have a file.
   };

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <ranges>
 
 #include "components/shared/file_tail/rotation/file_table.h"
 #include "components/shared/file_tail/searched_folders.h"
@@ -353,6 +354,19 @@ void FileTable::hand_over(const Heir& heir, std::vector<Claim>& claims) {
     }
   }
   handover.forget_replaced();
+  if (std::ranges::none_of(claims, &Claim::has_to_wait)) succeed_one_without_logs(heir.section);
+}
+
+// No log leads to a component whose logs had all gone. A new one that begins about when it ends has
+// likely taken its place, and must not leave out what was rotated in between.
+void FileTable::succeed_one_without_logs(const Section& heir) {
+  for (const Left& left : left_ | std::views::reverse) {
+    if (left.has_logs || std::abs(heir.begun_ns - left.ended_ns) > discovery_time_max / 1ns ||
+        ReadMarks::is_in_use(left.folder + "/read_marks") || !inspect(left.folder))
+      continue;
+    if (const auto stored = StoredPositions::open(left.folder, nullptr))
+      return heir.marks->succeed(*stored->marks);
+  }
 }
 
 std::vector<const FileTable::Section*> FileTable::open_left(
@@ -378,13 +392,14 @@ std::vector<const FileTable::Section*> FileTable::open_left(
 
 void FileTable::leave(const Section& section) {
   const MutexLock handover(handover_mutex_);
-  note_left(section.folder, {section.positions, section.marks});
+  note_left(section.folder, {section.positions, section.marks}, file_time_now());
   ++departures_;
   const MutexLock lock(mutex_);
   std::erase_if(sections_, [&](const auto& other) { return other.lock().get() == &section; });
 }
 
-void FileTable::note_left(const std::string& folder, const StoredPositions& stored) {
+void FileTable::note_left(const std::string& folder, const StoredPositions& stored,
+                          int64_t ended_ns) {
   std::vector<uint64_t> keys = stored.marks->keys();
   std::vector<PositionKey> targets;
   for (const auto& [key, position] : stored.positions->all()) {
@@ -394,7 +409,11 @@ void FileTable::note_left(const std::string& folder, const StoredPositions& stor
   std::ranges::sort(keys);
   std::erase_if(left_, [&](const Left& left) { return left.folder == folder; });
   if (left_.size() == left_folders_max) left_.erase(left_.begin());
-  left_.push_back({.folder = folder, .keys = std::move(keys), .unchecked = std::move(targets)});
+  left_.push_back({.folder = folder,
+                   .keys = std::move(keys),
+                   .ended_ns = ended_ns,
+                   .has_logs = !targets.empty(),
+                   .unchecked = std::move(targets)});
 }
 
 void FileTable::find_left_folders(const std::string& root, const HangingMounts& hanging) {
@@ -424,7 +443,7 @@ void FileTable::find_left_folders(const std::string& root, const HangingMounts& 
     const auto stored = StoredPositions::open(folder, nullptr);
     if (!stored) continue;
     note_places(*stored, hanging);
-    note_left(folder, *stored);
+    note_left(folder, *stored, stored->marks->unwatched_since_ns());
   }
 }
 
