@@ -268,7 +268,8 @@ bool ContainerTail::begins_behind_place(const std::vector<LogLine>& lines) const
 // An answer that lacks lines must not leave its open lines, which would move the place.
 Result<> ContainerTail::ask_again(From from) {
   next_from_ = from;
-  due_ = environment_.clock.steady() + open_line_wait;
+  if (!answer_->has_held()) due_ = environment_.clock.steady() + open_line_wait;
+  answer_->has_begun = true;  // Only the next answer can tell whether there is a gap.
   std::vector<LogLine> dropped;
   answer_->log.finish(dropped);
   return {};
@@ -292,6 +293,7 @@ Task<Result<>> ContainerTail::follow(StopToken stop) {
   auto inspected = co_await engine_->get(fmt::format("/containers/{}/json", container_id_), stop);
   if (inspected) note_rotation(inspected->root()["HostConfig"]);
   from_ = std::exchange(next_from_, std::nullopt).value_or(From::place);
+  if (rotation_.compresses && place_.is_within_line()) from_ = From::beginning;
   has_rest_ |= is_leaving_ && end_read_.empty() && !inspected &&
                inspected.error().kind() != ErrorKind::not_found;
   CO_TRY(const auto about, std::move(inspected));
@@ -380,7 +382,8 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
     if (bytes.empty() && !stays_open) log.finish(lines);
     // If its oldest archive is older than the time asked for, the engine leaves out all archives.
     if (rotation_.compresses && from_ == From::place &&
-        (begins_behind_place(lines) || (!lines.empty() && place_.has_only_second())))
+        (begins_behind_place(lines) || (!lines.empty() && place_.has_only_second()) ||
+         (stays_open && !answer_->has_begun && place_.since_ns > 0)))
       co_return ask_again(From::beginning);
     if (check_ && co_await has_skipped_files(stop)) co_return ask_again(From::place);
     set_error("");
@@ -455,8 +458,7 @@ Task<Result<>> ContainerTail::hand_on(std::vector<LogLine> lines, StopToken stop
     CO_TRY(delivered);
   }
   environment_.entries.add(static_cast<double>(batch->entries.size()));
-  const int64_t latest_ns = reached.latest().timestamp_ns;
-  reached.since_ns = std::min(latest_ns, answer_->log.open_since().value_or(latest_ns));
+  reached.set_since(batch->lines, answer_->log.open_since());
   place_ = reached;
   environment_.places->put(container_id_, labels_text_, place_);
   co_return Result<>();

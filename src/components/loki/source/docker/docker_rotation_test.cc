@@ -5,6 +5,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/linux/other_threads.h"
 #include "component/testing/component_harness.h"
 #include "components/loki/shared/testing/test_collector.h"
 #include "components/loki/source/docker/testing/fake_engine.h"
@@ -30,10 +31,13 @@ struct RotatedLog {
     docker.variables().set("next", encapsulate<LogsReceiver>(collector));
     engine.set_local_driver();
     engine.set_logs("a", logged(1));
-    REQUIRE(
-        docker.update(fmt::format("host = \"{}\"\nforward_to = [next]\n"
-                                  "targets = [{{__meta_docker_container_id = \"a\", job = \"j\"}}]",
-                                  engine.url())));
+    set_job("j");
+  }
+  void set_job(std::string_view job) {
+    REQUIRE(docker.update(
+        fmt::format("host = \"{}\"\nforward_to = [next]\n"
+                    "targets = [{{__meta_docker_container_id = \"a\", job = \"{}\"}}]",
+                    engine.url(), job)));
   }
   static std::string logged(int n) { return fmt::format("1970-01-01T00:00:0{0}Z {0}\n", n); }
   static std::string received(int n) { return fmt::format("{{job=\"j\"}} {}", n); }
@@ -52,6 +56,30 @@ struct RotatedLog {
   SeriesStore store;
   std::shared_ptr<TestCollector> collector = std::make_shared<TestCollector>(store);
   ComponentHarness docker{loki_source_docker};
+};
+
+// A small compressed log of an old engine is polled.
+struct PolledLog : RotatedLog {
+  PolledLog() {
+    engine.is_old = true;
+    engine.set_framed();
+  }
+  // The clock waits for the other threads, so that no open line becomes due on a busy machine.
+  void pass_time_until(const std::function<bool()>& condition) {
+    REQUIRE(docker.wait_until([&] {
+      docker.clock().advance(1s);
+      wait_until_other_threads_sleep(1s);
+      return condition();
+    }));
+  }
+  // Returns when the present logs have been read. That may take two requests.
+  void poll() {
+    const size_t count = engine.sinces().size() + 3;
+    pass_time_until([&] { return engine.sinces().size() >= count; });
+  }
+
+  const std::string head = std::string(16 << 10, 'h');
+  const std::string middle = std::string(16 << 10, 'm');
 };
 
 }  // namespace
@@ -110,6 +138,57 @@ TEST_CASE_FIXTURE(RotatedLog, "a log is requested again if its follower has left
   first_sinces(3);
   CHECK((collector->lines() == Texts{received(1), received(2), received(3)}));
   CHECK(docker.metric("loki_source_docker_log_gaps_total") == 0);
+}
+
+TEST_CASE_FIXTURE(PolledLog, "a long line stays whole if its beginning moves into an archive") {
+  std::string job = "j";
+  SUBCASE("its reader stays") {}
+  SUBCASE("another reader begins at the position") { job = "k"; }
+  engine.set_logs("a", frame_of(1, 1, "1\n") + frame_of(1, 2, head) + frame_of(2, 3, "3\n"));
+  docker.start();
+  poll();
+  engine.rotate("a", frame_of(1, 2, middle));
+  set_job(job);
+  poll();
+  engine.set_logs("a", frame_of(1, 2, middle) + frame_of(1, 2, "end\n"));
+  poll();
+  const std::string whole = fmt::format("{{job=\"{}\"}} {}{}end", job, head, middle);
+  CHECK((collector->lines() == Texts{received(1), received(3), whole}));
+  CHECK(docker.metric("loki_source_docker_log_gaps_total") == 0);
+  CHECK(engine.sinces().back() == "3");
+}
+
+TEST_CASE_FIXTURE(PolledLog, "the middle of a long line isn't taken for its beginning") {
+  engine.set_logs("a", frame_of(1, 1, "1\n"));
+  docker.start();
+  poll();
+  engine.set_archives(frame_of(1, 1, "1\n") + frame_of(1, 2, head));
+  engine.set_logs("a", frame_of(1, 2, middle));
+  poll();
+  std::string expected = "{job=\"j\"} " + head + middle;
+  SUBCASE("the line ends") {
+    engine.set_logs("a", frame_of(1, 2, middle) + frame_of(1, 2, "end\n"));
+    expected += "end";
+  }
+  SUBCASE("it stays open for a minute") {}
+  pass_time_until([&] { return collector->lines().size() >= 2; });
+  poll();
+  CHECK((collector->lines() == Texts{received(1), expected}));
+  CHECK(docker.metric("loki_source_docker_log_gaps_total") == 0);
+  CHECK(engine.sinces().back() == "2");
+}
+
+TEST_CASE_FIXTURE(PolledLog, "long lines of both outputs stay whole across a rotation") {
+  engine.set_logs("a", frame_of(2, 1, head) + frame_of(1, 2, head));
+  docker.start();
+  poll();
+  const std::string current = frame_of(2, 1, "1\n") + frame_of(1, 2, middle);
+  engine.rotate("a", current);
+  poll();
+  engine.set_logs("a", current + frame_of(1, 2, "2\n"));
+  poll();
+  const std::string start = "{job=\"j\"} " + head;
+  CHECK((collector->lines() == Texts{start + "1", start + middle + "2"}));
 }
 
 }  // namespace loki

@@ -50,20 +50,6 @@ struct Fixture {
   ComponentHarness docker{loki_source_docker};
 };
 
-// Makes a frame of stdout (1), of stderr (2), or with an error of the engine (3).
-std::string frame_of(char kind, int second, const std::string& text) {
-  const std::string payload = fmt::format("1970-01-01T00:00:0{}Z {}", second, text);
-  return std::string{kind,
-                     0,
-                     0,
-                     0,
-                     0,
-                     0,
-                     static_cast<char>(payload.size() >> 8),
-                     static_cast<char>(payload.size())} +
-         payload;
-}
-
 constexpr std::string_view target_a = "[{__meta_docker_container_id = \"a\", job = \"j\"}]";
 
 }  // namespace

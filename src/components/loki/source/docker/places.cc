@@ -25,6 +25,18 @@ int64_t to_integer(std::string_view text) {
 
 }  // namespace
 
+void Place::set_since(const std::vector<LogLine>& delivered, std::optional<int64_t> open_since) {
+  since_ns = latest().timestamp_ns;
+  if (!open_since) return;
+  // A long line may overtake one that has begun later. The step back keeps that fact in the
+  // position, for is_within_line().
+  const auto overtakes = [&](const LogLine& line) {
+    return line.timestamp_ns == since_ns && line.other_held_bytes > 0;
+  };
+  if (std::ranges::any_of(delivered, overtakes)) --since_ns;
+  since_ns = std::min(since_ns, *open_since);
+}
+
 Result<std::shared_ptr<Places>> Places::open(const std::string& folder,
                                              outgoing::StoredData* stored) {
   TRY(auto seconds, PositionsFile::open(folder + "/positions.yml", stored));

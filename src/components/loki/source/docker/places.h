@@ -3,6 +3,7 @@
 
 #include <array>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -37,9 +38,17 @@ struct Place {
 
   OutputPlace& of(Output output) { return outputs[static_cast<size_t>(output)]; }
   OutputPlace latest() const { return std::max(outputs[0], outputs[1]); }
+  // `open_since` is the time of the oldest line that is still open after the delivered ones.
+  void set_since(const std::vector<LogLine>& delivered, std::optional<int64_t> open_since);
   // Grafana Alloy stores no more than the second, and a kill may leave the exact time out of step.
   bool has_only_second() const {
     return since_ns > 0 && latest() == OutputPlace{.timestamp_ns = since_ns};
+  }
+  // The other output has overtaken an open line, of which nothing has been delivered. All its parts
+  // have the same time, so an answer from here doesn't show whether it lacks the first ones.
+  bool is_within_line() const {
+    return std::min(outputs[0], outputs[1]).timestamp_ns < since_ns &&
+           since_ns < latest().timestamp_ns;
   }
   bool may_be_latest(int64_t time_ns) const {
     return latest().timestamp_ns == time_ns - (has_only_second() ? time_ns % second_ns : 0);

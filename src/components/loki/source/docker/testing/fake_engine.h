@@ -15,6 +15,20 @@
 
 namespace alloy::loki {
 
+// Makes a frame of stdout (1), of stderr (2), or with an error of the engine (3).
+inline std::string frame_of(char kind, int second, const std::string& text) {
+  const std::string payload = fmt::format("1970-01-01T00:00:0{}Z {}", second, text);
+  return std::string{kind,
+                     0,
+                     0,
+                     0,
+                     0,
+                     0,
+                     static_cast<char>(payload.size() >> 8),
+                     static_cast<char>(payload.size())} +
+         payload;
+}
+
 // Knows containers with a terminal; what it has sent of their logs ends there.
 class FakeEngine {
  public:
@@ -40,6 +54,11 @@ class FakeEngine {
   void set_archives(std::string lines) {
     const MutexLock lock(mutex_);
     archives_ = std::move(lines);
+  }
+  // The present logs of the container become the latest archive.
+  void rotate(const std::string& id, std::string logs) {
+    const MutexLock lock(mutex_);
+    archives_ += std::exchange(logs_[id], std::move(logs));
   }
   void set_next_answer(std::string text) {
     const MutexLock lock(mutex_);
@@ -71,6 +90,7 @@ class FakeEngine {
   }
 
   std::atomic<bool> is_podman = false;
+  std::atomic<bool> is_old = false;    // It is Docker 20.10, and its files are small.
   std::atomic<int> failing_looks = 0;  // So many further requests about containers fail.
 
  private:
@@ -79,20 +99,22 @@ class FakeEngine {
     if (request.path == "/_ping" && self->is_podman)
       co_return net::ServerResponse{
           .headers = {{"Api-Version", "1.44"}, {"Libpod-Api-Version", "5.8.0"}}};
+    const std::string version = self->is_old ? "1.41" : "1.44";
     if (request.path == "/_ping")
-      co_return net::ServerResponse{.headers = {{"Api-Version", "1.44"}}};
+      co_return net::ServerResponse{.headers = {{"Api-Version", version}}};
     for (const auto& [id, logs] : self->logs_) {
-      if (request.path == fmt::format("/v1.44/containers/{}/json", id)) {
+      if (request.path == fmt::format("/v{}/containers/{}/json", version, id)) {
         ++self->looks_;
         if (self->failing_looks-- > 0) co_return net::ServerResponse{.status = 500};
         co_return net::ServerResponse{
             .body =
                 fmt::format(R"({{"Config":{{"Tty":{}}},"State":{{"Running":{},)"
-                            R"("FinishedAt":"{}"}},"HostConfig":{{"LogConfig":{{"Type":"{}"}}}}}})",
+                            R"("FinishedAt":"{}"}},"HostConfig":{{"LogConfig":{{"Type":"{}",)"
+                            R"("Config":{{"max-size":"{}"}}}}}}}})",
                             self->has_terminal_.load(), self->finished_.empty(), self->finished_,
-                            self->is_local_ ? "local" : "json-file")};
+                            self->is_local_ ? "local" : "json-file", self->is_old ? "100k" : "")};
       }
-      if (request.path != fmt::format("/v1.44/containers/{}/logs", id)) continue;
+      if (request.path != fmt::format("/v{}/containers/{}/logs", version, id)) continue;
       if (!request.query.contains("&tail=&")) co_return net::ServerResponse{.body = logs};
       const size_t begin = request.query.find("since=") + 6;
       self->sinces_.push_back(request.query.substr(begin, request.query.find('&', begin) - begin));
