@@ -12,7 +12,6 @@
 #include "runtime/module.h"
 #include "runtime/reload/load_or_keep.h"
 #include "runtime/reload/module_offers.h"
-#include "runtime/reload/update_order.h"
 #include "syntax/parser.h"
 
 namespace alloy::runtime {
@@ -90,7 +89,6 @@ struct Controller::State {
   LoadOrKeep::Next next_of(ModuleContent content, ModuleLock::Entries locked,
                            const std::string& its_hash) const;
   Task<LoadResult> apply_or_keep(LoadOrKeep::Next next);
-  Task<> follow_changes();
   Task<> follow_offers();
   Task<bool> load_offers();
   Task<LoadResult> decide_offers(ConfigSource in_force);
@@ -200,16 +198,6 @@ Task<LoadResult> Controller::State::apply_or_keep(LoadOrKeep::Next next) {
   if (loaded) co_return LoadResult();
   const Stage stage = loaded.error().is_former_kept ? Stage::refused : Stage::evaluation;
   co_return failure(std::move(loaded).error().failure, stage);
-}
-
-// Without a listener, no order could keep two versions apart, so nothing waits.
-Task<> Controller::State::follow_changes() {
-  const StopToken stop = following_stop.get_token();
-  while (co_await environment.content_offered.wait(stop) != Wake::stopped) {
-    if (has_listening_source(*root->structure()))
-      co_await environment.options.clock.sleep(offers_settle_time, stop);
-    co_await root->pass_on_gathered_changes();
-  }
 }
 
 Task<> Controller::State::follow_offers() {
@@ -328,9 +316,7 @@ Task<LoadResult> Controller::load(ConfigSource source) {
   }
   if (keeps_former) state_->note_attempt(*hash, loaded.has_value());
   if (is_first) co_await state_->root->start();
-  if (is_first)
-    state_->following.spawn(state_->keeps_former() ? state_->follow_offers()
-                                                   : state_->follow_changes());
+  if (is_first && state_->keeps_former()) state_->following.spawn(state_->follow_offers());
   if (!loaded) loaded.error().sources = std::move(source.files);
   co_return loaded;
 }

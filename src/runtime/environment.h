@@ -13,7 +13,6 @@
 #include "runtime/guarded_ports.h"
 #include "runtime/load_budget.h"
 #include "runtime/module_room.h"
-#include "runtime/reload/gathered_changes.h"
 #include "runtime/reload/text_offers.h"
 
 namespace alloy::runtime {
@@ -40,10 +39,8 @@ struct Environment {
   // Counts the updates of processors and writers, after each of which data may go elsewhere.
   std::atomic<uint64_t> pipeline_updates = 0;
   const ModuleRoom::Total blocks_in_modules = std::make_shared<std::atomic<size_t>>(0);
-  // A node notifies this event when it has new content. With --config.on-failure=keep, it only
-  // offers that. Otherwise it has it already, and its users wait in `gathered_changes`.
+  // With --config.on-failure=keep, a node notifies this event instead of using new content.
   Event content_offered;
-  GatheredChanges gathered_changes;
   // While a prepared load is committed, the nodes use the contents that their trial copies used.
   Current<ModuleContents> prepared_modules;
   Current<TextOffers> prepared_texts;

@@ -78,10 +78,8 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   // this shuts stay so until the next load.
   Task<std::string> shut_for_new_guards(ModuleContent content,
                                         std::shared_ptr<EvaluationBudget> budget);
-  // These two are only for the outermost module. The first lets the nodes export these texts as one
-  // change, and the second evaluates the users of the gathered changes.
-  Task<> accept(TextOffers texts);
-  Task<> pass_on_gathered_changes();
+  // Lets the nodes export these texts, so that each module sees its own change together.
+  static Task<> accept(TextOffers texts);
   // Runs the nodes from now on, including those of later loads. A second call has no effect.
   Task<> start();
   // Stops all running nodes, each before the nodes that it uses, and ends all other tasks. The
@@ -138,8 +136,6 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   static Task<> evaluate_again(std::shared_ptr<Module> self, StructurePointer structure,
                                uint32_t index, AsyncLock::Hold hold, LoadBudget::Change held);
   std::vector<uint32_t> find_outdated(const Structure& structure) const;
-  void add_outdated_users(const Structure& structure, uint32_t index,
-                          std::vector<uint32_t>& outdated) const;
   SteadyTime requested_at(const Node& node) const;
   bool finish_evaluation(const StructurePointer& structure, uint32_t index, const Outcome& outcome);
   void retry_later(const NodePointer& node);

@@ -17,23 +17,11 @@ constexpr Duration slow_evaluation = 1min;
 
 double seconds(Duration duration) { return std::chrono::duration<double>(duration).count(); }
 
-bool brings_outside_content(const Node& node) {
-  const auto* const built_in = dynamic_cast<const ComponentNode*>(&node);
-  return built_in != nullptr ? exports_only_texts(built_in->type()) : node.import_slot() != nullptr;
-}
-
 }  // namespace
 
 void Module::node_changed(Node& node) {
-  // Offers have been gathered already, and the change of a nested import is that of the outer one.
-  const bool may_gather = !environment_.options.keeps_on_failure &&
-                          options_.kind != ModuleKind::imported && brings_outside_content(node);
   MutexLock lock(mutex_);
   node.schedule.changed_at = ++time_;
-  if (may_gather && is_running_) {
-    environment_.gathered_changes.add(weak_from_this(), node.shared_from_this());
-    return environment_.content_offered.notify();
-  }
   changed_.push_back(node.shared_from_this());
   wake_propagation();
 }
@@ -47,42 +35,6 @@ Task<> Module::accept(TextOffers texts) {
   for (const auto& [id, module] : modules)
     holds.push_back(co_await module->lock_.lock(AsyncLock::Mode::exclusive));
   for (const auto& [id, offer] : texts) offer.node->accept(offer);
-  for (const auto& [id, module] : modules) {
-    const MutexLock lock(module->mutex_);
-    for (const NodePointer& node : std::exchange(module->changed_, {}))
-      environment_.gathered_changes.add(module->weak_from_this(), node);
-  }
-  holds.clear();
-  co_await pass_on_gathered_changes();
-}
-
-// Several changes may meet in another module than their own, so they get the order of a load if one
-// of them may move a server.
-Task<> Module::pass_on_gathered_changes() {
-  const GatheredChanges::All changes = environment_.gathered_changes.take();
-  size_t count = 0;
-  bool may_move = false;
-  for (const auto& [key, change] : changes) {
-    const std::shared_ptr<Module> module = change.module.lock();
-    const NodePointer node = change.node.lock();
-    const StructurePointer inside = module && node ? module->structure() : nullptr;
-    const uint32_t* const index = inside != nullptr ? inside->find(*node) : nullptr;
-    if (index == nullptr) continue;
-    std::vector<uint32_t> users;
-    module->add_outdated_users(*inside, *index, users);
-    if (!users.empty()) ++count;
-    may_move = may_move || may_reach_server(*inside, std::move(users));
-  }
-  if (count > 1 && may_move && has_listening_source(*structure()))
-    co_await evaluate_all_again(shared_from_this());
-  for (const auto& [key, change] : changes) {
-    const std::shared_ptr<Module> module = change.module.lock();
-    const NodePointer node = change.node.lock();
-    if (module == nullptr || node == nullptr) continue;
-    const MutexLock lock(module->mutex_);
-    module->changed_.push_back(node);
-    module->wake_propagation();
-  }
 }
 
 void Module::wake_propagation() {
@@ -193,27 +145,16 @@ Task<> Module::evaluate_again(std::shared_ptr<Module> self, StructurePointer str
   }
 }
 
-// A node also counts if one in its modules does.
 std::vector<uint32_t> Module::find_outdated(const Structure& structure) const {
-  const auto has_outdated = [](const std::shared_ptr<Module>& inner) {
-    const StructurePointer inside = inner->structure();
-    return inside != nullptr && !inner->find_outdated(*inside).empty();
-  };
   std::vector<uint32_t> outdated;
+  const MutexLock lock(mutex_);
   for (const uint32_t index : structure.order) {
-    add_outdated_users(structure, index, outdated);
-    if (std::ranges::any_of(structure.members[index].node->modules(), has_outdated))
-      outdated.push_back(index);
+    const uint64_t changed_at = structure.members[index].node->schedule.changed_at;
+    for (const uint32_t user : structure.graph.dependants(index))
+      if (structure.members[user].node->schedule.evaluated_at < changed_at)
+        outdated.push_back(user);
   }
   return outdated;
-}
-
-void Module::add_outdated_users(const Structure& structure, uint32_t index,
-                                std::vector<uint32_t>& outdated) const {
-  const MutexLock lock(mutex_);
-  const uint64_t changed_at = structure.members[index].node->schedule.changed_at;
-  for (const uint32_t user : structure.graph.dependants(index))
-    if (structure.members[user].node->schedule.evaluated_at < changed_at) outdated.push_back(user);
 }
 
 SteadyTime Module::requested_at(const Node& node) const {

@@ -238,7 +238,7 @@ Task<bool> LoadOrKeep::decide_texts(std::shared_ptr<Module> root, ModuleContent 
     }
     const auto kept_ports = prepared ? std::move((*prepared)->kept_ports) : nullptr;
     prepared = nullptr;
-    co_await root->accept(std::exchange(texts, {}));
+    co_await Module::accept(std::exchange(texts, {}));
     if (kept_ports != nullptr) co_await kept_ports->wait_until_taken(stop);
   }
   co_return may_pass;

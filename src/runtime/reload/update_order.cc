@@ -309,12 +309,6 @@ bool is_listening_source(const Node& node) {
          listens(built_in->type());
 }
 
-bool has_listening_source(const Structure& structure) {
-  return std::ranges::any_of(structure.members, [](const Member& member) {
-    return has_node(*member.node, is_listening_source);
-  });
-}
-
 bool has_source(const Node& node) {
   return has_node(node, [](const Node& each) {
     const auto* const built_in = dynamic_cast<const ComponentNode*>(&each);
@@ -346,20 +340,6 @@ void note_evaluation(const Structure& structure, const Member& member, const Out
   } else if (node.used_nodes.get() != nullptr && may_lead_to_itself(structure, member.node)) {
     node.set_left_behind(true);
   }
-}
-
-bool may_reach_server(const Structure& structure, std::vector<uint32_t> nodes) {
-  std::set<uint32_t> reached(nodes.begin(), nodes.end());
-  while (!nodes.empty()) {
-    const uint32_t at = nodes.back();
-    nodes.pop_back();
-    const Node& node = *structure.members[at].node;
-    if (is_export(node) || has_node(node, is_listening_source)) return true;
-    if (is_built_in(node) && may_take_telemetry(node)) continue;
-    for (const uint32_t user : structure.graph.dependants(at))
-      if (reached.insert(user).second) nodes.push_back(user);
-  }
-  return false;
 }
 
 bool needs_update_order(const Structure& structure, std::vector<uint32_t> nodes) {

@@ -44,8 +44,6 @@ UpdateOrder order_updates(const Structure* previous, const Structure& next,
 // Tells whether new values for these nodes reach a server, and also another server or a component
 // that takes telemetry. A server in a module only counts together with its own outputs.
 bool needs_update_order(const Structure& structure, std::vector<uint32_t> nodes);
-// Tells whether new values for these nodes reach a listening source, or leave the module.
-bool may_reach_server(const Structure& structure, std::vector<uint32_t> nodes);
 // Returns the nodes that depend on any node in `open`, directly or indirectly.
 std::set<uint32_t> users_of(const Structure& structure, std::vector<uint32_t> open);
 
@@ -60,8 +58,6 @@ Senders find_senders(const Structure& previous, const Structure& next, const Nod
 // A custom component may contain any component, so it is assumed to take telemetry.
 bool may_take_telemetry(const Node& node);
 bool is_listening_source(const Node& node);
-// It may stand in any module inside.
-bool has_listening_source(const Structure& structure);
 // Tells whether the node is a source, or has one in its modules.
 bool has_source(const Node& node);
 
