@@ -3,6 +3,7 @@
 #include <charconv>
 #include <cmath>
 #include <cstring>
+#include <map>
 
 #include "base/protobuf.h"
 #include "base/text.h"
@@ -37,6 +38,20 @@ bool read_short_pair(std::string_view encoded, KeyValue& pair) {
   }
   pair = {{key, key_size}, AnyValue::text({value + 4, text_size})};
   return true;
+}
+
+// As in Grafana Alloy, the order of the keys doesn't matter.
+bool have_same_pairs(const Attributes& left, const Attributes& right) {
+  if (left.size() != right.size()) return false;
+  // A search of all keys for each one would take minutes for a large map.
+  constexpr uint32_t searched_max = 64;
+  std::map<std::string_view, const AnyValue*> index;
+  if (right.size() > searched_max)
+    for (const KeyValue& pair : right) index.emplace(pair.key, &pair.value);
+  return std::ranges::all_of(left, [&](const KeyValue& pair) {
+    const AnyValue* other = index.empty() ? right.find(pair.key) : index[pair.key];
+    return other != nullptr && *other == pair.value;
+  });
 }
 
 // Returns the size of an encoded text or number. Other values count as too large.
@@ -244,12 +259,7 @@ bool operator==(const AnyValue& left, const AnyValue& right) {
     case AnyKind::array:
       return std::ranges::equal(*left.array_, *right.array_);
     case AnyKind::map:
-      // As in Grafana Alloy, the order of the keys doesn't matter.
-      return left.map_->size() == right.map_->size() &&
-             std::ranges::all_of(*left.map_, [&right](const KeyValue& pair) {
-               const AnyValue* other = right.map_->find(pair.key);
-               return other != nullptr && *other == pair.value;
-             });
+      return have_same_pairs(*left.map_, *right.map_);
   }
   return false;
 }

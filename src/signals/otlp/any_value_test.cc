@@ -35,4 +35,25 @@ TEST_CASE("a short attribute is encoded like any other") {
   }
 }
 
+TEST_CASE("maps of any size are equal if they have the same pairs in any order") {
+  Scratch scratch;
+  for (const int size : {3, 100'000}) {
+    const AnyValue rising = AnyValue::map(scratch);
+    const AnyValue falling = AnyValue::map(scratch);
+    const auto pair = [&](int number) {
+      return KeyValue{scratch.keep(std::string_view(std::to_string(number))),
+                      AnyValue::integer(number)};
+    };
+    for (int i = 0; i < size; ++i) {
+      rising.as_map().push_back(scratch, pair(i));
+      falling.as_map().push_back(scratch, pair(size - 1 - i));
+    }
+    CHECK((rising == falling));
+    falling.as_map().back().value = AnyValue::integer(-1);
+    CHECK((rising != falling));
+    falling.as_map().back() = {"other", AnyValue::integer(0)};
+    CHECK((rising != falling));
+  }
+}
+
 }  // namespace alloy::otlp
