@@ -3,6 +3,7 @@ import os
 import socket
 import ssl
 import subprocess
+import types
 import unittest
 
 from peers import Alloy, Certificate, Story, eventually, http
@@ -84,6 +85,21 @@ class Tls(Story):
             with self.subTest(other), self.assertRaises((ssl.SSLError, ConnectionError)):
                 if self.ask(server, other) == b"":
                     raise ConnectionError("hung up")
+
+    def test_a_new_authority_counts_while_a_new_certificate_waits_for_its_key(self):
+        server, former, client, renewed = (Certificate(self.folder, name) for name in ("server", "former", "client", "renewed"))
+        served, authority = self.folder / "served.crt", self.folder / "authority.crt"
+        served.write_bytes(server.cert.read_bytes())
+        authority.write_bytes(former.cert.read_bytes())
+        self.run_with(types.SimpleNamespace(cert=served, key=server.key),
+                      f'client_ca_file = "{authority}"\n    client_auth_type = "RequireAndVerifyClientCert"')
+        self.assertEqual(self.ask(server, former), b"HTTP/1.1 200 OK")
+        os.replace(renewed.cert, served)
+        authority.write_bytes(client.cert.read_bytes())
+        eventually(lambda: self.ask(server, client) == b"HTTP/1.1 200 OK", what="the new authority")
+        with self.assertRaises((ssl.SSLError, ConnectionError)):
+            if self.ask(server, former) == b"":
+                raise ConnectionError("hung up")
 
     def test_an_authority_that_is_empty_is_not_those_of_the_system(self):
         server = Certificate(self.folder, "server")

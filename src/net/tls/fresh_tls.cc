@@ -20,11 +20,10 @@ std::shared_ptr<TlsContext> FreshTls::current(const OnProblem& on_problem) {
   checked_at_ = now;
   if (!context_->is_stale()) return context_;
   auto renewed = TlsContext::create(context_->options());
-  if (renewed) {
-    context_ = *std::move(renewed);
-  } else if (on_problem) {
-    on_problem(renewed.error());
-  }
+  if (renewed) return context_ = *std::move(renewed);
+  if (on_problem) on_problem(renewed.error());
+  // A CA that was removed must not stay trusted while a certificate waits for its key.
+  if (auto with_new_ca = context_->with_new_client_ca()) context_ = std::move(with_new_ca);
   return context_;
 }
 

@@ -74,17 +74,25 @@ Result<> validate(const TlsServerOptions& options) {
 Result<std::shared_ptr<TlsContext>> TlsContext::create(TlsServerOptions options) {
   TRY(validate(options));
   std::shared_ptr<TlsContext> context(new TlsContext(std::move(options)));
+  TRY(context->read_certificate());
   TRY(context->open());
   return context;
+}
+
+std::shared_ptr<TlsContext> TlsContext::with_new_client_ca() const {
+  const std::string& path = options_.client_ca_file;
+  if (path.empty() || stamp(path) == files_.at(path)) return nullptr;
+  std::shared_ptr<TlsContext> context(new TlsContext(options_));
+  context->cert_ = cert_;
+  context->key_ = key_;
+  context->files_ = files_;  // It stays stale until the certificate can be read too.
+  return context->open() ? context : nullptr;
 }
 
 TlsContext::~TlsContext() { SSL_CTX_free(server_ctx(context_)); }
 
 Result<> TlsContext::open() {
-  for (const std::string* path :
-       {&options_.cert_file, &options_.key_file, &options_.client_ca_file}) {
-    if (!path->empty()) files_[*path] = stamp(*path);
-  }
+  if (const std::string& path = options_.client_ca_file; !path.empty()) files_[path] = stamp(path);
   context_ = SSL_CTX_new(TLS_server_method());
   if (!context_) return fail("tls: " + last_openssl_error());
   SSL_CTX_set_options(server_ctx(context_), SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
@@ -93,21 +101,21 @@ Result<> TlsContext::open() {
   SSL_CTX_set_session_id_context(server_ctx(context_), session_context, sizeof session_context - 1);
   TRY(set_protocol(context_, {options_.min_version, options_.max_version, options_.cipher_suites,
                               options_.curve_preferences}));
-  TRY(use_certificate());
+  if (!needs_no_certificate(options_))
+    TRY(present_certificate(context_, {.chain = cert_, .key = key_}));
   return use_client_ca();
 }
 
-Result<> TlsContext::use_certificate() {
+Result<> TlsContext::read_certificate() {
   if (needs_no_certificate(options_)) return {};
-  std::string cert = options_.cert_pem;
-  std::string key = options_.key_pem;
-  if (!options_.cert_file.empty()) {
-    TRY(cert, read_file(options_.cert_file));
-  }
-  if (!options_.key_file.empty()) {
-    TRY(key, read_file(options_.key_file));
-  }
-  return present_certificate(context_, {.chain = cert, .key = key});
+  const auto read = [this](const std::string& path, const std::string& pem) -> Result<std::string> {
+    if (path.empty()) return pem;
+    files_.try_emplace(path, stamp(path));
+    return read_file(path);
+  };
+  TRY(cert_, read(options_.cert_file, options_.cert_pem));
+  TRY(key_, read(options_.key_file, options_.key_pem));
+  return {};
 }
 
 Result<> TlsContext::use_client_ca() {

@@ -23,17 +23,22 @@ class TlsContext {
 
   // Tells whether a file has changed since it was read.
   bool is_stale() const;
+  // Returns a context with the same certificate and the present content of the CA file. It is null
+  // if that file hasn't changed, or can't be used.
+  std::shared_ptr<TlsContext> with_new_client_ca() const;
   const TlsServerOptions& options() const { return options_; }
   // The SSL_CTX*.
   void* native() const { return context_; }
 
  private:
   explicit TlsContext(TlsServerOptions options) : options_(std::move(options)) {}
+  Result<> read_certificate();
   Result<> open();
-  Result<> use_certificate();
   Result<> use_client_ca();
 
   TlsServerOptions options_;
+  std::string cert_;
+  std::string key_;
   void* context_ = nullptr;
   std::shared_ptr<const Verifier> verifier_;
   std::map<std::string, std::pair<int64_t, int64_t>> files_;  // Path: time and size.
