@@ -1,4 +1,5 @@
 """Tests work that can't be interrupted, and clients that make the program hold their answers."""
+import concurrent.futures
 import json
 import os
 import pathlib
@@ -87,6 +88,19 @@ class CostlyWork(Story):
         point = field(6, bytes(8 * (buckets + 1))) + field(7, struct.pack(f"<{buckets}d", *range(buckets))) + above_all * 600_000
         body = field(1, field(2, field(2, field(1, b"h") + field(9, field(1, point) + b"\x10\x02"))))
         self.assertEqual(eventually(lambda: post(port, "/v1/metrics", body, {})), 200)
+
+    def test_wrong_passwords_do_not_wait_long_for_their_hashes(self):
+        port = free_port()
+        receiver = (RECEIVER % (port, "logs", "otelcol.exporter.nop.end")).replace("http { ", "http {\nauth = otelcol.auth.basic.a.handler\n")
+        alloy = self.enter(Alloy(self.folder, receiver + 'otelcol.exporter.nop "end" { }\n'
+                                 f'otelcol.auth.basic "a" {{\nhtpasswd {{ inline = "u:$2b$14${"." * 53}" }}\n}}\n', ["--stability.level=experimental"]))
+        resource.prlimit(alloy.child.pid, resource.RLIMIT_CPU, (25, 25))
+
+        def ask(_):
+            return http(f"http://127.0.0.1:{port}/v1/logs", ("u", "wrong"), 60 * BUSY, "POST", {"Content-Type": "application/json"})[0]
+        eventually(lambda: ask(0) == 401, what="the receiver")
+        with concurrent.futures.ThreadPoolExecutor(60) as clients:
+            self.assertEqual(set(clients.map(ask, range(60))), {401, 503})
 
     def test_hints_for_labels_take_little_time(self):
         many = [{"key": f"k{i}"} for i in range(50_000)] + [{"key": "a", "value": {"stringValue": "x" * 500_000}}]

@@ -156,12 +156,17 @@ class Handler final : public AuthHandler {
   // Hashes are computed one after the other, so that wrong passwords take at most one core.
   Task<Result<Attributes>> authenticate_slowly(net::Headers headers) const override {
     constexpr size_t waiting_max = 256;
+    // After a longer wait the client has likely left, and a stop of the program waits too.
+    const SteadyTime deadline = real_clock().steady() + std::chrono::seconds(5);
     Result<Attributes> known =
         fail("too many passwords are waiting to be checked", ErrorKind::full);
     if (++waiting_ <= waiting_max) {
       std::call_once(has_strand_,
                      [this] { strand_ = boost::asio::make_strand(executor_.blocking()); });
-      known = co_await run_blocking(strand_, [&] { return authenticate(headers); });
+      known = co_await run_blocking(strand_, [&] {
+        const bool is_late = real_clock().steady() > deadline && is_slow_to_authenticate(headers);
+        return is_late ? known : authenticate(headers);
+      });
     }
     --waiting_;
     co_return known;
