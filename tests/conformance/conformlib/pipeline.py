@@ -26,6 +26,11 @@ def health_of(info):
     return (info.get("health") or {}).get("state")
 
 
+def shows(content: str, text: str, folder: str) -> bool:
+    """Whether the content has the text. The folder's name is random, so no part of it counts."""
+    return text.replace(folder, "\0") in content.replace(folder, "\0")
+
+
 class Pipeline:
     def __init__(self, case, options, ws):
         self.case, self.options, self.ws = case, options, ws
@@ -290,7 +295,7 @@ class Pipeline:
             status, info, content = self.component(ident)
             now = time.monotonic()
             ok = "health" not in until or health_of(info) == until["health"]
-            ok = ok and ("contains" not in until or until["contains"] in content)
+            ok = ok and ("contains" not in until or shows(content, until["contains"], self.ws.dir))
             settled = "health" not in fields or health_of(info) != "unknown" or now > settle
             if ok and settled or now > end:
                 break
@@ -341,7 +346,8 @@ class Pipeline:
             elif "component" in spec:
                 status, info, content = self.component(spec["component"])
                 health = health_of(info)
-                if status == 200 and spec.get("health", health) == health and spec.get("contains", "") in content:
+                has_text = shows(content, spec.get("contains", ""), self.ws.dir)
+                if status == 200 and spec.get("health", health) == health and has_text:
                     return
                 state = "status %d, health %s" % (status, health)
             elif "log" in spec:

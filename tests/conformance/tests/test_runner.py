@@ -7,6 +7,7 @@ from conformlib import canon, process
 from conformlib.cases import Vars, dumps
 from conformlib.kinds import diagnostics, eval_config
 from conformlib.bodies import http_body, loki_body, remote_write_body
+from conformlib.pipeline import shows
 from conformlib.protowire import encode
 from conformlib.schemas import OTLP, PROM
 from conformlib.sinks import Sink, Source, Store, parse_label_set
@@ -135,6 +136,14 @@ class Placeholders(unittest.TestCase):
             '${SINK}/w ${SINK_HOST} ${PORT:a} ${DIR}/f "${1}" ${OTHER} ${NOW_MS-1000} host1',
             "${PORT:a}", 120123, True, "x${PORT:a}", "${HOSTNAME}:9", "ahost1"])
         self.assertEqual(back({"a": 20123}, ints=False), {"a": 20123})
+
+
+class Waits(unittest.TestCase):
+    def test_the_name_of_the_folder_ends_no_wait(self):
+        folder = "/tmp/conform-h2x/c1"
+        self.assertFalse(shows('{"files": "%s/t.json"}' % folder, "h2", folder))
+        self.assertTrue(shows('{"files": "%s/t.json", "address": "h2:2"}' % folder, "h2", folder))
+        self.assertTrue(shows('{"files": "%s/t.json"}' % folder, folder + "/t.json", folder))
 
 
 class Canon(unittest.TestCase):
