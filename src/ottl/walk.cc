@@ -18,8 +18,12 @@ using otlp::Span;
 class Walk {
  public:
   Walk(Level level, Context& context, const Telemetry::Visit& visit, Hollow hollow,
-       const otlp::UsedFields* used)
-      : level_(level), context_(context), visit_(visit), removes_hollow_(hollow == Hollow::remove) {
+       const otlp::UsedFields* used, Progress* progress)
+      : level_(level),
+        context_(context),
+        visit_(visit),
+        removes_hollow_(hollow == Hollow::remove),
+        progress_(progress) {
     if (used != nullptr && level == Level::span) part_of_span_.emplace(*used, context.scratch);
     if (used != nullptr && level == Level::log) part_of_log_.emplace(*used, context.scratch);
   }
@@ -95,9 +99,26 @@ class Walk {
     context_.scope_schema_url = SchemaUrl(items);
     if (level_ == Level::scope) return visit_item();
     if constexpr (std::is_same_v<Item, Metric>) context_.scope_metrics = &items;
-    TRY(sift(items, &otlp::ScopeItems<Item>::items,
-             [this](const auto& item, uint32_t index) { return this->in_item(item, index); }));
+    TRY(sift(items, &otlp::ScopeItems<Item>::items, [this](const auto& item, uint32_t index) {
+      return this->in_item_if_due(item, index);
+    }));
     return unless_hollow(items.read().items.empty());
+  }
+
+  template <class Item>
+  Result<Verdict> in_item_if_due(const Lazy<Item>& item, uint32_t index) {
+    if (progress_ == nullptr) return in_item(item, index);
+    if (items_seen_++ < progress_->items_done) {
+      time_ = {};  // An earlier walk has had the time for this item.
+      return Verdict::keep;
+    }
+    progress_->has_more = progress_->scratch_bytes > progress_->scratch_bytes_max;
+    if (progress_->has_more) return Verdict::keep;
+    const size_t bytes_before = context_.scratch.bytes();
+    TRY(const Verdict verdict, in_item(item, index));
+    progress_->scratch_bytes += context_.scratch.bytes() - bytes_before;
+    ++progress_->items_done;
+    return verdict;
   }
 
   Result<Verdict> in_item(const Lazy<LogRecord>& record, uint32_t) {
@@ -149,6 +170,8 @@ class Walk {
   Context& context_;
   const Telemetry::Visit& visit_;
   bool removes_hollow_;
+  Progress* progress_;
+  size_t items_seen_ = 0;
   WalkTime time_;
   std::optional<PartialMessage<Span>> part_of_span_;
   std::optional<PartialMessage<LogRecord>> part_of_log_;
@@ -166,8 +189,8 @@ Telemetry::Telemetry(otlp::Signal signal, std::string_view encoded, Scratch& scr
 }
 
 Result<> Telemetry::visit(Level level, Context& context, const Visit& visit, Hollow hollow,
-                          const otlp::UsedFields* used) {
-  Walk walk(level, context, visit, hollow, used);
+                          const otlp::UsedFields* used, Progress* progress) {
+  Walk walk(level, context, visit, hollow, used, progress);
   if (signal_ == otlp::Signal::traces) return walk.all(traces_);
   if (signal_ == otlp::Signal::metrics) return walk.all(metrics_);
   return walk.all(logs_);

@@ -14,6 +14,15 @@ enum class Verdict : uint8_t { keep, remove };
 // Decides whether empty resources, scopes and metrics are removed.
 enum class Hollow : uint8_t { keep, remove };
 
+// Lets a walk end early and a later one go on, so that scratch memory can be freed in between. Only
+// whole spans, metrics and log records count, because statements can't remove or reorder those.
+struct Progress {
+  size_t items_done = 0;
+  size_t scratch_bytes = 0;  // The visits have taken this much.
+  size_t scratch_bytes_max = SIZE_MAX;
+  bool has_more = false;
+};
+
 // Telemetry of one signal while it is worked on; borrows the encoded bytes.
 class Telemetry {
  public:
@@ -24,7 +33,7 @@ class Telemetry {
   // of spans or log records that `visit` reads or changes; null means all of them.
   using Visit = std::function<Result<Verdict>(Context&)>;
   Result<> visit(Level level, Context& context, const Visit& visit, Hollow hollow = Hollow::keep,
-                 const otlp::UsedFields* used = nullptr);
+                 const otlp::UsedFields* used = nullptr, Progress* progress = nullptr);
 
   bool is_changed() const;
   // If `out` is longer than `bytes_max` afterwards, the telemetry may be incomplete.

@@ -157,7 +157,7 @@ class Transform final : public StatementProcessor<Arguments> {
         TRY(group.run(context, mode, tally));
         return ottl::Verdict::keep;
       };
-      TRY(edited.visit(group.level(), run, ottl::Hollow::keep, group.used_fields()));
+      TRY(edited.rewrite(group.level(), run, group.used_fields()));
     }
     return {};
   }

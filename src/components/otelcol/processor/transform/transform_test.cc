@@ -1,3 +1,4 @@
+#include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/testing/test_requests.h"
 #include "signals/otlp/request_budget.h"
 
@@ -105,6 +106,48 @@ TEST_CASE("otelcol.processor.transform names the working memory if that is what 
   REQUIRE(!sent);
   CHECK(sent.error().message().ends_with("the work on it takes more than 262 MiB of memory"));
   CHECK(sent.error().is_too_large());
+}
+
+TEST_CASE("otelcol.processor.transform changes each item once while it frees working memory") {
+  for (const auto& [signal, block, level] :
+       {std::tuple(otlp::Signal::logs, "log", "log"), {otlp::Signal::traces, "trace", "span"}}) {
+    TestProcessor transform(otelcol_processor_transform, fmt::format(R"(
+      {}_statements {{
+        context    = "{}"
+        statements = [
+          `set(resource.attributes["seen"], 0) where resource.attributes["seen"] == nil`,
+          `set(resource.attributes["seen"], resource.attributes["seen"] + 1)`,
+          `set(cache["copy"], Concat([resource.attributes["large"], "a"], ""))`,
+          `set(attributes["u"], Concat([attributes["u"], resource.attributes["seen"]], "/"))`,
+        ]
+      }})",
+                                                                     block, level));
+    REQUIRE(
+        send_encoded(transform.harness(), signal, items_of_large_resource(signal, 30'000, 1000)));
+    const std::string passed = transform.passed();
+    CHECK(passed.contains(R"({"key":"seen","value":{"intValue":"1000"}})"));
+    size_t at = 0;
+    for (int i = 0; i < 1000; ++i) at = passed.find(fmt::format(R"("{:016}/{}")", i, i + 1), at);
+    CHECK(at != std::string::npos);
+  }
+}
+
+TEST_CASE("what a rewrite leaves behind for each item doesn't add up") {
+  const std::string encoded = items_of_large_resource(otlp::Signal::logs, 1, 1000);
+  const otlp::Batch batch{.signal = otlp::Signal::logs, .encoded = encoded, .items = 1000};
+  EditedBatch edited(batch, real_clock());
+  size_t visits = 0;
+  size_t bytes_max = 0;
+  const auto waste = [&](ottl::Context& item) -> Result<ottl::Verdict> {
+    item.scratch.allocate(100'000);
+    bytes_max = std::max(bytes_max, item.scratch.bytes());
+    ++visits;
+    return ottl::Verdict::keep;
+  };
+  REQUIRE(edited.rewrite(ottl::Level::log, waste, nullptr));
+  CHECK(visits == 1000);
+  CHECK(bytes_max < 20'000'000);
+  CHECK(edited.result().value().encoded == encoded);
 }
 
 TEST_CASE("a processor refuses a request of countless empty items before it decodes them") {

@@ -43,8 +43,38 @@ EditedBatch::~EditedBatch() {
   idle_rooms().push_back(std::move(room_));
 }
 
-Result<> EditedBatch::visit(ottl::Level level, const ottl::Telemetry::Visit& visit,
-                            ottl::Hollow hollow, const otlp::UsedFields* used) {
+Result<> EditedBatch::rewrite(ottl::Level level, const ottl::Telemetry::Visit& visit,
+                              const otlp::UsedFields* used) {
+  // Freeing copies the batch, so it has to gain at least as much.
+  constexpr size_t freed_bytes_min = 8 << 20;
+  ottl::Progress progress{.scratch_bytes = freeable_bytes_,
+                          .scratch_bytes_max = std::max(freed_bytes_min, batch_.encoded.size())};
+  while (true) {
+    TRY(walk(level, visit, ottl::Hollow::keep, used, &progress));
+    freeable_bytes_ = std::exchange(progress.scratch_bytes, 0);
+    if (!progress.has_more) return {};
+    TRY(free_scratch());
+  }
+}
+
+Result<> EditedBatch::free_scratch() {
+  if (telemetry_.is_changed()) {
+    const auto encoded = std::make_shared<std::string>();
+    encode_in_turn(telemetry_, *encoded, budget_.bytes_left());
+    // Only the last encoding stays, so result() charges for it.
+    if (encoded->size() > budget_.bytes_left()) budget_.add_written(encoded->size());
+    TRY(budget_.check());
+    rewritten_ = encoded;
+  }
+  scratch().reset();
+  telemetry_ = {batch_.signal, rewritten_ ? *rewritten_ : batch_.encoded, scratch()};
+  freed_bytes_ += freeable_bytes_;
+  return {};
+}
+
+Result<> EditedBatch::walk(ottl::Level level, const ottl::Telemetry::Visit& visit,
+                           ottl::Hollow hollow, const otlp::UsedFields* used,
+                           ottl::Progress* progress) {
   ottl::Context context{.scratch = scratch(), .clock = clock_, .client = batch_.client.get()};
   // Decoded items are several times as large as encoded ones, and what a statement replaces stays
   // in the scratch memory, so it may take more than the result.
@@ -54,19 +84,20 @@ Result<> EditedBatch::visit(ottl::Level level, const ottl::Telemetry::Visit& vis
   // Scratch memory that an earlier batch has left was taken already.
   const size_t scratch_before = scratch().bytes();
   const size_t bytes_without_turn = Offer::bytes_without_turn();
+  const auto taken = [this] { return scratch().bytes() + freed_bytes_; };
   const auto within_budget = [&](ottl::Context& item) -> Result<ottl::Verdict> {
     if (item.scratch.bytes() > std::max(scratch_before, bytes_without_turn)) Offer::wait_for_turn();
-    if (item.scratch.bytes() > scratch_max) budget_.add_written(item.scratch.bytes());
+    if (taken() > scratch_max) budget_.add_written(taken());
     if (budget_.is_exceeded()) TRY(budget_.check());
     return visit(item);
   };
   // The budget is only asked between items, and the work on one of them can multiply too.
   const size_t bytes_max = 2 * scratch_max - std::min(scratch().bytes(), scratch_max);
   const auto visited = under_ceiling(bytes_max, [&] {
-    return telemetry_.visit(level, context, std::cref(within_budget), hollow, used);
+    return telemetry_.visit(level, context, std::cref(within_budget), hollow, used, progress);
   });
   constexpr auto why = "the request is too large to process: the work on it takes more than ";
-  if (!visited || scratch().bytes() > scratch_max) {
+  if (!visited || taken() > scratch_max) {
     return std::unexpected(
         Error::too_large(why + std::to_string(scratch_max >> 20) + " MiB of memory"));
   }
@@ -76,7 +107,7 @@ Result<> EditedBatch::visit(ottl::Level level, const ottl::Telemetry::Visit& vis
 }
 
 Result<otlp::Batch> EditedBatch::result() {
-  if (!telemetry_.is_changed()) return batch_;
+  if (!telemetry_.is_changed() && !rewritten_) return batch_;
   // An exporter may go on using it after the call, which saves a copy.
   changed_ = std::make_shared<std::string>(std::move(room_->encoded));
   std::string& encoded = *changed_;

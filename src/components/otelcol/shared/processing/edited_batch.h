@@ -22,7 +22,13 @@ class EditedBatch {
   // Calls `visit(context)` for each item of the level. `used` as in Telemetry::visit().
   // It fails as soon as the budget is exceeded. Its errors are those of data_error().
   Result<> visit(ottl::Level level, const ottl::Telemetry::Visit& visit,
-                 ottl::Hollow hollow = ottl::Hollow::keep, const otlp::UsedFields* used = nullptr);
+                 ottl::Hollow hollow = ottl::Hollow::keep, const otlp::UsedFields* used = nullptr) {
+    return walk(level, visit, hollow, used, nullptr);
+  }
+  // Does the same for a visit that removes no item and keeps no pointer into the telemetry. What it
+  // has left in the scratch memory is freed on the way, since that can be many times the batch.
+  Result<> rewrite(ottl::Level level, const ottl::Telemetry::Visit& visit,
+                   const otlp::UsedFields* used);
   // The batch as it is now; it lives as long as this.
   // Fails if it has grown beyond the budget.
   Result<otlp::Batch> result();
@@ -39,13 +45,19 @@ class EditedBatch {
   // batch would take longer than filling it.
   static std::vector<std::unique_ptr<Room>>& idle_rooms();
   static std::unique_ptr<Room> take_room();
+  Result<> walk(ottl::Level level, const ottl::Telemetry::Visit& visit, ottl::Hollow hollow,
+                const otlp::UsedFields* used, ottl::Progress* progress);
+  Result<> free_scratch();
 
   const otlp::Batch& batch_;
   Clock& clock_;
   otlp::RequestBudget budget_;
   std::unique_ptr<Room> room_;
   ottl::Telemetry telemetry_;
-  std::shared_ptr<std::string> changed_;  // What result() has encoded.
+  std::shared_ptr<std::string> changed_;    // What result() has encoded.
+  std::shared_ptr<std::string> rewritten_;  // If it is set, the telemetry borrows these bytes.
+  size_t freeable_bytes_ = 0;
+  size_t freed_bytes_ = 0;  // They still count against the limit, which also bounds the time.
 };
 
 }  // namespace alloy::otelcol
