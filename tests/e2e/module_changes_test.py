@@ -199,6 +199,22 @@ class Changes(Story):
         self.files(password="")
         eventually(lambda: http(self.alloy.url("/metrics"), ("user", "secret"))[0] == 401, what="the refusal")
 
+    def test_a_replaced_password_is_revoked_although_another_user_fails(self):
+        config = self.files(password="secret") + self.relabel("fails", '"a"', "local.file.password.content") + """
+            http {
+              auth {
+                basic {
+                  username = "user"
+                  password = local.file.password.content
+                }
+                filter { paths = ["/metrics"] }
+              }
+            }"""
+        self.alloy = self.enter(Alloy(self.folder, config, KEEP))
+        self.files(password="(")
+        eventually(lambda: http(self.alloy.url("/metrics"), ("user", "("))[0] == 200, what="the new password")
+        self.assertEqual(http(self.alloy.url("/metrics"), ("user", "secret"))[0], 401)
+
     def test_an_emptied_password_of_an_authenticator_is_revoked(self):
         address = f"127.0.0.1:{free_port()}"
         config = ('otelcol.auth.basic "a" {\nusername = "user"\npassword = local.file.password.content\n}\notelcol.exporter.nop "n" { }\n'

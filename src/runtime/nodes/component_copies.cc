@@ -142,7 +142,7 @@ Task<Outcome> ComponentNode::prepare(Arguments arguments, Arguments running_argu
     preparation.changed_readers.insert(global_id);
     co_return Outcome();
   }
-  preparation.note_emptied_guard(*type_.arguments, running_arguments.get(), arguments.get());
+  preparation.note_changed_guard(*type_.arguments, running_arguments.get(), arguments.get());
   Result<> accepted = check_guards(*type_.arguments, arguments.get());
   if (accepted && type_.check_start != nullptr)
     accepted = type_.check_start(arguments.get(), environment_.options.stability_min);

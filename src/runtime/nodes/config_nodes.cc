@@ -142,7 +142,7 @@ Task<Outcome> ServiceNode::evaluate(BlockContext context) {
     const auto* const running = preparation_->find_running<ServiceNode>(id());
     const auto former = running != nullptr ? running->arguments() : nullptr;
     const bool stays = former != nullptr && equal(*schema, former.get(), decoded->get());
-    preparation_->note_emptied_guard(*schema, former.get(), decoded->get());
+    preparation_->note_changed_guard(*schema, former.get(), decoded->get());
     if (const auto checked = stays ? Result<>() : service_.check(decoded->get()); !checked)
       co_return failure_of_service(checked.error());
     preparation_->service_arguments.insert_or_assign(id(), *std::move(decoded));

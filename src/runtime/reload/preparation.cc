@@ -193,13 +193,13 @@ std::set<std::string> Preparation::texts_used_by(std::set<std::string> ids,
   return ids;
 }
 
-void Preparation::note_emptied_guard(const Schema& schema, const void* before, const void* after) {
-  has_emptied_guard |= tries_only_texts() && before != nullptr && check_guards(schema, before) &&
-                       !check_guards(schema, after);
+void Preparation::note_changed_guard(const Schema& schema, const void* before, const void* after) {
+  has_changed_guard |=
+      tries_only_texts() && before != nullptr && has_new_guard(schema, before, after);
 }
 
 bool Preparation::may_revoke_password(const RunningNodes& copies) const {
-  return has_emptied_guard || std::ranges::any_of(copies, [&](const auto& each) {
+  return has_changed_guard || std::ranges::any_of(copies, [&](const auto& each) {
            const auto& [id, copy] = each;
            const auto* const component = find_running<ComponentNode>(id);
            return component != nullptr && component->is_authenticator() && !keeps(id) &&

@@ -69,7 +69,7 @@ struct Preparation {
   PreparedNodes readers = {};       // See ComponentNode::prepare_reader().
   InheritedExports inherited = {};  // See ComponentNode::inherit_exports().
   bool lacks_exports = false;  // A new component only exports once it runs, as a discovery does.
-  bool has_emptied_guard = false;
+  bool has_changed_guard = false;
   // The new texts change these, whose next content the trial doesn't know.
   std::set<std::string> changed_readers = {};
   ReloadEffects effects = {};
@@ -100,8 +100,8 @@ struct Preparation {
   // Returns only the `texts` among them.
   std::set<std::string> texts_used_by(std::set<std::string> ids, const RunningNodes& copies) const;
   bool tries_only_texts() const { return offered_modules == OfferedModules::none; }
-  // Emptying its file revokes a password, which a refusal would leave valid. `before` may be null.
-  void note_emptied_guard(const Schema& schema, const void* before, const void* after);
+  // A refusal would leave the former password valid. `before` may be null.
+  void note_changed_guard(const Schema& schema, const void* before, const void* after);
   // Tells whether the texts that haven't been refused yet must pass, even if a copy has failed.
   bool may_revoke_password(const RunningNodes& copies) const;
   // Leaves out the failures that the unknown next content of a reader or an import might mend.
