@@ -649,7 +649,7 @@ class Yaml(DoorStory):
         cases = {f"a-{unset}": ("a-", 401), f"b-${{file:{self.empty}}}": ("b-", 401),
                  "c-${env:NOT_SET_ANYWHERE:-}": ("c-", 200), f"d-{key}{unset}": ("d-key", 200), "e-": ("e-", 200)}
         flag = self.write_base([], bearertokenauth={"tokens": list(cases)},
-                               basicauth={"htpasswd": {"inline": "\n".join(f"{each[0]}:{each}" for each in cases)}},
+                               basicauth={"htpasswd": {"inline": "\n".join(f"{each[0]}:{each}" for each in cases) + f"\n{key}:f-{unset}"}},
                                **{"bearertokenauth/client": {"token": f"a-{unset}"}},
                                **{f"health_check/{name}": {"endpoint": f"127.0.0.1:{port}", "auth": {"authenticator": name}}
                                   for name, port in (("bearertokenauth", bearer), ("basicauth", basic))})
@@ -659,6 +659,7 @@ class Yaml(DoorStory):
         for given, status in cases.values():
             self.assertEqual(http(f"http://127.0.0.1:{bearer}/", headers={"Authorization": f"Bearer {given}"})[0], status, given)
             self.assertEqual(http(f"http://127.0.0.1:{basic}/", auth=(given[0], given))[0], status, given)
+        self.assertEqual(http(f"http://127.0.0.1:{basic}/", auth=("key", "f-"))[0], 401)
         self.assertEqual(http(f"http://127.0.0.1:{cloudflare}/", method="POST", headers={"X-CF-Secret": "a-"})[0], 401)
         self.assertIn("bearertokenauth refuses a credential", collector.log())
         self.assertNotIn("client refuses a credential", collector.log())

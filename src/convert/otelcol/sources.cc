@@ -234,10 +234,15 @@ class References {
     while (!places.empty()) {
       const size_t begin = text.substr(0, places.front().begin).rfind('\n') + 1;
       const size_t end = text.find('\n', begin);
+      const size_t colon = begin + std::min(text.substr(begin, end - begin).find(':'), text.size());
+      size_t missing_at = 0;
       for (; !places.empty() && places.front().begin <= end; places = places.subspan(1))
-        if (!places.front().is_missing) values_end = places.front().end;
+        (places.front().is_missing ? missing_at : values_end) = places.front().end;
       const std::string_view line = trim(text.substr(begin, end - begin));
-      if (values_end <= begin && !line.empty()) hollow_lines_.emplace(line);
+      if (values_end <= begin && !line.empty())
+        hollow_lines_.insert_or_assign(std::string(line), HollowPart::all);
+      else if (values_end <= colon + 1 && missing_at > colon)
+        hollow_lines_.emplace(line, HollowPart::after_colon);
     }
   }
 

@@ -67,7 +67,8 @@ struct Replacement {
 using KnownGuards = std::map<std::string, std::string>;
 
 // See guards/hollow_credentials.h.
-using HollowLines = std::set<std::string, std::less<>>;
+enum class HollowPart : unsigned char { all, after_colon };
+using HollowLines = std::map<std::string, HollowPart, std::less<>>;
 
 struct MergedSources {
   YamlNode root;

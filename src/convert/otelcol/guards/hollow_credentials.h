@@ -1,5 +1,6 @@
 // A line of a setting is hollow if all its references are empty, as "team-${env:UNSET}" is. What is
 // left stands in the configuration for anyone to read, so no server accepts it as a credential.
+// In a line of htpasswd, only the references in the password count.
 #pragma once
 
 #include "convert/draft.h"
