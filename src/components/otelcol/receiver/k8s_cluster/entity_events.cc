@@ -28,6 +28,8 @@ class EventWriter {
     put(scratch, event, "otel.entity.attributes", described);
   }
 
+  // Objects may have a megabyte of labels each, so their number doesn't bound a batch.
+  bool is_full() { return builder_.scratch().bytes() > (4 << 20); }
   otlp::Part build() const { return builder_.build(); }
 
  private:
@@ -73,7 +75,7 @@ void EntityEvents::repeat_all() {
 
 otlp::Part EntityEvents::take(size_t objects_max, WallTime now) {
   EventWriter writer(now, interval_);
-  for (size_t taken = 0; taken < objects_max && !waiting_.empty(); ++taken) {
+  for (size_t taken = 0; taken < objects_max && !waiting_.empty() && !writer.is_full(); ++taken) {
     const auto next = waiting_.upper_bound(last_taken_);
     auto change = waiting_.extract(next == waiting_.end() ? waiting_.begin() : next);
     last_taken_ = std::move(change.key());
