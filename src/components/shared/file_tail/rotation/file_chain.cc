@@ -121,7 +121,8 @@ bool FileChain::open(LogFile& file, FoundFile found) {
     turn_.failed = found.info;
     return false;
   }
-  turn_.environment.open_files.set_open(file.mark(), true);
+  // While a copy is open in its place, any other file may get the mark's inode.
+  turn_.environment.open_files.set_open(file.mark(), file.open_inode() == file.mark().inode());
   // No notification reports a rotation that happened before the file was watched.
   if (found.path == turn_.key.path && !note_place(found.info.inode)) turn_.has_news = true;
   turn_.logger().debug("start tailing file", {{"path", turn_.key.path},

@@ -35,6 +35,23 @@ TEST_CASE("a link that replaces a removed target doesn't read its open file agai
   CHECK(run.read_with(*next) == "one two ");
 }
 
+TEST_CASE("a file that is resumed in its archive doesn't claim the next file with its inode") {
+  const TestFolder folder;
+  const TestFolder neighbour;
+  folder.write(many("a"));
+  Run run(neighbour);
+  run.read_with(*run.make_tail(folder));
+  FoundFile next{.info = *inspect(folder.log)};
+  ++next.info.born_ns;
+  run_steps(folder, {"echo b >> a.log; mv a.log a.log.1; gzip a.log.1; echo c > a.log"});
+  bool is_claimed = false;
+  run.directories.before_listing = [&] {
+    is_claimed |= run.open_files.find_other(next, *run.tail) != nullptr;
+  };
+  CHECK(brief(run.read_with(*run.make_tail(folder))) == "[a] b c ");
+  CHECK_FALSE(is_claimed);
+}
+
 TEST_CASE("a file that is renamed to the path of another target is read on there") {
   const TestFolder folder;
   const std::string draft = folder.log + ".tmp~";
