@@ -17,6 +17,14 @@ loki.write "sink" {
   }
 }
 """
+HOLDER = """loki.process "hold" {
+  forward_to = [loki.write.sink.receiver]
+  stage.multiline {
+    firstline     = "."
+    max_wait_time = "1h"
+  }
+}
+"""
 ROTATIONS = ("mv app.log {0}", "cp app.log {0}; : > app.log", "mv app.log {0}; gzip {0}",
              "cp app.log {0}; : > app.log; gzip {0}")
 
@@ -111,6 +119,41 @@ class KnownFiles(Story):
             self.shell(f"mv app.log app.log-2026010{number}")
         self.write()
         self.start(self.source("b"))
+
+    def test_the_first_start_outlives_a_component_that_finds_no_log(self):
+        self.start(self.source("a"))
+        self.stop()
+        self.write()
+        self.shell("mv app.log app.log-20260101")
+        unread, self.expected = self.expected, collections.Counter()
+        self.start(self.source("b"))
+        self.stop()
+        self.expected = unread
+        self.write()
+        self.start(self.source("c"))
+
+    def hold_a_line(self):
+        """Starts a source whose last line waits in a stage, and returns it."""
+        source = self.source("a", "held.log").replace("loki.write.sink", "loki.process.hold")
+        self.shell("printf 'passed\\nheld\\n' > held.log")
+        self.expected["passed"] = 1
+        self.start(source + HOLDER)
+        self.expected["held"] = 1
+        return source
+
+    def test_a_new_log_is_read_whole_while_a_renamed_component_has_lines_under_way(self):
+        self.hold_a_line()
+        self.write()
+        self.reload(self.source("b", "*.log", "tail_from_end = true") + HOLDER)
+        self.check()
+
+    def test_a_component_that_returns_at_once_repeats_no_line_that_is_under_way(self):
+        source = self.hold_a_line()
+        self.reload(HOLDER)
+        self.reload(source.replace("loki.process.hold", "loki.write.sink") + HOLDER)
+        self.write("held.log")
+        self.check()
+        self.stop()
 
     def test_a_file_moves_between_components_by_reloads(self):
         module = 'declare "m" {\nargument "to" { }\n%s}\nm "m" { to = loki.write.sink.receiver }' % self.source("a").replace(

@@ -3,6 +3,7 @@
 
 #include "base/backoff.h"
 #include "component/component.h"
+#include "component/load_stop.h"
 #include "components/loki/source/file/arguments.h"
 #include "components/loki/source/file/metrics.h"
 #include "components/shared/file_tail/file_health.h"
@@ -105,6 +106,10 @@ void SourceFile::report_health() {
 Task<Result<>> SourceFile::start(std::string legacy_positions) {
   auto* store = options().services.find<SeriesStore>();
   ASSERT(store != nullptr);
+  auto* const table = options().services.find<file_tail::FileTable>();
+  if (table != nullptr)
+    co_await table->await_former_run(options().data_path, &clock(),
+                                     LoadStop::of(options().services));
   CO_TRY(auto kept, co_await run_blocking(options().executor.blocking(), [&] {
            return file_tail::StoredPositions::open(options().data_path,
                                                    options().services.find<outgoing::StoredData>(),
@@ -124,7 +129,7 @@ Task<Result<>> SourceFile::start(std::string legacy_positions) {
                                 .data_folder = options().data_path,
                                 .marks = std::move(kept.marks),
                                 .positions = std::move(kept.positions),
-                                .table = options().services.find<file_tail::FileTable>(),
+                                .table = table,
                                 .crashes = file_tail::CrashWatch::of(options())});
   options().metrics.collector(
       [targets = targets_.get()](MetricFamilies& families) { collect(*targets, families); });

@@ -6,6 +6,7 @@
 
 #include "base/file.h"
 #include "base/system/private_storage.h"
+#include "component/load_stop.h"
 #include "components/otelcol/receiver/filelog/checkpoints.h"
 #include "components/otelcol/receiver/filelog/file_search.h"
 #include "components/otelcol/receiver/filelog/record_maker.h"
@@ -107,6 +108,9 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
         storage ? storage->claim_folder("receiver_filelog_" + options().id, options())
                 : options().data_path;
     CO_TRY(events_, FileEvents::create());
+    auto* const table = options().services.find<file_tail::FileTable>();
+    if (table != nullptr)
+      co_await table->await_former_run(folder, &clock(), LoadStop::of(options().services));
     using file_tail::StoredPositions;
     auto* const stored = options().services.find<outgoing::StoredData>();
     quiet_path_ = folder + "/quiet_files";
@@ -131,7 +135,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
                                   .data_folder = folder,
                                   .marks = marks_,
                                   .positions = positions_,
-                                  .table = options().services.find<file_tail::FileTable>(),
+                                  .table = table,
                                   .crashes = file_tail::CrashWatch::of(options())});
     options().metrics.collector([this](MetricFamilies& families) { collect(families); });
     co_return Result<>();

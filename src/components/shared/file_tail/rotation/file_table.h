@@ -55,6 +55,9 @@ class FileTable {
   [[nodiscard]] std::shared_ptr<const Section> add(Section section);
   // Notes that a component has stopped. Other components may resume from the marks in its folder.
   void leave(const Section& section);
+  // Waits until no line of a stopped component with this folder is under way, since it still moves
+  // the marks. Call it before they are opened again.
+  Task<> await_former_run(std::string folder, Clock* clock, StopToken stop);
 
   // A path that a component is about to read, with the outcome of hand_over().
   struct Claim {
@@ -119,7 +122,6 @@ class FileTable {
       REQUIRES(handover_mutex_);
   void note_left(const std::string& folder, const StoredPositions& stored, int64_t ended_ns)
       REQUIRES(handover_mutex_);
-  void succeed_one_without_logs(const Section& heir) REQUIRES(handover_mutex_);
   std::vector<const Section*> open_left(Claim& claim, const std::vector<uint64_t>& sought,
                                         std::map<std::string, Section>& opened)
       REQUIRES(handover_mutex_);
@@ -136,14 +138,15 @@ class FileTable {
   struct Left {
     std::string folder;
     std::vector<uint64_t> keys;  // The keys are sorted.
+    int64_t first_run_ns = 0;
     int64_t ended_ns = 0;
-    bool has_logs = false;
     std::vector<PositionKey> vanished = {};
     std::vector<PositionKey> unchecked = {};  // Nobody has looked yet whether these have a file.
   };
   std::vector<Left> left_ GUARDED_BY(handover_mutex_);  // Older folders come first.
   mutable Mutex mutex_;
   std::set<std::string> counted_ GUARDED_BY(mutex_);
+  std::map<std::string, std::weak_ptr<ReadMarks>> ending_ GUARDED_BY(mutex_);  // By their folders.
   std::vector<std::weak_ptr<const Section>> sections_ GUARDED_BY(mutex_);
   std::vector<std::weak_ptr<const TargetList>> patterns_ GUARDED_BY(mutex_);
 };

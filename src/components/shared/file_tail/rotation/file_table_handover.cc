@@ -15,6 +15,8 @@ namespace {
 constexpr size_t left_folders_max = 1000;
 // After this time, the former reader is stopped, and its lines in flight are read again.
 constexpr Duration handover_wait_max = 30s;
+// A load waits this long for the lines that a component has left under way before it returns.
+constexpr Duration former_run_wait_max = 10s;
 // Two components learn of one change of their targets within this time.
 constexpr Duration targets_skew_max = 250ms;
 
@@ -326,6 +328,10 @@ void FileTable::hand_over(const Heir& heir, std::vector<Claim>& claims) {
   const auto running = sections();
   for (const auto& section : running)
     std::erase_if(left_, [&](const Left& left) { return left.folder == section->folder; });
+  // No log may lead to the component that this one replaces, or only later than to a new log.
+  for (const Left& left : left_)
+    if (std::abs(heir.section.begun_ns - left.ended_ns) <= discovery_time_max / 1ns)
+      heir.section.marks->begin_with(left.first_run_ns, left.ended_ns);
   std::map<std::string, Section> opened;
   Handover handover(heir, stored_ != nullptr && stored_->is_loading(), patterns());
   // A log usually keeps its location, so all claims are matched by location first. Files are only
@@ -354,19 +360,17 @@ void FileTable::hand_over(const Heir& heir, std::vector<Claim>& claims) {
     }
   }
   handover.forget_replaced();
-  if (std::ranges::none_of(claims, &Claim::has_to_wait)) succeed_one_without_logs(heir.section);
 }
 
-// No log leads to a component whose logs had all gone. A new one that begins about when it ends has
-// likely taken its place, and must not leave out what was rotated in between.
-void FileTable::succeed_one_without_logs(const Section& heir) {
-  for (const Left& left : left_ | std::views::reverse) {
-    if (left.has_logs || std::abs(heir.begun_ns - left.ended_ns) > discovery_time_max / 1ns ||
-        ReadMarks::is_in_use(left.folder + "/read_marks") || !inspect(left.folder))
-      continue;
-    if (const auto stored = StoredPositions::open(left.folder, nullptr))
-      return heir.marks->succeed(*stored->marks);
+Task<> FileTable::await_former_run(std::string folder, Clock* clock, StopToken stop) {
+  std::weak_ptr<ReadMarks> marks;
+  {
+    const MutexLock lock(mutex_);
+    if (const auto former = ending_.find(folder); former != ending_.end()) marks = former->second;
   }
+  for (const SteadyTime end = clock->steady() + former_run_wait_max;
+       !marks.expired() && clock->steady() < end;)
+    if (co_await clock->sleep(10ms, stop) != Wake::elapsed) break;
 }
 
 std::vector<const FileTable::Section*> FileTable::open_left(
@@ -395,6 +399,8 @@ void FileTable::leave(const Section& section) {
   note_left(section.folder, {section.positions, section.marks}, file_time_now());
   ++departures_;
   const MutexLock lock(mutex_);
+  std::erase_if(ending_, [](const auto& entry) { return entry.second.expired(); });
+  ending_[section.folder] = section.marks;
   std::erase_if(sections_, [&](const auto& other) { return other.lock().get() == &section; });
 }
 
@@ -411,8 +417,8 @@ void FileTable::note_left(const std::string& folder, const StoredPositions& stor
   if (left_.size() == left_folders_max) left_.erase(left_.begin());
   left_.push_back({.folder = folder,
                    .keys = std::move(keys),
+                   .first_run_ns = stored.marks->first_run_ns(),
                    .ended_ns = ended_ns,
-                   .has_logs = !targets.empty(),
                    .unchecked = std::move(targets)});
 }
 

@@ -76,7 +76,8 @@ Result<> ReadMarks::load(std::optional<uint64_t> positions_text, uint64_t boot) 
   }
   opened_ns_ = file_time_now();
   // Earlier releases have left these fields of the header at 0.
-  if (first.begun_ns == 0) {
+  has_past_ = first.begun_ns != 0;
+  if (!has_past_) {
     // The precise clock is used, so that no existing file has a later timestamp.
     first.begun_ns = first.seen_ns =
         ReadMark::as_bits(std::chrono::system_clock::now().time_since_epoch() / 1ns);
@@ -187,20 +188,24 @@ Result<> ReadMarks::copy(ReadMarks& other, const std::vector<ReadMark>& marks,
 void ReadMarks::note_positions_time(int64_t time) {
   if (is_unchanged_) return;
   ReadMark::store(header().modified_ns, ReadMark::as_bits(time));
-  if (first_run_ns_ < opened_ns_ || time <= 0 || time >= first_run_ns_) return;
+  if (time <= 0 || time >= first_run_ns_ || has_past_.exchange(true)) return;
   unwatched_since_ns_ = last_run_ns_ = first_run_ns_ = time;
   ReadMark::store(header().begun_ns, ReadMark::as_bits(time));
   ReadMark::store(header().seen_ns, ReadMark::as_bits(time));
 }
 
 void ReadMarks::succeed(ReadMarks& other) {
-  if (first_run_ns_ < opened_ns_) return;
-  first_run_ns_ = other.first_run_ns_.load();
+  begin_with(other.first_run_ns_, static_cast<int64_t>(ReadMark::load(other.header().seen_ns)));
+  if (has_past_.exchange(true)) return;
   last_run_ns_ = other.last_run_ns_.load();
-  unwatched_since_ns_ = static_cast<int64_t>(ReadMark::load(other.header().seen_ns));
-  ReadMark::store(header().begun_ns, ReadMark::as_bits(first_run_ns_));
   if (inherited_ns() == 0)
     ReadMark::store(header().modified_ns, ReadMark::as_bits(other.inherited_ns()));
+}
+
+void ReadMarks::begin_with(int64_t first_run_ns, int64_t ended_ns) {
+  if (!has_past_) unwatched_since_ns_ = ended_ns;
+  first_run_ns_ = std::min(first_run_ns_.load(), first_run_ns);
+  ReadMark::store(header().begun_ns, ReadMark::as_bits(first_run_ns_));
 }
 
 // Both sets of marks have just been opened, so no other thread uses them.

@@ -188,6 +188,9 @@ class ReadMarks {
   Result<> copy(ReadMarks& other, const std::vector<ReadMark>& marks, const PositionKey& key);
   // In its first run, a component inherits the times that decide which files are new from `other`.
   void succeed(ReadMarks& other);
+  // Moves the first start back to that of a component which this one may have replaced.
+  void begin_with(int64_t first_run_ns, int64_t ended_ns);
+  int64_t first_run_ns() const { return first_run_ns_; }
   // Tells whether this process or another one has the file open. Blocks.
   static bool is_in_use(const std::string& path);
   // Returns the key of the path and the number of the inode of each mark, and all places.
@@ -281,6 +284,7 @@ class ReadMarks {
   bool is_unchanged_ = false;  // No other program has changed positions.yml.
   bool may_have_lost_power_ = false;
   int64_t opened_ns_ = 0;
+  std::atomic<bool> has_past_ = true;   // It has run before, or follows a program or a component.
   ReadMark::Record* header_ = nullptr;  // The first record, which stays where it is mapped.
   std::atomic<int64_t> first_run_ns_ = 0;
   std::atomic<int64_t> last_run_ns_ = 0;  // The run before this one ended at about this time.
