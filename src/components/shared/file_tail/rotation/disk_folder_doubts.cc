@@ -312,8 +312,9 @@ std::optional<Window> DiskFolder::take_readable() {
 }
 
 // No text identifies such a file. But a rotation deletes the oldest files first, so it is still
-// there if the one before it is, or if the log has got its first rotated file.
+// there if the one before it is, or if the log's first rotated files are fewer than are kept.
 bool DiskFolder::has_kept_empty_file(const ReadHistory& history) const {
+  constexpr size_t usually_kept = 4;  // This is the default of the kubelet and of logrotate.conf.
   const KnownFile& empty = history.last();
   const int64_t watched = std::max({empty.searched_until_ns(), empty.modified_ns,
                                     history.modified_ns, turn_.marks().unwatched_since_ns()});
@@ -321,17 +322,21 @@ bool DiskFolder::has_kept_empty_file(const ReadHistory& history) const {
     // A leftover from long ago proves nothing, unless the rotation still renames it.
     if (file.info.modified_ns <= watched)
       return file.info.changed_ns >= empty.identity.born_ns - second_ns;
-    // logrotate's renamecopy makes the copy after the next log.
+    // logrotate's renamecopy makes the copy after the next log, and the kubelet the archive.
     const auto copy = open_found(file.path);
-    return copy && copy->info.size > 0 && known_part(history, *copy) == copy->info.size;
+    const auto is_known = [&](const FoundFile& text) {
+      return text.info.size > 0 && known_part(history, text) == text.info.size;
+    };
+    if (!copy || compression_of(*copy) == Compression::none) return copy && is_known(*copy);
+    return is_known(ArchiveReader(*copy).content(turn_.environment.is_stopped));
   };
   const auto is_made_since = [&](const FoundFile& file) {
     // An archive may keep only the microseconds of its file's time.
     return file.info.born_ns > watched && file.info.modified_ns / 1000 >= empty.modified_ns / 1000;
   };
   const std::vector<FoundFile> rotated = list_rotated();
-  const bool is_first =
-      rotated.size() == 1 && history.finished.empty() && history.files.size() == 1;
+  const bool is_first = rotated.size() < usually_kept && history.finished.empty() &&
+                        history.files.size() == 1 && std::ranges::all_of(rotated, is_made_since);
   return std::ranges::any_of(rotated, is_made_since) &&
          (is_first || std::ranges::any_of(rotated, is_before));
 }

@@ -141,6 +141,31 @@ TEST_CASE("the reused files of a ring are read in the order of their writing") {
   }
 }
 
+TEST_CASE("an empty log that the kubelet has compressed during a stop hasn't vanished") {
+  const TestFolder folder;
+  int day = 0;
+  const auto rotate = [&] {
+    folder.write(many(std::to_string(++day)));
+    const std::string last = fmt::format("a.log.2024010{}-000000", day - 1);
+    run_steps(folder, {fmt::format("[ ! -e {0} ] || {{ gzip < {0} > {0}.gz; rm {0}; }}", last),
+                       fmt::format("mv a.log a.log.2024010{}-000000; : > a.log", day)});
+  };
+  const auto count_vanished = [&] {
+    Run run(folder);
+    run.read();
+    return run.tail->counters().vanished.load();
+  };
+  folder.write("");
+  count_vanished();
+  SUBCASE("it was the first file") {}
+  SUBCASE("the file before it was compressed too") {
+    rotate();
+    count_vanished();
+  }
+  for (int i = 0; i < 3; ++i) rotate();
+  CHECK(count_vanished() == 0);
+}
+
 TEST_CASE("a log that was empty at a kill only counts as vanished if its archive may be gone") {
   const TestFolder folder;
   const auto rotate = [&](int day) {
