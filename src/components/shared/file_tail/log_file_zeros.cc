@@ -13,6 +13,18 @@ constexpr Duration gap_timeout = 2s;
 constexpr Duration zero_search_interval = 10s;
 // Zeros within a line are logged data up to this length. Longer runs are left by a crash.
 constexpr int64_t padding_bytes_max = 256;
+// A container runtime cuts lines into records of 16 KiB by default.
+constexpr int64_t record_bytes_max = int64_t{1} << 20;
+
+// Tells whether the time and the stream of a container runtime's record stand at this offset.
+bool has_record_at(ByteSource& source, int64_t offset) {
+  char bytes[48];
+  std::string_view text(bytes, source.read(offset, bytes).value_or(0));
+  const size_t time_size = text.find_first_not_of("0123456789-+:.TZ");
+  if (time_size == 0 || time_size == text.npos) return false;
+  text.remove_prefix(time_size);
+  return text.starts_with(" stdout ") || text.starts_with(" stderr ");
+}
 
 }  // namespace
 
@@ -74,7 +86,12 @@ LogFile::Progress LogFile::pass_zeros(ReadBuffers& buffers, const Series& labels
   const auto end = find_text_behind_zeros(buffers);
   if (!end) return fail_with(end.error());
   if (!*end) return Progress::at_end;
-  if (position_ < begin && **end - begin <= padding_bytes_max && encoding_.newline().size() == 1) {
+  const auto is_logged = [&](int64_t zeros) {
+    return zeros <= padding_bytes_max ||
+           (zeros <= record_bytes_max && has_record_at(source(), position_) &&
+            !has_record_at(source(), **end));
+  };
+  if (position_ < begin && encoding_.newline().size() == 1 && is_logged(**end - begin)) {
     counters.zero_bytes += static_cast<uint64_t>(**end - begin);
     padded_until_ = **end;
     return Progress::more;

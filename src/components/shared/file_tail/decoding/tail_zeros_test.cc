@@ -136,6 +136,17 @@ TEST_CASE("a few zeros within a line don't cut it") {
   CHECK(run.tail->counters().zero_bytes == 10);
 }
 
+TEST_CASE("many zeros that a container has written stay within their line") {
+  const TestFolder folder;
+  const std::string header = "2026-01-01T00:00:00.1Z stdout F ";
+  const std::string zeros(8000, '\0');
+  folder.write(header + "a" + zeros + "b\n" + header + "half" + zeros + header + "c\n");
+  Run run(folder);
+  read_after_wait(run);
+  CHECK(read_after_wait(run) == fmt::format("{0}ab {0}half {0}c ", header));
+  CHECK(run.tail->counters().zero_bytes == 16'000);
+}
+
 TEST_CASE("single zeros are text, also where those of two characters meet") {
   using namespace std::string_literals;
   const TestFolder folder;
