@@ -186,6 +186,11 @@ DeliveryPointer with_released(const DeliveryPointer& batch, std::vector<Delivery
   return all;
 }
 
+std::shared_ptr<const void> file_of(const DeliveryPointer& batch) {
+  const LinesAttachment* attachment = attachment_of(batch);
+  return attachment == nullptr ? nullptr : attachment->lines->state;
+}
+
 SourceState source_state(const DeliveryPointer& hold) {
   const LinesAttachment* attachment = attachment_of(hold);
   if (attachment == nullptr) return SourceState::unknown;

@@ -76,6 +76,8 @@ void release_holds(std::vector<DeliveryPointer> holds, const DeliveryPointer& ba
 // again.
 DeliveryPointer with_released(const DeliveryPointer& batch, std::vector<DeliveryPointer> released);
 
+// Identifies the file of a batch as its reader knows it. It is null for other sources.
+std::shared_ptr<const void> file_of(const DeliveryPointer& batch);
 SourceState source_state(const DeliveryPointer& hold);
 // Returns whether the hold's reader has passed on all lines that its log had at this time, which
 // must not be in the future. Otherwise, the reader is asked to do so. Other sources count as done.

@@ -88,11 +88,13 @@ class LineJoiner {
     constexpr Duration end_check_interval = std::chrono::milliseconds(500);
     return has_files_ ? std::min(limits_.quiet_max, end_check_interval) : limits_.quiet_max;
   }
+  bool has_marked_ends() const { return limits_.has_marked_ends; }
   size_t size() const { return groups_.size(); }
   Group* find(const Key& key) {
     const auto found = groups_.find(key);
     return found == groups_.end() ? nullptr : &found->second;
   }
+  const std::map<Key, Group>& groups() const { return groups_; }
   Group& open(const Key& key) { return groups_[key]; }
   // Says how much memory the head takes, which counts towards the limit of all groups.
   void weigh_head(Group& group, size_t bytes) {

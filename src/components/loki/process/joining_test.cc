@@ -187,6 +187,36 @@ TEST_CASE("an open line stays with its selector through a reload") {
   CHECK(process.sink->take() == std::vector<std::string>{R"({job="t", stream="stdout"} ab)"});
 }
 
+TEST_CASE("an open line of a file stays whole when its labels change") {
+  const auto file = std::make_shared<std::atomic<SourceState>>(SourceState::open);
+  ProcessFixture process;
+  REQUIRE(process.configure("stage.cri { }"));
+  REQUIRE(process.send({"t stdout P a"}, make_file_delivery({}, file)));
+  SUBCASE("at its source") { process.job = "new"; }
+  SUBCASE("in a stage") {
+    REQUIRE(process.configure("stage.static_labels { values = {job = \"new\"} }\nstage.cri { }"));
+  }
+  const auto other = std::make_shared<std::atomic<SourceState>>(SourceState::open);
+  REQUIRE(process.send({"t stdout F other file"}, make_file_delivery({}, other)));
+  REQUIRE(process.send({"t stderr F other stream", "t stdout F b"}, make_file_delivery({}, file)));
+  CHECK(process.sink->take() ==
+        std::vector<std::string>{R"({job="new", stream="stdout"} other file)",
+                                 R"({job="new", stream="stderr"} other stream)",
+                                 R"({job="new", stream="stdout"} ab)"});
+}
+
+TEST_CASE("labels from the text of a file keep its open lines apart") {
+  ProcessFixture process;
+  REQUIRE(process.configure(R"(stage.regex { expression = `^(?P<job>.)` }
+                               stage.labels { values = {job = ""} }
+                               stage.cri { })"));
+  const auto file = std::make_shared<std::atomic<SourceState>>(SourceState::open);
+  for (const std::string_view line : {"x stdout P a", "y stdout F b", "x stdout F c"})
+    REQUIRE(process.send({line}, make_file_delivery({}, file)));
+  CHECK(process.sink->take() == std::vector<std::string>{R"({job="y", stream="stdout"} b)",
+                                                         R"({job="x", stream="stdout"} ac)"});
+}
+
 TEST_CASE("further tags of a part are no text") {
   ProcessFixture process;
   REQUIRE(process.configure("stage.cri { }"));

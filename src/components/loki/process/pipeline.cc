@@ -133,6 +133,7 @@ void Pipeline::process(const LogBatch& batch, Run& run) {
     line->labels.reset(entry.labels, run.series.labels_of(*entry.labels));
     run.budget.charge_reading(bytes_of(line->labels.get()));
     line->timestamp_ns = entry.timestamp_ns;
+    run.series_uid = entry.labels->uid();
     line->text = run.origin.line = entry.line;
     line->metadata = entry.structured_metadata;
     line->parsed = entry.parsed;

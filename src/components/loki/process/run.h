@@ -89,6 +89,7 @@ class Run {
   Suspects suspects;                      // They have brought the line that is in the stages.
   Suspects all_suspects;                  // They have brought the lines of `out`.
   LineOrigin origin;                      // It belongs to the line that is in the stages.
+  uint64_t series_uid = 0;                // That line has come with these labels.
   // In a flush, an earlier stage has kept lines for later, of which the oldest came at this time.
   std::optional<SteadyTime> delayed_since;
   bool is_held_up = false;  // In a flush, the receivers have just refused a batch.

@@ -105,7 +105,7 @@ class CriStage final : public JoiningStage {
     line.text = parsed->content;
     line.labels.set("stream", parsed->stream);
     if (!parsed->is_partial && joiner().size() == 0) return pass(line, run);
-    const uint64_t key = line.labels.hash();
+    const uint64_t key = key_of(line, run);
     if (!parsed->is_partial && joiner().find(key) == nullptr) return pass(line, run);
     if (parsed->is_partial) make_room(run);
     Joiner::Group& group = joiner().open(key);
@@ -180,7 +180,7 @@ class DockerStage final : public JoiningStage {
     constexpr size_t part_bytes = 16 << 10;
     const bool is_partial = line.text.size() >= part_bytes && !line.text.ends_with('\n');
     if (!is_partial && joiner().size() == 0) return pass(line, run);
-    const uint64_t key = line.labels.hash();
+    const uint64_t key = key_of(line, run);
     if (!is_partial && joiner().find(key) == nullptr) return pass(line, run);
     Joiner::Group& group = joiner().open(key);
     if (group.parts() == 0) set_head(group, line, run);

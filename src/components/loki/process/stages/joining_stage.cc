@@ -17,10 +17,34 @@ void JoiningStage::flush(SteadyTime now, Run& run) {
                 [&](Joiner::Group& group) { release(group, run); });
 }
 
+JoiningStage::PartSource JoiningStage::source_of(const Line& line, const Run& run) const {
+  if (run.delivery == nullptr || !run.origin.parts.empty()) return {};
+  return {file_of(run.delivery),
+          std::hash<std::string_view>()(line.labels.value("stream")) + run.delivery->way(),
+          {run.series_uid, this}};
+}
+
+// If the rest of a line passed on its own, the next run would join its beginning to another line.
+uint64_t JoiningStage::key_of(const Line& line, const Run& run) {
+  const uint64_t key = line.labels.hash();
+  if (joiner_.find(key) != nullptr) return key;
+  const PartSource part = source_of(line, run);
+  if (part.file == nullptr) return key;
+  for (const auto& [former, group] : joiner_.groups()) {
+    const PartSource& first = group.head.first_part;
+    // Labels that differ for no such reason come from the text, and tell its writers apart.
+    if (first.file == part.file && first.stream == part.stream && first.labels != part.labels)
+      return former;
+  }
+  return key;
+}
+
 void JoiningStage::set_head(Joiner::Group& group, Line& line, Run& run) {
+  if (group.parts() == 0 && joiner_.has_marked_ends()) group.head.first_part = source_of(line, run);
   const std::string_view text = std::exchange(line.text, "");
-  const auto former = std::exchange(group.head, std::make_unique<HeldLine>(line, nullptr, run));
-  if (former != nullptr) group.head->suspects.add(former->suspects);
+  const auto former =
+      std::exchange(group.head.line, std::make_unique<HeldLine>(line, nullptr, run));
+  if (former != nullptr) group.head.line->suspects.add(former->suspects);
   line.text = text;
   size_t bytes = bytes_of(line.labels.get()) + bytes_of(line.metadata);
   line.extracted.for_each([&](std::string_view, const ExtractedValue& value) {
@@ -30,7 +54,7 @@ void JoiningStage::set_head(Joiner::Group& group, Line& line, Run& run) {
 }
 
 void JoiningStage::append(Joiner::Group& group, const Joiner::Part& part, Run& run) {
-  group.head->suspects.add(run.suspects);
+  group.head.line->suspects.add(run.suspects);
   if (!joiner_.append(group, part, run.steady())) release(group, run);
 }
 
@@ -46,10 +70,10 @@ void JoiningStage::release(Joiner::Group& group, Run& run) {
   JoinedText joined = joiner_.take(group);
   run.budget.begin_line(joined.text.size());
   Run::BorrowedLine line(run);
-  group.head->restore(*line, names_, run);
+  group.head.line->restore(*line, names_, run);
   line->text = run.scratch.keep(joined.text);
   const LineOrigin outer = std::exchange(run.origin, {.parts = joined.deliveries});
-  run.work_for(std::exchange(group.head->suspects, {}), [&] {
+  run.work_for(std::exchange(group.head.line->suspects, {}), [&] {
     if (!run.budget.is_exceeded()) complete(*line);
     pass(*line, run);
   });

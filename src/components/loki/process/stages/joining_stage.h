@@ -19,12 +19,24 @@ class JoiningStage : public Stage {
   void take_over(JoiningStage& former) { joiner_.take_over(former.joiner_); }
 
  protected:
-  // The key is the hash of the labels. The head gives the joined line everything but its text.
-  using Joiner = LineJoiner<uint64_t, std::unique_ptr<HeldLine>>;
+  // Says where a part has come from, and what has made its labels.
+  struct PartSource {
+    std::shared_ptr<const void> file;
+    uint64_t stream = 0;  // It is a hash of the label `stream` and the way to this stage.
+    std::pair<uint64_t, const Stage*> labels = {};
+  };
+  struct Head {
+    std::unique_ptr<HeldLine> line;  // It gives the joined line everything but its text.
+    PartSource first_part;
+  };
+  // The key is the hash of the labels.
+  using Joiner = LineJoiner<uint64_t, Head>;
 
   JoiningStage(std::string_view name, JoinLimits limits, StageContext& context);
 
   Joiner& joiner() { return joiner_; }
+  // Returns the key of a part's line, which stays the same if the labels of its file change.
+  uint64_t key_of(const Line& line, const Run& run);
   void set_head(Joiner::Group& group, Line& line, Run& run);
   // Appends a part. If that fills the group, it is passed on as a piece of its line.
   void append(Joiner::Group& group, const Joiner::Part& part, Run& run);
@@ -34,6 +46,8 @@ class JoiningStage : public Stage {
   virtual void complete(Line&) {}
 
  private:
+  PartSource source_of(const Line& line, const Run& run) const;
+
   const std::string_view stage_;
   const std::string place_;
   const NameTable& names_;

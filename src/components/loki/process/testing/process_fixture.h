@@ -66,7 +66,7 @@ class ProcessFixture {
   }
   Result<> send(std::vector<std::string_view> lines, DeliveryPointer delivery = nullptr) {
     LogBatchBuilder batch;
-    const Label labels[] = {{"job", "t"}};
+    const Label labels[] = {{"job", job}};
     const Series* series = batch.hold(store.intern(labels));
     for (const std::string_view line : lines) {
       batch.entries().push_back({.labels = series, .timestamp_ns = 1, .line = batch.keep(line)});
@@ -81,6 +81,7 @@ class ProcessFixture {
     return handle->target();
   }
 
+  std::string job = "t";
   SeriesStore store;
   std::shared_ptr<ProcessSink> sink = std::make_shared<ProcessSink>(store);
   ComponentHarness harness{loki_process};
