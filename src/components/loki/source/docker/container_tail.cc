@@ -422,6 +422,7 @@ Task<Result<>> ContainerTail::hand_on(std::vector<LogLine> lines, StopToken stop
   Place& skipped = answer_->skipped;
   const auto batch = std::make_shared<Batch>();
   Place reached = place_;
+  size_t empty_lines = 0;
   if (begins_behind_place(lines)) {
     count_gap(environment_.metrics, "rotated");
     logger_.warn("the log was rotated while it wasn't followed, so lines may be missing");
@@ -433,18 +434,14 @@ Task<Result<>> ContainerTail::hand_on(std::vector<LogLine> lines, StopToken stop
     if ((from_ == From::beginning && is_before_place) || !answer_->remove_known(line)) continue;
     // Nothing that comes after a new line can have been delivered.
     if (!line.is_open) limit_skipping(skipped.of(other_than(line.output)), line.other_held_bytes);
+    empty_lines += line.text.empty() && reached.of(line.output).open_bytes == 0 && !line.is_open;
     move_behind(line, reached);
     LogLine& held = answer_->held[static_cast<size_t>(line.output)];
     if (!remove_repeated(held, line)) batch->lines.push_back(std::exchange(held, {}));
     if (!line.text.empty()) batch->lines.push_back(std::move(line));
   }
   for (const LogLine& line : batch->lines) {
-    if (line.is_open) {
-      environment_.metrics
-          .counter("loki_source_docker_split_lines_total",
-                   "Number of pieces that were passed on before their line had ended.")
-          .add();
-    }
+    if (line.is_open) environment_.split_lines.add();
     batch->entries.push_back(
         {.labels = line.output == Output::standard ? standard_output_.get() : standard_error_.get(),
          .timestamp_ns = line.timestamp_ns,
@@ -458,6 +455,7 @@ Task<Result<>> ContainerTail::hand_on(std::vector<LogLine> lines, StopToken stop
     CO_TRY(delivered);
   }
   environment_.entries.add(static_cast<double>(batch->entries.size()));
+  environment_.empty_lines.add(static_cast<double>(empty_lines));
   reached.set_since(batch->lines, answer_->log.open_since());
   place_ = reached;
   environment_.places->put(container_id_, labels_text_, place_);

@@ -33,6 +33,8 @@ struct Environment {
   std::shared_ptr<Places> places;
   Counter& entries;
   Counter& parsing_errors;
+  Counter& empty_lines;
+  Counter& split_lines;
   MetricRegistry& metrics;
   StreamRoom& room;
   MemoryBudget* memory;  // It is null where there is no budget.

@@ -156,6 +156,11 @@ class Docker final : public AwaitingComponentWith<Arguments> {
   const std::shared_ptr<Forwarder> forwarder_;
   Counter& entries_;
   Counter& parsing_errors_;
+  Counter& empty_lines_ = options().metrics.counter("loki_source_docker_empty_lines_total",
+                                                    "Number of empty lines, which are skipped.");
+  Counter& split_lines_ = options().metrics.counter(
+      "loki_source_docker_split_lines_total",
+      "Number of pieces that were passed on before their line had ended.");
   StreamRoom room_{options().services.find<MemoryBudget>(), clock()};
   PositionsOwner owner_{options()};
   std::shared_ptr<Places> places_;
@@ -285,6 +290,8 @@ void Docker::begin(const std::string& id, const LabelSet& labels) {
                   .places = places_,
                   .entries = entries_,
                   .parsing_errors = parsing_errors_,
+                  .empty_lines = empty_lines_,
+                  .split_lines = split_lines_,
                   .metrics = options().metrics,
                   .room = room_,
                   .memory = options().services.find<MemoryBudget>()},

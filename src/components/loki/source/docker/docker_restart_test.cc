@@ -66,5 +66,22 @@ TEST_CASE("a run that ends before its discovery answers forgets no container") {
   CHECK(last.collector->lines() == std::vector<std::string>{R"({job="j"} last words)"});
 }
 
+TEST_CASE("an empty line is counted once, although the engine sends it again") {
+  constexpr std::string_view targets = R"([{__meta_docker_container_id = "a", job = "j"}])";
+  constexpr std::string_view counter = "loki_source_docker_empty_lines_total";
+  const std::string log = "1970-01-01T00:00:01Z one\n1970-01-01T00:00:02Z \n";
+  FakeEngine engine;
+  engine.set_logs("a", log);
+  DockerRun first(engine, targets, nullptr);
+  REQUIRE(first.docker.wait_until([&] { return first.docker.metric(counter) == 1; }));
+  first.docker.stop();
+  engine.set_logs("a", log + "1970-01-01T00:00:03Z \r\n1970-01-01T00:00:04Z two\n");
+  DockerRun next(engine, targets, &first);
+  REQUIRE(next.wait_for(1));
+  next.docker.stop();
+  CHECK(next.collector->lines() == std::vector<std::string>{R"({job="j"} two)"});
+  CHECK(next.docker.metric(counter) == 1);
+}
+
 }  // namespace loki
 }  // namespace alloy

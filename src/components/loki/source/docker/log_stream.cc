@@ -189,7 +189,6 @@ std::string LogStream::take_text(Output output) {
 
 void LogStream::pass_piece(Output output, std::vector<LogLine>& lines) {
   OpenLine& line = *open(output);
-  line.has_pieces = true;
   lines.push_back({.output = output,
                    .timestamp_ns = *line.timestamp_ns,
                    .text = take_text(output),
@@ -206,7 +205,7 @@ void LogStream::end_line(Output output, std::string_view last, std::vector<LogLi
   line.text += last;
   line.other_held_bytes = held_bytes(other_than(output));
   if (line.text.ends_with('\r')) line.text.pop_back();
-  if (ended.has_pieces || !line.text.empty()) lines.push_back(std::move(line));
+  lines.push_back(std::move(line));
 }
 
 // The engine repeats its parts in their order. An older time is not enough to show that, because

@@ -79,7 +79,6 @@ class LogStream {
   struct OpenLine {
     std::optional<int64_t> timestamp_ns;
     bool is_split = false;  // Its last part was full: the engine splits long lines.
-    bool has_pieces = false;
   };
   // The last part of an output.
   struct LastPart {

@@ -57,7 +57,8 @@ TEST_CASE("frames are lines of the two outputs, however they are cut on their wa
   for (const size_t piece : {size_t{1}, size_t{7}, bytes.size()}) {
     Reader reader;
     for (size_t at = 0; at < bytes.size(); at += piece) reader.feed(bytes.substr(at, piece));
-    CHECK(reader.seen() == Lines{"out 1500000000 a b", "err 2000000000 c", "out 2000000000 d"});
+    CHECK(reader.seen() ==
+          Lines{"out 1500000000 a b", "err 2000000000 c", "out 2000000000 ", "out 2000000000 d"});
   }
 }
 
