@@ -182,6 +182,8 @@ void PathFollower::begin_first(FoundFile found) {
     // If this search is cut short, the next one starts from the same time.
     files_.last().mark().set_begun_ns(born);
     add_unseen({born, born, files_.last().modified_ns(), since});
+    // A rotation meanwhile has left files to the next search.
+    if (!turn_.state.is_at_path(files_.last().open_inode())) begun = born;
     if (files_.size() == 1 && !turn_.is_hindered) files_.last().mark().set_begun_ns(begun);
   }
   note_left_out(begun);

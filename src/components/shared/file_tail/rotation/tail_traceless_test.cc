@@ -141,6 +141,22 @@ TEST_CASE("the reused files of a ring are read in the order of their writing") {
   }
 }
 
+TEST_CASE("a new log's rotated file is read although it is compressed during the first search") {
+  const TestFolder folder;
+  const TestFolder neighbour;
+  Run run(neighbour);
+  run_steps(folder, {"echo a > a.log; mv a.log a.log.20240101-000000", "echo b > a.log"});
+  bool is_rotated = false;
+  run.directories.before_listing = [&] {
+    if (std::exchange(is_rotated, true)) return;
+    run_steps(folder, {"f=a.log.20240101-000000; gzip < $f > $f.gz; rm $f",
+                       "mv a.log a.log.20240102-000000; echo c > a.log"});
+  };
+  std::string lines = run.read_with(*run.make_tail(folder));
+  std::ranges::sort(lines);
+  CHECK(lines == "   abc");
+}
+
 TEST_CASE("an empty log that the kubelet has compressed during a stop hasn't vanished") {
   const TestFolder folder;
   int day = 0;
