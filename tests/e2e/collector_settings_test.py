@@ -122,6 +122,26 @@ class Running(RulesStory):
             self.assertEqual(response.headers["X-Place"], "here")
         self.assertEqual(eventually(lambda: requests)[0][1]["X-Team"], "red")
 
+    def test_a_load_balancer_needs_no_routing_key_for_metrics_and_takes_logs_by_resource(self):
+        (url, requests), backend = self.record(), free_port()
+        balancer = f"resolver: {{static: {{hostnames: ['127.0.0.1:{backend}']}}}}, protocol: {{otlp: {{tls: {{insecure: true}}}}}}"
+        self.run_collector(f"""
+receivers: {{{OTLP}, otlp/backend: {{protocols: {{grpc: {{endpoint: '127.0.0.1:{backend}'}}}}}}}}
+exporters:
+  load_balancing: {{{balancer}}}
+  load_balancing/logs: {{{balancer}, routing_key: resource}}
+  otlp_http: {{endpoint: '{url}'}}
+service:
+  pipelines:
+    metrics: {{receivers: [otlp], exporters: [load_balancing]}}
+    logs: {{receivers: [otlp], exporters: [load_balancing/logs]}}
+    metrics/backend: {{receivers: [otlp/backend], exporters: [otlp_http]}}
+    logs/backend: {{receivers: [otlp/backend], exporters: [otlp_http]}}
+""", NO_METRICS)
+        self.post("metrics", one_point())
+        self.post("logs", ONE_LOG)
+        eventually(lambda: {path for path, *_ in requests} == {"/v1/metrics", "/v1/logs"})
+
     def test_nginx_is_asked_with_credentials_and_has_switches(self):
         server, (url, requests) = self.serve(StatusPage), self.record()
         self.run_collector(pipeline(

@@ -116,9 +116,12 @@ void reshape_load_balancer(Settings settings) {
   });
 }
 
-// The Collector needs no `protocol`.
-void add_protocol(Settings settings) {
+// The Collector needs neither `protocol` nor `routing_key`, whatever the signal is.
+void complete_load_balancer(Settings settings) {
   reshape_grpc_client(settings.at("protocol").at("otlp").at("client"));
+  const bool has_key = !settings.node().text_of("routing_key").empty();
+  if (!has_key) settings.use_up("routing_key");
+  settings.at("collector_rules").set_default("key_by_signal", has_key ? "false" : "true");
 }
 
 void reshape_kafka_exporter(Settings settings) {
@@ -354,7 +357,7 @@ constexpr Kind exporters[] = {
      .type = "loadbalancing",
      .component = "otelcol.exporter.loadbalancing",
      .reshape = reshape_load_balancer,
-     .reshape_further = add_protocol},
+     .reshape_further = complete_load_balancer},
     {Section::exporter, "kafka", "otelcol.exporter.kafka", "", reshape_kafka_exporter},
     {.section = Section::exporter,
      .type = "faro",

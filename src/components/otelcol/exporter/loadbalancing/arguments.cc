@@ -20,6 +20,11 @@ Result<> Arguments::validate() const {
   return fail("invalid routing key " + quote(routing_key), ErrorKind::invalid);
 }
 
+RoutingKey Arguments::key() const {
+  if (collector_rules && collector_rules->has_key_by_signal) return RoutingKey::by_signal;
+  return *routing_key_by_name(routing_key);
+}
+
 Result<> ResolverArguments::check() const {
   const int count =
       fixed.has_value() + dns.has_value() + kubernetes.has_value() + aws_cloud_map.has_value();

@@ -134,6 +134,17 @@ struct ResolverArguments {
   Result<> check() const;
 };
 
+struct CollectorRules {
+  bool has_key_by_signal = false;
+
+  static constexpr auto schema() {
+    return fields(optional<&CollectorRules::has_key_by_signal>(
+        "key_by_signal",
+        "Whether spans go by traceID and the other signals by service, instead of routing_key."));
+  }
+  bool operator==(const CollectorRules&) const = default;
+};
+
 struct Arguments {
   ProtocolArguments protocol;
   ResolverArguments resolver;
@@ -142,6 +153,7 @@ struct Arguments {
   std::optional<RetryArguments> retry_on_failure;
   std::optional<SendingQueueArguments> sending_queue;
   DebugMetricsArguments debug_metrics;
+  std::optional<CollectorRules> collector_rules;
 
   static constexpr auto schema() {
     using T = Arguments;
@@ -158,9 +170,13 @@ struct Arguments {
         block<&T::sending_queue>("sending_queue",
                                  "Additional queue in front of those of the backends; it is used "
                                  "while no backend is known."),
-        block<&T::debug_metrics>("debug_metrics", "The exporter's own metrics."));
+        block<&T::debug_metrics>("debug_metrics", "The exporter's own metrics."),
+        block<&T::collector_rules>(
+            "collector_rules", "Routes as the Collector does, whose key `resource` takes logs too.")
+            .ours());
   }
   Result<> validate() const;
+  RoutingKey key() const;
   bool operator==(const Arguments&) const = default;
 };
 

@@ -78,7 +78,7 @@ Result<> Balancer::configure(const Arguments& arguments,
   client_keys_ = std::make_shared<const otlp::ClientKeys>(otlp::client_keys_of(otlp.client.auth));
   timeout_ = arguments.timeout;
   auto next = std::make_shared<Routes>(*routes_);
-  next->key = *routing_key_by_name(arguments.routing_key);
+  next->key = arguments.key();
   routes_ = next;
   // The removed ones come first, so that they hand nothing over to another tenant.
   for (const auto& [folder, backend] : folders_)

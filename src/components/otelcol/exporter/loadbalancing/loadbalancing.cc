@@ -43,17 +43,21 @@ class LoadBalancingExporter final : public ExporterComponent<Arguments> {
       if (resolver_) has_new_resolver_.notify();
     }
     destination_ = std::move(destination);
-    take_supported_signals(*routing_key_by_name(arguments.routing_key));
+    take_supported_signals(arguments);
     return BoundedSender::passing_otlp(balancer_);
   }
 
   // As in Grafana Alloy, metrics are experimental here.
-  void take_supported_signals(RoutingKey key) {
+  void take_supported_signals(const Arguments& arguments) {
     using otlp::Signal;
+    const RoutingKey key = arguments.key();
     const bool has_metrics = options().stability_min == Stability::experimental;
     if (key == RoutingKey::trace_id) {
       input().take_only({Signal::traces, Signal::logs});
-    } else if (key != RoutingKey::service) {
+    } else if (key == RoutingKey::resource && arguments.collector_rules) {
+      has_metrics ? input().take_only({Signal::logs, Signal::metrics})
+                  : input().take_only({Signal::logs});
+    } else if (key != RoutingKey::service && key != RoutingKey::by_signal) {
       has_metrics ? input().take_only({Signal::metrics}) : input().take_only({});
     } else if (has_metrics) {
       input().take_only({Signal::traces, Signal::logs, Signal::metrics});

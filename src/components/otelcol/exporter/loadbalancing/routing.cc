@@ -37,6 +37,7 @@ std::string key_of(RoutingKey key, const otlp::Resource& resource, const otlp::S
 std::string key_of(RoutingKey key, const otlp::Resource& resource, const otlp::Scope&,
                    const Lazy<otlp::LogRecord>& record) {
   if (key == RoutingKey::service) return service_of(resource.attributes);
+  if (key == RoutingKey::resource) return resource_identity(resource);
   const std::string_view trace = record.read().trace_id;
   if (!trace.empty()) return to_hex(trace);
   // Records without a trace go anywhere, but the same one always to the same place.
@@ -114,6 +115,8 @@ std::optional<RoutingKey> routing_key_by_name(std::string_view name) {
 
 std::vector<RoutedPart> route(RoutingKey key, const HashRing& ring, otlp::Signal signal,
                               std::string_view encoded) {
+  if (key == RoutingKey::by_signal)
+    key = signal == otlp::Signal::traces ? RoutingKey::trace_id : RoutingKey::service;
   switch (signal) {
     case otlp::Signal::traces:
       return Router<otlp::Span>(key, ring, encoded).run(signal);

@@ -11,8 +11,9 @@
 
 namespace alloy::otelcol::loadbalancing {
 
-// Selects what to keep together on one backend.
-enum class RoutingKey : uint8_t { trace_id, service, resource, metric, stream_id };
+// Selects what to keep together on one backend. `by_signal` is the trace for spans, and otherwise
+// the service.
+enum class RoutingKey : uint8_t { trace_id, service, resource, metric, stream_id, by_signal };
 // Nothing for an unknown name.
 std::optional<RoutingKey> routing_key_by_name(std::string_view name);
 

@@ -53,6 +53,19 @@ TEST_CASE("one backend gets the request as it came") {
   CHECK(parts.front().encoded == encoded);
 }
 
+TEST_CASE("by signal, spans part by their traces and log records stay with their service") {
+  const HashRing ring({"a", "b", "c"});
+  std::string items;
+  for (int i = 1; i <= 30; ++i)
+    items += fmt::format(R"({}{{"traceId":"{:032x}"}})", i == 1 ? "" : ",", i);
+  const auto parts = [&](RoutingKey key, otlp::Signal signal, std::string_view json) {
+    return route(key, ring, signal, encoded_of(signal, json)).size();
+  };
+  CHECK(parts(RoutingKey::by_signal, otlp::Signal::traces, spans_json(items)) == 3);
+  CHECK(parts(RoutingKey::by_signal, otlp::Signal::logs, logs_json(items)) == 1);
+  CHECK(parts(RoutingKey::resource, otlp::Signal::logs, logs_json(items)) == 1);
+}
+
 TEST_CASE("the points of a metric part by their streams") {
   const HashRing ring({"a", "b", "c"});
   std::string points;
