@@ -80,6 +80,20 @@ class Reading(RulesStory):
         self.assertIn('tls { ca_file = "a" }', text)
         self.assertNotIn("insecure", text)
 
+    def test_the_sizes_of_a_batch_have_the_collectors_unit(self):
+        def batch(exporter, queue):
+            text = with_exporter(exporter.replace("QUEUE", f"sending_queue: {{{queue}}}"))
+            self.assertEqual(self.check(text), (0, ""))
+            return re.search(r"batch { (.*?) }", self.converted(text).partition("otelcol.exporter.")[2].partition("sending_queue {")[2])[1]
+        usual, bulk = "otlp_http: {endpoint: 'http://a', QUEUE}", "elasticsearch: {endpoint: 'http://a', QUEUE}"
+        self.assertEqual(batch(usual, "sizer: bytes, queue_size: 900000, batch: {max_size: 50000}"),
+                         'min_size = 8192 max_size = 50000 sizer = "bytes"')
+        self.assertEqual(batch(usual, "sizer: bytes, batch: {min_size: 5000}"), "min_size = 5000 max_size = 0")
+        self.assertEqual(batch(bulk, "batch: {max_size: 50000}"), 'min_size = 50000 max_size = 50000 sizer = "bytes"')
+        self.assertEqual(batch(bulk, "sizer: items, batch: {min_size: 500}"), "min_size = 500 max_size = 0")
+        self.assertEqual(self.check(with_exporter("load_balancing: {resolver: {static: {hostnames: ['a:1']}}, "
+                                                  "protocol: {otlp: {sending_queue: {batch: {min_size: 5000}}}}}")), (0, ""))
+
     def test_the_collectors_spellings_are_read(self):
         for way in ("round_robin", "least_backup"):
             self.assertIn(f"{way} = true", self.converted(with_exporter(f"kafka: {{record_partitioner: {{{way}: {{}}}}}}")))

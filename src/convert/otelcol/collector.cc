@@ -339,7 +339,9 @@ YamlNode CollectorConverter::reshaped(const Kind& kind, std::string_view what, Y
   flatten_authenticators(settings);
   if (is_as_collector) {
     update_older_settings(kind, what, settings, *diagnostics_);
-    if (kind.section == Section::exporter) reshape_sections(Settings(settings, used_));
+    if (kind.section == Section::exporter || kind.type == "failover")
+      reshape_sections(Settings(settings, used_));
+    add_collector_defaults(kind, settings);
   } else if (options_.purpose == Purpose::text) {
     drop_lost(kind, what, settings);
   }

@@ -76,6 +76,13 @@ void reshape_elasticsearch(Settings settings) {
   settings.at("client").set_default("timeout", "90s");
 }
 
+// Unlike those of other exporters, its batches are measured in bytes by default.
+void measure_bulk_in_bytes(Settings settings) {
+  settings.if_given("sending_queue", [](Settings queue) {
+    if (!queue.has("sizer")) measure_batch_in_bytes(queue, 1'000'000);
+  });
+}
+
 void reshape_faro(Settings settings) {
   settings.gather("client", {"sending_queue", "retry_on_failure"});
 }
@@ -348,6 +355,7 @@ constexpr Kind exporters[] = {
      .component = "otelcol.exporter.elasticsearch",
      .reshape = reshape_elasticsearch,
      .is_our_own = true,
+     .reshape_further = measure_bulk_in_bytes,
      .takes = "lt"},
     {Section::exporter, "otlp", "otelcol.exporter.otlp", "", reshape_otlp_exporter},
     {Section::exporter, "otlphttp", "otelcol.exporter.otlphttp", "", reshape_otlphttp},

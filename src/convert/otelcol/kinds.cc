@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "convert/otelcol/sources.h"
 #include "convert/otelcol/substitutes.h"
+#include "text/number_text.h"
 
 namespace alloy::convert::otelcol {
 namespace {
@@ -126,6 +127,21 @@ constexpr Kind extensions[] = {
      reshape_remote_sampling},
 };
 
+struct CollectorDefault {
+  Section section;
+  std::string_view type;
+  std::string_view name;
+  std::string_view value;
+};
+constexpr CollectorDefault collector_defaults[] = {
+    {Section::receiver, "datadog", "idle_series_cleanup_interval", "5m"},
+    {Section::receiver, "datadog", "read_timeout", "1m"},
+    {Section::receiver, "kafkametrics", "client_id", "otel-collector"},
+    {Section::receiver, "vcenter", "collection_interval", "2m"},
+    {Section::receiver, "vcenter", "max_query_metrics", "256"},
+    {Section::exporter, "splunkhec", "splunk_app_name", "OpenTelemetry Collector Contrib"},
+};
+
 }  // namespace
 
 std::span<const Kind> kinds_of(Section section) {
@@ -220,10 +236,35 @@ void reshape_grpc_client(Settings client) {
   client.set_default("balancer_name", "round_robin");
 }
 
+void measure_batch_in_bytes(Settings queue, int64_t usual_min_size) {
+  const auto number = [](Settings map, std::string_view name) {
+    return parse_integer(map.node().text_of(name));
+  };
+  queue.if_given("batch", [&](Settings batch) {
+    const int64_t max_size = number(batch, "max_size").value_or(0);
+    const int64_t min_size = number(batch, "min_size").value_or(std::min(usual_min_size, max_size));
+    if (batch.has("sizer") || (min_size == 0 && max_size == 0)) return;
+    // The Collector refuses a batch that is larger than its queue, but earlier releases ran it.
+    if (queue.has("sizer") && min_size > number(queue, "queue_size").value_or(1000)) return;
+    batch.set_default("min_size", std::to_string(min_size));
+    batch.set_default("sizer", "bytes");
+  });
+}
+
+void add_collector_defaults(const Kind& kind, YamlNode& settings) {
+  for (const auto& [section, type, name, value] : collector_defaults)
+    if (section == kind.section && type == kind.type)
+      Settings(settings).set_default(name, std::string(value));
+}
+
 void reshape_sections(Settings exporter) {
   exporter.if_given("sending_queue", [](Settings queue) {
     queue.if_given("batch", [](Settings batch) { batch.set_default("max_size", "0"); });
+    if (queue.node().text_of("sizer") == "bytes") measure_batch_in_bytes(queue, 8192);
   });
+  // Some exporters have their client further down.
+  for (const std::string_view name : {"http", "protocol", "otlp"})
+    if (member_or_null(exporter.node(), name).is_map()) reshape_sections(exporter.at(name));
   // The Collector ignores `insecure` beside an authority, and still checks the server.
   exporter.if_given("tls", [](Settings tls) {
     if (!tls.node().text_of("ca_file").empty() || !tls.node().text_of("ca_pem").empty())

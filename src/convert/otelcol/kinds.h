@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
@@ -55,8 +56,14 @@ std::string suggest_types(Section section, std::string_view type);
 void reshape_grpc_server(Settings server, std::string_view endpoint);
 void reshape_http_server(Settings server, std::string_view endpoint);
 void reshape_grpc_client(Settings client);
-// Gives an exporter's `batch`, `tls` and `cookies` the meaning that they have in the Collector.
+// Gives `batch`, `tls` and `cookies` of an exporter or connector the meaning that they have in the
+// Collector.
 void reshape_sections(Settings exporter);
+// Applies to a `batch` that has a size but no `sizer`.
+void measure_batch_in_bytes(Settings queue, int64_t usual_min_size);
+// Writes out the defaults in which the Collector differs from our component or from the text that
+// Grafana Alloy's converter makes. It runs before `reshape`.
+void add_collector_defaults(const Kind& kind, YamlNode& settings);
 
 // The kinds by what they are.
 extern const std::span<const Kind> extension_kinds;
