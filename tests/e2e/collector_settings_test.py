@@ -156,6 +156,16 @@ service:
         self.post("logs", ONE_LOG)
         eventually(lambda: {path for path, *_ in requests} == {"/v1/metrics", "/v1/logs"})
 
+    def test_logs_of_a_datadog_agent_are_passed_on(self):
+        (url, requests), port = self.record(), free_port()
+        self.run_collector(pipeline("logs", f"otlp_http: {{endpoint: '{url}', encoding: json}}",
+                                    f"datadog: {{endpoint: '127.0.0.1:{port}', logs: {{decode_json_message: false}}}}"), NO_METRICS)
+        request = urllib.request.Request(f"http://127.0.0.1:{port}/api/v2/logs", json.dumps([{"message": '{"message":"a"}'}]).encode(),
+                                         {"Content-Type": "application/json"})
+        urllib.request.urlopen(request, timeout=30 * BUSY).close()
+        record = json.loads(eventually(lambda: requests)[0][2])["resourceLogs"][0]["scopeLogs"][0]["logRecords"][0]
+        self.assertEqual(record["body"], {"stringValue": '{"message":"a"}'})
+
     def test_nginx_is_asked_with_credentials_and_has_switches(self):
         server, (url, requests) = self.serve(StatusPage), self.record()
         self.run_collector(pipeline(

@@ -140,6 +140,14 @@ void reshape_detection(Settings settings) {
         std::ranges::find(list->items, name, &YamlNode::text) != list->items.end())
       settings.at(name).set_default("auth_type", "serviceAccount");
   }
+  // Our blocks have the names of Grafana Alloy.
+  settings.if_given("gcp", [](Settings gcp) {
+    gcp.if_given("resource_attributes", [](Settings attributes) {
+      for (const std::string_view name : {"name", "region", "zone"})
+        attributes.rename(fmt::format("gcp.gce.instance_group_manager.{}", name),
+                          fmt::format("gcp.gce.instance.group_manager.{}", name));
+    });
+  });
   // The Collector only looks at the keys of this map.
   settings.if_given("consul", [](Settings consul) {
     YamlNode* meta = consul.find("meta");

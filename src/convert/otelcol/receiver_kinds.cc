@@ -102,6 +102,8 @@ void reshape_datadog_receiver(Settings settings) {
   settings.set_default("idle_series_cleanup_interval", "0s");
 }
 
+void lift_logs(Settings settings) { settings.lift("logs"); }
+
 void reshape_splunk_receiver(Settings settings) {
   settings.set_default("write_timeout", "20s");
   settings.set_default("read_header_timeout", "20s");
@@ -119,6 +121,14 @@ void reshape_s3(Settings settings) {
   settings.rename("endtime", "end_time");
 }
 
+// Ours also reads the objects that have no signal in their name.
+void accept_any_name(Settings settings) {
+  settings.if_given("s3downloader", [](Settings downloader) {
+    constexpr std::string_view name = "file_prefix_include_telemetry_type";
+    if (downloader.node().says(name, false)) downloader.use_up(name);
+  });
+}
+
 void reshape_solace(Settings settings) {
   YamlNode* brokers = settings.find("broker");
   if (brokers != nullptr && brokers->is_list() && !brokers->items.empty()) {
@@ -126,8 +136,6 @@ void reshape_solace(Settings settings) {
     *brokers = std::move(first);
   }
 }
-
-void reshape_cloudflare(Settings settings) { settings.lift("logs"); }
 
 void reshape_nginx(Settings settings) {
   settings.set_default("endpoint", "http://localhost:80/status");
@@ -179,6 +187,10 @@ void reshape_redis(Settings settings) {
 void reshape_postgresql(Settings settings) {
   settings.if_given("tls", [](Settings tls) { tls.set_default("insecure_skip_verify", "true"); });
 }
+
+// Grafana Alloy's converter connects no logs.
+constexpr Kind datadog_without_logs = {Section::receiver, "datadog", "otelcol.receiver.datadog",
+                                       "mt", reshape_datadog_receiver};
 
 constexpr Kind receivers[] = {
     {.section = Section::receiver,
@@ -270,7 +282,13 @@ constexpr Kind receivers[] = {
     {Section::receiver, "influxdb", "otelcol.receiver.influxdb", "m",
      reshape_http<influxdb_endpoint>},
     {Section::receiver, "faro", "otelcol.receiver.faro", "lt", reshape_http<faro_endpoint>},
-    {Section::receiver, "datadog", "otelcol.receiver.datadog", "mt", reshape_datadog_receiver},
+    {.section = Section::receiver,
+     .type = "datadog",
+     .component = "otelcol.receiver.datadog",
+     .signals = "mlt",
+     .reshape = reshape_datadog_receiver,
+     .reshape_further = lift_logs,
+     .portable = &datadog_without_logs},
     {Section::receiver, "splunkhec", "otelcol.receiver.splunkhec", "ml", reshape_splunk_receiver},
     {.section = Section::receiver,
      .type = "filelog",
@@ -294,9 +312,14 @@ constexpr Kind receivers[] = {
      .reshape_further = add_file_permissions},
     {Section::receiver, "awscloudwatch", "otelcol.receiver.awscloudwatch", "l", reshape_cloudwatch},
     {Section::receiver, "awsecscontainermetrics", "otelcol.receiver.awsecscontainermetrics", "m"},
-    {Section::receiver, "awss3", "otelcol.receiver.awss3", "mlt", reshape_s3},
+    {.section = Section::receiver,
+     .type = "awss3",
+     .component = "otelcol.receiver.awss3",
+     .signals = "mlt",
+     .reshape = reshape_s3,
+     .reshape_further = accept_any_name},
     {Section::receiver, "googlecloudpubsub", "otelcol.receiver.googlecloudpubsub", "mlt"},
-    {Section::receiver, "cloudflare", "otelcol.receiver.cloudflare", "l", reshape_cloudflare},
+    {Section::receiver, "cloudflare", "otelcol.receiver.cloudflare", "l", lift_logs},
     {Section::receiver, "nginx", "otelcol.receiver.nginx", "m", reshape_nginx},
     {Section::receiver, "solace", "otelcol.receiver.solace", "t", reshape_solace},
     {Section::receiver, "vcenter", "otelcol.receiver.vcenter", "mt", reshape_vcenter},
