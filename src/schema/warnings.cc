@@ -56,8 +56,13 @@ class WarningFinder {
     const std::string_view name = attribute.name.name;
     const FoundField found = find_field(schema, nullptr, name);
     if (!found) return;
-    if (found.field->support == Support::ignored)
+    if (found.field->support == Support::ignored) {
+      // What has to be there can't say less than this.
+      if (found.field->presence == Presence::required &&
+          empty_choice_of(*attribute.value, scope_) == EmptyChoice::literal)
+        return;
       return warn(attribute.span(), unsupported_message(*found.field, name));
+    }
     if (found.field->is_guard && empty_choice_of(*attribute.value, scope_) == EmptyChoice::literal)
       return warn(attribute.span(), fmt::format("{} is empty, so it keeps nobody out", name));
     if (!has_own_variables(name)) find_variables(*attribute.value);

@@ -80,6 +80,17 @@ class Reading(RulesStory):
         self.assertIn('tls { ca_file = "a" }', text)
         self.assertNotIn("insecure", text)
 
+    def test_a_vendors_server_that_insecure_leaves_unchecked_is_named(self):
+        for exporter in ("splunk_hec: {endpoint: 'https://a', token: t, tls: {%s: true}}", "datadog: {api: {key: abc}, tls: {%s: true}}"):
+            status, said = self.check(with_exporter(exporter % "insecure"))
+            self.assertEqual(status, 0)
+            self.assertIn("tls.insecure leaves the server's certificate unchecked", said)
+            self.assertEqual(self.check(with_exporter(exporter % "insecure_skip_verify")), (0, ""))
+
+    def test_no_warning_is_about_a_setting_that_the_file_lacks(self):
+        self.assertEqual(self.check(pipeline("logs", "splunk_hec: {endpoint: 'http://a', token: t, tls: {insecure: true}}",
+                                             "kafka: {}").replace("health_check", "")), (0, ""))
+
     def test_the_sizes_of_a_batch_have_the_collectors_unit(self):
         def batch(exporter, queue):
             text = with_exporter(exporter.replace("QUEUE", f"sending_queue: {{{queue}}}"))

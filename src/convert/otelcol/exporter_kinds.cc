@@ -241,6 +241,14 @@ void reshape_splunk(Settings settings) {
   fields.set_default("severity_number", "otel.log.severity.number");
 }
 
+// These defaults have no effect here, and would each be a warning.
+void drop_idle_defaults(Settings settings) {
+  Settings client = settings.at("client");
+  if (client.node().text_of("max_idle_conns_per_host") == "100")
+    client.use_up("max_idle_conns_per_host");
+  if (client.node().text_of("idle_conn_timeout") == "10s") client.use_up("idle_conn_timeout");
+}
+
 void reshape_file(Settings settings) {
   settings.at("group_by");
   settings.if_given("rotation",
@@ -377,7 +385,11 @@ constexpr Kind exporters[] = {
      .type = "syslog",
      .component = "otelcol.exporter.syslog",
      .takes = "l"},
-    {Section::exporter, "splunkhec", "otelcol.exporter.splunkhec", "", reshape_splunk},
+    {.section = Section::exporter,
+     .type = "splunkhec",
+     .component = "otelcol.exporter.splunkhec",
+     .reshape = reshape_splunk,
+     .reshape_further = drop_idle_defaults},
     {Section::exporter, "datadog", "otelcol.exporter.datadog", "", reshape_datadog},
     {Section::exporter, "googlecloud", "otelcol.exporter.googlecloud", "", reshape_google},
     {.section = Section::exporter,

@@ -33,6 +33,8 @@ constexpr OlderSettings older_settings[] = {
     {Section::connector, "spanmetrics", "latency_histogram_buckets", "histogram.explicit.buckets"},
     {Section::exporter, "otlp otlphttp jaeger zipkin loki prometheusremotewrite",
      "insecure insecure_skip_verify ca_file cert_file key_file server_name_override", "tls.*"},
+    {Section::exporter, "datadog", "metrics.histograms.send_count_sum_metrics",
+     "metrics.histograms.send_aggregation_metrics"},
     {Section::exporter, "zipkin", "url", "endpoint"},
     {Section::exporter, "prometheusremotewrite", "sending_queue"},
     {Section::exporter, "googlecloud googlemanagedprometheus", "retry_on_failure"},
@@ -77,10 +79,28 @@ bool put_setting(YamlNode& root, std::span<const std::string_view> path, YamlMem
   return true;
 }
 
+// The Collector checks the server in spite of `insecure`. Earlier releases didn't with these types,
+// and their files must go on delivering.
+void warn_of_unchecked_server(const Kind& kind, std::string_view what, const YamlNode& settings,
+                              Diagnostics& diagnostics) {
+  const YamlNode* tls = settings.find("tls");
+  if (kind.section != Section::exporter || (kind.type != "splunkhec" && kind.type != "datadog") ||
+      tls == nullptr || !tls->is_true("insecure") || tls->is_true("insecure_skip_verify") ||
+      !tls->text_of("ca_file").empty() || !tls->text_of("ca_pem").empty() ||
+      settings.text_of("endpoint").starts_with("http://"))
+    return;
+  diagnostics.add(Severity::warning,
+                  fmt::format("{}: unlike in the Collector, tls.insecure leaves the server's "
+                              "certificate unchecked; remove it, or write insecure_skip_verify",
+                              what),
+                  tls->find("insecure")->line);
+}
+
 }  // namespace
 
 void update_older_settings(const Kind& kind, std::string_view what, YamlNode& settings,
                            Diagnostics& diagnostics) {
+  warn_of_unchecked_server(kind, what, settings, diagnostics);
   for (const OlderSettings& older : older_settings) {
     if (older.section != kind.section || !contains(split(older.types, ' '), kind.type)) continue;
     for (const std::string_view path : split(older.paths, ' ')) {

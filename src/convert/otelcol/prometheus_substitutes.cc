@@ -171,6 +171,9 @@ YamlNode complete_scrape(const Substitution& s, YamlNode job, const YamlNode& gl
   settings.rename("extra_scrape_metrics", "extra_metrics");
   settings.set_default("metric_name_validation_scheme", "utf8");
   read_into(s, node, scrape);
+  const YamlNode& token_tls = member_or_null(member_or_null(job, "oauth2"), "tls_config");
+  if (const YamlNode* version = token_tls.find("max_version"))
+    s.diagnostics.add_ignored(s.what + ": oauth2.tls_config.max_version", version->line);
   Settings(job).remove("keep_dropped_targets");  // It only limits a list in Prometheus' pages.
   return job;
 }
