@@ -24,12 +24,6 @@ const Kind* kind_named(std::string_view name) {
   throw std::runtime_error(fmt::format("a test names {}, which is no type", name));
 }
 
-bool is_retired(const Kind& kind) {
-  for (const char* name : {"exporter jaeger", "exporter logging", "exporter loki"})
-    if (kind_named(name) == &kind) return true;
-  return false;
-}
-
 // The exporter prometheus begins with a processor, but its settings are those of the endpoint.
 std::string_view component_of(const Kind& kind) {
   const bool is_endpoint = &kind == kind_named("exporter prometheus");
@@ -53,7 +47,8 @@ CollectorTypes::CollectorTypes(const std::filesystem::path& source) {
   for (const std::string_view line : split(modules, '\n'))
     if (line.contains("/collector/otelcol v")) version_ = split(line, ' ').at(1).substr(1);
   read_cases(read("interop/collector/cases.txt"));
-  read_settings(read("interop/collector/settings.txt"));
+  read_settings(read("interop/collector/settings.txt"), "the Collector's settings");
+  read_settings(read("interop/collector/settings_from_sources.txt"), "the settings in its sources");
   const std::string baseline = read("conformance-baseline.txt");
   for (const std::string_view name : split(baseline, '\n'))
     if (name.starts_with("otel/"))
@@ -78,10 +73,16 @@ void CollectorTypes::read_cases(std::string_view text) {
   for (const Kind* kind : compared) types_.at(kind).comparisons.insert("the Collector's output");
 }
 
-void CollectorTypes::read_settings(std::string_view text) {
-  for (const std::string_view line : split(trim(text), '\n'))
-    if (!line.starts_with(' '))
-      types_.at(kind_named(line)).comparisons.insert("the Collector's settings");
+void CollectorTypes::read_settings(std::string_view text, std::string_view comparison) {
+  constexpr std::string_view removed = "removed ";
+  for (const std::string_view line : split(trim(text), '\n')) {
+    if (line.empty() || line[0] == ' ' || line[0] == '#' || line.starts_with("group ")) continue;
+    if (line.starts_with(removed)) {
+      types_.at(kind_named(line.substr(removed.size()))).is_removed = true;
+    } else if (const Kind* kind = kind_named(line); !kind->component.empty()) {
+      types_.at(kind).comparisons.emplace(comparison);
+    }
+  }
 }
 
 // A component that stands in for a type follows other rules there than in Grafana Alloy.
@@ -104,9 +105,9 @@ void CollectorTypes::read_peers(std::string_view test) {
 }
 
 std::string CollectorTypes::row(const Kind& kind, std::string_view name) const {
-  const auto& [comparisons, peers] = types_.at(&kind);
+  const auto& [comparisons, peers, is_removed] = types_.at(&kind);
   return fmt::format("| {} {} | {} | {} | {} |\n", name_of(kind.section), name,
-                     is_retired(kind) ? "older Collectors" : "Collector " + version_,
+                     is_removed ? "older Collectors" : "Collector " + version_,
                      listed(comparisons, "nothing"), listed(peers, "none"));
 }
 
@@ -124,6 +125,7 @@ A type without a comparison or a real peer is only tested against mocks and our 
 | --- | --- |
 | the Collector's output | Both get the same YAML and random input, and the results are compared |
 | the Collector's settings | Each of its settings and defaults is tried in the translation |
+| the settings in its sources | The same, but no Collector printed them; many defaults are 0.139's |
 | Grafana Alloy's output | The component runs in a pipeline that was recorded with Grafana Alloy |
 
 {}{})",

@@ -25,10 +25,11 @@ class CollectorTypes {
   struct Evidence {
     std::set<std::string> comparisons;
     std::set<std::string> peers;
+    bool is_removed = false;  // Only older Collectors have it.
   };
 
   void read_cases(std::string_view text);
-  void read_settings(std::string_view text);
+  void read_settings(std::string_view text, std::string_view comparison);
   void read_recording(std::string_view text);
   void read_peers(std::string_view test);
   std::string row(const Kind& kind, std::string_view name) const;
