@@ -80,6 +80,31 @@ class Reading(RulesStory):
         self.assertIn('tls { ca_file = "a" }', text)
         self.assertNotIn("insecure", text)
 
+    def test_a_vendors_server_that_insecure_leaves_unchecked_is_named(self):
+        for exporter in ("splunk_hec: {endpoint: 'https://a', token: t, tls: {%s: true}}", "datadog: {api: {key: abc}, tls: {%s: true}}"):
+            status, said = self.check(with_exporter(exporter % "insecure"))
+            self.assertEqual(status, 0)
+            self.assertIn("tls.insecure leaves the server's certificate unchecked", said)
+            self.assertEqual(self.check(with_exporter(exporter % "insecure_skip_verify")), (0, ""))
+
+    def test_no_warning_is_about_a_setting_that_the_file_lacks(self):
+        self.assertEqual(self.check(pipeline("logs", "splunk_hec: {endpoint: 'http://a', token: t, tls: {insecure: true}}",
+                                             "kafka: {}").replace("health_check", "")), (0, ""))
+
+    def test_the_sizes_of_a_batch_have_the_collectors_unit(self):
+        def batch(exporter, queue):
+            text = with_exporter(exporter.replace("QUEUE", f"sending_queue: {{{queue}}}"))
+            self.assertEqual(self.check(text), (0, ""))
+            return re.search(r"batch { (.*?) }", self.converted(text).partition("otelcol.exporter.")[2].partition("sending_queue {")[2])[1]
+        usual, bulk = "otlp_http: {endpoint: 'http://a', QUEUE}", "elasticsearch: {endpoint: 'http://a', QUEUE}"
+        self.assertEqual(batch(usual, "sizer: bytes, queue_size: 900000, batch: {max_size: 50000}"),
+                         'min_size = 8192 max_size = 50000 sizer = "bytes"')
+        self.assertEqual(batch(usual, "sizer: bytes, batch: {min_size: 5000}"), "min_size = 5000 max_size = 0")
+        self.assertEqual(batch(bulk, "batch: {max_size: 50000}"), 'min_size = 50000 max_size = 50000 sizer = "bytes"')
+        self.assertEqual(batch(bulk, "sizer: items, batch: {min_size: 500}"), "min_size = 500 max_size = 0")
+        self.assertEqual(self.check(with_exporter("load_balancing: {resolver: {static: {hostnames: ['a:1']}}, "
+                                                  "protocol: {otlp: {sending_queue: {batch: {min_size: 5000}}}}}")), (0, ""))
+
     def test_the_collectors_spellings_are_read(self):
         for way in ("round_robin", "least_backup"):
             self.assertIn(f"{way} = true", self.converted(with_exporter(f"kafka: {{record_partitioner: {{{way}: {{}}}}}}")))
@@ -121,6 +146,36 @@ class Running(RulesStory):
         with urllib.request.urlopen(request, timeout=30 * BUSY) as response:
             self.assertEqual(response.headers["X-Place"], "here")
         self.assertEqual(eventually(lambda: requests)[0][1]["X-Team"], "red")
+
+    def test_a_load_balancer_needs_no_routing_key_for_metrics_and_takes_logs_by_resource(self):
+        (url, requests), backend = self.record(), free_port()
+        balancer = f"resolver: {{static: {{hostnames: ['127.0.0.1:{backend}']}}}}, protocol: {{otlp: {{tls: {{insecure: true}}}}}}"
+        self.run_collector(f"""
+receivers: {{{OTLP}, otlp/backend: {{protocols: {{grpc: {{endpoint: '127.0.0.1:{backend}'}}}}}}}}
+exporters:
+  load_balancing: {{{balancer}}}
+  load_balancing/logs: {{{balancer}, routing_key: resource}}
+  otlp_http: {{endpoint: '{url}'}}
+service:
+  pipelines:
+    metrics: {{receivers: [otlp], exporters: [load_balancing]}}
+    logs: {{receivers: [otlp], exporters: [load_balancing/logs]}}
+    metrics/backend: {{receivers: [otlp/backend], exporters: [otlp_http]}}
+    logs/backend: {{receivers: [otlp/backend], exporters: [otlp_http]}}
+""", NO_METRICS)
+        self.post("metrics", one_point())
+        self.post("logs", ONE_LOG)
+        eventually(lambda: {path for path, *_ in requests} == {"/v1/metrics", "/v1/logs"})
+
+    def test_logs_of_a_datadog_agent_are_passed_on(self):
+        (url, requests), port = self.record(), free_port()
+        self.run_collector(pipeline("logs", f"otlp_http: {{endpoint: '{url}', encoding: json}}",
+                                    f"datadog: {{endpoint: '127.0.0.1:{port}', logs: {{decode_json_message: false}}}}"), NO_METRICS)
+        request = urllib.request.Request(f"http://127.0.0.1:{port}/api/v2/logs", json.dumps([{"message": '{"message":"a"}'}]).encode(),
+                                         {"Content-Type": "application/json"})
+        urllib.request.urlopen(request, timeout=30 * BUSY).close()
+        record = json.loads(eventually(lambda: requests)[0][2])["resourceLogs"][0]["scopeLogs"][0]["logRecords"][0]
+        self.assertEqual(record["body"], {"stringValue": '{"message":"a"}'})
 
     def test_nginx_is_asked_with_credentials_and_has_switches(self):
         server, (url, requests) = self.serve(StatusPage), self.record()

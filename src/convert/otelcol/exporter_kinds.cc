@@ -76,6 +76,13 @@ void reshape_elasticsearch(Settings settings) {
   settings.at("client").set_default("timeout", "90s");
 }
 
+// Unlike those of other exporters, its batches are measured in bytes by default.
+void measure_bulk_in_bytes(Settings settings) {
+  settings.if_given("sending_queue", [](Settings queue) {
+    if (!queue.has("sizer")) measure_batch_in_bytes(queue, 1'000'000);
+  });
+}
+
 void reshape_faro(Settings settings) {
   settings.gather("client", {"sending_queue", "retry_on_failure"});
 }
@@ -116,9 +123,12 @@ void reshape_load_balancer(Settings settings) {
   });
 }
 
-// The Collector needs no `protocol`.
-void add_protocol(Settings settings) {
+// The Collector needs neither `protocol` nor `routing_key`, whatever the signal is.
+void complete_load_balancer(Settings settings) {
   reshape_grpc_client(settings.at("protocol").at("otlp").at("client"));
+  const bool has_key = !settings.node().text_of("routing_key").empty();
+  if (!has_key) settings.use_up("routing_key");
+  settings.at("collector_rules").set_default("key_by_signal", has_key ? "false" : "true");
 }
 
 void reshape_kafka_exporter(Settings settings) {
@@ -229,6 +239,14 @@ void reshape_splunk(Settings settings) {
   Settings fields = settings.at("splunk").at("otel_to_hec_fields");
   fields.set_default("severity_text", "otel.log.severity.text");
   fields.set_default("severity_number", "otel.log.severity.number");
+}
+
+// These defaults have no effect here, and would each be a warning.
+void drop_idle_defaults(Settings settings) {
+  Settings client = settings.at("client");
+  if (client.node().text_of("max_idle_conns_per_host") == "100")
+    client.use_up("max_idle_conns_per_host");
+  if (client.node().text_of("idle_conn_timeout") == "10s") client.use_up("idle_conn_timeout");
 }
 
 void reshape_file(Settings settings) {
@@ -345,6 +363,7 @@ constexpr Kind exporters[] = {
      .component = "otelcol.exporter.elasticsearch",
      .reshape = reshape_elasticsearch,
      .is_our_own = true,
+     .reshape_further = measure_bulk_in_bytes,
      .takes = "lt"},
     {Section::exporter, "otlp", "otelcol.exporter.otlp", "", reshape_otlp_exporter},
     {Section::exporter, "otlphttp", "otelcol.exporter.otlphttp", "", reshape_otlphttp},
@@ -354,7 +373,7 @@ constexpr Kind exporters[] = {
      .type = "loadbalancing",
      .component = "otelcol.exporter.loadbalancing",
      .reshape = reshape_load_balancer,
-     .reshape_further = add_protocol},
+     .reshape_further = complete_load_balancer},
     {Section::exporter, "kafka", "otelcol.exporter.kafka", "", reshape_kafka_exporter},
     {.section = Section::exporter,
      .type = "faro",
@@ -366,7 +385,11 @@ constexpr Kind exporters[] = {
      .type = "syslog",
      .component = "otelcol.exporter.syslog",
      .takes = "l"},
-    {Section::exporter, "splunkhec", "otelcol.exporter.splunkhec", "", reshape_splunk},
+    {.section = Section::exporter,
+     .type = "splunkhec",
+     .component = "otelcol.exporter.splunkhec",
+     .reshape = reshape_splunk,
+     .reshape_further = drop_idle_defaults},
     {Section::exporter, "datadog", "otelcol.exporter.datadog", "", reshape_datadog},
     {Section::exporter, "googlecloud", "otelcol.exporter.googlecloud", "", reshape_google},
     {.section = Section::exporter,
