@@ -41,7 +41,7 @@ TEST_CASE("a file that is resumed in its archive doesn't claim the next file wit
   folder.write(many("a"));
   Run run(neighbour);
   run.read_with(*run.make_tail(folder));
-  FoundFile next{.info = *inspect(folder.log)};
+  FoundFile next = *open_found(folder.log);  // While it is open, no real file gets the inode.
   ++next.info.born_ns;
   run_steps(folder, {"echo b >> a.log; mv a.log a.log.1; gzip a.log.1; echo c > a.log"});
   bool is_claimed = false;
