@@ -17,6 +17,17 @@ namespace {
 constexpr Duration growing_timeout = 1s;
 constexpr int64_t usual_header_bytes = 4096;
 
+// Tells whether the last file that was created before this time had lines to read, and was rotated
+// later. A late line hides the time of its rename, but the birth of the next log tells that too.
+bool was_log_at(int64_t time_ns, const FileInfo& rotated, const FileInfo& log,
+                const TailSettings& settings) {
+  if (rotated.modified_ns >= time_ns && rotated.changed_ns > rotated.modified_ns) return true;
+  // Older text may have been left out for its age.
+  const int64_t wanted_ns = settings.tail_from_end ? time_ns : time_ns - discovery_time_max / 1ns;
+  return log.is_birth_known && log.born_ns >= time_ns && rotated.changed_ns >= time_ns &&
+         rotated.modified_ns >= wanted_ns;
+}
+
 }  // namespace
 
 bool PathFollower::start() {
@@ -162,6 +173,7 @@ void PathFollower::begin_first(FoundFile found) {
   // times use its clock.
   int64_t begun = std::max(folder_.changed_ns().value_or(0), found.info.born_ns);
   if (begun < folder_.now_ns()) ++begun;  // No new file can get that timestamp any more.
+  const FileInfo log = found.info;
   if (!files_.add(std::move(found), start->offset, begun)) return;
   if (start->skipped_bytes > 0 && !is_archive(files_.last().descriptor())) {
     if (const auto skipped = files_.last().skip_lines(start->skipped_bytes); !skipped)
@@ -175,9 +187,7 @@ void PathFollower::begin_first(FoundFile found) {
     int64_t born = since;
     for (const FoundFile& file : folder_.find_between(0, since)) {
       if (!is_clearly_rotated(name_in(file.path), folder_)) continue;
-      const bool is_recent =
-          file.info.modified_ns >= since && file.info.changed_ns > file.info.modified_ns;
-      born = is_recent ? file.info.born_ns : since;
+      born = was_log_at(since, file.info, log, *turn_.settings) ? file.info.born_ns : since;
     }
     // If this search is cut short, the next one starts from the same time.
     files_.last().mark().set_begun_ns(born);

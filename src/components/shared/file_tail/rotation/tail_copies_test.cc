@@ -367,6 +367,21 @@ TEST_CASE("what was rotated before the first start is left alone") {
   CHECK(run.read_with(*tail) == "now ");
 }
 
+TEST_CASE("a log that is rotated between the first start and its opening is read") {
+  const TestFolder folder;
+  run_steps(folder, {"mkdir logs && echo older > logs/b.log.2", "echo old > logs/b.log"});
+  Run run(folder);
+  run_steps(folder, {"mv logs/b.log logs/b.log.1 && echo new > logs/b.log"});
+  std::string expected = "old new ";
+  SUBCASE("without a late line") {}
+  SUBCASE("with a late line") {
+    run_steps(folder, {"echo late >> logs/b.log.1"});
+    expected = "old late new ";
+  }
+  const auto tail = run.make_tail(PositionKey{folder.path + "/logs/b.log", "{}"});
+  CHECK(run.read_with(*tail) == expected);
+}
+
 TEST_CASE("a copy is read if what it was made of is truncated again before that was read") {
   const TestFolder folder;
   folder.write("one\n");
