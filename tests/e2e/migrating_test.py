@@ -4,6 +4,7 @@ import gzip
 import json
 import pathlib
 import shutil
+import time
 import unittest
 
 import filelog_test
@@ -130,6 +131,21 @@ class Migrating(Story):
         self.log_file.write_text("x" * 999 + "\n")
         self.enter(Alloy(self.folder, CONFIG.format(folder=self.folder, pattern="*.log", url=self.sink.url)))
         eventually(lambda: self.sink.lines == {"new 0": 1, "new 1": 1, "x" * 999: 1})
+
+    def test_the_position_of_an_archive_follows_it_to_the_next_number(self):
+        self.log_file = self.folder / "logs/a.log.1.gz"
+        self.log_file.write_bytes(gzip.compress(self.sent.encode()))
+        self.store_position(len(self.sent))
+        saved = (self.folder / "storage/loki.source.file.files/positions.yml").stat().st_mtime
+        eventually(lambda: time.time() > saved + 1.1, what="a time that is clearly later")
+        self.log_file.rename(self.folder / "logs/a.log.2.gz")
+        new = [f"next {i}" for i in range(60)]
+        self.log_file.write_bytes(gzip.compress("".join(line + "\n" for line in new).encode()))
+        config = CONFIG.format(folder=self.folder, pattern="*.gz", url=self.sink.url)
+        alloy = self.enter(Alloy(self.folder, config.replace("forward_to", 'decompression {\nenabled = true\nformat = "gz"\n}\nforward_to', 1)))
+        eventually(lambda: new[-1] in self.sink.lines)
+        self.assertEqual(alloy.stop(), 0)
+        self.assertEqual(self.sink.lines, dict.fromkeys(new, 1))
 
     def test_a_stale_position_behind_the_end_skips_nothing(self):
         self.leave_stale_position(self.sent)
