@@ -335,17 +335,24 @@ LogFile::Progress LogFile::read_rest(ReadBuffers& buffers, const Series& labels,
 LogFile::Progress LogFile::hand_on(Range range, std::string_view text, DeliveryPointer delivery,
                                    ReadBuffers& buffers, ReadCounters& counters) {
   if (range.begin < padded_until_) remove_padding(buffers.batch);
-  if (continues_line_at(range.begin)) take_cut_line();
+  const bool is_cut = continues_line_at(range.begin);
+  if (is_cut) take_cut_line();
   const int64_t now = environment_.clock.wall().time_since_epoch().count();
   const FilePlace place{ledger_, range.begin, range.end, [&](int64_t from, const auto& visit) {
                           return read_earlier({from, range.begin}, visit);
                         }};
-  offer_lines(delivery, piece_bytes_ == 0 ? text : std::string_view(), place);
+  const bool is_decoded = !buffers.ends.empty();
+  const std::string_view offered = is_decoded ? buffers.text : text;
+  offer_lines(delivery, piece_bytes_ > 0 || (is_decoded && is_cut) ? "" : offered, place);
+  const auto in_file = [&](const char* line_start) {
+    const auto at = static_cast<size_t>(line_start - offered.data());
+    if (!is_decoded || at == 0) return range.begin + static_cast<int64_t>(at);
+    return std::ranges::lower_bound(buffers.ends, at, {}, &ReadBuffers::LineEnd::in_text)->in_file;
+  };
   const auto result =
       pass_to_receivers(range, text, buffers.batch.batch(delivery, now), *buffers.owner);
   detach_held_lines(delivery, [&](std::string_view held) {
-    const int64_t begin = range.begin + (held.data() - text.data());
-    return ledger_->begin({begin, begin + std::ssize(held)});
+    return ledger_->begin({in_file(held.data()), in_file(held.data() + held.size())});
   });
   const uint64_t lines = buffers.batch.entries().size();
   buffers.batch.clear();
@@ -368,6 +375,8 @@ size_t LogFile::split(std::string_view text, int64_t offset, size_t lines_max, R
                       const Series& labels) {
   std::vector<LogEntry>& entries = buffers.batch.entries();
   entries.clear();
+  std::vector<ReadBuffers::LineEnd>& ends = buffers.ends;
+  ends.clear();
   int64_t timestamp =
       timestamp_after(last_timestamp_ns_, environment_.clock.wall().time_since_epoch().count());
   if (piece_bytes_ > 0) {
@@ -376,7 +385,7 @@ size_t LogFile::split(std::string_view text, int64_t offset, size_t lines_max, R
     return 0;
   }
   buffers.text.clear();
-  std::vector<size_t> ends;  // Offsets are kept because the buffer of decoded text may move.
+  const int64_t end_in_file = offset + std::ssize(text);
   const size_t unit = encoding_.newline().size();
   while (!text.empty() && entries.size() < lines_max) {
     size_t end;
@@ -397,16 +406,17 @@ size_t LogFile::split(std::string_view text, int64_t offset, size_t lines_max, R
       encoding_.append_decoded(buffers.text, line);
       if (keeps_carriage_returns_ && encoding_.without_carriage_return(line).size() < line.size())
         buffers.text += '\r';
-      ends.push_back(buffers.text.size());
+      buffers.text += '\n';
+      ends.push_back({buffers.text.size(), end_in_file - std::ssize(text)});
     }
     // Timestamps are a nanosecond apart, so that they preserve the order of the lines.
     entries.push_back({.labels = &labels, .timestamp_ns = timestamp++, .line = line});
   }
   last_timestamp_ns_ = timestamp - 1;
-  size_t begin = 0;
+  size_t begin = 0;  // The buffer of decoded text may have moved until now.
   for (size_t i = 0; i < ends.size(); ++i) {
-    entries[i].line = std::string_view(buffers.text).substr(begin, ends[i] - begin);
-    begin = ends[i];
+    entries[i].line = std::string_view(buffers.text).substr(begin, ends[i].in_text - 1 - begin);
+    begin = ends[i].in_text;
   }
   return text.size();
 }

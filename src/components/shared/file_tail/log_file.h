@@ -71,7 +71,12 @@ struct ReadEnvironment {
 // Buffers that the reading thread lends to one file after another.
 struct ReadBuffers {
   std::vector<char> bytes;
-  std::string text;
+  std::string text;  // It has the decoded lines, each with a newline.
+  struct LineEnd {
+    size_t in_text = 0;
+    int64_t in_file = 0;
+  };
+  std::vector<LineEnd> ends;
   LogBatchBuilder batch;
   outgoing::LineOwner owner;  // The lines of the present turn belong to it.
 };

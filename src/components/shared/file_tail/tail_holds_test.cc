@@ -53,6 +53,16 @@ TEST_CASE("after a kill, only the lines that were held back are read again") {
   CHECK(Run(folder).read().empty());
 }
 
+TEST_CASE("only the lines that were held back are read again if the file has an encoding") {
+  const TestFolder folder;
+  std::string wide = "\xFF\xFE";
+  for (const char c : std::string_view("a\r\nopen1\r\n\nb\nopen2\nopen3\nc\n")) wide += {c, '\0'};
+  folder.write(wide);
+  HoldingRun(folder).run.read();
+  CHECK(Run(folder).read() == "open1 open2 open3 ");
+  CHECK(Run(folder).read().empty());
+}
+
 TEST_CASE("a copy shows the log's names although the truncation follows the delivery at once") {
   const TestFolder folder;
   folder.write("one\n");
