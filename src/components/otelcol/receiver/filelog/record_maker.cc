@@ -96,9 +96,12 @@ Result<> RecordMaker::update(const Arguments& arguments) {
   if (former == nullptr || !former->has_memory) return {};
   // What waits was begun with the former rules, and ends with them.
   deferred_.run([&] {
-    Batch batch;
-    finish_waiting(former, &sources, SteadyTime::max(), batch);
-    (void)pass_on(batch, true);  // Refused records wait.
+    for (bool has_more = true; has_more;) {
+      Batch batch;
+      finish_waiting(former, &sources, SteadyTime::max(), batch);
+      (void)pass_on(batch, true);  // Refused records wait.
+      has_more = batch.has_more;
+    }
   });
   return {};
 }
@@ -452,6 +455,7 @@ void RecordMaker::finish_waiting(const RulesPointer& rules, const Sources* forme
                           (now >= source->grown_at + timeout + catch_up_max ||
                            catch_up(source->parts.back().delivery, source->grown_at + timeout));
       if (!is_due && now != SteadyTime::max() && !has_stopped(state)) continue;
+      if (!batch.may_flush_more()) break;
       std::vector<DeliveryPointer> holds;
       for (const Part& part : source->parts)
         if (part.delivery) holds.push_back(part.delivery);
@@ -467,15 +471,18 @@ void RecordMaker::finish_waiting(const RulesPointer& rules, const Sources* forme
 
 void RecordMaker::flush(SteadyTime now) {
   const bool is_end = now == SteadyTime::max();
-  if (!pass_on_refused() && !is_end) return;
-  deferred_.run([&] {
-    Batch batch;
-    ReadLock making(making_);
-    const RulesPointer rules = this->rules();
-    if (rules != nullptr && rules->has_memory) finish_waiting(rules, nullptr, now, batch);
-    making.unlock();
-    (void)pass_on(batch, true);  // Refused records wait.
-  });
+  for (bool has_more = true; std::exchange(has_more, false);) {
+    if (!pass_on_refused() && !is_end) return;
+    deferred_.run([&] {
+      Batch batch;
+      ReadLock making(making_);
+      const RulesPointer rules = this->rules();
+      if (rules != nullptr && rules->has_memory) finish_waiting(rules, nullptr, now, batch);
+      making.unlock();
+      (void)pass_on(batch, true);  // Refused records wait.
+      has_more = batch.has_more;
+    });
+  }
   if (!is_end) return;
   // A delivery that is only dropped would count as acknowledged.
   const MutexLock lock(sources_mutex_);

@@ -22,7 +22,8 @@ class Chain {
 
   // From any thread: puts the records in, and what comes through into the batch.
   void process(std::span<Entry> entries, Batch& batch);
-  // Lets go of records that have waited for others long enough (or all of them).
+  // Lets go of records that have waited for others long enough (or all of them). If the batch
+  // `has_more` afterwards, the call has to be repeated with a new one.
   void flush(SteadyTime now, Batch& batch);
   // Goes on with the open lines of the chain that this one replaces. Nobody may be using either.
   void take_over(Chain& former);

@@ -41,6 +41,27 @@ struct OneOperator {
 
 }  // namespace
 
+TEST_CASE("open lines of many files are flushed in portions") {
+  OneOperator container({{"type", "container"}});
+  const std::string line = "2024-07-01T12:00:00Z stdout P " + std::string(100'000, 'x');
+  for (int i = 0; i < 100; ++i) {
+    const std::string path = "/a_b_c/d/" + std::to_string(i) + ".log";
+    Entry entry;
+    entry.body = AnyValue::text(line);
+    entry.attributes.push_back(container.batch.scratch, {"log.file.path", AnyValue::text(path)});
+    container.chain->process({&entry, 1}, container.batch);
+  }
+  size_t records = 0;
+  for (bool has_more = true; has_more;) {
+    Batch portion;
+    container.chain->flush(SteadyTime::max(), portion);
+    CHECK(portion.scratch.bytes() < 3'000'000);
+    records += portion.entries.size();
+    has_more = portion.has_more;
+  }
+  CHECK(records == 100);
+}
+
 TEST_CASE("the container operator joins the parts of each stream by themselves") {
   OneOperator container({{"type", "container"}});
   const auto& entries = container.process({"2024-07-01T12:00:00Z stdout P select * ",

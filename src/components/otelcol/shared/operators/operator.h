@@ -33,6 +33,13 @@ struct Batch {
   static constexpr size_t operators_bytes_base = size_t{512} << 20;
   size_t bytes_max = operators_bytes_base;  // It limits the scratch and the finished texts.
   size_t too_large = 0;                     // These records were dropped because of it.
+  bool has_more = false;                    // A flush has left records for another batch.
+
+  // Each component on the way copies a batch, so a flush passes on what is due in portions.
+  bool may_flush_more() {
+    has_more = scratch.bytes() > (2 << 20);
+    return !has_more;
+  }
 };
 
 class Operator {

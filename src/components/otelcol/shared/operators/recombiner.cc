@@ -49,7 +49,8 @@ void Recombiner::add(Entry& entry, bool is_match, Batch& batch) {
   Joiner::Group* group = joiner_.find(key);
   if (group == nullptr) {
     if (is_complete) return pass_(entry, batch);
-    if (joiner_.size() >= settings_.sources_max) flush(SteadyTime::max(), batch);
+    if (joiner_.size() >= settings_.sources_max)
+      joiner_.flush({SteadyTime::max()}, [&](Joiner::Group& each) { release(each, batch); });
     group = &joiner_.open(key);
   } else if (is_match && settings_.matches_first) {
     pass_on(*group, batch);
@@ -78,10 +79,14 @@ void Recombiner::add(Entry& entry, bool is_match, Batch& batch) {
   joiner_.close(key);
 }
 
+void Recombiner::release(Joiner::Group& group, Batch& batch) {
+  if (joiner_.is_full(group)) note_split();
+  pass_on(group, batch);
+}
+
 void Recombiner::flush(SteadyTime now, Batch& batch) {
   joiner_.flush({now}, [&](Joiner::Group& group) {
-    if (joiner_.is_full(group)) note_split();
-    pass_on(group, batch);
+    if (batch.may_flush_more()) release(group, batch);
   });
 }
 

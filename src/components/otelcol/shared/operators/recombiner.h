@@ -50,6 +50,7 @@ class Recombiner {
   using Joiner = LineJoiner<std::string, Head>;  // The key is the source.
 
   void pass_on(Joiner::Group& group, Batch& batch);
+  void release(Joiner::Group& group, Batch& batch);
   void note_split() const;
 
   const Operator& owner_;
