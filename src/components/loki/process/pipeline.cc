@@ -140,6 +140,7 @@ void Pipeline::process(const LogBatch& batch, Run& run) {
     line->extracted.clear(names_);
     line->extract_labels();
     first_->accept_under_ceiling(*line, run);
+    run.free_scratch_if_large();
   }
   report_too_costly(run);
 }

@@ -1,4 +1,4 @@
-// Lines that outlive their batch.
+// Copies lines that outlive the scratch memory of their batch.
 #include "components/loki/process/run.h"
 
 namespace alloy::loki::process {
@@ -18,6 +18,18 @@ ExtractedValue copy_of(const ExtractedValue& value, auto keep) {
 }
 
 }  // namespace
+
+void Run::free_scratch() {
+  const auto keep = [&](std::string_view text) { return finished_texts_.keep(text); };
+  for (LogEntry& entry : std::span(out).subspan(std::exchange(lines_finished_, out.size()))) {
+    entry.line = keep(entry.line);
+    for (auto* labels : {&entry.structured_metadata, &entry.parsed})
+      *labels = finished_texts_.keep<Label>(copy_of(*labels, keep));
+  }
+  long_texts_.clear();
+  budget.charge_reading(scratch.bytes());  // It has taken time to fill.
+  scratch.reset();
+}
 
 HeldLine::HeldLine(const Line& line, const DeliveryPointer& delivery, Run& run)
     : text_(line.text), memory_(512), timestamp_ns_(line.timestamp_ns), delivery_(delivery) {

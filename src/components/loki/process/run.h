@@ -29,12 +29,20 @@ class Run {
     delayed_since.reset();
     is_held_up = is_copy = false;
     scratch.reset();
+    finished_texts_.reset();
+    lines_finished_ = 0;
     budget.begin_batch();
     too_costly = 0;
     long_texts_.clear();
     series.trim();
     delivery = std::move(of_batch);
     wall_ns_ = 0;
+  }
+
+  // Each stage leaves its version of a line in the scratch memory, which would add up to many times
+  // a large batch. This frees them, and may only be called while no line is in the stages.
+  void free_scratch_if_large() {
+    if (scratch.bytes() > scratch_bytes_usual && too_costly == 0) free_scratch();
   }
 
   // The time of day, asked for at most once a batch.
@@ -98,6 +106,11 @@ class Run {
  private:
   friend class HeldLine;
 
+  static constexpr size_t scratch_bytes_usual = 8 << 20;
+  void free_scratch();
+
+  Scratch finished_texts_;
+  size_t lines_finished_ = 0;  // So many lines of `out` have their texts there.
   // Lines that are held share the copy of a long text. The key is where the text is in this batch.
   std::map<std::pair<const char*, size_t>, std::shared_ptr<const std::string>> long_texts_;
   Clock& clock_;

@@ -209,6 +209,26 @@ TEST_CASE("stage.luhn stops at the budget, and leaves room for the next lines") 
   CHECK(process.harness.metric("alloy_loki_process_too_costly_lines_total") == 1);
 }
 
+TEST_CASE("the former versions of lines don't add up in a large batch") {
+  std::string stages =
+      "stage.regex { expression = \"^(?P<n>[0-9]+)\" }\n"
+      "stage.structured_metadata { values = {n = \"\"} }\n";
+  for (int i = 0; i < 60; ++i)
+    stages +=
+        "stage.template {\nsource = \"t\"\ntemplate = \"{{ .Entry }}!\"\n}\n"
+        "stage.output { source = \"t\" }\n";
+  ProcessFixture process;
+  REQUIRE(process.configure(stages + "stage.labels { values = {n = \"\"} }"));
+  Lines lines;
+  Lines expected;
+  for (int i = 0; i < 300; ++i) {
+    lines.push_back(std::to_string(i) + std::string(20'000, 'x'));
+    expected.push_back(fmt::format(R"({{job="t", n="{}"}} {}{:!<60})", i, lines.back(), ""));
+  }
+  REQUIRE(process.send({lines.begin(), lines.end()}));
+  CHECK((process.sink->take() == expected));
+}
+
 TEST_CASE("stage.json counts a line on which an expression fails") {
   ProcessFixture process;
   REQUIRE(process.configure("stage.json { expressions = {a = \"abs(a)\"} }"));
