@@ -100,9 +100,16 @@ TEST_CASE("otelcol.processor.transform names the working memory if that is what 
     log_statements {
       context    = "log"
       statements = [`set(body, Len(Concat([resource.attributes["large"], "a"], "")))`]
+    }
+    metric_statements {
+      context    = "datapoint"
+      statements = [`set(attributes["n"], Len(Concat([resource.attributes["large"], "a"], "")))`]
     })");
-  const auto sent = send_encoded(transform.harness(), otlp::Signal::logs,
-                                 items_of_large_resource(otlp::Signal::logs, 150'000, 2000));
+  // It is freed between log records, but not between the points of one metric.
+  CHECK(send_encoded(transform.harness(), otlp::Signal::logs,
+                     items_of_large_resource(otlp::Signal::logs, 150'000, 2000)));
+  const auto sent = send_encoded(transform.harness(), otlp::Signal::metrics,
+                                 items_of_large_resource(otlp::Signal::metrics, 150'000, 2000));
   REQUIRE(!sent);
   CHECK(sent.error().message().ends_with("the work on it takes more than 262 MiB of memory"));
   CHECK(sent.error().is_too_large());

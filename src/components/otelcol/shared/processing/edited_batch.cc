@@ -84,7 +84,8 @@ Result<> EditedBatch::walk(ottl::Level level, const ottl::Telemetry::Visit& visi
   // Scratch memory that an earlier batch has left was taken already.
   const size_t scratch_before = scratch().bytes();
   const size_t bytes_without_turn = Offer::bytes_without_turn();
-  const auto taken = [this] { return scratch().bytes() + freed_bytes_; };
+  constexpr size_t freed_per_held = 8;
+  const auto taken = [this] { return scratch().bytes() + freed_bytes_ / freed_per_held; };
   const auto within_budget = [&](ottl::Context& item) -> Result<ottl::Verdict> {
     if (item.scratch.bytes() > std::max(scratch_before, bytes_without_turn)) Offer::wait_for_turn();
     if (taken() > scratch_max) budget_.add_written(taken());

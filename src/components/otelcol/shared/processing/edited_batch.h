@@ -57,7 +57,7 @@ class EditedBatch {
   std::shared_ptr<std::string> changed_;    // What result() has encoded.
   std::shared_ptr<std::string> rewritten_;  // If it is set, the telemetry borrows these bytes.
   size_t freeable_bytes_ = 0;
-  size_t freed_bytes_ = 0;  // They still count against the limit, which also bounds the time.
+  size_t freed_bytes_ = 0;  // A part of them still counts, since the limit also bounds the time.
 };
 
 }  // namespace alloy::otelcol
