@@ -43,7 +43,7 @@ struct LabelledPoints {
 // are sent with each series, so what is beyond the size of real ones counts in full.
 size_t cost_of_series(size_t label_bytes) {
   constexpr size_t reads_per_copy = 16;
-  constexpr size_t usual_bytes_max = 4 << 10;
+  constexpr size_t usual_bytes_max = 16 << 10;  // A Java class path alone has several KiB.
   const size_t usual = std::min(label_bytes, usual_bytes_max);
   return sizeof(OfferedSample) + usual / reads_per_copy + label_bytes - usual;
 }
