@@ -1,5 +1,6 @@
 """Tests import.git with a repository that disappears or refers to files of this machine: the last
 good module stays."""
+import base64
 import http.server
 import ssl
 import subprocess
@@ -234,6 +235,16 @@ class ImportGit(Story):
         eventually(lambda: not alloy.alive())
         self.assertRegex(alloy.log(), r"fetching \S+token=xxxxx")
         self.assertNotIn("hunter2", alloy.log())
+
+    def test_a_login_in_the_address_may_have_special_characters(self):
+        for login, end, is_sent in (("me@corp.com:hunter@2", "\\n", True), ("me:hunter/2", "", False), ("me:hunter2\\n", "", False)):
+            with self.subTest(login):
+                server = self.enter(Elsewhere())
+                (self.folder / "c.alloy").write_text(CONFIG.format(repository=server.url(f"{login}@127.0.0.1") + f"/r{end}", path="."))
+                done = self.run_to_the_end()
+                self.assertEqual(f"Basic {base64.b64encode(login.encode()).decode()}" in server.asked, is_sent)
+                error, = (line for line in done.stderr.splitlines() if line.startswith("Error: ") and "fetching" in line)
+                self.assertNotIn("hunter", error)
 
     def test_a_repository_that_is_gone_for_a_while(self):
         self.alloy = self.enter(Alloy(self.folder, self.config()))

@@ -47,6 +47,20 @@ std::string without_login(const std::string& repository) {
   return repository.substr(0, host) + repository.substr(at + 1);
 }
 
+// libgit2 ends a login at its first "@" and Grafana Alloy at its last, as an e-mail address needs.
+// A URL that comes from a file may end in a newline.
+std::string for_libgit2(const std::string& repository) {
+  const size_t scheme = repository.find("://");
+  if (scheme == std::string::npos) return repository;
+  std::string url(trim(repository));
+  const size_t host = url.find("://") + 3;
+  const size_t login_end = url.rfind('@', url.find('/', host));
+  if (login_end == std::string::npos) return url;
+  for (size_t at = login_end; at-- > host;)
+    if (url[at] == '@') url.replace(at, 1, "%40");
+  return url;
+}
+
 std::string shown(const std::string& repository) {
   return hide_url_credentials(without_login(repository));
 }
@@ -147,7 +161,8 @@ Result<> fetch(const GitLibrary& git, git_repository* repository, const GitRevis
                Progress& progress) {
   if (progress.silence) return std::unexpected(*progress.silence);
   const bool is_mirrored = !wanted.mirror.empty();
-  const std::string source = is_mirrored ? fs::absolute(wanted.mirror).string() : wanted.repository;
+  const std::string source =
+      is_mirrored ? fs::absolute(wanted.mirror).string() : for_libgit2(wanted.repository);
   git_remote* made = nullptr;
   if (const int code = git.remote_create_anonymous(&made, repository, source.c_str()); code < 0)
     return git_failure(git, code);

@@ -68,6 +68,9 @@ Result<const GitLibrary*> git_library() {
 std::unexpected<Error> git_failure(const GitLibrary& git, int code) {
   const git_error* last = git.error_last();
   if (last == nullptr || last->message == nullptr) return fail(fmt::format("git: error {}", code));
+  // Nobody can tell which part of such a URL is its password.
+  if (std::string_view(last->message).starts_with("malformed URL"))
+    return fail("the URL of the repository or the proxy is malformed; a login may need %-escapes");
   if (is_damage(last->klass, code)) return fail(last->message, ErrorKind::invalid);
   return fail(last->message, code == GIT_ENOTFOUND ? ErrorKind::not_found : ErrorKind::failed);
 }
