@@ -78,6 +78,8 @@ void Sharing::configure(const Arguments& arguments, uint64_t rules_key) {
   watch_interval_ = std::max(arguments.max_delay / 4, round_interval);
   copy_lifetime_ = arguments.interval + silence_time;
   twin_id_ = "prometheus.aggregate/" + std::to_string(rules_key);
+  matches_.clear();
+  for (const RuleArguments& rule : arguments.rules) matches_.insert(rule.match);
 }
 
 void Sharing::set_mode(Mode mode) {
@@ -93,6 +95,10 @@ Task<> Sharing::run(StopToken stop) {
   awake_ = component_.clock.wall();
   std::vector<Cluster::Subscription> serving;
   Cluster::Subscription as_twin;
+  // The first call tells of no change.
+  const auto moves = cluster_.subscribe([this, is_first = true]() mutable {
+    if (!std::exchange(is_first, false)) aggregator_.note_moved_targets();
+  });
   TaskGroup calling(component_.strand, TaskGroup::Strands::shared);
   while (true) {
     // The other nodes see from this whether they may give us results.
@@ -106,6 +112,10 @@ Task<> Sharing::run(StopToken stop) {
                        [this](std::string_view node) { return confirm_handover(node); }));
       serving.push_back(calls_.serve(id + std::string(copy_suffix),
                                      [this](std::string_view text) { return take_copy(text); }));
+      serving.push_back(calls_.serve(id + std::string(raw_suffix), [this](std::string_view match) {
+        const bool has_seen = has_seen_raw(std::string(match), lookback_ms * 1ms);
+        return has_seen ? Result<>() : fail("no member has sent it raw");
+      }));
     }
     // The rules may have changed, or another component may have served this id and ended.
     as_twin =
@@ -310,6 +320,13 @@ bool Sharing::has_lost_sources() {
 // A singleton stops here at the moment at which it starts elsewhere.
 bool Sharing::is_last_writer() const {
   return !is_held_ && (mode_ == Mode::singleton || !is_replaceable());
+}
+
+bool Sharing::leaves_targets_to_strangers() const {
+  const auto view = cluster_.view();
+  return std::ranges::any_of(view->ring.names(),
+                             [&](const auto& name) { return name != view->self; }) &&
+         (!workers_.has_peers() || workers_.has_answer(Workers::Answer::lacks_component));
 }
 
 bool Sharing::is_replaceable() const {

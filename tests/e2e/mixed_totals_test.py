@@ -1,0 +1,77 @@
+"""Tests that a gauge counts once in a real Prometheus while its target moves between a node that aggregates it and one that doesn't."""
+import json
+import time
+import unittest
+
+from peers import Alloy, Prometheus, Story, eventually, has, http
+from totals_test import AGGREGATE, EXPERIMENTAL, SCRAPE, WRITER, Pages
+
+SHARED = "clustering { enabled = true }"
+PODS = [f"pod{number}" for number in range(40)]
+
+DROP_NEW = """
+prometheus.relabel "old" {
+  forward_to = [prometheus.remote_write.out.receiver]
+  rule {
+    source_labels = ["__name__"]
+    regex         = "new"
+    action        = "drop"
+  }
+}
+"""
+
+
+@unittest.skipUnless(has("prometheus", "htpasswd"), "needs prometheus and htpasswd")
+class MemberWithoutAggregation(Story):
+    def setUp(self):
+        super().setUp()
+        # A series that nobody ends must outlast the patience of the test.
+        self.server = self.enter(Prometheus(self.folder, "secret", flags=["--query.lookback-delta=1h"]))
+        targets = self.enter(Pages(lambda _: "load 1\nnew 1\n")).targets(PODS, "shop")
+        writer = WRITER % self.server.write_url
+        aggregate = (AGGREGATE % (SHARED + '\nmax_delay = "2s"')).replace('`{pod!=""}`', '"load"')
+        aggregate = aggregate.replace("rule {", 'rule {\nmatch = "new"\nby = ["job"]\n}\nrule {')
+        self.raw = SCRAPE % (targets, "prometheus.relabel.old", SHARED) + DROP_NEW + writer
+        self.summed = SCRAPE % (targets, "prometheus.aggregate.a", SHARED) + aggregate + writer
+
+    def node(self, name, config, *peers):
+        (self.folder / name).mkdir()
+        join = ",".join(f"127.0.0.1:{peer.port}" for peer in peers)
+        node = Alloy(self.folder / name, config,
+                     [EXPERIMENTAL, "--cluster.enabled", f"--cluster.node-name={name}", f"--cluster.join-addresses={join}"])
+        node._argv.append(f"--cluster.advertise-address=127.0.0.1:{node.port}")
+        return self.enter(node)
+
+    def answer(self, query):
+        return sum(float(series["value"][1]) for series in self.server.query(query))
+
+    def wait_for_each_pod_once(self, raw_pods):
+        since = time.time()
+        eventually(lambda: self.answer(f'count(timestamp(load{{pod!=""}}) > {since})') in raw_pods and
+                   self.answer("sum(load)") == len(PODS), 60, "each pod to count once", step=0.25)
+
+    def test_a_gauge_counts_once_while_the_aggregation_comes_and_goes(self):
+        some = range(1, len(PODS))
+        old = self.node("old", self.raw)
+        self.wait_for_each_pod_once([len(PODS)])
+        new = self.node("new", self.summed, old)
+        eventually(lambda: self.answer('load{pod=""}'), 60, "a sum")
+        self.wait_for_each_pod_once(some)
+
+        self.assertEqual(new.stop(), 0)
+        self.wait_for_each_pod_once([len(PODS)])
+        new.start()
+        eventually(lambda: self.answer('load{pod=""}'), 60, "the sum to return")
+        self.assertEqual(old.stop(), 0)
+        eventually(lambda: self.answer('load{pod=""}') == self.answer("sum(load)") == len(PODS), 60, "only the sum")
+        # No query shows a series that has only a marker.
+        self.assertEqual(self.series_named("new"), 1)
+
+    def series_named(self, name):
+        status, body = http(f"{self.server.base_url}/api/v1/series?match[]={name}", ("alloy", "secret"))
+        self.assertEqual(status, 200, body)
+        return len(json.loads(body)["data"])
+
+
+if __name__ == "__main__":
+    unittest.main()
