@@ -279,13 +279,13 @@ class Closer {
     const int64_t transit_ms = group.head.has_results
                                    ? inputs.step_ms + timing_.delay_max_ms
                                    : std::min(timing_.delay_max_ms, transit_max_ms);
+    const int64_t oldest_ms = timing_.end_from(std::max(closing.from_ms, progress.began_ms));
     if (inputs.has_live && !is_stop_ && !group.is_unchanged() &&
-        table_.may_have_moved(group, timing_.end_until(closing.until_ms) - inputs.step_ms))
+        table_.may_have_moved(group, oldest_ms - inputs.step_ms))
       closing.until_ms = std::min(closing.until_ms, now_ms_ - transit_ms);
     if (is_stop_ && inputs.newest_ms >= closing.from_ms && inputs.newest_ms <= now_ms_)
       closing.last_ms = inputs.newest_ms;
-    closing.is_ready =
-        timing_.end_from(std::max(closing.from_ms, progress.began_ms)) <= closing.until_ms;
+    closing.is_ready = oldest_ms <= closing.until_ms;
   }
 
   Table& table_;

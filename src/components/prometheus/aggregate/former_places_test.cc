@@ -201,4 +201,26 @@ TEST_CASE("a sum over gauges holds while a cluster gets another second rule for 
     CHECK_MESSAGE(owner.backend->gauges_at(began_ms + second * 1000) == 15, second);
 }
 
+TEST_CASE("a chained sum waits for the gauges of the last member with other rules") {
+  const auto all = [](uint64_t) { return true; };
+  Bench bench(2s);
+  bench.aggregator->place_groups(all, std::not_fn(all));
+  const std::vector kept = {sample_text::series_named(bench.store, "g,pod=0"),
+                            sample_text::series_named(bench.store, "g,pod=1")};
+  int64_t moved_ms = 0;
+  int64_t next_ms = 0;
+  bench.pass(200, [&](int second) {
+    bench.aggregator->set_mixed_cluster(second < 100);
+    const int64_t time_ms = bench.now_ms() / 2000 * 2000;
+    if (second == 100) moved_ms = next_ms = time_ms;
+    const BatchTargetScope scope(nullptr, nullptr, {.is_aggregated = true});
+    bench.push_at(time_ms, {{"g,pod=0", 5}});
+    // Its new owner in front sends nothing until the handover is over.
+    for (; second >= 112 && next_ms <= time_ms; next_ms += 2000)
+      bench.push_at(next_ms, {{"g,pod=1", 5}});
+  });
+  for (int64_t time_ms = moved_ms; time_ms < bench.now_ms(); time_ms += 2000)
+    CHECK_MESSAGE(bench.backend->gauges_at(time_ms) == 10, (time_ms - moved_ms));
+}
+
 }  // namespace alloy::prometheus::aggregate::on_bench
