@@ -93,7 +93,10 @@ Result<> check_headers(const Headers& headers) {
 // A URL as messages show it. What a redirect names may carry a signature in its query.
 std::string shown(Url url, bool is_redirected) {
   if (is_redirected && url.has_query) url.query = "...";
-  return url.redacted("***");
+  const std::string text = url.redacted("***");
+  // If the scheme has been forgotten, the user is taken for it, and the password for a path.
+  const size_t login_end = url.host.empty() ? text.rfind('@') : std::string::npos;
+  return login_end == std::string::npos ? text : "***" + text.substr(login_end);
 }
 
 // Go names the URL as long as it waits for the head.

@@ -235,6 +235,7 @@ TEST_CASE("failures read like those of Go's client") {
   CHECK(error_of("http://127.0.0.1:1/x") ==
         "Get \"http://127.0.0.1:1/x\": dial tcp 127.0.0.1:1: connect: connection refused");
   CHECK(error_of("ftp://x/") == "Get \"ftp://x/\": unsupported protocol scheme \"ftp\"");
+  CHECK(error_of("ann:pw@x/") == "Get \"***@x/\": unsupported protocol scheme \"ann\"");
   CHECK(error_of("http:///x") == "Get \"http:///x\": http: no Host in request URL");
   {
     Request request;

@@ -12,6 +12,10 @@
 namespace alloy::prometheus::exporter_mongodb {
 
 Result<DriverUri> make_driver_uri(std::string_view uri) {
+  // The library would take the rest of the password for a host, and quote that in its errors.
+  const std::string_view behind_login = uri.substr(uri.find('@') + 1);
+  if (behind_login.substr(0, behind_login.find_first_of("/?")).contains('@'))
+    return fail("an @ in the login of mongodb_uri must be written as %40", ErrorKind::invalid);
   const size_t query = uri.find('?');
   if (query == std::string_view::npos) return DriverUri{.text = std::string(uri)};
   std::vector<std::string> options;

@@ -20,6 +20,8 @@ TEST_CASE("prometheus.exporter.mongodb exports a target that names what it watch
 TEST_CASE("the options of Go's driver for MongoDB become those of the library") {
   using prometheus::exporter_mongodb::make_driver_uri;
   CHECK(make_driver_uri("mongodb://a/").value().text == "mongodb://a/");
+  CHECK(make_driver_uri("mongodb://u:p@a/?appName=b@c"));
+  CHECK_FALSE(make_driver_uri("mongodb://u:p@w@a/"));
   CHECK(make_driver_uri("mongodb://a/?ssl=true&sslInsecure=true").value().text ==
         "mongodb://a/?ssl=true&tlsInsecure=true");
   const auto certificate = FileInMemory::create("certificate").value();
