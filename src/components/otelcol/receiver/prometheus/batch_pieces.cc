@@ -53,11 +53,14 @@ void add_origins(const Origins& origins, const SeriesStore& store, BatchPiece& p
 uint64_t estimate_bytes(const auto& items, const SeriesStore& store) {
   constexpr size_t looks_max = 256;
   constexpr uint64_t point_bytes = 200;
+  constexpr uint64_t bucket_bytes = 48;  // Each form on the way has its own list of counts.
   constexpr uint64_t resource_bytes = 2 << 10;
   uint64_t bytes = 0;
   size_t looks = 0;
   for (size_t i = 1; i < items.size(); i += 1 + items.size() / looks_max, ++looks) {
     bytes += point_bytes;
+    if constexpr (requires { items[i].histogram; })
+      bytes += bucket_bytes * items[i].histogram->bucket_count();
     for (const Label& label : store.labels_of(*items[i].series))
       bytes += 2 * (label.name.size() + label.value.size());
     if (target_of(*items[i].series, store) != target_of(*items[i - 1].series, store))

@@ -8,6 +8,12 @@
 #include "components/otelcol/shared/processing/offer.h"
 
 namespace alloy::otelcol {
+namespace {
+
+// Larger batches are rare, and their memory is worth more than the time.
+constexpr size_t reused_batch_bytes_max = 1 << 20;
+
+}  // namespace
 
 std::vector<std::unique_ptr<EditedBatch::Room>>& EditedBatch::idle_rooms() {
   thread_local std::vector<std::unique_ptr<Room>> rooms;
@@ -31,11 +37,9 @@ EditedBatch::EditedBatch(const otlp::Batch& batch, Clock& clock)
 
 EditedBatch::~EditedBatch() {
   if (changed_.use_count() == 1) room_->encoded = std::move(*changed_);
-  // Large batches are rare, and their memory is worth more than the time.
-  constexpr size_t batch_bytes_max = 1 << 20;
   constexpr size_t idle_max = 4;  // Batches within batches: several processors in a row.
-  if (batch_.encoded.size() > batch_bytes_max || idle_rooms().size() >= idle_max ||
-      room_->encoded.capacity() > 2 * batch_bytes_max) {
+  if (batch_.encoded.size() > reused_batch_bytes_max || idle_rooms().size() >= idle_max ||
+      room_->encoded.capacity() > 2 * reused_batch_bytes_max) {
     return;
   }
   room_->scratch.reset();
@@ -75,6 +79,10 @@ Result<> EditedBatch::free_scratch() {
 Result<> EditedBatch::walk(ottl::Level level, const ottl::Telemetry::Visit& visit,
                            ottl::Hollow hollow, const otlp::UsedFields* used,
                            ottl::Progress* progress) {
+  // A cut through a metric would change what statements make of its points together.
+  if (batch_.signal != otlp::Signal::metrics &&
+      Offer::terms().batch_bytes == batch_.encoded.size() && Offer::should_be_halved())
+    return std::unexpected(Error::too_large("the batch is too large for so many processors"));
   ottl::Context context{.scratch = scratch(), .clock = clock_, .client = batch_.client.get()};
   // Decoded items are several times as large as encoded ones, and what a statement replaces stays
   // in the scratch memory, so it may take more than the result.
@@ -107,8 +115,19 @@ Result<> EditedBatch::walk(ottl::Level level, const ottl::Telemetry::Visit& visi
   return data_error(batch_, visited->error().message());
 }
 
+// The next components work while this object lives, so a row of them would add up their memory.
+void EditedBatch::free_if_large() {
+  if (batch_.encoded.size() <= reused_batch_bytes_max) return;
+  room_ = std::make_unique<Room>();
+  telemetry_ = {batch_.signal, {}, scratch()};
+  rewritten_.reset();
+}
+
 Result<otlp::Batch> EditedBatch::result() {
-  if (!telemetry_.is_changed() && !rewritten_) return batch_;
+  if (!telemetry_.is_changed() && !rewritten_) {
+    free_if_large();
+    return batch_;
+  }
   // An exporter may go on using it after the call, which saves a copy.
   changed_ = std::make_shared<std::string>(std::move(room_->encoded));
   std::string& encoded = *changed_;
@@ -117,6 +136,7 @@ Result<otlp::Batch> EditedBatch::result() {
   encode_in_turn(telemetry_, encoded, budget_.bytes_left());
   budget_.add_written(encoded.size());
   TRY(budget_.check());
+  free_if_large();
   otlp::Batch changed = batch_;
   changed.encoded = encoded;
   changed.memory = changed_;

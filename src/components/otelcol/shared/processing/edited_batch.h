@@ -29,8 +29,8 @@ class EditedBatch {
   // has left in the scratch memory is freed on the way, since that can be many times the batch.
   Result<> rewrite(ottl::Level level, const ottl::Telemetry::Visit& visit,
                    const otlp::UsedFields* used);
-  // The batch as it is now; it lives as long as this.
-  // Fails if it has grown beyond the budget.
+  // The batch as it is now; it lives as long as this. It ends the work: no pointer into the
+  // telemetry or the scratch memory stays valid. Fails if it has grown beyond the budget.
   Result<otlp::Batch> result();
   // For what a component makes of the batch besides.
   otlp::RequestBudget& budget() { return budget_; }
@@ -48,6 +48,7 @@ class EditedBatch {
   Result<> walk(ottl::Level level, const ottl::Telemetry::Visit& visit, ottl::Hollow hollow,
                 const otlp::UsedFields* used, ottl::Progress* progress);
   Result<> free_scratch();
+  void free_if_large();
 
   const otlp::Batch& batch_;
   Clock& clock_;

@@ -34,6 +34,9 @@ class Offer {
   static void set_memory_limit(uint64_t bytes);
   // Returns the memory that the work on the batch may take before it has to wait_for_turn().
   static size_t bytes_without_turn();
+  // Each component in a row keeps its copy of a batch until the last one is done. This tells
+  // whether they have so much that a large batch should go on in halves, which it can.
+  static bool should_be_halved();
   // The turn lasts until the offer ends, so it also covers the work of the next components.
   static void wait_for_turn();
 
