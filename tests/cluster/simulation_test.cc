@@ -85,6 +85,28 @@ TEST_CASE("a node that was taken for dead gets its work back with its membership
   }
 }
 
+TEST_CASE("a node that returns from a split doesn't make the others give up each other") {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    CAPTURE(seed);
+    Simulation simulation(seed);
+    grow(simulation, 3);
+    REQUIRE(simulation.run_until([&] { return simulation.all_agree(); }, 10s).has_value());
+    simulation.part({1});
+    const auto is_alone = [&] { return simulation.node(1).membership().alive_count() == 1; };
+    REQUIRE(simulation.run_until(is_alone, 5min).has_value());
+    simulation.part({});
+    simulation.rejoin(1, 0);
+    const auto has_lost_other = [&] {
+      const auto has_left = [&](size_t one, size_t other) {
+        return !simulation.node(one).membership().find(simulation.node(other).name())->is_here();
+      };
+      return has_left(0, 2) || has_left(2, 0);
+    };
+    CHECK_FALSE(simulation.run_until(has_lost_other, 1min).has_value());
+    CHECK(simulation.all_agree());
+  }
+}
+
 TEST_CASE("a program that was killed is known to be dead in seconds, since nobody listens") {
   for (const size_t nodes : {size_t{2}, size_t{3}, size_t{30}}) {
     CAPTURE(nodes);

@@ -16,6 +16,19 @@ bool understands_checksums(std::string_view versions) {
   return versions.size() > 1 && static_cast<unsigned char>(versions[1]) >= checksum_protocol;
 }
 
+// A node that returns from a split still spreads the news that all others have died. A verdict is
+// therefore doubted if its accuser is away or has just come, unless this node has just come itself.
+bool is_doubtful(const Dead& dead, const Membership& members, const Member& self, SteadyTime now) {
+  constexpr Duration return_time = 10s;
+  const Member* accused = members.find(dead.node);
+  if (accused == nullptr || accused == &self || dead.node == dead.from ||
+      dead.incarnation < accused->incarnation)
+    return false;
+  const Member* accuser = members.find(dead.from);
+  return accuser == nullptr || accuser->state != Liveness::alive ||
+         (now - accuser->since < return_time && accuser->since - self.since > return_time);
+}
+
 }  // namespace
 
 Result<> Membership::handle_packet(std::string_view packet, SteadyTime now) {
@@ -54,7 +67,18 @@ void Membership::dispatch(std::string_view message, SteadyTime now, Result<>& pr
     case MessageType::alive:
       return handle(decode_alive(body), [&](const Alive& m) { on_alive(m, now); });
     case MessageType::dead:
-      return handle(decode_dead(body), [&](const Dead& m) { on_dead(m, now); });
+      return handle(decode_dead(body), [&](const Dead& m) {
+        const Member* self = find(options_.name);
+        if (self == nullptr || !is_doubtful(m, *this, *self, now)) return on_dead(m, now);
+        // The accused gets a short time to object.
+        on_suspect({m.incarnation, m.node, m.from}, now);
+        if (const auto at = suspicions_.find(m.node); at != suspicions_.end()) {
+          Suspicion& suspicion = at->second;
+          const Duration time =
+              std::min(suspicion.deadline(), now + probe_interval) - suspicion.start;
+          suspicion.times = {.min = time, .max = time, .confirmations_wanted = 0};
+        }
+      });
     case MessageType::user:
       return host_.on_user_message(body);
     default:
