@@ -8,15 +8,16 @@ import threading
 from peers import free_port
 
 
-def has_port(process, port):
-    """Tells whether a TCP connection from this local port belongs to the process."""
-    rows = map(str.split, pathlib.Path("/proc/net/tcp").read_text().splitlines()[1:])
+def owner_of(port, processes):
+    """Returns the process that has a TCP connection from this local port, or None."""
+    rows = [row.split() for row in pathlib.Path("/proc/net/tcp").read_text().splitlines() if f":{port:04X} " in row]
     sockets = {f"socket:[{row[9]}]" for row in rows if row[1].endswith(f":{port:04X}")}
-    for link in pathlib.Path(f"/proc/{process.child.pid}/fd").iterdir() if process.alive() else ():
-        with contextlib.suppress(OSError):
-            if os.readlink(link) in sockets:
-                return True
-    return False
+    for process in processes:
+        for link in pathlib.Path(f"/proc/{process.child.pid}/fd").iterdir() if process.alive() else ():
+            with contextlib.suppress(OSError):
+                if os.readlink(link) in sockets:
+                    return process
+    return None
 
 
 class Switchboard(contextlib.ExitStack):
@@ -39,15 +40,22 @@ class Switchboard(contextlib.ExitStack):
         self.is_reachable[node].set()
 
     def accept(self, listener, node):
+        # On a busy machine, calls that are put through one by one would queue until their callers give up.
         while listener.fileno() >= 0:
-            with contextlib.suppress(OSError), contextlib.ExitStack() as refusal:
+            with contextlib.suppress(OSError):
                 caller, (_, port) = listener.accept()
-                refusal.push(caller)
-                ends = [node, *(other for other in list(self.is_reachable) if has_port(other, port))]
-                callee = socket.create_connection(("127.0.0.1", node.port))
-                refusal.pop_all()
-                for pair in ((caller, callee), (callee, caller)):
-                    threading.Thread(target=self.carry, args=(*pair, ends), daemon=True).start()
+                threading.Thread(target=self.connect, args=(caller, port, node), daemon=True).start()
+
+    def connect(self, caller, port, node):
+        with contextlib.suppress(OSError), contextlib.ExitStack() as refusal:
+            refusal.push(caller)
+            # A caller that has hung up may be the node that is cut off.
+            if not (origin := owner_of(port, list(self.is_reachable))):
+                return
+            callee = socket.create_connection(("127.0.0.1", node.port))
+            refusal.pop_all()
+            for pair in ((caller, callee), (callee, caller)):
+                threading.Thread(target=self.carry, args=(*pair, [node, origin]), daemon=True).start()
 
     def carry(self, source, sink, ends):
         with contextlib.suppress(OSError), source:
