@@ -195,6 +195,7 @@ Task<> Aggregate::run(StopToken stop) {
     }
     if (is_away) sharing_->forget_totals();
     aggregator_->end_missed_switches(Closings::Occasion::usual);
+    if (sharing_ && sharing_->awaits_newcomer()) continue;
     if (auto closed = aggregator_->close_intervals()) co_await send(*std::move(closed), stop);
   }
   moment_ = Moment::stop;

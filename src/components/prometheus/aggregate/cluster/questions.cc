@@ -111,6 +111,17 @@ void Sharing::watch_workers(TaskGroup& calling) {
       calling.spawn(ask_for_answer(node));
 }
 
+bool Sharing::awaits_newcomer() {
+  Duration longest{};
+  for (const SteadyTime came_at : workers_.silent_newcomers()) {
+    const Duration waited = component_.clock.steady() - came_at;
+    if (waited < copy_lifetime_) longest = std::max(longest, waited);
+  }
+  if (longest > healthy_wait_max)
+    component_.host.set_outage("the results wait for a node that has joined and doesn't answer");
+  return longest > watch_interval_;
+}
+
 Task<> Sharing::ask_for_answer(std::string node) {
   unanswered_since_.try_emplace(node, component_.clock.steady());
   const auto taken = co_await calls_.send(node, component_.global_id(), "");

@@ -10,8 +10,6 @@ namespace alloy::prometheus::aggregate {
 namespace {
 
 constexpr Duration round_interval = 500ms;
-// This is longer than a handover and one call without an answer.
-constexpr Duration healthy_wait_max = 20s;
 // After a longer pause, the others may have taken this node for dead.
 constexpr Duration pause_max = 10s;
 // A node that is cut off stays silent for two of the default intervals at which nodes join again.

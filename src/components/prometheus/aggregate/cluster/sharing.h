@@ -38,6 +38,9 @@ class Sharing {
   Task<> run(StopToken stop);
   // Gives up the totals if the program has been paused for so long that others may have taken over.
   void notice_pause();
+  // Tells whether no interval may be closed, because a new member doesn't answer. It already
+  // scrapes its targets, and may be holding their samples.
+  bool awaits_newcomer();
   // Waits until each other node has its copy of the state, and so has shown that it hasn't taken
   // over. Returns false if the results that belong to this state must not be sent any more.
   Task<bool> deposit(std::string state, StopToken stop);
@@ -67,6 +70,8 @@ class Sharing {
  private:
   struct Round;
   struct Deposit;
+  // This is longer than a handover and one call without an answer.
+  static constexpr Duration healthy_wait_max = 20s;
   static constexpr std::string_view handover_suffix = "/handover";
   static constexpr std::string_view copy_suffix = "/copy";
   static constexpr std::string_view raw_suffix = "/raw";

@@ -26,7 +26,8 @@ void Workers::follow(const ClusterView& view, const Clock& clock) {
   for (const std::string& name : members_ring_.names()) {
     // Those that were there first keep their work until they say otherwise. A newcomer gets none
     // until it has answered.
-    if (name != self_) members_.try_emplace(name, Member{.is_worker = is_newcomer});
+    if (name != self_)
+      members_.try_emplace(name, Member{.is_worker = is_newcomer, .came_at = clock.steady()});
   }
   takes_part_ = has_node(members_ring_, self_);
   for (auto& [name, member] : members_) {
@@ -64,6 +65,13 @@ std::vector<std::string> Workers::members_to_ask(SteadyTime now) {
     names.push_back(name);
   }
   return names;
+}
+
+std::vector<SteadyTime> Workers::silent_newcomers() const {
+  std::vector<SteadyTime> times;
+  for (const auto& [name, member] : members_)
+    if (!member.is_worker && member.answer == Answer::none) times.push_back(member.came_at);
+  return times;
 }
 
 const cluster::Ring& Workers::ring() {

@@ -25,6 +25,8 @@ class Workers {
   void take_all_for_workers(bool are_all) { are_all_workers_ = are_all; }
   // Returns the members whose answer is missing or may have changed.
   std::vector<std::string> members_to_ask(SteadyTime now);
+  // Returns when each newcomer came that hasn't said whether it is a worker.
+  std::vector<SteadyTime> silent_newcomers() const;
   const cluster::Ring& ring();
 
   // The disk says whether this node had peers before the restart.
@@ -52,6 +54,7 @@ class Workers {
   struct Member {
     Answer answer = Answer::none;
     bool is_worker = false;
+    SteadyTime came_at;
     SteadyTime next_request;
     SteadyTime has_run_at = SteadyTime::min();  // When it was last known to run the component.
   };
