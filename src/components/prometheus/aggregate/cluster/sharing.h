@@ -124,7 +124,8 @@ class Sharing {
   std::optional<SteadyTime> cut_off_since_;
   SteadyTime peers_seen_ = SteadyTime::min();
   bool has_left_peers_ = false;
-  bool is_held_ = false;  // No result is counted or sent here.
+  bool has_kept_samples_ = false;  // In the last round, some waited for a handover to this node.
+  bool is_held_ = false;           // No result is counted or sent here.
   std::string node_label_;
   std::vector<std::string> cut_off_nodes_;  // These have been on this side since the split.
   std::deque<std::string> waiting_;         // Rows of records, the oldest first.

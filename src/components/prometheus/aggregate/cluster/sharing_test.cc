@@ -249,6 +249,27 @@ TEST_CASE_FIXTURE(Fixture, "a member that never answers holds the results up for
   check_totals();
 }
 
+TEST_CASE_FIXTURE(Fixture, "a new owner counts samples that have overtaken each other in order") {
+  nodes.emplace_back(network, "d", age()).pass(0s);
+  for (AggregateNode& node : nodes) node.scrapes = false;
+  set_members({"a", "b", "c", "d"});
+  pass(1);
+  for (const AggregateNode& node : nodes) set_ring(node.name, {"d"});
+  pass(1);
+  const int64_t first_ms = began_ms + age() / 1ms;
+  for (int second = 0; second < 20; ++second, pass(1)) {
+    AggregateNode& node = second == 0 ? nodes.front() : *std::next(nodes.begin());
+    CHECK(sample_text::send(*receiver_of(node.harness), node.store, began_ms + age() / 1ms,
+                            {{"c_total,job=moved,pod=a", 1.0 * second}}));
+    const MutexLock lock(network.mutex);
+    network.mute = {second < 2 ? "a" : ""};
+  }
+  const MutexLock lock(network.mutex);
+  REQUIRE(network.backend.contains("c_total,job=moved"));
+  const auto [time_ms, total] = *network.backend["c_total,job=moved"].rbegin();
+  CHECK(total * 1000 == static_cast<double>(time_ms - first_ms));
+}
+
 TEST_CASE_FIXTURE(Fixture, "a node without a disk that fails to join is no second writer") {
   {
     const MutexLock lock(network.mutex);
