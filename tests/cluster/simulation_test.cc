@@ -107,6 +107,30 @@ TEST_CASE("a node that returns from a split doesn't make the others give up each
   }
 }
 
+TEST_CASE("a node that returns from a split gives its suspects time to object") {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    CAPTURE(seed);
+    // The first run tells when the node gives up its last peer.
+    const NetworkConditions slow{.latency_min = 300ms, .latency_max = 300ms};
+    Simulation lasting(seed, slow);
+    Simulation healing(seed, slow);
+    for (Simulation* simulation : {&lasting, &healing}) {
+      grow(*simulation, 3);
+      simulation->run_for(20s);
+      simulation->part({1});
+    }
+    const auto is_alone = [](const Simulation& simulation) {
+      return simulation.node(1).membership().alive_count() == 1;
+    };
+    const auto took = lasting.run_until([&] { return is_alone(lasting); }, 5min);
+    REQUIRE(took.has_value());
+    healing.run_for(*took - 700ms);
+    healing.part({});
+    healing.rejoin(1, 0);
+    CHECK_FALSE(healing.run_until([&] { return is_alone(healing); }, 1min).has_value());
+  }
+}
+
 TEST_CASE("a program that was killed is known to be dead in seconds, since nobody listens") {
   for (const size_t nodes : {size_t{2}, size_t{3}, size_t{30}}) {
     CAPTURE(nodes);

@@ -21,6 +21,11 @@ bool versions_make_sense(std::string_view versions) {
   return versions.size() == protocol_versions.size() && min != 0 && max != 0 && min <= max;
 }
 
+// A node that is accused may have been cut off, and then its suspects had no chance to object.
+void restart_all(auto& suspicions, SteadyTime now) {
+  for (auto& [name, suspicion] : suspicions) suspicion.start = now;
+}
+
 }  // namespace
 
 Membership::Membership(MembershipOptions options, MembershipHost& host)
@@ -195,6 +200,7 @@ void Membership::on_suspect(const Suspect& suspect, SteadyTime now) {
   if (member->state != Liveness::alive) return;
   if (is_self(suspect.node)) {
     refute(suspect.incarnation);
+    restart_all(suspicions_, now);
     options_.logger.warn(fmt::format("Refuting a suspect message (from: {})", suspect.from));
     return;
   }
@@ -216,6 +222,7 @@ void Membership::on_dead(const Dead& dead, SteadyTime now) {
   if (!member->is_here()) return;
   if (is_self(dead.node) && !leaving_) {
     refute(dead.incarnation);
+    restart_all(suspicions_, now);
     options_.logger.warn(fmt::format("Refuting a dead message (from: {})", dead.from));
     return;
   }
