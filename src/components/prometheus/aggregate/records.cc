@@ -379,6 +379,38 @@ std::string marked_as_copy(std::string_view record) {
   return marked + fields;
 }
 
+std::string with_series_in_order(std::string_view samples) {
+  struct Entry {
+    std::pair<uint64_t, Replica> series;
+    std::pair<uint32_t, int64_t> age;
+    size_t place = 0;
+    std::string_view bytes;
+  };
+  std::vector<Entry> entries;
+  const auto read = read_records(samples, [&](const Record& record, std::string_view bytes) {
+    Entry& entry = entries.emplace_back(Entry{{}, {}, entries.size(), bytes});
+    if (record.inputs.empty()) return;
+    const Reading& sample = record.inputs.front().reading;
+    entry.series = {record.inputs.front().id, record.replica};
+    // A gauge that is dated ahead for its move must stay in front of its further samples.
+    entry.age = {sample.arrived_s, sample.is_moved() ? never : sample.time_ms};
+  });
+  ASSERT(read.has_value());
+  std::ranges::sort(entries, {},
+                    [](const Entry& one) { return std::tuple(one.series, one.place); });
+  std::vector<size_t> places;
+  places.reserve(entries.size());
+  for (const Entry& entry : entries) places.push_back(entry.place);
+  std::ranges::sort(entries, {},
+                    [](const Entry& one) { return std::tuple(one.series, one.age, one.place); });
+  std::vector<std::string_view> records(entries.size());
+  for (size_t i = 0; i < entries.size(); ++i) records[places[i]] = entries[i].bytes;
+  std::string sorted;
+  sorted.reserve(samples.size());
+  for (const std::string_view record : records) sorted += record;
+  return sorted;
+}
+
 Result<> read_records(std::string_view records,
                       const std::function<void(const Record&, std::string_view bytes)>& visit) {
   Record record;

@@ -108,6 +108,10 @@ class RecordWriter {
 // Takes and returns one record with its size.
 std::string marked_as_copy(std::string_view record);
 
+// Takes well-formed records of samples. Those of one series and sender change places until they are
+// in order, and all others stay where they are.
+std::string with_series_in_order(std::string_view samples);
+
 // Calls `visit` for each record, and for its bytes including the size. The record is reused. Fails
 // at the first one that is malformed.
 Result<> read_records(std::string_view records,

@@ -36,22 +36,6 @@ class Messages {
   uint64_t last_key_ = 0;
 };
 
-// A gauge that is dated ahead for its move must stay in front of its further samples.
-std::string sorted_by_age(std::string_view samples) {
-  std::vector<std::tuple<uint32_t, int64_t, size_t, std::string_view>> records;
-  const auto read = read_records(samples, [&](const Record& record, std::string_view bytes) {
-    const Reading first = record.inputs.empty() ? Reading() : record.inputs.front().reading;
-    const int64_t time_ms = first.is_moved() ? never : first.time_ms;
-    records.emplace_back(first.arrived_s, time_ms, records.size(), bytes);
-  });
-  ASSERT(read.has_value());
-  std::ranges::sort(records);
-  std::string sorted;
-  sorted.reserve(samples.size());
-  for (const auto& [arrived_s, time_ms, place, bytes] : records) sorted += bytes;
-  return sorted;
-}
-
 size_t bytes_of(const std::deque<std::string>& texts) {
   size_t bytes = 0;
   for (const std::string& text : texts) bytes += text.size();
@@ -429,7 +413,7 @@ void Sharing::distribute(TaskGroup& sending) {
   if (!round.own_totals.empty()) aggregator_.take_records(round.own_totals);
   // What has come by way of the former owner is older than what has come directly.
   if (std::exchange(has_kept_samples_, round.keeps_samples))
-    round.own_samples = sorted_by_age(round.own_samples);
+    round.own_samples = with_series_in_order(round.own_samples);
   if (!round.own_samples.empty()) aggregator_.take_records(round.own_samples);
 
   for (const auto& [node, gets_arrears] : busy_nodes_)

@@ -270,6 +270,25 @@ TEST_CASE_FIXTURE(Fixture, "a new owner counts samples that have overtaken each 
   CHECK(total * 1000 == static_cast<double>(time_ms - first_ms));
 }
 
+TEST_CASE_FIXTURE(Fixture, "a handover doesn't change which sender of a pair counts") {
+  AggregateNode& node = nodes.emplace_back(network, "d", age());
+  REQUIRE(node.harness.update(std::string(sharing_config) + "replica_label = \"r\"\n" +
+                              std::string(sharing_rule)));
+  for (AggregateNode& one : nodes) one.scrapes = false;
+  set_members({"d"});
+  pass(2);
+  const int64_t first_ms = began_ms + age() / 1ms;
+  for (int second = 0; second < 20; ++second, pass(1)) {
+    for (const int lag_ms : {0, 200})
+      CHECK(
+          sample_text::send(*receiver_of(node.harness), node.store, began_ms + age() / 1ms - lag_ms,
+                            {{fmt::format("c_total,job=pair,pod=a,r={}", lag_ms), 1.0 * second}}));
+  }
+  const MutexLock lock(network.mutex);
+  REQUIRE(network.backend.contains("c_total,job=pair"));
+  CHECK(network.backend["c_total,job=pair"].begin()->first == first_ms);
+}
+
 TEST_CASE_FIXTURE(Fixture, "a node without a disk that fails to join is no second writer") {
   {
     const MutexLock lock(network.mutex);
