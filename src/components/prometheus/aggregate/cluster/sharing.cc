@@ -10,8 +10,6 @@ namespace alloy::prometheus::aggregate {
 namespace {
 
 constexpr Duration round_interval = 500ms;
-// This is longer than a handover and one call without an answer.
-constexpr Duration healthy_wait_max = 20s;
 // After a longer pause, the others may have taken this node for dead.
 constexpr Duration pause_max = 10s;
 // A node that is cut off stays silent for two of the default intervals at which nodes join again.
@@ -50,6 +48,7 @@ size_t bytes_of(const std::deque<std::string>& texts) {
 struct Sharing::Round {
   int64_t now_s = 0;
   size_t excess_bytes = 0;
+  bool keeps_samples = false;
   std::string own_totals = {};
   std::string own_samples = {};
   Messages staying = {};
@@ -412,6 +411,9 @@ void Sharing::distribute(TaskGroup& sending) {
   waiting_ = round.staying.take();
   waiting_bytes_ = bytes_of(waiting_);
   if (!round.own_totals.empty()) aggregator_.take_records(round.own_totals);
+  // What has come by way of the former owner is older than what has come directly.
+  if (std::exchange(has_kept_samples_, round.keeps_samples))
+    round.own_samples = with_series_in_order(round.own_samples);
   if (!round.own_samples.empty()) aggregator_.take_records(round.own_samples);
 
   for (const auto& [node, gets_arrears] : busy_nodes_)
@@ -454,6 +456,7 @@ void Sharing::route(const Record& record, std::string_view bytes, Round& round) 
     round.excess_bytes -= std::min(round.excess_bytes, bytes.size());
     dropped_.add(static_cast<double>(record.inputs.size()));
   } else {
+    if (owner == nullptr) round.keeps_samples = true;
     const bool must_wait = owner == nullptr || busy_nodes_.contains(*owner);
     (must_wait ? round.staying : round.leaving[*owner]).add(record, bytes);
   }
