@@ -54,7 +54,6 @@ LIMITS = [
     ("that a receiver recognises", "components/shared/incoming", "requests_max"),
     ("a plan for sharing", "cluster", "plan_pins_max"),
     ("types of remote write 1.0", "components/prometheus/receive_http", "families_max"),
-    ("names of jobs and metrics", "components/prometheus/remote_write", "sent_names_bytes_max asked_match_bytes_max"),
     ("labels of all outputs", "components/prometheus/aggregate", "output_label_bytes_max"),
     ("gets from other nodes", "components/prometheus/aggregate", "surplus_inputs_max"),
     ("whose size `prometheus.budget` learns", "components/prometheus/budget", "waiting_parts_per_place"),

@@ -1,24 +1,12 @@
 """Tests that a gauge counts once in a real Prometheus while its target moves between a node that aggregates it and one that doesn't."""
-import json
 import time
 import unittest
 
-from peers import Alloy, Prometheus, Story, eventually, has, http
+from peers import Alloy, Prometheus, Story, eventually, has
 from totals_test import AGGREGATE, EXPERIMENTAL, SCRAPE, WRITER, Pages
 
 SHARED = "clustering { enabled = true }"
 PODS = [f"pod{number}" for number in range(40)]
-
-DROP_NEW = """
-prometheus.relabel "old" {
-  forward_to = [prometheus.remote_write.out.receiver]
-  rule {
-    source_labels = ["__name__"]
-    regex         = "new"
-    action        = "drop"
-  }
-}
-"""
 
 
 @unittest.skipUnless(has("prometheus", "htpasswd"), "needs prometheus and htpasswd")
@@ -27,11 +15,11 @@ class MemberWithoutAggregation(Story):
         super().setUp()
         # A series that nobody ends must outlast the patience of the test.
         self.server = self.enter(Prometheus(self.folder, "secret", flags=["--query.lookback-delta=1h"]))
-        targets = self.enter(Pages(lambda _: "load 1\nnew 1\n")).targets(PODS, "shop")
+        targets = self.enter(Pages(lambda _: "load 1\n")).targets(PODS, "shop")
         writer = WRITER % self.server.write_url
         aggregate = (AGGREGATE % (SHARED + '\nmax_delay = "2s"')).replace('`{pod!=""}`', '"load"')
-        aggregate = aggregate.replace("rule {", 'rule {\nmatch = "new"\nby = ["job"]\n}\nrule {')
-        self.raw = SCRAPE % (targets, "prometheus.relabel.old", SHARED) + DROP_NEW + writer
+        aggregate = aggregate.replace("rule {", "rule {\nend_input = true")
+        self.raw = SCRAPE % (targets, "prometheus.remote_write.out", SHARED) + writer
         self.summed = SCRAPE % (targets, "prometheus.aggregate.a", SHARED) + aggregate + writer
 
     def node(self, name, config, *peers):
@@ -50,7 +38,7 @@ class MemberWithoutAggregation(Story):
         eventually(lambda: self.answer(f'count(timestamp(load{{pod!=""}}) > {since})') in raw_pods and
                    self.answer("sum(load)") == len(PODS), 60, "each pod to count once", step=0.25)
 
-    def test_a_gauge_counts_once_while_the_aggregation_comes_and_goes(self):
+    def test_a_gauge_counts_once_after_the_last_member_with_the_aggregation_stops(self):
         some = range(1, len(PODS))
         old = self.node("old", self.raw)
         self.wait_for_each_pod_once([len(PODS)])
@@ -60,17 +48,6 @@ class MemberWithoutAggregation(Story):
 
         self.assertEqual(new.stop(), 0)
         self.wait_for_each_pod_once([len(PODS)])
-        new.start()
-        eventually(lambda: self.answer('load{pod=""}'), 60, "the sum to return")
-        self.assertEqual(old.stop(), 0)
-        eventually(lambda: self.answer('load{pod=""}') == self.answer("sum(load)") == len(PODS), 60, "only the sum")
-        # No query shows a series that has only a marker.
-        self.assertEqual(self.series_named("new"), 1)
-
-    def series_named(self, name):
-        status, body = http(f"{self.server.base_url}/api/v1/series?match[]={name}", ("alloy", "secret"))
-        self.assertEqual(status, 200, body)
-        return len(json.loads(body)["data"])
 
 
 if __name__ == "__main__":

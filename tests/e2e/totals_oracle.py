@@ -68,7 +68,6 @@ class History:
         self.end = max(times + markers) if pod.has_ended and markers else math.inf
         self.unsure = [(times[0], times[0]), (times[-1], self.end), *zip(markers, markers)]
         self.unsure += [(begin, end) for begin, end in steps if end - begin > 0.9 or (begin in passed) != (end in passed)]
-        self.switches = [(begin, end) for begin, end in steps if (begin in passed) != (end in passed)]
         upsets = [span for _, span in trial.upsets]
         self.late = []
         for begin, end in pod.arrivals or steps:
@@ -138,17 +137,12 @@ class Oracle:
                 if not verdict:
                     self.fail(job, step, f"{query % ('', '')} is {result}; raw {raw}, their sum {summed}")
 
-    def check_replaced(self):
-        """A query must not see a pod both raw and in the result, also where that has no point."""
+    def check_replaced(self, before):
+        """A query must not see a pod both raw and in the result. A node that stops ends no series, hence `before`."""
         seen = self.ask('label_replace(load{pod!=""}, "job", "$1", "pod", "(.*)")')
-        sums = self.ask("sum by (job) (load)")
         for job, step in itertools.product(self.jobs, self.steps):
-            # A pod that is just changing its way may count in both, until the next point.
-            most = sum(one.pod.rate * (1 + touches(one.switches, step, step)) for one in self.jobs[job])
-            if sums.get((job, step), 0) > most:
-                self.fail(job, step, f"sum(load) is {sums[job, step]}, but its pods have {most}")
             for one in self.jobs[job]:
-                if (one.pod.name, step) in seen and one.shares(step, step) == [True]:
+                if step < before and (one.pod.name, step) in seen and one.shares(step, step) == [True]:
                     self.fail(job, step, f"{one.pod.name} counts twice")
 
     def check_points(self, series):

@@ -98,6 +98,7 @@ class Trial(contextlib.ExitStack):
             pod.replicas = ["a", "b"]
         self.pushed_raw, self.nodes, self.addresses = {}, {}, {}
         self.overlap = 0
+        self.mixed_since = math.inf
         self.ports = collections.defaultdict(free_port)
         self.receiver = self.names[0]
         self.is_over = threading.Event()
@@ -288,21 +289,10 @@ class Trial(contextlib.ExitStack):
             node.child.send_signal(signal.SIGCONT)
 
     def mix(self):
+        self.mixed_since = min(self.mixed_since, time.time())
         self.add_node("stranger")
         self.wait_for_members(self.nodes.values())
         self.settle(1)
-        assert self.nodes.pop("stranger").stop() == 0
-        self.wait_for_members(self.nodes.values())
-
-    def stop_beside_stranger(self):
-        """The only node with the aggregation stops, and a member without it gets all targets."""
-        self.add_node("stranger")
-        self.wait_for_members(self.nodes.values())
-        self.settle(1)
-        with self.upset("no node had the aggregation"):
-            assert self.nodes.pop(self.names[0]).stop() == 0
-            time.sleep(RANGE)
-            self.add_node(self.names[0])
         assert self.nodes.pop("stranger").stop() == 0
         self.wait_for_members(self.nodes.values())
 
@@ -314,8 +304,6 @@ class Trial(contextlib.ExitStack):
             if not self.is_cluster:
                 # After a rollout, the next stop would be a first one again.
                 events = [Trial.first_restart, *events, *([Trial.roll_out_without_cluster] if ROUNDS else [])]
-            if Trial.stop_beside_stranger in events:
-                events = [Trial.first_restart, *events]
             for event in events:
                 self.settle(3 * RANGE if ROUNDS else 3)
                 self.diary.append(f"second {time.time() - began:.0f}: {event.__name__}")
@@ -328,7 +316,7 @@ class Trial(contextlib.ExitStack):
             self.pusher.join()
             oracle = Oracle(self.server, self.write_raw(), self, steps)
             oracle.judge()
-            oracle.check_replaced()
+            oracle.check_replaced(self.mixed_since)
             return Outcome(oracle.verdicts, oracle.faults, self.diary)
 
     def has_raw(self, pod, since):
@@ -362,7 +350,6 @@ class EveryStep(Story):
         if ROUNDS:
             trials["split"] = ("abc", [Trial.split])  # The nodes need up to 75 s to notice one.
             trials["one replica"] = ("a", [Trial.trouble_pods, Trial.roll_out])
-            trials["last with the aggregation"] = ("a", [Trial.mix, Trial.stop_beside_stranger], True, False)
             trials["alone, without timestamps"] = (*trials["alone"], False)
             # A node that wakes scrapes beside its successor. The values may then be in another order than the times
             # of the scrapes, which makes the raw answer itself a spike.

@@ -46,7 +46,6 @@ Program::Program(const RunOptions& options, std::string config_path, Console& co
   services_.add<Cluster>(cluster_);
   if (options_.cluster.enabled) services_.add<ClusterCalls>(cluster_.calls());
   if (options_.cluster.enabled) services_.add<StateCopies>(state_copies_);
-  if (options_.cluster.enabled) services_.add(sent_metrics_);
   cluster_.register_metrics(metrics_.registry());
   http_.register_metrics(metrics_.registry());
   services_.add<SelfMetrics>(metrics_);

@@ -22,7 +22,6 @@
 #include "component/log_readers.h"
 #include "components/loki/process/own_page_room.h"
 #include "components/prometheus/aggregate/neighbours.h"
-#include "components/prometheus/remote_write/sent_metrics.h"
 #include "components/prometheus/scrape/scrape_buffers.h"
 #include "components/pyroscope/shared/profiles_thread.h"
 #include "components/shared/exporter/scrape_thread.h"
@@ -138,8 +137,6 @@ class Program {
   Tracer tracer_{identity_, executor_, real_clock(), logger_.with({{"service", "tracing"}}),
                  metrics_.registry()};
   HttpService http_ = make_http_service();
-  prometheus::remote_write::SentMetrics sent_metrics_{series_, cluster_.calls(),
-                                                      [this] { return http_.trusts_nodes(); }};
   ServiceBlocks blocks_{http_, live_debugging_, logger_};
   runtime::ModuleLock module_lock_;
   runtime::ModuleLock remote_module_lock_;  // It allows any module.

@@ -82,10 +82,6 @@ class Aggregator final : public outgoing::SamplesRelay {
   // Rules that aren't known are taken to be the present ones.
   void restore_settled_rules(const std::optional<std::string>& saved);
   void set_mixed_cluster(bool is_mixed);
-  // A member without the component sends its targets raw, and ends no series when they move. If a
-  // target comes here soon after both of these calls, its gauges of that rule get markers.
-  void note_raw_rule(const std::string& match);
-  void note_moved_targets() { targets_moved_ms_ = to_unix_milliseconds(clock_.wall()); }
   // While a node is held, its samples reach no result.
   void set_held(bool is_held) { is_held_ = is_held; }
   // Another node doesn't answer, so the silence of a target doesn't show that it has gone.
@@ -147,7 +143,7 @@ class Aggregator final : public outgoing::SamplesRelay {
     std::vector<SeriesMetadata> metadata;
     std::vector<SeriesRef> described;  // Keeps the results among them alive.
   };
-  // A gauge that passes until `time_ms`. Unless a scrape ends it, it gets its marker at `due_ms`.
+  // A gauge that passes until `time_ms`. Its last scrape before that is overdue at `due_ms`.
   struct Switch {
     SeriesRef series;
     int64_t time_ms = 0;
@@ -205,7 +201,6 @@ class Aggregator final : public outgoing::SamplesRelay {
   bool pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed) REQUIRES(mutex_);
   int64_t end_raw_gauge(const Sample& sample, Place place, const Scrape& scrape) REQUIRES(mutex_);
   bool is_said_to_be_raw(const Series& series, const Rule& rule) REQUIRES(mutex_);
-  bool may_come_from_raw_member(const Rule& rule, const Scrape& scrape) REQUIRES(mutex_);
   void add_markers(const Group& group, int64_t time_ms, Passed& markers) REQUIRES(mutex_);
   void send_markers(std::span<const Sample> markers, const BatchFacts& facts);
   void count_into_former_total(const Series& series, Place place, const Reading& sample,
@@ -291,8 +286,6 @@ class Aggregator final : public outgoing::SamplesRelay {
   PassedSeries passed_series_ GUARDED_BY(mutex_);
   std::atomic<bool> is_held_ = false;
   std::atomic<bool> has_peers_ = false;
-  std::map<std::string, int64_t> raw_rules_ms_ GUARDED_BY(mutex_);  // The key is the match.
-  std::atomic<int64_t> targets_moved_ms_ = never;
   // These outputs have gone to a neighbour since the last closing. It contains their uids.
   std::unordered_set<uint64_t> released_ GUARDED_BY(mutex_);
   bool are_rules_reloaded_ GUARDED_BY(mutex_) = false;

@@ -193,19 +193,6 @@ bool Aggregator::is_said_to_be_raw(const Series& series, const Rule& rule) {
          !former_place(series).is_matched;
 }
 
-void Aggregator::note_raw_rule(const std::string& match) {
-  const MutexLock lock(mutex_);
-  raw_rules_ms_[match] = to_unix_milliseconds(clock_.wall());
-}
-
-// The last owner of a target needn't be the last one that has scraped it, so any member counts.
-bool Aggregator::may_come_from_raw_member(const Rule& rule, const Scrape& scrape) {
-  if (!scrape.facts.is_shared || !scrape.facts.is_new_target) return false;
-  const auto raw = raw_rules_ms_.find(rule.match);
-  return raw != raw_rules_ms_.end() &&
-         now_ms_ - lookback_ms < std::min<int64_t>(raw->second, targets_moved_ms_);
-}
-
 // A gauge that is new here may have been sent raw by another process, or on another route. Then it
 // gets a marker when its result takes over. Returns the time from which it counts.
 int64_t Aggregator::end_raw_gauge(const Sample& sample, Place place, const Scrape& scrape) {
@@ -226,15 +213,7 @@ int64_t Aggregator::end_raw_gauge(const Sample& sample, Place place, const Scrap
       (scrape.follows_success || is_pushed) && remote_write::is_active_in(next_, series);
   const bool is_on_disk =
       !is_in_writer && !scrape.follows_success && passed_series_.has_passed(series, now_ms_);
-  if (!is_in_writer && !is_on_disk && !is_said_to_be_raw(series, *group.rule)) {
-    if (!may_come_from_raw_member(*group.rule, scrape)) return time_ms;
-    // It may as well be in its result already, so it counts at once. The marker follows the last
-    // scrape before the result's point, and so precedes the next one on any node.
-    const int64_t point_ms = timing.end_from(std::max(time_ms, scrape.time_ms));
-    switches_[series.slot()] = {store_.share(series), point_ms, point_ms - scrape.step_ms, true,
-                                scrape.step_ms};
-    return time_ms;
-  }
+  if (!is_in_writer && !is_on_disk && !is_said_to_be_raw(series, *group.rule)) return time_ms;
 
   const int64_t step_ms = is_pushed ? timing.interval_ms : scrape.step_ms;
   const int64_t round_ms = std::max(rules_changed_ms_, table_.first_time());
@@ -277,12 +256,11 @@ void Aggregator::end_missed_switches(Closings::Occasion occasion) {
         !only_awaits_marker || table_.input(place.input).scraped_ms < switch_ms - step_ms;
     if (place.is_passed) return true;
     // Its scrape may just be slow.
-    if (!is_stop && may_move && has_left)
-      return !only_awaits_marker || now_ms_ > switch_ms + step_ms;
+    if (!is_stop && may_move && has_left) return !only_awaits_marker || now_ms_ > due_ms + step_ms;
     if (passes) former_places_[entry.first] = {};
     const Replica replica = replica_of(*series);
     markers[{replica, replica != 0 ? store_.label(*series, "cluster") : ""}].push_back(
-        {series.get(), is_stop ? std::min(switch_ms, now_ms_ + 1) : switch_ms, stale_marker()});
+        {series.get(), std::min(switch_ms, now_ms_ + 1), stale_marker()});
     ended.push_back(std::move(series));
     return true;
   });

@@ -96,41 +96,6 @@ TEST_CASE("the sums of a singleton that has moved return together") {
   }
 }
 
-TEST_CASE("a sum over gauges holds when their targets leave a member without the component") {
-  for (const int phase : {5, 31, 58, 85, 110}) {
-    INFO(phase);
-    Targets targets{.interval_s = phase < 60 ? 15 : 60, .is_led_past = true, .is_shared = true};
-    Aggregator& aggregator = *targets.bench.aggregator;
-    const auto all = [](uint64_t) { return true; };
-    aggregator.place_groups(all, std::not_fn(all));
-    aggregator.set_mixed_cluster(true);
-    targets.scrape_for(240 + phase);
-    aggregator.note_raw_rule(targets.bench.selector);
-    aggregator.note_moved_targets();
-    aggregator.set_mixed_cluster(false);
-    targets.is_led_past = false;
-    for (int64_t pod = 0; pod < targets.count; ++pod) targets.new_pods.insert(pod);
-    targets.scrape_for(400);
-    targets.check_gauges();
-  }
-}
-
-TEST_CASE_FIXTURE(Targets, "a gauge that no member can have sent gets no marker") {
-  is_shared = true;
-  new_pods = {0};
-  std::string match = bench.selector;
-  SUBCASE("a member sends other metrics") { match = "other"; }
-  SUBCASE("its target isn't shared") { is_shared = false; }
-  SUBCASE("its target has been here before") { new_pods.clear(); }
-  int seconds_since_move = 0;
-  SUBCASE("no target has moved lately") { seconds_since_move = 301; }
-  bench.aggregator->note_moved_targets();
-  bench.pass(seconds_since_move);
-  bench.aggregator->note_raw_rule(match);
-  scrape_for(200);
-  CHECK_FALSE(bench.backend->histories.contains("g,pod=0"));
-}
-
 TEST_CASE("the sums of a node that leaves its targets to others end, and aren't filled in later") {
   for (const int phase : {5, 31, 58, 85, 110}) {
     Targets targets{.interval_s = phase < 60 ? 15 : 60, .is_shared = true};

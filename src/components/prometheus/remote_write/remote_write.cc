@@ -10,7 +10,6 @@
 #include "components/prometheus/remote_write/endpoint.h"
 #include "components/prometheus/remote_write/endpoint_observer.h"
 #include "components/prometheus/remote_write/queue_metrics.h"
-#include "components/prometheus/remote_write/sent_metrics.h"
 #include "components/prometheus/remote_write/writer_input.h"
 #include "components/prometheus/shared/live_metrics.h"
 #include "components/shared/outgoing/endpoint_set.h"
@@ -96,7 +95,6 @@ RemoteWrite::RemoteWrite(Options options)
                                                   this->options().services.find<MetricRegistry>())),
       sending_(outgoing::sending_executor(this->options().services, this->options().executor)),
       endpoint_set_(*this, *writer_input_, this->options(), sending_.any(), finish_open_request) {
-  writer_input_->set_sent_metrics(this->options().services.find<SentMetrics>());
   writer_input_->set_observer(
       [live = LiveMetrics(this->options(), series_), &store = series_,
        meter = this->options().services.find<cost::Meter>()](const MetricBatch& batch) {

@@ -41,14 +41,12 @@ inline void SeriesTracker::see(const Series& series, int64_t time_ms, bool ended
   }
 }
 
-bool SeriesTracker::see(const MetricBatch& batch) {
+void SeriesTracker::see(const MetricBatch& batch) {
   const MutexLock lock(mutex_);
-  const uint64_t created = counts_.created;
   for (const Sample& sample : batch.samples)
     see(*sample.series, sample.timestamp_ms, is_stale_marker(sample.value));
   for (const HistogramSample& sample : batch.histograms)
     see(*sample.series, sample.timestamp_ms, is_stale_marker(sample.histogram->sum));
-  return counts_.created != created;
 }
 
 // The series of the entry, if there is one, has ended.

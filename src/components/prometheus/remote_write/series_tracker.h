@@ -29,8 +29,8 @@ class SeriesTracker {
     uint64_t removed = 0;
   };
 
-  // From any thread. Returns true if a series has become active.
-  bool see(const MetricBatch& batch);
+  // From any thread.
+  void see(const MetricBatch& batch);
   // Series whose last sample is older become inactive. The next sweep counts them as removed.
   void sweep(int64_t oldest_ms);
   Counts counts() const;

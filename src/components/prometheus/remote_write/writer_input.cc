@@ -2,9 +2,6 @@
 
 #include <algorithm>
 
-#include "components/prometheus/remote_write/sent_metrics.h"
-#include "signals/batch_target.h"
-
 namespace alloy::prometheus::remote_write {
 
 WriterInput::Counters::Counters(MetricRegistry& own, MetricRegistry* program)
@@ -58,8 +55,7 @@ Result<> WriterInput::take(const MetricBatch& batch) {
     MetricBatch news = news_.filter(batch, copies);
     news.delivery = batch.delivery;
     for (const auto& outbox : outboxes) outbox->receive(news);
-    if (series_.see(news) && sent_ != nullptr && current_batch_facts().is_shared)
-      sent_->note(news.samples);
+    series_.see(news);
     counters_.add(news);
     if (copies.too_old > 0) counters_.too_old.add(static_cast<double>(copies.too_old));
     return {};

@@ -15,8 +15,6 @@
 
 namespace alloy::prometheus::remote_write {
 
-class SentMetrics;
-
 class WriterInput final : public outgoing::WriterInput<MetricBatch, Outbox>,
                           public outgoing::LeadsSamplesToDestinations,
                           public KnowsActiveSeries {
@@ -30,8 +28,6 @@ class WriterInput final : public outgoing::WriterInput<MetricBatch, Outbox>,
   void set_observer(std::function<void(const MetricBatch&)> observer) {
     observer_ = std::move(observer);
   }
-  // The same holds for this. It may be null, and otherwise outlives the last batch.
-  void set_sent_metrics(SentMetrics* sent) { sent_ = sent; }
   SeriesTracker& series() { return series_; }
   // Forgets the series whose last sample is older.
   void sweep(int64_t oldest_ms);
@@ -54,7 +50,6 @@ class WriterInput final : public outgoing::WriterInput<MetricBatch, Outbox>,
   };
 
   std::function<void(const MetricBatch&)> observer_;
-  SentMetrics* sent_ = nullptr;
   NewsFilter news_;
   Counters counters_;
   SeriesTracker series_;

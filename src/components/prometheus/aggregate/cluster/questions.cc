@@ -1,6 +1,5 @@
 // A node asks the other members whether they run the component, and whether they still answer.
 #include "components/prometheus/aggregate/cluster/sharing.h"
-#include "components/prometheus/remote_write/sent_metrics.h"
 #include "services/cluster/cluster_service.h"
 
 namespace alloy::prometheus::aggregate {
@@ -34,46 +33,11 @@ Task<> Sharing::ask_for_component(std::string node) {
   if (taken) {
     const auto twin = co_await calls_.send(node, twin_id_, "");
     workers_.note_answer(node, twin ? runs_component : has_other_rules);
-    co_await ask_for_seen_rules(node);
   } else if (taken.error().kind() == ErrorKind::not_found) {
     const auto twin = co_await calls_.send(node, twin_id_, cluster_.view()->self);
     workers_.note_answer(node, twin ? runs_twin : lacks_component);
-    if (!twin) co_await ask_for_raw_rules(node);
   }
   asked_nodes_.erase(node);
-}
-
-// Grafana Alloy and older releases can't tell what they send, so all rules are taken to match.
-Task<> Sharing::ask_for_raw_rules(std::string node) {
-  constexpr Duration answer_lifetime = 10s;
-  const char* const call = remote_write::SentMetrics::call;
-  const auto any = co_await calls_.send(node, call, "");
-  const bool cannot_tell = !any && any.error().kind() == ErrorKind::not_found &&
-                           !workers_.has_just_run(node, component_.clock.steady());
-  if (!any && !cannot_tell) co_return;
-  for (const std::string& match : std::set(matches_)) {
-    if (has_seen_raw(match, answer_lifetime)) continue;
-    if (!cannot_tell && !co_await calls_.send(node, call, match)) continue;
-    aggregator_.note_raw_rule(match);
-    const MutexLock lock(mutex_);
-    seen_raw_[match] = seen_raw_[""] = component_.clock.steady();
-  }
-}
-
-// The last node of a rollout meets no member without the component, but has just been one. What it
-// hears here isn't passed on, or restarts would keep it alive.
-Task<> Sharing::ask_for_seen_rules(std::string node) {
-  const std::string call = component_.global_id() + std::string(raw_suffix);
-  if (!co_await calls_.send(node, call, "")) co_return;
-  for (const std::string& match : std::set(matches_))
-    if (co_await calls_.send(node, call, match)) aggregator_.note_raw_rule(match);
-}
-
-// An empty match stands for any.
-bool Sharing::has_seen_raw(const std::string& match, Duration within) {
-  const MutexLock lock(mutex_);
-  const auto seen = seen_raw_.find(match);
-  return seen != seen_raw_.end() && component_.clock.steady() - seen->second < within;
 }
 
 // A release that doesn't know the request is given the time of a handover.

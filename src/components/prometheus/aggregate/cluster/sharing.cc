@@ -77,8 +77,6 @@ void Sharing::configure(const Arguments& arguments, uint64_t rules_key) {
   watch_interval_ = std::max(arguments.max_delay / 4, round_interval);
   copy_lifetime_ = arguments.interval + silence_time;
   twin_id_ = "prometheus.aggregate/" + std::to_string(rules_key);
-  matches_.clear();
-  for (const RuleArguments& rule : arguments.rules) matches_.insert(rule.match);
 }
 
 void Sharing::set_mode(Mode mode) {
@@ -94,10 +92,6 @@ Task<> Sharing::run(StopToken stop) {
   awake_ = component_.clock.wall();
   std::vector<Cluster::Subscription> serving;
   Cluster::Subscription as_twin;
-  // The first call tells of no change.
-  const auto moves = cluster_.subscribe([this, is_first = true]() mutable {
-    if (!std::exchange(is_first, false)) aggregator_.note_moved_targets();
-  });
   TaskGroup calling(component_.strand, TaskGroup::Strands::shared);
   while (true) {
     // The other nodes see from this whether they may give us results.
@@ -111,10 +105,6 @@ Task<> Sharing::run(StopToken stop) {
                        [this](std::string_view node) { return confirm_handover(node); }));
       serving.push_back(calls_.serve(id + std::string(copy_suffix),
                                      [this](std::string_view text) { return take_copy(text); }));
-      serving.push_back(calls_.serve(id + std::string(raw_suffix), [this](std::string_view match) {
-        const bool has_seen = has_seen_raw(std::string(match), lookback_ms * 1ms);
-        return has_seen ? Result<>() : fail("no member has sent it raw");
-      }));
     }
     // The rules may have changed, or another component may have served this id and ended.
     as_twin =

@@ -74,13 +74,11 @@ class Sharing {
   static constexpr Duration healthy_wait_max = 20s;
   static constexpr std::string_view handover_suffix = "/handover";
   static constexpr std::string_view copy_suffix = "/copy";
-  static constexpr std::string_view raw_suffix = "/raw";
 
   Result<> take(std::string_view message);
   Result<> confirm_handover(std::string_view node);
   Result<> take_copy(std::string_view message);
   Result<> confirm_twin(std::string_view node);
-  bool has_seen_raw(const std::string& match, Duration within);
   Deposit divide_state(std::string_view state);
   Task<> send_copy(std::string node, Deposit* deposit);
   std::shared_ptr<const std::vector<uint64_t>> followed() const;
@@ -91,8 +89,6 @@ class Sharing {
   void set_owners(Owners owners);
   void ask_members(TaskGroup& calling);
   Task<> ask_for_component(std::string node);
-  Task<> ask_for_raw_rules(std::string node);
-  Task<> ask_for_seen_rules(std::string node);
   Task<> ask_for_handover(std::string node);
   void watch_workers(TaskGroup& calling);
   Task<> ask_for_answer(std::string node);
@@ -110,8 +106,7 @@ class Sharing {
   Mode mode_ = Mode::off;
   Duration stale_after_{};
   Duration copy_lifetime_{};
-  std::string twin_id_;            // All components with the same rules answer to this id.
-  std::set<std::string> matches_;  // Those of all rules.
+  std::string twin_id_;  // All components with the same rules answer to this id.
   int64_t life_ = now_ms();
   uint64_t adoptions_ = 0;
   // For each node that hasn't taken its last copy, this says when those that it may have expire.
@@ -144,8 +139,6 @@ class Sharing {
   std::vector<std::string> received_ GUARDED_BY(mutex_);
   std::set<std::string, std::less<>> lacking_ GUARDED_BY(mutex_);  // They lack this component.
   std::set<std::string> doubted_ GUARDED_BY(mutex_);  // These workers have asked for a twin.
-  // For the match of a rule, this says when a member has last told this node that it sends it raw.
-  std::map<std::string, SteadyTime> seen_raw_ GUARDED_BY(mutex_);
   uint64_t ring_key_ GUARDED_BY(mutex_) = 0;
   Copies copies_ GUARDED_BY(mutex_);
   // This node takes these for workers, and has none of their totals or overdue samples.

@@ -6,8 +6,6 @@ namespace alloy::prometheus::aggregate {
 namespace {
 
 constexpr Duration asking_interval = 2s;
-// A process that is started again after a crash answers before its components do.
-constexpr Duration restart_time_max = 5s;
 // The nodes beyond a split vanish one by one, within this time.
 constexpr Duration split_time_max = 5min;
 
@@ -32,7 +30,6 @@ void Workers::follow(const ClusterView& view, const Clock& clock) {
   takes_part_ = has_node(members_ring_, self_);
   for (auto& [name, member] : members_) {
     if (are_all_workers_) member.is_worker = true;
-    if (member.is_worker && member.answer != Answer::none) member.has_run_at = clock.steady();
     if (member.is_worker && !has_node(members_ring_, name))
       misses_worker_until_ = clock.steady() + split_time_max;
   }
@@ -90,11 +87,6 @@ const cluster::Ring& Workers::ring() {
 bool Workers::has_answer(Answer answer) const {
   return std::ranges::any_of(members_,
                              [&](const auto& member) { return member.second.answer == answer; });
-}
-
-bool Workers::has_just_run(const std::string& member, SteadyTime now) const {
-  const auto found = members_.find(member);
-  return found == members_.end() || now <= found->second.has_run_at + restart_time_max;
 }
 
 std::set<std::string, std::less<>> Workers::lacking() const {

@@ -45,8 +45,6 @@ class Workers {
   bool is_mixed() const {
     return has_answer(Answer::lacks_component) || has_answer(Answer::has_other_rules);
   }
-  // Tells whether a member that says it lacks the component may only be starting after a crash.
-  bool has_just_run(const std::string& member, SteadyTime now) const;
   // Returns the members that have said that they don't run the component.
   std::set<std::string, std::less<>> lacking() const;
 
@@ -56,7 +54,6 @@ class Workers {
     bool is_worker = false;
     SteadyTime came_at;
     SteadyTime next_request;
-    SteadyTime has_run_at = SteadyTime::min();  // When it was last known to run the component.
   };
 
   std::map<std::string, Member> members_;  // This node isn't among them.

@@ -21,7 +21,6 @@ struct Targets {
     const BatchFacts scraped{.reports = {&report, 1},
                              .scrape_interval = interval_s * 1s,
                              .previous_scrape_ms = previous_ms,
-                             .is_new_target = new_pods.erase(pod) > 0,
                              .is_shared = is_shared};
     const BatchTargetScope scope(nullptr, nullptr,
                                  is_pushed ? BatchFacts{.previous_push_ms = &previous} : scraped);
@@ -66,7 +65,6 @@ struct Targets {
   bool is_shared = false;
   bool is_pushed = false;
   int64_t lag_ms = 0;
-  std::set<int64_t> new_pods = {};  // Their next scrape is the first one on this node.
   // If this is set, each scrape tells the time of the one before it.
   std::optional<std::map<int64_t, int64_t>> scraped_ms = {};
 };
