@@ -19,13 +19,11 @@ constexpr int64_t usual_header_bytes = 4096;
 
 // Tells whether the last file that was created before this time had lines to read, and was rotated
 // later. A late line hides the time of its rename, but the birth of the next log tells that too.
-bool was_log_at(int64_t time_ns, const FileInfo& rotated, const FileInfo& log,
-                const TailSettings& settings) {
+// Older text may have been left out for its age, so it only counts if it `is_wanted`.
+bool was_log_at(int64_t time_ns, const FileInfo& rotated, const FileInfo& log, bool is_wanted) {
   if (rotated.modified_ns >= time_ns && rotated.changed_ns > rotated.modified_ns) return true;
-  // Older text may have been left out for its age.
-  const int64_t wanted_ns = settings.tail_from_end ? time_ns : time_ns - discovery_time_max / 1ns;
   return log.is_birth_known && log.born_ns >= time_ns && rotated.changed_ns >= time_ns &&
-         rotated.modified_ns >= wanted_ns;
+         (rotated.modified_ns >= time_ns || is_wanted);
 }
 
 }  // namespace
@@ -185,9 +183,11 @@ void PathFollower::begin_first(FoundFile found) {
     const int64_t since = turn_.marks().new_since_ns() + 1;
     // The oldest recently rotated file may have been created long before.
     int64_t born = since;
+    // If the target is older than the log, the file before that has made it a target.
+    const bool is_wanted = !turn_.settings->tail_from_end && log.born_ns > created_ns_;
     for (const FoundFile& file : folder_.find_between(0, since)) {
       if (!is_clearly_rotated(name_in(file.path), folder_)) continue;
-      born = was_log_at(since, file.info, log, *turn_.settings) ? file.info.born_ns : since;
+      born = was_log_at(since, file.info, log, is_wanted) ? file.info.born_ns : since;
     }
     // If this search is cut short, the next one starts from the same time.
     files_.last().mark().set_begun_ns(born);

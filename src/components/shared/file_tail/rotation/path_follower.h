@@ -90,6 +90,7 @@ class PathFollower {
   Turn& turn_;
   FileChain& files_;
   DiskFolder folder_;
+  const int64_t created_ns_ = file_time_now();
   GrowthWatch growth_;
   EarlyCopies early_;
   std::optional<FoundFile> awaited_;  // This file may still be growing into a copy of the last.

@@ -371,14 +371,28 @@ TEST_CASE("a log that is rotated between the first start and its opening is read
   const TestFolder folder;
   run_steps(folder, {"mkdir logs && echo older > logs/b.log.2", "echo old > logs/b.log"});
   Run run(folder);
-  run_steps(folder, {"mv logs/b.log logs/b.log.1 && echo new > logs/b.log"});
-  std::string expected = "old new ";
-  SUBCASE("without a late line") {}
-  SUBCASE("with a late line") {
-    run_steps(folder, {"echo late >> logs/b.log.1"});
+  const auto make_target = [&] {
+    return std::make_shared<Tail>(run.environment, PositionKey{folder.path + "/logs/b.log", "{}"},
+                                  run.store.intern(LabelBuilder().labels()),
+                                  std::make_shared<const TailSettings>());
+  };
+  std::shared_ptr<Tail> tail;
+  std::string expected = "new ";
+  bool has_late_line = false;
+  SUBCASE("unless it was quiet, and only its successor has become a target") {}
+  SUBCASE("if it was a target") {
+    tail = make_target();
+    expected = "old new ";
+  }
+  SUBCASE("if it has a late line") {
+    has_late_line = true;
     expected = "old late new ";
   }
-  const auto tail = run.make_tail(PositionKey{folder.path + "/logs/b.log", "{}"});
+  run_steps(folder, {"mv logs/b.log logs/b.log.1 && echo new > logs/b.log",
+                     has_late_line ? "echo late >> logs/b.log.1" : "true"});
+  if (tail == nullptr) tail = make_target();
+  tail->load();
+  tail->open();
   CHECK(run.read_with(*tail) == expected);
 }
 
