@@ -17,7 +17,9 @@ void QuietFiles::note(const std::string& path, int64_t size) {
     std::erase_if(ends_, [&](const auto& entry) { return entry.second.seen_ns < outdated; });
   }
   End& end = ends_[key];
-  end = {end.print.end() == size ? end.print : Print(size, 0), now};
+  // A file may have grown and become quiet again during a stop. Those lines aren't old.
+  const bool stays = end.print.end() == size || (end.print.bits() != 0 && end.print.end() < size);
+  end = {stays ? end.print : Print(size, 0), now};
   if (!is_needed_ || size == 0 || end.print.bits() != 0) return;
   lock.unlock();
   const auto file = open_file(path);
