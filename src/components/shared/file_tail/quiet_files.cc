@@ -52,8 +52,10 @@ void QuietFiles::restore(const std::string& text) {
   const MutexLock lock(mutex_);
   is_needed_ = true;
   int64_t size = 0;
-  for (uint64_t key = 0, bits = 0; lines >> key >> size >> bits && size >= 0;)
-    ends_.try_emplace(key, Print(size, bits), file_time_now());
+  for (uint64_t key = 0, bits = 0; lines >> key >> size >> bits && size >= 0;) {
+    End& end = ends_.try_emplace(key, Print(size, bits), file_time_now()).first->second;
+    if (bits != 0 && size < end.print.end()) end.print = Print(size, bits);  // A search came first.
+  }
 }
 
 }  // namespace alloy::file_tail

@@ -3,6 +3,7 @@
 // a kill at any point.
 #pragma once
 
+#include <chrono>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -90,7 +91,8 @@ class PathFollower {
   Turn& turn_;
   FileChain& files_;
   DiskFolder folder_;
-  const int64_t created_ns_ = file_time_now();
+  // The precise clock is used, so that no file that exists now has a later time.
+  const int64_t created_ns_ = std::chrono::system_clock::now().time_since_epoch() / 1ns;
   GrowthWatch growth_;
   EarlyCopies early_;
   std::optional<FoundFile> awaited_;  // This file may still be growing into a copy of the last.
