@@ -8,10 +8,10 @@ import threading
 from peers import free_port
 
 
-def owner_of(port, processes):
-    """Returns the process that has a TCP connection from this local port, or None."""
+def owner_of(port, to_port, processes):
+    """Returns the process that has a TCP connection between these ports, or None. Several may have the first."""
     rows = [row.split() for row in pathlib.Path("/proc/net/tcp").read_text().splitlines() if f":{port:04X} " in row]
-    sockets = {f"socket:[{row[9]}]" for row in rows if row[1].endswith(f":{port:04X}")}
+    sockets = {f"socket:[{row[9]}]" for row in rows if row[1].endswith(f":{port:04X}") and row[2].endswith(f":{to_port:04X}")}
     for process in processes:
         for link in pathlib.Path(f"/proc/{process.child.pid}/fd").iterdir() if process.alive() else ():
             with contextlib.suppress(OSError):
@@ -50,7 +50,7 @@ class Switchboard(contextlib.ExitStack):
         with contextlib.suppress(OSError), contextlib.ExitStack() as refusal:
             refusal.push(caller)
             # A caller that has hung up may be the node that is cut off.
-            if not (origin := owner_of(port, list(self.is_reachable))):
+            if not (origin := owner_of(port, caller.getsockname()[1], list(self.is_reachable))):
                 return
             callee = socket.create_connection(("127.0.0.1", node.port))
             refusal.pop_all()
