@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 #include <functional>
+#include <thread>
 
 #include "components/shared/file_tail/tail.h"
 #include "signals/labels.h"
@@ -70,6 +71,8 @@ struct TestFolder {
       std::ofstream(probe) << "x";
     } while (inspect(probe)->born_ns <= born);
     std::filesystem::remove(probe);
+    // Newer kernels give files times that are ahead of the clock with which they are compared.
+    while (file_time_now() <= born) std::this_thread::sleep_for(200us);
   }
   void rotate_by_copy() const {
     let_time_pass();
