@@ -57,23 +57,24 @@ Result<> EditedBatch::rewrite(ottl::Level level, const ottl::Telemetry::Visit& v
     TRY(walk(level, visit, ottl::Hollow::keep, used, &progress));
     freeable_bytes_ = std::exchange(progress.scratch_bytes, 0);
     if (!progress.has_more) return {};
-    TRY(free_scratch());
+    if (!try_to_free_scratch()) progress.scratch_bytes_max = SIZE_MAX;
   }
 }
 
-Result<> EditedBatch::free_scratch() {
+// Records that share a long text grow when they are encoded, and then freeing gains nothing.
+bool EditedBatch::try_to_free_scratch() {
   if (telemetry_.is_changed()) {
+    const size_t bytes_before = rewritten_ ? rewritten_->size() : batch_.encoded.size();
+    const size_t bytes_max = std::min(bytes_before + freeable_bytes_ / 2, budget_.bytes_left() / 2);
     const auto encoded = std::make_shared<std::string>();
-    encode_in_turn(telemetry_, *encoded, budget_.bytes_left());
-    // Only the last encoding stays, so result() charges for it.
-    if (encoded->size() > budget_.bytes_left()) budget_.add_written(encoded->size());
-    TRY(budget_.check());
+    encode_in_turn(telemetry_, *encoded, bytes_max);
+    if (encoded->size() > bytes_max) return false;
     rewritten_ = encoded;
   }
   scratch().reset();
   telemetry_ = {batch_.signal, rewritten_ ? *rewritten_ : batch_.encoded, scratch()};
   freed_bytes_ += freeable_bytes_;
-  return {};
+  return true;
 }
 
 Result<> EditedBatch::walk(ottl::Level level, const ottl::Telemetry::Visit& visit,

@@ -47,7 +47,7 @@ class EditedBatch {
   static std::unique_ptr<Room> take_room();
   Result<> walk(ottl::Level level, const ottl::Telemetry::Visit& visit, ottl::Hollow hollow,
                 const otlp::UsedFields* used, ottl::Progress* progress);
-  Result<> free_scratch();
+  bool try_to_free_scratch();
   void free_if_large();
 
   const otlp::Batch& batch_;
