@@ -4,6 +4,7 @@
 
 #include "base/formats/unicode.h"
 #include "base/text.h"
+#include "components/otelcol/receiver/filelog/cut_character.h"
 #include "components/otelcol/shared/operators/batch_encoding.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "components/shared/line_joiner.h"
@@ -28,24 +29,6 @@ Result<std::vector<std::pair<std::string, operators::Interpolation>>> compile_al
     compiled.emplace_back(key, std::move(value));
   }
   return compiled;
-}
-
-// A container's runtime cuts long lines also within a character. Its beginning is kept in `cut` for
-// the next part of that stream.
-void move_cut_character(std::string& line, const operators::Chain& chain,
-                        std::array<std::string, 2>& cut) {
-  const size_t stream = line.find(' ') + 1;
-  const size_t begin = stream + std::string_view("stdout P ").size();
-  if (line.size() <= begin) return;
-  std::string& kept = cut[line.compare(stream, 6, "stderr") == 0 ? 1 : 0];
-  const auto top_bits = [&](size_t at) { return static_cast<unsigned char>(line[at]) & 0xC0; };
-  if (top_bits(begin) == 0x80) line.insert(begin, kept);
-  kept.clear();
-  size_t last = line.size() - 1;
-  while (last + 3 > line.size() && top_bits(last) == 0x80) --last;
-  if (top_bits(last) != 0xC0 || is_utf8(line.substr(last)) || !chain.is_cut_line(line)) return;
-  kept = line.substr(last);
-  line.resize(last);
 }
 
 }  // namespace

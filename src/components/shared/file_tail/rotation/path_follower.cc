@@ -17,15 +17,6 @@ namespace {
 constexpr Duration growing_timeout = 1s;
 constexpr int64_t usual_header_bytes = 4096;
 
-// Tells whether the last file that was created before this time had lines to read, and was rotated
-// later. A late line hides the time of its rename, but the birth of the next log tells that too.
-// Older text may have been left out for its age, so it only counts if it `is_wanted`.
-bool was_log_at(int64_t time_ns, const FileInfo& rotated, const FileInfo& log, bool is_wanted) {
-  if (rotated.modified_ns >= time_ns && rotated.changed_ns > rotated.modified_ns) return true;
-  return log.is_birth_known && log.born_ns >= time_ns && rotated.changed_ns >= time_ns &&
-         (rotated.modified_ns >= time_ns || is_wanted);
-}
-
 }  // namespace
 
 bool PathFollower::start() {

@@ -57,6 +57,12 @@ int counted_up_to(int reached, std::vector<Counter> counters) {
 
 }  // namespace
 
+bool was_log_at(int64_t time_ns, const FileInfo& rotated, const FileInfo& log, bool is_wanted) {
+  if (rotated.modified_ns >= time_ns && shows_rename(rotated)) return true;
+  return log.is_birth_known && log.born_ns >= time_ns && rotated.changed_ns >= time_ns &&
+         (rotated.modified_ns >= time_ns || is_wanted);
+}
+
 bool is_beyond_count(const FoundFile& file, Folder& folder) {
   const auto own = unproven_counter(file, folder);
   return own && own->value > counted_up_to(0, folder.counters());

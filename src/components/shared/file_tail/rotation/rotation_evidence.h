@@ -11,6 +11,11 @@
 
 namespace alloy::file_tail {
 
+// Tells whether the last file that was created before this time had lines to read, and was rotated
+// later. A late line hides the time of its rename, but the birth of the next log tells that too.
+// Older text may have been left out for its age, so it only counts if it `is_wanted`.
+bool was_log_at(int64_t time_ns, const FileInfo& rotated, const FileInfo& log, bool is_wanted);
+
 // Applies is_clearly_rotated_name() to the names of the target.
 bool is_clearly_rotated(std::string_view name, const Folder& folder);
 // Applies has_form_of() to the names of the target.
