@@ -57,7 +57,7 @@ class WarningFinder {
     const FoundField found = find_field(schema, nullptr, name);
     if (!found) return;
     if (found.field->support == Support::ignored) {
-      // What has to be there can't say less than this.
+      // The user can't leave out a required attribute, so an empty one gets no warning.
       if (found.field->presence == Presence::required &&
           empty_choice_of(*attribute.value, scope_) == EmptyChoice::literal)
         return;

@@ -118,7 +118,7 @@ void Chain::flush(SteadyTime now, Batch& batch) {
   const SerialLock lock(mutex_);
   batch.bytes_max = batch.scratch.bytes() + Batch::operators_bytes_base;
   const size_t too_large = batch.too_large;
-  // What is left in one operator may belong to a group of the next.
+  // The flush stops at an operator with records left, since they may join a group of the next.
   for (Operator* each : in_order_)
     if (!batch.has_more) each->flush(now, batch);
   report_too_large(batch.too_large - too_large);

@@ -401,7 +401,7 @@ void Sharing::distribute(TaskGroup& sending) {
   waiting_ = round.staying.take();
   waiting_bytes_ = bytes_of(waiting_);
   if (!round.own_totals.empty()) aggregator_.take_records(round.own_totals);
-  // What has come by way of the former owner is older than what has come directly.
+  // The former owner passes samples on after newer ones have come, so this node sorts them.
   if (std::exchange(has_kept_samples_, round.keeps_samples))
     round.own_samples = with_series_in_order(round.own_samples);
   if (!round.own_samples.empty()) aggregator_.take_records(round.own_samples);
