@@ -93,8 +93,14 @@ void Diagnosis::judge(const Configuration& configuration, std::set<std::string>&
         return can_be_parsed(text->source);
       });
   std::map<std::string, List, std::less<>> found;
-  for (const syntax::Diagnostic& diagnostic : diagnostics)
-    found[diagnostic.range.file].push_back(diagnostic);
+  for (syntax::Diagnostic diagnostic : diagnostics) {
+    // A load may take far more than this check, so the configuration needn't be wrong.
+    if (budget.is_spent() && diagnostic.message.contains(budget.refusal())) {
+      diagnostic.severity = syntax::Severity::warning;
+      diagnostic.notes.emplace_back("The editor's check ends here; `alloy validate` goes further.");
+    }
+    found[diagnostic.range.file].push_back(std::move(diagnostic));
+  }
   for (const TextPointer& text : configuration.texts) {
     List own = std::move(found[text->source->name]);
     // Diagnostics without a position are shown in the first text.

@@ -493,7 +493,10 @@ class Commands(Story):
                 for name, text in (("a.alloy", configuration(expression)), ("a.test.alloy", file_of_tests(expression)),
                                    ("b.alloy", 'import.file "m" {\nfilename = %s\n}' % expression)):
                     with self.subTest(expression[:60], name=name):
-                        self.assertRegex(json.dumps(editor.diagnostics(self.folder / f"{i}{name}" / name, text)), LIMIT)
+                        found = editor.diagnostics(self.folder / f"{i}{name}" / name, text)
+                        self.assertRegex(json.dumps(found), LIMIT)
+                        for limit in (each for each in found if re.search(LIMIT, each["message"])):
+                            self.assertIn("`alloy validate` goes further", limit["message"])
             self.assertEqual(editor.diagnostics(self.folder / "c.alloy", "logging { }"), [])
             self.assertLess(peak_bytes(editor.server.pid) - resting_bytes, 300 * MIB)
 
