@@ -16,7 +16,21 @@ std::span<const GrokDefinition> grok_system_patterns() {
        "%{SYSLOGPROG}:"},
       {"SYSLOGBASE2", R"((?:%{SYSLOGTIMESTAMP:timestamp}|%{TIMESTAMP_ISO8601:timestamp}) )"
                       R"((?:%{SYSLOGFACILITY} )?%{SYSLOGHOST:host.name}(?:\s+%{SYSLOGPROG}:)?)"},
+      {"SYSLOGLINE", "%{SYSLOGBASE2} %{GREEDYDATA:message}"},
+      // These follow the header of RFC 5424, in which a dash stands for a missing field.
       {"SYSLOG5424PRINTASCII", "[!-~]+"},
+      {"SYSLOG5424PRI", "<%{NONNEGINT:log.syslog.priority:int}>"},
+      {"SYSLOG5424SD", R"(\[%{DATA}\]+)"},
+      {"_5424TIME", "-|%{TIMESTAMP_ISO8601:timestamp}"},
+      {"_5424HOST", "-|%{IPORHOST:host.name}"},
+      {"_5424APP", "-|%{SYSLOG5424PRINTASCII:process.command}"},
+      {"_5424PROCID", "-|%{POSINT:process.pid:int}"},
+      {"_5424MSGID", "-|%{SYSLOG5424PRINTASCII:event.code}"},
+      {"_5424DATA", "-|%{SYSLOG5424SD:system.syslog.structured_data}"},
+      {"SYSLOG5424BASE",
+       "%{SYSLOG5424PRI}%{NONNEGINT:system.syslog.version} +%{_5424TIME} +%{_5424HOST} "
+       "+%{_5424APP} +%{_5424PROCID} +%{_5424MSGID} +%{_5424DATA}?"},
+      {"SYSLOG5424LINE", "%{SYSLOG5424BASE} +%{GREEDYDATA:message}"},
       {"SYSLOGPAMSESSION",
        R"(%{SYSLOGBASE} %{WORD:system.auth.pam.module}\(%{DATA:system.auth.pam.origin}\): )"
        R"(session %{WORD:system.auth.pam.session_state} for user %{USERNAME:user.name})"

@@ -52,6 +52,18 @@ TEST_CASE("grok reads the lines of servers") {
         "http.response.status_code=#500; rails.request.duration.total=#3");
 }
 
+TEST_CASE("grok reads whole lines of syslog") {
+  CHECK(captured("%{SYSLOGLINE}", "Jul  3 04:05:06 web sshd[12]: Accepted key") ==
+        "timestamp=Jul  3 04:05:06; host.name=web; message=Accepted key");
+  CHECK(captured("%{SYSLOG5424LINE}",
+                 R"(<13>1 2025-07-03T04:05:06Z web shop 12 ID7 [a b="c"][d] Sold)") ==
+        "log.syslog.priority=#13; system.syslog.version=1; timestamp=2025-07-03T04:05:06Z; "
+        "host.name=web; process.command=shop; process.pid=#12; event.code=ID7; "
+        R"(system.syslog.structured_data=[a b="c"][d]; message=Sold)");
+  CHECK(captured("%{SYSLOG5424LINE}", "<13>1 - - - - - - Sold") ==
+        "log.syslog.priority=#13; system.syslog.version=1; message=Sold");
+}
+
 TEST_CASE("grok reads the lines of firewalls") {
   CHECK(captured("%{IPTABLES}",
                  "IN=eth0 OUT= MAC=02:00:00:00:00:01:02:00:00:00:00:02:08:00 SRC=192.0.2.1 "
