@@ -18,8 +18,10 @@
 namespace alloy::otelcol {
 namespace {
 
-Result<> offer_whole(auto& next, const otlp::Batch& batch) {
-  const Offer offer(terms_of_whole(batch));
+Result<> offer_whole(auto& next, const otlp::Batch& batch, otlp::Batch* spare = nullptr) {
+  Offer::Terms terms = terms_of_whole(batch);
+  terms.spare = spare;
+  const Offer offer(terms);
   return next.receive(batch);
 }
 
@@ -189,11 +191,12 @@ void Outputs::set(const OutputArguments& arguments) {
   if (stored_ != nullptr && arguments != OutputArguments()) stored_->note_new_destinations();
 }
 
-Result<> Outputs::receive(const otlp::Batch& batch) {
+Result<> Outputs::receive(const otlp::Batch& batch, otlp::Batch* spare) {
   if (is_withheld(batch, [&] { return destinations(batch.signal); })) return {};
   show(batch);
   const auto signal = static_cast<size_t>(batch.signal);
-  Result<> taken = offer_whole(fanouts_[signal], batch);
+  // Several outputs are branches, which make offers of their own, so none of them frees the batch.
+  Result<> taken = offer_whole(fanouts_[signal], batch, spare);
   if (!taken && taken.error().kind() == ErrorKind::invalid) {
     // With several outputs, each branch has seen to that.
     const std::vector<ConsumerPointer> next = next_of(batch.signal);

@@ -81,7 +81,8 @@ class Outputs {
   void set(const OutputArguments& arguments);
   void close() { set({}); }
   bool has(otlp::Signal signal) const { return fanout(signal).has_receivers(); }
-  Result<> receive(const otlp::Batch& batch);
+  // `spare` is the same batch if the next component may free its bytes (see Offer::Terms).
+  Result<> receive(const otlp::Batch& batch, otlp::Batch* spare = nullptr);
   // Shows a batch to the watchers that reaches the next components in another way.
   void show(const otlp::Batch& batch) const;
   // Returns what the next components use of the sender's identity at present.

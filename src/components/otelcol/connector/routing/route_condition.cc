@@ -126,7 +126,7 @@ Result<RouteCondition::Division> RouteCondition::divide_items(const otlp::Batch&
   EditedBatch picked(batch, evaluation.clock);
   TRY(picked.visit(group.level(), pick, ottl::Hollow::remove, group.used_fields()));
   if (!contains(matches, true)) return Division{.rest = batch};
-  TRY(const otlp::Batch matching, picked.result());
+  TRY(const otlp::Batch matching, std::move(picked).result());
   if (action == Action::copy && !has_statement_) return Division{matching, batch};
   if (!contains(matches, false))
     return Division{matching, action == Action::copy ? matching : otlp::Batch()};
@@ -137,7 +137,7 @@ Result<RouteCondition::Division> RouteCondition::divide_items(const otlp::Batch&
   };
   EditedBatch left(batch, evaluation.clock);
   TRY(left.visit(group.level(), leave, ottl::Hollow::remove, group.used_fields()));
-  TRY(const otlp::Batch rest, left.result());
+  TRY(const otlp::Batch rest, std::move(left).result());
   return Division{matching, rest};
 }
 

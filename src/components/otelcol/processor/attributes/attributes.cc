@@ -380,7 +380,7 @@ class AttributesProcessor final : public Processor<Arguments> {
         return ottl::Verdict::keep;
       };
       TRY(edited.visit(ottl::Level::resource, change, ottl::Hollow::keep, nullptr));
-      return pass(edited.result());
+      return pass(std::move(edited));
     }
     const ottl::Level level = batch.signal == otlp::Signal::traces    ? ottl::Level::span
                               : batch.signal == otlp::Signal::metrics ? ottl::Level::datapoint
@@ -401,7 +401,7 @@ class AttributesProcessor final : public Processor<Arguments> {
     const bool is_traces = batch.signal == otlp::Signal::traces;
     TRY(edited.visit(level, visit, ottl::Hollow::keep,
                      is_traces ? &program->used_of_spans : &program->used_of_logs));
-    return pass(edited.result());
+    return pass(std::move(edited));
   }
 
   Current<Program> program_;

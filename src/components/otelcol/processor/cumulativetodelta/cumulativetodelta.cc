@@ -213,7 +213,7 @@ class CumulativeToDelta final : public Processor<Arguments> {
         },
         ottl::Hollow::remove));
     tracked_.set(static_cast<double>(table_.size()));
-    return pass(edited.result());
+    return pass(std::move(edited));
   }
 
   void convert(const ottl::Context& context, const Metric& metric, const auto& data)

@@ -117,7 +117,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
         },
         ottl::Hollow::remove));
     tracked_.set(static_cast<double>(table_.size()));
-    return pass(edited.result());
+    return pass(std::move(edited));
   }
 
   void count_error(std::string_view error) {

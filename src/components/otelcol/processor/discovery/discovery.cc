@@ -89,7 +89,7 @@ class TargetLabels final : public Processor<Arguments> {
       }
       return ottl::Verdict::keep;
     }));
-    return pass(edited.result());
+    return pass(std::move(edited));
   }
 
   static std::string host_of_resource(const Settings& settings, const otlp::Attributes& attributes,

@@ -251,9 +251,8 @@ class Filter final : public StatementProcessor<Arguments> {
       return goes.value_or(false) ? Verdict::remove : Verdict::keep;
     };
     if (has_expressions) TRY(edited.visit(Level::metric, judge_metric, ottl::Hollow::remove));
-    TRY(const otlp::Batch rest, edited.result());
-    TRY(pass(rest));
-    filtered(batch.signal).add(static_cast<double>(batch.items - rest.items));
+    TRY(const size_t kept, pass_and_count(std::move(edited)));
+    filtered(batch.signal).add(static_cast<double>(batch.items - kept));
     return {};
   }
 

@@ -182,7 +182,7 @@ class GenAiNormalizer final : public Processor<Arguments> {
         context.scope_schema_url.set(conventions_url);
       return ottl::Verdict::keep;
     }));
-    return pass(edited.result());
+    return pass(std::move(edited));
   }
 
   Current<Rules> rules_;

@@ -98,7 +98,7 @@ class Interval final : public FlushingProcessor<Arguments> {
         },
         ottl::Hollow::remove));
     lock.unlock();
-    return pass(edited.result());
+    return pass(std::move(edited));
   }
 
   void flush(Flush) override {

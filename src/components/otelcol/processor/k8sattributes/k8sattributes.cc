@@ -183,7 +183,7 @@ class PodAttributes final : public Processor<Arguments> {
           .add(count);
       if (!association.has_pod) missed_.add(count);
     }
-    return pass(edited.result());
+    return pass(std::move(edited));
   }
 
   Gauge& known_;

@@ -104,7 +104,7 @@ class MetricStartTime final : public Processor<Arguments> {
     EditedBatch edited(watched, options().clock);
     Result<> result = add_starts(batch, edited);
     lock.unlock();
-    if (result) result = pass(edited.result());
+    if (result) result = pass(std::move(edited));
     lock.lock();
     return steps_.end(attempt, std::move(result), table_, options().clock.steady());
   }

@@ -319,11 +319,10 @@ class ProbabilisticSampler final : public Processor<Arguments> {
     };
     TRY(edited.visit(is_traces ? ottl::Level::span : ottl::Level::log, judge, ottl::Hollow::remove,
                      is_traces ? &sampler->used_of_spans() : &sampler->used_of_logs()));
-    TRY(const otlp::Batch kept, edited.result());
-    TRY(pass(kept));
-    const size_t dropped = batch.items - kept.items;
+    TRY(const size_t kept, pass_and_count(std::move(edited)));
+    const size_t dropped = batch.items - kept;
     Counts& counts = is_traces ? spans_ : records_;
-    counts.kept += kept.items;
+    counts.kept += kept;
     counts.dropped += dropped;
     for (const auto& [decision, items] : judged) {
       const auto& [policy, is_kept] = decision;

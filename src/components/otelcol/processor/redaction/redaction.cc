@@ -452,7 +452,7 @@ class Redaction final : public Processor<Arguments> {
       return ottl::Verdict::keep;
     }));
     TRY(added.check());
-    return pass(edited.result());
+    return pass(std::move(edited));
   }
 
   Current<Redactor> redactor_;

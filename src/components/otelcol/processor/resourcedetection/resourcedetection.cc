@@ -97,7 +97,7 @@ class ResourceDetection final : public Processor<Arguments> {
       }
       return ottl::Verdict::keep;
     }));
-    return pass(edited.result());
+    return pass(std::move(edited));
   }
 
   static AnyValue value_of(const Fact& fact, Scratch& scratch) {

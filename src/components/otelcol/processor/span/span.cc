@@ -190,7 +190,7 @@ class SpanProcessor final : public Processor<Arguments> {
       if (program->choice.chooses(context)) program->apply(context.span->edit(), context.scratch);
       return ottl::Verdict::keep;
     }));
-    return pass(edited.result());
+    return pass(std::move(edited));
   }
 
   Current<Program> program_;

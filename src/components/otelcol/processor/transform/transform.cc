@@ -147,7 +147,7 @@ class Transform final : public StatementProcessor<Arguments> {
     }
     EditedBatch edited(batch, options().clock);
     TRY(run_statements(parts, edited, tally));
-    return pass(edited.result());
+    return pass(std::move(edited));
   }
 
   static Result<> run_statements(std::span<const StatementProgram::Part> parts, EditedBatch& edited,

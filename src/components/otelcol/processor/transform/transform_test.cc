@@ -1,4 +1,5 @@
 #include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/offer.h"
 #include "components/otelcol/shared/testing/test_requests.h"
 #include "signals/otlp/request_budget.h"
 
@@ -154,7 +155,40 @@ TEST_CASE("what a rewrite leaves behind for each item doesn't add up") {
   REQUIRE(edited.rewrite(ottl::Level::log, waste, nullptr));
   CHECK(visits == 1000);
   CHECK(bytes_max < 20'000'000);
-  CHECK(edited.result().value().encoded == encoded);
+  CHECK(std::move(edited).result().value().encoded == encoded);
+}
+
+TEST_CASE("a row of processors frees each large copy that only the next one has needed") {
+  const auto setting = [](std::string_view key) {
+    return fmt::format("statements {{\nlog = [`set(log.attributes[\"{}\"], 1)`]\n}}\n", key);
+  };
+  const auto input_of = [](TestProcessor& processor) {
+    return processor.harness().exports<ConsumerExports>()->input;
+  };
+  TestProcessor left(otelcol_processor_transform, setting("left"));
+  TestProcessor right(otelcol_processor_transform, setting("right"));
+  TestProcessor first(otelcol_processor_transform, "");
+  first.harness().variables().set("left", encapsulate<Consumer>(input_of(left)));
+  first.harness().variables().set("right", encapsulate<Consumer>(input_of(right)));
+  const std::string text(2 << 20, 'x');
+  const auto is_freed = [&](const std::string& statements, std::string_view outputs) {
+    REQUIRE(
+        first.harness().update(fmt::format("{}output {{\nlogs = [{}]\n}}", statements, outputs)));
+    const auto memory = std::make_shared<std::string>(encode_log(text));
+    otlp::Batch batch{.signal = otlp::Signal::logs, .encoded = *memory, .items = 1};
+    batch.memory = memory;
+    const Offer offer({.spare = &batch});
+    REQUIRE(input_of(first)->receive(batch));
+    CHECK(left.passed().contains(text));
+    CHECK(right.passed().contains(text) == outputs.contains("right"));
+    CHECK(batch.encoded == *memory);
+    return memory->empty();
+  };
+  const std::string idle = "statements {\nlog = [`set(log.body, 1) where false`]\n}\n";
+  CHECK(is_freed(setting("first"), "left"));
+  CHECK(is_freed(setting("first"), "left, right"));
+  CHECK(is_freed(idle, "left"));
+  CHECK(!is_freed(idle, "left, right"));
 }
 
 TEST_CASE("a processor refuses a request of countless empty items before it decodes them") {

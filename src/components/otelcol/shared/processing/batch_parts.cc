@@ -72,7 +72,8 @@ Result<> pass_part(const DeliveryPointer& whole, PartName name,
 
 Offer::Terms terms_of_whole(const otlp::Batch& batch) {
   return {.batch_bytes = batch.encoded.size(),
-          .may_be_halved = batch.items > 1 && (!batch.delivery || batch.delivery->is_stored())};
+          .may_be_halved = batch.items > 1 && !batch.encoded.empty() &&
+                           (!batch.delivery || batch.delivery->is_stored())};
 }
 
 Result<> halve_if_too_large(Result<> taken, Receiver<otlp::Batch>& next, const otlp::Batch& batch) {

@@ -80,10 +80,6 @@ bool EditedBatch::try_to_free_scratch() {
 Result<> EditedBatch::walk(ottl::Level level, const ottl::Telemetry::Visit& visit,
                            ottl::Hollow hollow, const otlp::UsedFields* used,
                            ottl::Progress* progress) {
-  // A cut through a metric would change what statements make of its points together.
-  if (batch_.signal != otlp::Signal::metrics &&
-      Offer::terms().batch_bytes == batch_.encoded.size() && Offer::should_be_halved())
-    return std::unexpected(Error::too_large("the batch is too large for so many processors"));
   ottl::Context context{.scratch = scratch(), .clock = clock_, .client = batch_.client.get()};
   // Decoded items are several times as large as encoded ones, and what a statement replaces stays
   // in the scratch memory, so it may take more than the result.
@@ -124,7 +120,7 @@ void EditedBatch::free_if_large() {
   rewritten_.reset();
 }
 
-Result<otlp::Batch> EditedBatch::result() {
+Result<otlp::Batch> EditedBatch::result() && {
   if (!telemetry_.is_changed() && !rewritten_) {
     free_if_large();
     return batch_;
@@ -143,6 +139,21 @@ Result<otlp::Batch> EditedBatch::result() {
   changed.memory = changed_;
   changed.items = otlp::count_items(batch_.signal, encoded);
   return changed;
+}
+
+Result<size_t> EditedBatch::pass_to(const Next& next) && {
+  TRY(otlp::Batch made, std::move(*this).result());
+  otlp::Batch* const spare = Offer::terms().spare == &batch_ ? Offer::terms().spare : nullptr;
+  if (!changed_) {
+    TRY(next(batch_, spare));
+    return made.items;
+  }
+  if (spare != nullptr && spare->encoded.size() > reused_batch_bytes_max) {
+    spare->encoded = {};
+    std::string().swap(*spare->memory);
+  }
+  TRY(next(made, &made));
+  return made.items;
 }
 
 }  // namespace alloy::otelcol

@@ -1,6 +1,7 @@
 // A batch whose telemetry a component looks into and changes item by item.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -29,9 +30,13 @@ class EditedBatch {
   // has left in the scratch memory is freed on the way, since that can be many times the batch.
   Result<> rewrite(ottl::Level level, const ottl::Telemetry::Visit& visit,
                    const otlp::UsedFields* used);
-  // The batch as it is now; it lives as long as this. It ends the work: no pointer into the
-  // telemetry or the scratch memory stays valid. Fails if it has grown beyond the budget.
-  Result<otlp::Batch> result();
+  // Returns the batch as it is now, and frees the decoded telemetry and the scratch memory. Fails
+  // if the batch has grown beyond the budget.
+  Result<otlp::Batch> result() &&;
+  // Calls `next` with the result, and returns its number of items. The borrowed batch may be left
+  // without bytes (see Offer::Terms::spare).
+  using Next = std::function<Result<>(const otlp::Batch& batch, otlp::Batch* spare)>;
+  Result<size_t> pass_to(const Next& next) &&;
   // For what a component makes of the batch besides.
   otlp::RequestBudget& budget() { return budget_; }
   Scratch& scratch() { return room_->scratch; }

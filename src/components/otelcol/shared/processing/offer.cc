@@ -31,15 +31,6 @@ size_t Offer::bytes_without_turn() {
   return limit / MemoryTurn::limit_fraction + terms().batch_bytes * otlp::RequestBudget::growth_max;
 }
 
-bool Offer::should_be_halved() {
-  const uint64_t limit = limit_of_process.load(std::memory_order_relaxed);
-  if (limit == 0 || !terms().may_be_halved || terms().batch_bytes <= limit / 128) return false;
-  uint64_t held_bytes = 0;
-  for (const Offer* each = innermost_offer; each != nullptr; each = each->outer_)
-    held_bytes += each->terms_.batch_bytes;
-  return held_bytes > limit / 4;
-}
-
 void Offer::wait_for_turn() {
   if (innermost_offer == nullptr || std::exchange(innermost_offer->has_waited_, true)) return;
   innermost_offer->turn_.emplace(MemoryTurn::exclusive);

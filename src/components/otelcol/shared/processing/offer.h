@@ -11,6 +11,7 @@
 #include <string>
 
 #include "base/memory/memory_turn.h"
+#include "signals/otlp/batch.h"
 
 namespace alloy::otelcol {
 
@@ -21,6 +22,9 @@ class Offer {
     size_t batch_bytes = 0;
     bool is_half = false;        // The component has been offered the whole batch before.
     bool may_be_halved = false;  // If the batch is too large, it comes again in halves.
+    // This points to the batch if nobody else needs its bytes. A processor then frees them once it
+    // has made its own batch, so that a row of processors doesn't hold a copy for each.
+    otlp::Batch* spare = nullptr;
   };
   explicit Offer(Terms terms);
   ~Offer();
@@ -34,9 +38,6 @@ class Offer {
   static void set_memory_limit(uint64_t bytes);
   // Returns the memory that the work on the batch may take before it has to wait_for_turn().
   static size_t bytes_without_turn();
-  // Each component in a row keeps its copy of a batch until the last one is done. This tells
-  // whether they have so much that a large batch should go on in halves, which it can.
-  static bool should_be_halved();
   // The turn lasts until the offer ends, so it also covers the work of the next components.
   static void wait_for_turn();
 

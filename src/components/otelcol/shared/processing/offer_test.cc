@@ -43,22 +43,6 @@ TEST_CASE("work goes on without a turn if the thread that has the turn waits for
   CHECK(has_gone_on);
 }
 
-TEST_CASE("a large batch goes on in halves once a row of components holds much of the limit") {
-  const Offer::Terms large{.batch_bytes = 20 << 20, .may_be_halved = true};
-  const Offer first(large);
-  Offer::set_memory_limit(128 << 20);
-  CHECK(!Offer::should_be_halved());
-  const Offer second(large);
-  CHECK(Offer::should_be_halved());
-  const Offer of_client({.batch_bytes = large.batch_bytes});
-  CHECK(!Offer::should_be_halved());
-  const Offer small({.batch_bytes = 1 << 20, .may_be_halved = true});
-  CHECK(!Offer::should_be_halved());
-  Offer::set_memory_limit(0);
-  const Offer without_limit(large);
-  CHECK(!Offer::should_be_halved());
-}
-
 TEST_CASE("only work under a memory limit takes turns, and the next components share the turn") {
   const Offer offer({.batch_bytes = 1000});
   CHECK(Offer::bytes_without_turn() == SIZE_MAX);

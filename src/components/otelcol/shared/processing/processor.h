@@ -17,6 +17,7 @@
 
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/processing/data_error.h"
+#include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/item_counts.h"
 #include "components/shared/outgoing/storage/line_rules.h"
 #include "signals/otlp/batch_cost.h"
@@ -69,10 +70,16 @@ class Processor : public ExportedReceiver<otlp::Batch> {
  protected:
   const Options& options() const { return options_; }
   // Hands a batch on. One that is kept or changed keeps the delivery of what it came from.
-  Result<> pass(const otlp::Batch& batch);
-  // The same for one that may have been too large to make.
-  Result<> pass(const Result<otlp::Batch>& made) {
-    return made ? pass(*made) : std::unexpected(made.error());
+  Result<> pass(const otlp::Batch& batch) { return pass(batch, nullptr); }
+  // Hands on the result of an edit, and returns its number of items. Afterwards, the batch that was
+  // edited may have no bytes any more.
+  Result<size_t> pass_and_count(EditedBatch&& edited) {
+    return std::move(edited).pass_to(
+        [this](const otlp::Batch& made, otlp::Batch* spare) { return pass(made, spare); });
+  }
+  Result<> pass(EditedBatch&& edited) {
+    TRY(pass_and_count(std::move(edited)));
+    return {};
   }
   // Returns the sender of a batch as far as the next components care (otlp::encode_client()). The
   // data of different senders must not be joined.
@@ -96,6 +103,7 @@ class Processor : public ExportedReceiver<otlp::Batch> {
     return outside;
   }
   Result<> check_and_take(const otlp::Batch& batch);
+  Result<> pass(const otlp::Batch& batch, otlp::Batch* spare);
 
   const Options options_;
   Outputs outputs_;
@@ -126,11 +134,11 @@ Result<> Processor<ArgumentsType>::check_and_take(const otlp::Batch& batch) {
 }
 
 template <class ArgumentsType>
-Result<> Processor<ArgumentsType>::pass(const otlp::Batch& batch) {
+Result<> Processor<ArgumentsType>::pass(const otlp::Batch& batch, otlp::Batch* spare) {
   counts_.add_outgoing(batch);
   const auto before = outside().time;
   const auto start = SteadyClock::now();
-  auto received = outputs_.receive(batch);
+  auto received = outputs_.receive(batch, spare);
   outside() = {.time = before + (SteadyClock::now() - start), .has_failed = !received};
   return received;
 }
