@@ -1,9 +1,13 @@
 #include "components/otelcol/processor/transform/flattened_logs.h"
 
+#include <map>
 #include <utility>
+#include <vector>
 
-#include "components/otelcol/shared/processing/regroup.h"
+#include "base/protobuf.h"
+#include "components/otelcol/shared/processing/offer.h"
 #include "signals/otlp/batch_cost.h"
+#include "signals/otlp/digest.h"
 
 namespace alloy::otelcol::transform {
 namespace {
@@ -28,62 +32,88 @@ void append_flattened(const ottl::Context& record, Scratch& scratch, std::string
   root.append_to(out);
 }
 
-// Gathers the edited pieces of one request.
-class FlattenedLogs {
+// Joins the edited records by their resources and scopes. Each record may have got a resource of
+// its own, so all is kept in its encoding, which is several times smaller than the decoded form.
+class JoinedLogs {
  public:
-  FlattenedLogs(const otlp::Batch& logs, Clock& clock) : logs_(logs), clock_(clock) {}
+  // The budget is that of the request, because the copies must not enlarge it.
+  explicit JoinedLogs(size_t request_bytes) : budget_(request_bytes) {}
 
-  Result<> add(std::string_view piece, const std::function<Result<>(EditedBatch&)>& edit) {
-    const otlp::Batch batch = batch_of(piece);
-    EditedBatch records(batch, clock_);
-    TRY(edit(records));
-    TRY(const std::string edited, joined(records));
-    encoded_ += edited;
-    // Joining only after a doubling keeps the work linear.
-    return encoded_.size() > 2 * joined_bytes_ + piece_bytes ? join() : Result<>();
+  Result<> add(const ottl::Context& record) {
+    otlp::Digest key = otlp::Digest()
+                           .add(record.resource->read().attributes)
+                           .add(record.resource_schema_url.read());
+    const auto [resource, is_new] = resources_.try_emplace(key, order_.size());
+    if (is_new) order_.push_back({begin(*record.resource, record.resource_schema_url.read())});
+    const otlp::Scope& scope = record.scope->read();
+    key.add(scope.name)
+        .add(scope.version)
+        .add(scope.attributes)
+        .add(record.scope_schema_url.read());
+    std::vector<Group>& scopes = order_[resource->second].scopes;
+    const auto [place, is_new_scope] = scopes_.try_emplace(key, scopes.size());
+    if (is_new_scope) scopes.push_back(begin(*record.scope, record.scope_schema_url.read()));
+    append(scopes[place->second].fields, members_field, *record.log);
+    if (bytes_ > Offer::bytes_without_turn()) Offer::wait_for_turn();
+    return budget_.check();
   }
 
-  Result<std::string> finish() {
-    TRY(join());
-    return std::move(encoded_);
+  std::string finish() && {
+    std::string all;
+    all.reserve(bytes_);
+    for (Resource& each : order_) {
+      Resource resource = std::move(each);  // Its memory is freed at the end of this round.
+      for (Group& scope : resource.scopes)
+        std::move(scope).append_to(resource.group.fields, members_field);
+      std::move(resource.group).append_to(all, head_field);
+    }
+    return all;
   }
 
  private:
-  otlp::Batch batch_of(std::string_view encoded) const {
-    otlp::Batch batch = logs_;
-    batch.memory = nullptr;
-    batch.encoded = encoded;
-    batch.items = otlp::count_items(batch.signal, encoded);
-    return batch;
+  // ResourceLogs and ScopeLogs number their fields alike.
+  static constexpr uint32_t head_field = 1;
+  static constexpr uint32_t members_field = 2;
+  static constexpr uint32_t schema_field = 3;
+  static constexpr size_t framing_bytes_max = 6;  // A tag and a length.
+
+  struct Group {
+    std::string fields;
+    std::string schema_url;
+
+    void append_to(std::string& out, uint32_t field) && {
+      if (!schema_url.empty()) protobuf::append_bytes_field(fields, schema_field, schema_url);
+      protobuf::append_bytes_field(out, field, fields);
+    }
+  };
+  struct Resource {
+    Group group;
+    std::vector<Group> scopes = {};
+  };
+
+  Group begin(const auto& head, std::string_view schema_url) {
+    Group group{.fields = {}, .schema_url = std::string(schema_url)};
+    append(group.fields, head_field, head);
+    count(schema_url.size() + 2 * framing_bytes_max);
+    return group;
+  }
+  void append(std::string& fields, uint32_t field, const auto& message) {
+    encoded_.clear();
+    message.append_to(encoded_, budget_.bytes_left());
+    protobuf::append_bytes_field(fields, field, encoded_);
+    count(encoded_.size() + framing_bytes_max);
+  }
+  void count(size_t bytes) {
+    bytes_ += bytes;
+    budget_.add_written(bytes);
   }
 
-  Result<> join() {
-    const std::string all = std::move(encoded_);
-    const otlp::Batch batch = batch_of(all);
-    EditedBatch records(batch, clock_);
-    TRY(encoded_, joined(records));
-    joined_bytes_ = encoded_.size();
-    return {};
-  }
-
-  // The budget is that of the request, because the copies must not enlarge it.
-  Result<std::string> joined(EditedBatch& records) const {
-    otlp::RequestBudget budget(logs_.encoded.size());
-    Regrouped<LogRecord> groups(records.scratch(), budget, Schemas::apart);
-    const size_t scratch_max = budget.bytes_left();
-    TRY(records.visit(ottl::Level::log, [&](ottl::Context& record) -> Result<ottl::Verdict> {
-      if (record.scratch.bytes() > scratch_max) budget.add_written(record.scratch.bytes());
-      if (!budget.is_exceeded())
-        groups.scope_for(record).edit().items.push_back(record.scratch, *record.log);
-      return ottl::Verdict::keep;
-    }));
-    return groups.encoded();
-  }
-
-  const otlp::Batch& logs_;
-  Clock& clock_;
+  otlp::RequestBudget budget_;
+  size_t bytes_ = 0;
   std::string encoded_;
-  size_t joined_bytes_ = 0;
+  std::vector<Resource> order_;
+  std::map<otlp::Digest, size_t> resources_;  // The index in `order_`.
+  std::map<otlp::Digest, size_t> scopes_;     // The index in their resource.
 };
 
 }  // namespace
@@ -93,7 +123,18 @@ Result<std::string> edit_flattened(const otlp::Batch& logs, Clock& clock,
   otlp::RequestBudget budget(logs.encoded.size());
   budget.add_bytes(otlp::repeated_bytes(logs) / copied_bytes_per_byte);
   TRY(budget.check());
-  FlattenedLogs result(logs, clock);
+  JoinedLogs joined(logs.encoded.size());
+  const auto edit_piece = [&](std::string_view encoded) -> Result<> {
+    otlp::Batch batch = logs;
+    batch.encoded = encoded;
+    batch.items = otlp::count_items(batch.signal, encoded);
+    EditedBatch copies(batch, clock);
+    TRY(edit(copies));
+    return copies.visit(ottl::Level::log, [&](ottl::Context& record) -> Result<ottl::Verdict> {
+      TRY(joined.add(record));
+      return ottl::Verdict::keep;
+    });
+  };
   EditedBatch records(logs, clock);
   Scratch scratch;
   std::string piece;
@@ -103,12 +144,12 @@ Result<std::string> edit_flattened(const otlp::Batch& logs, Clock& clock,
     if (!added) return ottl::Verdict::keep;
     scratch.reset();
     append_flattened(record, scratch, piece);
-    if (piece.size() >= piece_bytes) added = result.add(std::exchange(piece, {}), edit);
+    if (piece.size() >= piece_bytes) added = edit_piece(std::exchange(piece, {}));
     return ottl::Verdict::keep;
   }));
   TRY(added);
-  TRY(result.add(piece, edit));
-  return result.finish();
+  TRY(edit_piece(piece));
+  return std::move(joined).finish();
 }
 
 }  // namespace alloy::otelcol::transform

@@ -9,7 +9,7 @@
 namespace alloy::otelcol::transform {
 
 // The copies may be far larger than the batch, so `edit` gets them in pieces. Returns the encoded
-// result, in which resources and scopes are joined as by Regrouped, whatever their schemas are.
+// result, in which equal resources and scopes with the same schema are joined again.
 Result<std::string> edit_flattened(const otlp::Batch& logs, Clock& clock,
                                    const std::function<Result<>(EditedBatch&)>& edit);
 

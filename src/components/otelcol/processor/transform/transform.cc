@@ -139,10 +139,10 @@ class Transform final : public StatementProcessor<Arguments> {
     ottl::Tally tally(options().logger);
     if (batch.signal == Signal::logs && program->flattens_logs) {
       const auto edit = [&](EditedBatch& records) { return run_statements(parts, records, tally); };
-      TRY(const std::string joined, edit_flattened(batch, options().clock, edit));
+      TRY(std::string joined, edit_flattened(batch, options().clock, edit));
       otlp::Batch changed = batch;
-      changed.memory = nullptr;
-      changed.encoded = joined;
+      changed.memory = std::make_shared<std::string>(std::move(joined));
+      changed.encoded = *changed.memory;
       return pass(changed);
     }
     EditedBatch edited(batch, options().clock);

@@ -12,16 +12,12 @@
 
 namespace alloy::otelcol {
 
-// Tells whether resources or scopes that only differ in their schema URL stay apart.
-enum class Schemas : unsigned char { merged, apart };
-
 template <class Item>
 class Regrouped {
  public:
   // Each copy of a resource is charged to the budget. Once that is exceeded, encoded() fails.
-  Regrouped(Scratch& scratch, otlp::RequestBudget& budget, Schemas schemas = Schemas::merged)
+  Regrouped(Scratch& scratch, otlp::RequestBudget& budget)
       : scratch_(scratch),
-        schemas_(schemas),
         budget_(budget),
         bytes_max_(budget.bytes_left()),
         root_(otlp::Lazy<otlp::Telemetry<Item>>::create(scratch)) {}
@@ -47,7 +43,6 @@ class Regrouped {
     for (const otlp::KeyValue& pair : added)
       attributes.set(scratch_, pair.key, pair.value.deep_copy(scratch_));
     otlp::Digest key = otlp::Digest().add(attributes);
-    if (schemas_ == Schemas::apart) key.add(context.resource_schema_url.read());
     const auto [found, is_new] = resources_.try_emplace(key);
     if (is_new) {
       found->second = otlp::Lazy<otlp::ResourceItems<Item>>::create(scratch_);
@@ -59,8 +54,7 @@ class Regrouped {
       items.scopes.reserve(scratch_, 1);
       root_.edit().resources.push_back(scratch_, found->second);
     }
-    otlp::Digest scope_key = key.add(scope.name).add(scope.version).add(scope.attributes);
-    if (schemas_ == Schemas::apart) scope_key.add(context.scope_schema_url.read());
+    const otlp::Digest scope_key = key.add(scope.name).add(scope.version).add(scope.attributes);
     const auto [scope_found, is_new_scope] = scopes_.try_emplace(scope_key);
     if (is_new_scope) {
       scope_found->second = otlp::Lazy<otlp::ScopeItems<Item>>::create(scratch_);
@@ -121,7 +115,6 @@ class Regrouped {
   using MetricPlace = std::tuple<const void*, otlp::MetricType, std::string_view>;
 
   Scratch& scratch_;
-  const Schemas schemas_;
   otlp::RequestBudget& budget_;
   const size_t bytes_max_;
   otlp::Lazy<otlp::Telemetry<Item>> root_;
