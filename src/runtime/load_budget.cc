@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "base/clock.h"
 #include "base/linux/heap.h"
 #include "base/memory/memory_limit.h"
@@ -42,15 +44,28 @@ LoadBudget::Change LoadBudget::join_change() {
 LoadBudget::Share LoadBudget::share_for_block(uint64_t input_bytes, StopToken stop) const {
   // An input of this size is allowed 16 MiB.
   constexpr uint64_t own_input_bytes = 512 << 10;
+  constexpr uint64_t own_steps = 2000;
+  constexpr uint64_t steps_per_input_byte = 8;
+  constexpr uint64_t shared_steps_max = 1'000'000'000;
   const EvaluationLimits limits;
-  Share share{.budget = std::make_shared<EvaluationBudget>(limits, std::move(stop)),
-              .input_bytes = input_bytes};
+  auto budget = std::make_unique<EvaluationBudget>(limits, std::move(stop));
   const MutexLock lock(mutex_);
-  share.budget->allow_for_input((growth_.is_too_large ? 0 : own_input_bytes) + input_bytes);
-  share.bytes_of_others =
+  budget->allow_for_input((growth_.is_too_large ? 0 : own_input_bytes) + input_bytes);
+  const uint64_t bytes_of_others =
       growth_.is_too_large ? limits.bytes : std::min(kept_bytes_.value_or(0), limits.bytes);
-  share.budget->take_bytes(share.bytes_of_others);
-  return share;
+  budget->take_bytes(bytes_of_others);
+  if (*growth_.steps > shared_steps_max) {
+    budget->refuse(fmt::format("the evaluation takes more than {} steps for all blocks together",
+                               shared_steps_max));
+  }
+  const uint64_t free_steps = budget->steps() + own_steps + (input_bytes * steps_per_input_byte);
+  const auto count_and_delete = [steps = growth_.steps, free_steps](EvaluationBudget* used) {
+    *steps += used->steps() - std::min(used->steps(), free_steps);
+    delete used;
+  };
+  return {.budget = {budget.release(), count_and_delete},
+          .bytes_of_others = bytes_of_others,
+          .input_bytes = input_bytes};
 }
 
 void LoadBudget::keep(const Share& share) {

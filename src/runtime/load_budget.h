@@ -1,8 +1,10 @@
 // The budgets for evaluating blocks. All blocks of a load, also those of its modules, share one
-// limit of memory. Each block also has its own allowance, so that many small blocks are no problem.
-// The allowances shrink once their total use exceeds the shared limit.
+// limit of memory and one of steps. Each block also has its own allowance, so that many small
+// blocks are no problem. The allowances of memory shrink once their total use exceeds the shared
+// limit.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -41,6 +43,8 @@ class LoadBudget {
     uint64_t made_bytes = 0;
     std::optional<uint64_t> heap_before;
     bool is_too_large = false;
+    // Each budget adds its steps when it is deleted, so blocks that fail count too.
+    std::shared_ptr<std::atomic<uint64_t>> steps = std::make_shared<std::atomic<uint64_t>>(0);
   };
 
   mutable Mutex mutex_;

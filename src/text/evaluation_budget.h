@@ -60,6 +60,10 @@ class EvaluationBudget {
     return take_steps(0);
   }
 
+  // Spends the budget, and returns false.
+  bool refuse(std::string reason);
+
+  uint64_t steps() const { return steps_; }
   uint64_t bytes() const { return bytes_; }
   uint64_t bytes_left() const { return allowed_.bytes - bytes_; }
   // Returns the charged bytes that allow_for_input() hasn't paid for.
@@ -77,7 +81,6 @@ class EvaluationBudget {
  private:
   static constexpr uint64_t steps_between_looks = 4096;
 
-  bool refuse(std::string reason);
   bool refuse_steps();
   bool refuse_bytes();
 
