@@ -1,6 +1,7 @@
 #include "components/otelcol/exporter/prometheus_endpoint/point_reader.h"
 
 #include "components/otelcol/exporter/prometheus_endpoint/point_values.h"
+#include "signals/otlp/batch_cost.h"
 
 namespace alloy::otelcol::exporter_prometheus_endpoint {
 namespace {
@@ -8,6 +9,8 @@ namespace {
 using exporter_prometheus::MetricKind;
 // A name that can't be served is an empty key.
 using LabelMap = std::map<std::string, std::string>;
+
+constexpr size_t piece_bytes_max = 1 << 20;
 
 bool is_service_attribute(std::string_view key) {
   return key == "service.name" || key == "service.namespace" || key == "service.instance.id";
@@ -32,8 +35,9 @@ LabelMap identity_of(const otlp::Attributes& resource) {
 
 class PointReader {
  public:
-  PointReader(const Labelling& labelling, otlp::RequestBudget budget)
-      : labelling_(labelling), budget_(budget) {
+  PointReader(const Labelling& labelling, otlp::RequestBudget budget,
+              const std::function<void(ReadMetric)>& keep)
+      : labelling_(labelling), budget_(budget), keep_(keep) {
     for (const auto& [name, value] : labelling.const_labels)
       constant_[labelling.naming.label_name(name)] = value;
     read_.target_info = {
@@ -48,14 +52,14 @@ class PointReader {
     of_resource_ = constant_;
     if (labelling_.has_resource_labels)
       of_resource_.merge(labels_of(attributes, labelling_.excludes_service_attributes));
-    const size_t before = read_.metrics.size();
+    const size_t before = pieces_;
     for (const auto& scope : resource.scopes) {
       if (scope.read().items.empty() || !charge(identity)) continue;
       of_scope_ = identity;
       if (labelling_.has_scope_labels) add_scope_labels(scope.read());
       for (const auto& metric : scope.read().items) add_metric(metric.read());
     }
-    if (read_.metrics.size() > before) add_target_info(identity, attributes);
+    if (pieces_ > before) add_target_info(identity, attributes);
   }
 
   Result<ReadRequest> finish() {
@@ -133,8 +137,16 @@ class PointReader {
     for (const auto& point : data.points) {
       if (!charge(of_resource_) || !charge(of_scope_)) return;
       if (made.name.empty() || !add_point(point.read(), made)) ++read_.invalid;
+      if (piece_bytes_ > piece_bytes_max + made.name.size() + made.help.size()) end_piece(made);
     }
-    if (!made.points.empty()) read_.metrics.push_back(std::move(made));
+    end_piece(made);
+  }
+
+  void end_piece(ReadMetric& metric) {
+    if (metric.points.empty()) return;
+    keep_({metric.name, metric.help, metric.type, std::exchange(metric.points, {})});
+    piece_bytes_ = 0;
+    ++pieces_;
   }
 
   template <class Point>
@@ -155,11 +167,15 @@ class PointReader {
     values->time_ns = point.time_unix_nano;
     metric.points.push_back({pack(labels), *std::move(values), is_gone});
     budget_.add_bytes(sizeof(ReadMetric::Point));
+    piece_bytes_ += sizeof(ReadMetric::Point) + metric.points.back().labels.size();
     return true;
   }
 
   const Labelling& labelling_;
   otlp::RequestBudget budget_;
+  const std::function<void(ReadMetric)>& keep_;
+  size_t piece_bytes_ = 0;
+  size_t pieces_ = 0;
   LabelMap constant_;
   LabelMap of_resource_;  // These include the constant labels.
   LabelMap of_scope_;     // These include `job` and `instance`.
@@ -168,11 +184,17 @@ class PointReader {
 
 }  // namespace
 
-Result<ReadRequest> read_points(std::string_view encoded, const Labelling& labelling,
-                                otlp::RequestBudget budget) {
+Result<ReadRequest> read_points(const otlp::Batch& batch, const Labelling& labelling,
+                                otlp::RequestBudget budget,
+                                const std::function<void(ReadMetric)>& keep) {
+  // Most requests that are too much can be told before any work.
+  if (otlp::RequestBudget estimate = budget;
+      labelling.has_resource_labels && !estimate.add_bytes(otlp::repeated_bytes(batch))) {
+    TRY(estimate.check());
+  }
   Scratch scratch;
-  const otlp::Lazy<otlp::Telemetry<otlp::Metric>> metrics(encoded, scratch);
-  PointReader reader(labelling, budget);
+  const otlp::Lazy<otlp::Telemetry<otlp::Metric>> metrics(batch.encoded, scratch);
+  PointReader reader(labelling, budget, keep);
   for (const auto& resource : metrics.read().resources) reader.add_resource(resource.read());
   return reader.finish();
 }

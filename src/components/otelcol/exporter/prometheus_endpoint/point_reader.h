@@ -1,6 +1,7 @@
 // Turns the data points of a request into the points that a Collector would serve for them.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -9,6 +10,7 @@
 #include "base/error.h"
 #include "components/otelcol/exporter/prometheus_endpoint/served_names.h"
 #include "components/otelcol/exporter/prometheus_endpoint/served_point.h"
+#include "signals/otlp/batch.h"
 #include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol::exporter_prometheus_endpoint {
@@ -37,15 +39,16 @@ struct ReadMetric {
 };
 
 struct ReadRequest {
-  std::vector<ReadMetric> metrics;
   ReadMetric target_info;
   // These count the data points that are left out.
   size_t deltas = 0;
   size_t invalid = 0;
 };
 
-// Fails if the resources, which each point repeats, make the result too large.
-Result<ReadRequest> read_points(std::string_view encoded, const Labelling& labelling,
-                                otlp::RequestBudget budget);
+// Each point repeats the labels of its resource and scope, so `keep` gets a metric in pieces. Fails
+// if that is too much work; the pieces before it may then come again, which changes no series.
+Result<ReadRequest> read_points(const otlp::Batch& batch, const Labelling& labelling,
+                                otlp::RequestBudget budget,
+                                const std::function<void(ReadMetric)>& keep);
 
 }  // namespace alloy::otelcol::exporter_prometheus_endpoint

@@ -128,10 +128,10 @@ class Input final : public ExportedReceiver<otlp::Batch> {
     if (batch.signal != otlp::Signal::metrics)
       return data_error(batch, "telemetry type is not supported");
     TRY(otlp::check_cost(batch));
-    TRY(ReadRequest read, read_points(batch.encoded, *labelling_.get(),
-                                      limits_.budget_to_convert(batch.encoded.size())));
     ServedSeries::Dropped points;
-    for (ReadMetric& metric : read.metrics) served_.add(std::move(metric), points);
+    const auto serve = [&](ReadMetric piece) { served_.add(std::move(piece), points); };
+    TRY(ReadRequest read, read_points(batch, *labelling_.get(),
+                                      limits_.budget_to_convert(batch.encoded.size()), serve));
     ServedSeries::Dropped descriptions;  // They are no points of the batch.
     served_.add(std::move(read.target_info), descriptions);
     const size_t dropped =

@@ -3,6 +3,7 @@
 #include "components/otelcol/shared/testing/test_large_resource.h"
 #include "components/otelcol/shared/testing/test_processor.h"
 #include "components/otelcol/shared/testing/test_receiver.h"
+#include "components/otelcol/shared/testing/test_requests.h"
 #include "wire/protobuf_histogram.h"
 
 namespace alloy {
@@ -229,6 +230,24 @@ TEST_CASE("otelcol.exporter.prometheus_endpoint makes labels of the resource, an
   update("exclude_service_attributes = true");
   f.send(gauge("a", R"("asInt":"1")"), resource);
   CHECK(f.samples() == "a{job=\"s\",k=\"v\"} 1\n");
+}
+
+TEST_CASE("otelcol.exporter.prometheus_endpoint copies a resource for a few points at a time") {
+  using namespace exporter_prometheus_endpoint;
+  Labelling labelling;
+  labelling.has_resource_labels = true;
+  std::vector<size_t> pieces;
+  const auto read = [&](size_t points) {
+    pieces.clear();
+    const std::string encoded = items_of_large_resource(otlp::Signal::metrics, 100'000, points);
+    return read_points({.signal = otlp::Signal::metrics, .encoded = encoded, .items = points},
+                       labelling, otlp::RequestBudget(encoded.size()),
+                       [&](ReadMetric piece) { pieces.push_back(piece.points.size()); });
+  };
+  CHECK(read(25));
+  CHECK(pieces == std::vector<size_t>{11, 11, 3});
+  CHECK(!read(2000));
+  CHECK(pieces.empty());
 }
 
 TEST_CASE("otelcol.exporter.prometheus_endpoint replaces a histogram as a whole") {
