@@ -8,6 +8,10 @@
 
 namespace alloy::otlp {
 
+// Copies that are made and passed on in pieces take little memory, so this many of their bytes
+// count as one in the budget of a request.
+inline constexpr size_t copied_bytes_per_byte = 4;
+
 // Returns the size of the resources and scopes if each item had its own copy of them.
 size_t repeated_bytes(const Batch& batch);
 

@@ -105,7 +105,8 @@ class Input final : public ExportedReceiver<otlp::Batch>,
     }
     // Each line has the resource, so this is known before the first one is made.
     otlp::RequestBudget budget = limits_.budget_to_convert(batch.encoded.size());
-    if (budget.add_items(batch.items)) budget.add_bytes(otlp::repeated_bytes(batch));
+    if (budget.add_items(batch.items))
+      budget.add_bytes(otlp::repeated_bytes(batch) / otlp::copied_bytes_per_byte);
     if (auto fits = budget.check(); !fits) {
       return count_rejection(metrics_, batch.signal, batch.items, std::move(fits).error());
     }

@@ -125,7 +125,7 @@ TEST_CASE("a request whose lines would be too much is refused before the first o
   exporter.harness().variables().set("next", encapsulate<LogsReceiver>(next));
   exporter.start("forward_to = [next]");
   const auto sent = send_encoded(exporter.harness(), otlp::Signal::logs,
-                                 items_of_large_resource(otlp::Signal::logs, 150'000, 3000));
+                                 items_of_large_resource(otlp::Signal::logs, 200'000, 3000));
   REQUIRE(!sent);
   CHECK(sent.error().kind() == ErrorKind::invalid);
   CHECK(exporter.harness().metric("otelcol_processor_rejected_items_total") == 3000);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include "signals/otlp/batch_cost.h"
 #include "signals/otlp/byte_writer.h"
 #include "signals/otlp/first_field.h"
 #include "signals/otlp/request_budget.h"
@@ -109,7 +110,8 @@ void append(std::span<const PlacedSpan> spans, std::string& encoded) {
 
 Result<> TraceSplitter::check() const {
   otlp::RequestBudget budget(batch_bytes_);
-  for_each_copy(sorted_, [&](size_t bytes) { budget.add_repeated(bytes); });
+  for_each_copy(sorted_,
+                [&](size_t bytes) { budget.add_repeated(bytes / otlp::copied_bytes_per_byte); });
   return budget.check();
 }
 

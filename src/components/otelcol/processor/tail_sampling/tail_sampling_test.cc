@@ -230,11 +230,18 @@ TEST_CASE("otelcol.processor.tail_sampling keeps the spans of tenants apart with
 TEST_CASE("otelcol.processor.tail_sampling refuses to copy a large resource for many traces") {
   TestProcessor sampling(otelcol_processor_tail_sampling, keeps_all);
   const auto sent = send_encoded(sampling.harness(), otlp::Signal::traces,
-                                 items_of_large_resource(otlp::Signal::traces, 150'000, 3000));
+                                 items_of_large_resource(otlp::Signal::traces, 200'000, 3000));
   REQUIRE(!sent);
   CHECK(sent.error().kind() == ErrorKind::invalid);
   CHECK(sampling.harness().metric("otelcol_processor_rejected_items_total") == 3000);
   CHECK(sampling.harness().metric("otelcol_processor_tail_sampling_spans_waiting") == 0);
+}
+
+TEST_CASE("otelcol.processor.tail_sampling takes a full batch of traces with a Java class path") {
+  TestProcessor sampling(otelcol_processor_tail_sampling, keeps_all);
+  CHECK(send_encoded(sampling.harness(), otlp::Signal::traces,
+                     items_of_large_resource(otlp::Signal::traces, 21'000, 8192)));
+  CHECK(sampling.harness().metric("otelcol_processor_tail_sampling_spans_waiting") == 8192);
 }
 
 TEST_CASE("otelcol.processor.tail_sampling copies a large resource for a few traces at a time") {

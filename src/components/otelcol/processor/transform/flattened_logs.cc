@@ -15,8 +15,6 @@ namespace {
 using otlp::LogRecord;
 
 constexpr size_t piece_bytes = 256 << 10;
-// Copies only take time, so this many of their bytes count as one in the request's budget.
-constexpr size_t copied_bytes_per_byte = 4;
 
 void append_flattened(const ottl::Context& record, Scratch& scratch, std::string& out) {
   const auto scope = otlp::Lazy<otlp::ScopeItems<LogRecord>>::create(scratch);
@@ -121,7 +119,7 @@ class JoinedLogs {
 Result<std::string> edit_flattened(const otlp::Batch& logs, Clock& clock,
                                    const std::function<Result<>(EditedBatch&)>& edit) {
   otlp::RequestBudget budget(logs.encoded.size());
-  budget.add_bytes(otlp::repeated_bytes(logs) / copied_bytes_per_byte);
+  budget.add_bytes(otlp::repeated_bytes(logs) / otlp::copied_bytes_per_byte);
   TRY(budget.check());
   JoinedLogs joined(logs.encoded.size());
   const auto edit_piece = [&](std::string_view encoded) -> Result<> {
