@@ -11,11 +11,21 @@ enum class HiddenParameters : unsigned char { credentials, all };
 
 constexpr std::string_view hidden_part = "xxxxx";
 
-void append_authority(std::string& out, std::string_view authority) {
-  const size_t separator = authority.rfind('@');
+// A URL that is the value of a parameter may be escaped.
+struct Signs {
+  std::string_view colon = ":";
+  std::string_view at = "@";
+  std::string_view slash = "/";
+  std::string_view question_mark = "?";
+  std::string_view after_scheme = "://";
+};
+constexpr Signs escaped_signs = {"%3A", "%40", "%2F", "%3F", "%3A%2F%2F"};
+
+void append_authority(std::string& out, std::string_view authority, const Signs& signs = {}) {
+  const size_t separator = authority.rfind(signs.at);
   const bool has_user = separator != std::string_view::npos && separator > 0;
-  const size_t colon = authority.substr(0, separator).find(':');
-  const size_t begin = colon == std::string_view::npos ? 0 : colon + 1;
+  const size_t colon = authority.substr(0, separator).find(signs.colon);
+  const size_t begin = colon == std::string_view::npos ? 0 : colon + signs.colon.size();
   // Error messages of HTTP clients already have "***" in place of the password.
   if (!has_user || authority.substr(begin, separator - begin) == "***") {
     out += authority;
@@ -26,11 +36,14 @@ void append_authority(std::string& out, std::string_view authority) {
 
 // A value may be a URL itself, such as the target of a probe.
 void append_parameter(std::string& out, std::string_view parameter) {
-  const size_t mark = parameter.find("://");
-  const size_t begin = mark == std::string_view::npos ? parameter.size() : mark + 3;
-  const size_t end = std::min(parameter.size(), parameter.find_first_of("/?", begin));
+  const Signs signs = parameter.contains(Signs().after_scheme) ? Signs() : escaped_signs;
+  const size_t mark = parameter.find(signs.after_scheme);
+  const size_t begin =
+      mark == std::string_view::npos ? parameter.size() : mark + signs.after_scheme.size();
+  const size_t end = std::min({parameter.size(), parameter.find(signs.slash, begin),
+                               parameter.find(signs.question_mark, begin)});
   out += parameter.substr(0, begin);
-  append_authority(out, parameter.substr(begin, end - begin));
+  append_authority(out, parameter.substr(begin, end - begin), signs);
   out += parameter.substr(end);
 }
 

@@ -35,6 +35,8 @@ TEST_CASE("keys in the query of a URL are hidden") {
         R"("http://h?a=1\u0026token=xxxxx")");
   CHECK(hide_url_credentials("http://h/probe?target=http://a:b@c/") ==
         "http://h/probe?target=http://a:xxxxx@c/");
+  CHECK(hide_url_credentials("http://h/probe?target=http%3A%2F%2Fa%3Ab%40c%2Fd%40e") ==
+        "http://h/probe?target=http%3A%2F%2Fa%3Axxxxx%40c%2Fd%40e");
   CHECK(hide_url_secrets("http://u:***@h/p?k=v&empty=&flag x=1") ==
         "http://u:***@h/p?k=xxxxx&empty=&flag x=1");
 }
