@@ -248,6 +248,15 @@ void clear_newlines(AuthArguments& auth) {
   if (auth.filter && auth.filter->paths) std::ranges::for_each(*auth.filter->paths, clear);
 }
 
+// A file leaves a newline at the end of a path, and a variable that isn't set two slashes in a row.
+// With either, the path would guard nothing.
+void clean_guarded_path(std::string& path) {
+  path = std::string(trim(path));
+  const auto repeated =
+      std::ranges::unique(path, [](char a, char b) { return a == '/' && b == '/'; });
+  path.erase(repeated.begin(), repeated.end());
+}
+
 std::optional<HttpAuth> auth_of(const HttpArguments& arguments) {
   if (!arguments.auth || !arguments.auth->basic) return std::nullopt;
   const BasicArguments& basic = *arguments.auth->basic;
@@ -259,9 +268,7 @@ std::optional<HttpAuth> auth_of(const HttpArguments& arguments) {
     auth.authenticate_matching_paths = filter->authenticate_matching_paths;
     // Every path begins with the empty text, which is what a variable gives that isn't set.
     if (!auth.authenticate_matching_paths) std::erase(auth.paths, "");
-    // A path from a file ends in a newline, with which it would guard nothing.
-    if (auth.authenticate_matching_paths)
-      for (std::string& path : auth.paths) path = std::string(trim(path));
+    if (auth.authenticate_matching_paths) std::ranges::for_each(auth.paths, clean_guarded_path);
   }
   return auth;
 }

@@ -155,6 +155,10 @@ class Auth(Story):
     def test_a_path_from_a_file_is_covered_despite_its_newline(self):
         self.assertEqual(self.statuses('filter { paths = ["/metrics\\n"] }'), {"/-/ready": 200, "/metrics": 401, "/-/healthy": 200})
 
+    def test_a_path_is_covered_although_a_part_of_it_turns_out_empty(self):
+        self.assertEqual(self.statuses('filter { paths = ["/" + sys.env("NOT_SET_ANYWHERE") + "/metrics"] }'),
+                         {"/-/ready": 200, "/metrics": 401, "/-/healthy": 200})
+
     def test_only_the_paths_that_are_named(self):
         self.assertEqual(self.statuses('filter {\n paths = ["/metrics", "/-/h"]\n }'),
                          {"/-/ready": 200, "/metrics": 401, "/-/healthy": 401})
