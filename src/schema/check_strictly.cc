@@ -86,7 +86,9 @@ bool StrictChecker::is_known(const syntax::Expression& expression) const {
 }
 
 bool StrictChecker::has_error_in(syntax::Span span) const {
-  if (!budget_.pass_time(found_.size())) return true;
+  // Far fewer are shown, and searching all of them for each expression would take quadratic time.
+  constexpr size_t searched_max = 2000;
+  if (found_.size() > searched_max || !budget_.pass_time(found_.size())) return true;
   return std::ranges::any_of(found_, [&](const syntax::Diagnostic& known) {
     const uint32_t place = known.range.start.offset;
     return known.severity == syntax::Severity::error && known.range.file == file_ &&

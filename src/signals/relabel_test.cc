@@ -224,4 +224,8 @@ TEST_CASE("a cache relabels a series once, however often its samples come") {
   }
 }
 
+TEST_CASE("a rule takes a pattern whose program is larger than RE2's usual limit") {
+  CHECK(RegularExpression::create(R"(\pL{1,500})"));
+}
+
 }  // namespace alloy

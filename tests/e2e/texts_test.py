@@ -429,6 +429,13 @@ class Commands(Story):
                     self.assertEqual(status, 2 if arguments[0] == "test" else 1)
                     self.assertRegex(output, LIMIT)
 
+    def test_countless_mistakes_or_open_references_take_linear_time(self):
+        # With quadratic time, each would take far longer than a command may here.
+        (self.folder / "a.alloy").write_text("locals { a = [" + 'env("a"),' * 500_000 + "] }")
+        self.assertEqual(self.command("validate", "--strict", "a.alloy")[0], 1)
+        (self.folder / "a.yaml").write_text('a: "' + "${" * 1_000_000 + '}"')
+        self.assertEqual(self.command("otel", "validate", "--config=a.yaml")[0], 1)
+
     def test_a_translation_pays_for_its_patterns(self):
         jobs = {"scrape_configs": [{"job_name": "a", "relabel_configs": [{"action": "labeldrop", "regex": r"\pL{1000}" * 30_000}]}]}
         collector = {"receivers": {"prometheus": {"config": jobs}}, "exporters": {"nop": {}},

@@ -90,8 +90,10 @@ size_t end_of_literal(std::string_view text, size_t begin) {
 }  // namespace
 
 size_t closing_brace(std::string_view text, size_t begin) {
+  // Without a limit, each of many opening braces would be followed to the end of the text.
+  constexpr int depth_max = 100;
   int depth = 1;
-  for (size_t at = begin; at < text.size(); ++at) {
+  for (size_t at = begin; at < text.size() && depth <= depth_max; ++at) {
     if (text[at] == '{') ++depth;
     if (text[at] == '}' && --depth == 0) return at;
   }

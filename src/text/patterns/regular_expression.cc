@@ -116,7 +116,12 @@ Result<RegularExpression> RegularExpression::create(std::string_view source) {
   if (result.expression_ != nullptr) return result;
   std::vector<std::string> names;
   TRY(const std::string adapted, as_re2(source, names));
-  TRY(auto expression, compile_pattern("^(?s:" + adapted + ")$"));
+  const std::string anchored = "^(?s:" + adapted + ")$";
+  TRY(auto expression, compile_pattern(anchored));
+  // RE2 fills what a program leaves of the room with its cache, so only large ones get more room.
+  if (expression->error_code() == re2::RE2::ErrorPatternTooLarge) {
+    TRY(expression, compile_pattern(anchored, 8 * pattern_bytes_usual));
+  }
   if (!expression->ok()) {
     return fail(regexp_error(*expression), ErrorKind::invalid);
   }
