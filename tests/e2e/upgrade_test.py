@@ -13,12 +13,12 @@ from peers import Story, eventually, free_port, http
 from stored_data import BLOCK, FILE_LINES, SAMPLES, stored_alloy
 
 STORED = pathlib.Path(__file__).parent / "stored"
-FILES_ON_DISK = pathlib.Path(__file__).parents[2] / "docs/storage.md"
+FILES_ON_DISK = pathlib.Path(__file__).parents[2] / "docs/reference/files.md"
 
 
 def undescribed_files(storage):
     """Returns the files below a storage folder that the tables of the manual don't have."""
-    cells = re.findall(r"^\| (`.*?) \|", FILES_ON_DISK.read_text().split("## Every file")[1], re.M)
+    cells = re.findall(r"^\| (`.*?) \|", FILES_ON_DISK.read_text(), re.M)
     paths = [path for cell in cells for path in re.findall(r"`([^`]+)`", cell)]
     # A row of a folder doesn't describe the files of a queue in it, which have their own rows.
     paths = [path + "*" if path.endswith("/") else path for path in paths
