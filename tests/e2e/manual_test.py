@@ -71,6 +71,21 @@ class Manual(Story):
         named = set(re.findall(r"\]\(\.\./examples/(\w+)\.alloy\)", (TOP / "docs/recipes.md").read_text()))
         self.assertEqual(named, {path.stem.removesuffix("_test") for path in (TOP / "examples").glob("*.alloy")})
 
+    def test_the_readme_leads_to_every_guide_and_page_of_the_reference(self):
+        linked = set(re.findall(r"\]\((docs/[\w/-]+\.md)", (TOP / "README.md").read_text()))
+        pages = {page.relative_to(TOP).as_posix()
+                 for folder in ("docs", "docs/reference") for page in (TOP / folder).glob("*.md")}
+        self.assertEqual(sorted(pages - linked), [])
+
+    def test_no_page_names_a_commit(self):
+        # An abbreviated hash is a word of its own, with both digits and letters.
+        commit = r"(?<![^\s`(])(?=[a-f]*\d)(?=\d*[a-f])[0-9a-f]{7,12}(?![^\s`),.])"
+        for page in [*TOP.glob("*.md"), *(TOP / "docs").rglob("*.md")]:
+            if page.name == "templates.md":  # It shows what hash functions return.
+                continue
+            with self.subTest(page.name):
+                self.assertEqual(re.findall(commit, text_of(page)), [])
+
     def validate(self, path, *flags):
         command = [ALLOY, "validate", "--stability.level=experimental",
                    "--feature.community-components.enabled", *flags, path]
