@@ -46,8 +46,8 @@ export function Refused() {
         </button>
       </header>
       <p class="muted">
-        These requests are kept, and <a href="manual/backlogs">can be sent again</a> once the cause
-        is gone.
+        These requests are kept, and <a href="manual/storage#refused-requests">can be sent again</a>{' '}
+        once the cause is gone.
       </p>
       <Table<Group>
         caption="What backends have refused"
