@@ -1,5 +1,6 @@
 """Tests that what is known about a file stays with the file, whichever component reads it and whatever it is called."""
 import collections
+import ctypes
 import itertools
 import subprocess
 import time
@@ -257,6 +258,24 @@ class KnownFiles(Story):
             self.write(name)
         self.alloy.start()
         self.check()
+
+    def test_the_ends_of_quiet_logs_that_an_earlier_version_has_stored_count(self):
+        hashes = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
+        hashes.restype = ctypes.c_uint64
+
+        def hash_of(text):
+            return hashes(text.encode(), ctypes.c_size_t(len(text)))
+
+        self.shell("echo old | tee a.log > b.log")
+        self.write("a.log")
+        self.write("b.log")
+        for component, name in ("loki.source.file.a", "a.log"), ("otelcol.receiver.filelog.f", "b.log"):
+            stored = self.folder / "storage" / component / "quiet_files"
+            stored.parent.mkdir(parents=True)
+            stored.write_text(f"{hash_of(str(self.logs / name))} 4 {hash_of('old' + chr(10)) & ~0x7ff | 4}\n")
+        self.start(self.source("a", "a.log", "tail_from_end = true") + self.filelog("b.log").replace("beginning", "end"))
+        self.stop()
+        self.assertEqual(list(self.folder.glob("storage/*/quiet_files")), [])
 
     def test_a_log_that_is_compressed_under_its_own_name_is_read_to_its_end(self):
         self.write()

@@ -1,38 +1,66 @@
-// Knows where the files end that a search leaves out for their age. Such a file only becomes a
-// target after it has got new lines, which `tail_from_end` must not skip.
+// Keeps the read marks of the logs that a search leaves out for their age. Such a log has no reader
+// yet, and a local.file_match can't know who it will be. So the marks wait here, without labels,
+// and the log's first target resumes from them as from those of an earlier run.
 #pragma once
 
-#include <map>
+#include <functional>
+#include <memory>
 #include <string>
+#include <unordered_map>
 
 #include "base/mutex.h"
+#include "components/shared/file_tail/rotation/read_marks.h"
 #include "components/shared/file_tail/rotation/rotated_files.h"
 
 namespace alloy::file_tail {
 
-// The class is thread-safe.
+// The class is thread-safe, and its methods block.
 class QuietFiles {
  public:
-  // The call blocks.
-  void note(const std::string& path, int64_t size);
-  // Returns how much of the file was there when it was last noted, if that was after `since_ns`.
-  // The call blocks.
-  std::optional<int64_t> old_bytes(const FoundFile& file, int64_t since_ns) const;
+  // The marks are stored in `folder`. `common` may be null; it gets the marks too, so that other
+  // components find them, and must outlive this object.
+  explicit QuietFiles(std::string folder, QuietFiles* common = nullptr)
+      : folder_(std::move(folder)), common_(common) {}
 
-  // A source with `tail_from_end` stores this text, and restores it before it begins any file.
-  std::string text() const;
-  void restore(const std::string& text);
+  // Marks the first `size` bytes of the log, and its rotated files, as old text.
+  void note(const std::string& path, int64_t size);
+
+  // Tells whether a target may go on from the mark.
+  using Filter = std::function<bool(ReadMark mark)>;
+  // Copies the log's marks to its target, unless no search has left it out since the first start
+  // of the target's component. Returns whether there are copies; see ReadMarks::copy().
+  bool hand_on(const PositionKey& key, ReadMarks& heir, const Filter& is_wanted);
+  // Returns the marks that may describe the file: those of its inode, and those of the logs that
+  // its name may have been rotated from.
+  std::vector<ReadMark> find(const FoundFile& file, ReadMarks& heir);
+
+  // Reads the file `quiet_files`, in which earlier versions kept the ends of such logs by path.
+  void import(const std::string& folder);
+  // Forgets the logs that searches have stopped leaving out. Call it regularly.
+  void tidy();
 
  private:
-  struct End {
-    Print print;
-    int64_t seen_ns = 0;
+  struct Seen {
+    int64_t at_ns = 0;
+    int64_t size = -1;  // The file is only looked at again when it has another size.
   };
 
-  mutable Mutex mutex_;
-  std::map<uint64_t, End> ends_ GUARDED_BY(mutex_);  // The key is ReadMarks::key_of() the path.
-  int64_t swept_ns_ GUARDED_BY(mutex_) = 0;
-  bool is_needed_ GUARDED_BY(mutex_) = false;  // No file is opened before restore().
+  ReadMarks* open() REQUIRES(mutex_);
+  std::vector<ReadMark> marks_of(uint64_t path_key, ReadMarks& heir) REQUIRES(mutex_);
+  bool enter(const std::string& path, int64_t size);
+  void enter_imported(const std::string& path);
+
+  const std::string folder_;
+  QuietFiles* const common_;
+  Mutex mutex_;
+  std::unique_ptr<ReadMarks> marks_ GUARDED_BY(mutex_);
+  bool is_looked_for_ GUARDED_BY(mutex_) = false;
+  // The keys of these two maps are ReadMarks::key_of() the paths.
+  std::unordered_map<uint64_t, Seen> seen_ GUARDED_BY(mutex_);
+  std::unordered_map<uint64_t, Print> imported_ GUARDED_BY(mutex_);
+  std::vector<std::string> imported_files_ GUARDED_BY(mutex_);
+  std::shared_ptr<Directories> directories_ GUARDED_BY(mutex_) = std::make_shared<Directories>();
+  int64_t swept_ns_ GUARDED_BY(mutex_) = file_time_now();
 };
 
 }  // namespace alloy::file_tail

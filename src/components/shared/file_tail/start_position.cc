@@ -6,6 +6,8 @@
 #include <unistd.h>
 
 #include "components/shared/file_tail/rotation/archives.h"
+#include "components/shared/file_tail/rotation/rotation_detector.h"
+#include "components/shared/file_tail/rotation/takeover.h"
 
 namespace alloy::file_tail {
 namespace {
@@ -52,13 +54,10 @@ std::optional<int64_t> unpacked_offset(Turn& turn, const FoundFile& file, int64_
   return ends_line ? number : behind_lines.value_or(number);
 }
 
-// Returns how much of the file was written before the program first saw it.
-int64_t old_bytes(Turn& turn, const FoundFile& file) {
-  const FileTable* table = turn.environment.table;
-  if (table == nullptr) return file.info.size;
-  // The times of searches come from a clock that may lag behind that of the first start.
-  const int64_t since_ns = turn.marks().new_since_ns() - file_time_grain_ns;
-  return table->quiet_files().old_bytes(file, since_ns).value_or(file.info.size);
+// Tells whether a target leaves out the old text of a quiet log that is still under its path.
+bool skips_old_text(const Turn& turn, ReadMark quiet) {
+  if (turn.settings->skips_first_quiet) return quiet.born_ns() <= turn.marks().first_run_ns();
+  return turn.settings->tail_from_end && quiet.born_ns() <= turn.marks().new_since_ns();
 }
 
 }  // namespace
@@ -87,6 +86,40 @@ bool may_have_unread_archive(std::span<const ReadMark> marks) {
              text.print().end() <= archive.offset();
     });
   });
+}
+
+bool take_quiet_marks(Turn& turn, const FoundFile* at_path) {
+  const int64_t position = published_position(turn.environment.positions, turn.key);
+  if (turn.environment.quiet == nullptr || turn.is_compressed() || stored_position(turn) > 0 ||
+      position < ReadMark::unpublished)
+    return false;
+  const auto is_wanted = [&](ReadMark quiet) {
+    // What has been read of a rotated file is up to the target of its log; see take_over().
+    if (at_path != nullptr && is_same_file(*at_path, quiet.identity()))
+      return (quiet.head().empty() || skips_old_text(turn, quiet)) &&
+             !may_be_past_of_a_target(turn);
+    return !is_past_of_a_target(turn);
+  };
+  if (!turn.environment.quiet->hand_on(turn.key, turn.marks(), is_wanted)) return false;
+  for (ReadMark mark : turn.marks().find(turn.key)) {
+    mark.set_published(position);
+    mark.set_publishing(position);
+    if (turn.settings->read.piece_bytes > 0 && !mark.is_finished())
+      mark.set_offset(mark.print().end());
+  }
+  return true;
+}
+
+std::vector<ReadMark> find_quiet_marks(const Turn& turn, const FoundFile& found) {
+  if (turn.environment.quiet == nullptr || stored_position(turn) > 0) return {};
+  std::vector<ReadMark> marks = turn.environment.quiet->find(found, turn.marks());
+  std::erase_if(marks, [&](ReadMark quiet) {
+    if (skips_old_text(turn, quiet)) return false;
+    // A copy only passes the age limit for its new time. An old file shows that there is no limit.
+    return !is_other_file(found.info, quiet.identity()) ||
+           found.info.modified_ns < std::max(quiet.modified_ns(), quiet.begun_ns());
+  });
+  return marks;
 }
 
 std::optional<StartPosition> find_start_position(Turn& turn, const FoundFile& found) {
@@ -121,11 +154,8 @@ std::optional<StartPosition> find_start_position(Turn& turn, const FoundFile& fo
     return bytes ? std::optional(StartPosition{.offset = *bytes}) : std::nullopt;
   }
   offset = std::min(offset, file.size);
-  if (offset == 0 && !is_young && settings.quiet_at_first)
-    if (const auto old = settings.quiet_at_first->old_bytes(found, 0))
-      return StartPosition{.skipped_bytes = *old, .is_new = is_new && *old == 0};
   return StartPosition{.offset = offset,
-                       .skipped_bytes = offset == 0 && is_from_end ? old_bytes(turn, found) : 0,
+                       .skipped_bytes = offset == 0 && is_from_end ? file.size : 0,
                        .is_new = is_new};
 }
 

@@ -13,6 +13,12 @@ int64_t published_position(const PositionsFile& positions, const PositionKey& ke
 // Returns the position of the target, also one of the older format; 0 if there is none.
 int64_t stored_position(const Turn& turn);
 
+// Gives a target without marks those that its log has got while it was left out for its age, and
+// returns whether there are any. `at_path` may be null. The call blocks.
+bool take_quiet_marks(Turn& turn, const FoundFile* at_path);
+// Returns the marks of such logs whose old text the target leaves out if the file has it.
+std::vector<ReadMark> find_quiet_marks(const Turn& turn, const FoundFile& found);
+
 // Says where to begin the first file of a target that has no marks.
 struct StartPosition {
   int64_t offset = 0;

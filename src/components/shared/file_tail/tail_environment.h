@@ -38,8 +38,8 @@ struct TailSettings {
   std::function<bool(const std::string& path)> is_compressed_target = {};
   // These are the patterns of `excluded` that targets bring, by the labels of these targets.
   std::multimap<std::string, Glob> excluded_by_labels = {};
-  // These files were too old to be begun at their ends when the others were. It may be null.
-  std::shared_ptr<const QuietFiles> quiet_at_first = nullptr;
+  // A log that was too old at the first start begins with its new lines, whenever it gets them.
+  bool skips_first_quiet = false;
 
   // Tells whether the targets with the labels of the key exclude its path.
   bool leaves_out(const PositionKey& key) const {
@@ -71,6 +71,7 @@ struct TailEnvironment {
   std::string data_folder = "/tmp";
   std::function<bool()> is_stopped = [] { return false; };
   const FileTable* table = nullptr;
+  QuietFiles* quiet = nullptr;
   // Gives up a removed target whose destination has been replaced.
   std::function<void(Tail&)> leave_rest = [](Tail&) {};
   std::shared_ptr<UnpackingTurns> unpacking = std::make_shared<UnpackingTurns>();

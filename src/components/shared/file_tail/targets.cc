@@ -61,6 +61,7 @@ TailEnvironment TailedTargets::make_environment() {
           .data_folder = options_.data_folder,
           .is_stopped = [this] { return is_stopped_.load(); },
           .table = options_.table,
+          .quiet = options_.quiet,
           .leave_rest = [this](Tail& tail) { leave_rest(tail); }};
 }
 
@@ -98,7 +99,8 @@ SeriesRef TailedTargets::series_of(const PositionKey& key, const LabelSet& label
 
 bool TailedTargets::reconcile(const FileSearch& search) {
   const HangingMounts hanging = mounts_.look();
-  if (search.settings.tail_from_end && !search.would_find) restore_quiet_files();
+  if (previous_ == nullptr && options_.quiet != nullptr)
+    options_.quiet->import(options_.data_folder);
   std::optional<Labels> found = find_wanted(search, hanging);
   const bool is_first = previous_ == nullptr;
   const bool is_same_search = std::exchange(previous_, &search) == &search;
@@ -182,8 +184,11 @@ void TailedTargets::leave_out_quiet(Labels& wanted, Duration age_max,
     if (hanging.concern(key.path)) return false;
     const auto file = inspect(key.path);
     if (!file || Duration(file_time_now() - file->modified_ns) <= age_max) return false;
-    if (options_.table != nullptr) options_.table->quiet_files().note(key.path, file->size);
-    if (!find_target(key)) return !has_unread_rest(key);
+    if (!find_target(key)) {
+      if (has_unread_rest(key)) return false;
+      if (options_.quiet != nullptr) options_.quiet->note(key.path, file->size);
+      return true;
+    }
     const MutexLock lock(mutex_);
     const auto tail = tails_.find(key);
     return tail == tails_.end() ||
@@ -454,7 +459,7 @@ void TailedTargets::save_positions() {
   for (const auto& tail : tails) tail->publish_begin();
   forget_departed();
   save_route();
-  save_quiet_files();
+  if (options_.quiet != nullptr) options_.quiet->tidy();
   marks.note_running();
   if (const auto kept = marks.keep_file(); !kept)
     options_.logger.error("error keeping the read marks", {{"error", kept.error()}});

@@ -81,6 +81,7 @@ struct TargetsOptions {
   MountWatch::System mounts = MountWatch::real_system();
   FileTable* table = nullptr;  // It is null where the component runs without a program.
   CrashWatch crashes = {};
+  QuietFiles* quiet = table != nullptr ? &table->quiet_files() : nullptr;
 };
 
 class TailedTargets {
@@ -144,8 +145,6 @@ class TailedTargets {
   void note_followed(std::span<const PositionKey> former, const HangingMounts& hanging);
   bool save_file(const std::string& name, const std::string& text) const;
   void save_route();
-  void restore_quiet_files();
-  void save_quiet_files();
   static outgoing::ReaderRoute::Cause cause_of_removal(const std::string& path);
   bool has_lost_rule() const;
   void leave_rest(Tail& tail);
@@ -246,7 +245,6 @@ class TailedTargets {
   std::string saved_route_ GUARDED_BY(mutex_);
   std::optional<std::string> saved_rules_ GUARDED_BY(mutex_);
   bool keeps_route_ GUARDED_BY(mutex_) = true;
-  std::optional<size_t> quiet_hash_ GUARDED_BY(mutex_);  // It stands for the saved QuietFiles.
 };
 
 }  // namespace alloy::file_tail

@@ -211,28 +211,12 @@ void TailedTargets::count_earlier_runs(const std::string& path) {
   losses_.vanished += run;
 }
 
-void TailedTargets::restore_quiet_files() {
-  const MutexLock lock(mutex_);
-  if (quiet_hash_ || options_.table == nullptr) return;
-  const std::string text = read_file(options_.data_folder + "/quiet_files").value_or("");
-  options_.table->quiet_files().restore(text);
-  quiet_hash_ = std::hash<std::string>()(text);
-}
-
 bool TailedTargets::save_file(const std::string& name, const std::string& text) const {
   const auto saved = replace_private_file(options_.data_folder + "/" + name, text);
   if (!saved)
     options_.logger.error("error writing a file beside the positions",
                           {{"file", name}, {"error", saved.error()}});
   return saved.has_value();
-}
-
-void TailedTargets::save_quiet_files() {
-  const MutexLock lock(mutex_);
-  if (!quiet_hash_) return;
-  const std::string text = options_.table->quiet_files().text();
-  const size_t hash = std::hash<std::string>()(text);
-  if (hash != quiet_hash_ && save_file("quiet_files", text)) quiet_hash_ = hash;
 }
 
 void TailedTargets::save_route() {

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "base/file.h"
-#include "base/system/private_storage.h"
 #include "component/load_stop.h"
 #include "components/otelcol/receiver/filelog/checkpoints.h"
 #include "components/otelcol/receiver/filelog/file_search.h"
@@ -113,11 +112,12 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
       co_await table->await_former_run(folder, &clock(), LoadStop::of(options().services));
     using file_tail::StoredPositions;
     auto* const stored = options().services.find<outgoing::StoredData>();
-    quiet_path_ = folder + "/quiet_files";
+    // The folder of a storage extension may outlast the program's own.
+    quiet_ = table != nullptr ? &table->quiet_files() : nullptr;
+    if (storage || table == nullptr) quiet_ = &own_quiet_.emplace(folder, quiet_);
     const auto open = [&]() -> Result<StoredPositions> {
       TRY(auto opened, StoredPositions::open(folder, stored));
       TRY(opened.absorb(folder + "/compressed"));  // Earlier releases have kept archives apart.
-      quiet_->restore(read_file(quiet_path_).value_or(""));
       return opened;
     };
     CO_TRY(auto kept, co_await run_blocking(options().executor.blocking(), open));
@@ -136,7 +136,8 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
                                   .marks = marks_,
                                   .positions = positions_,
                                   .table = table,
-                                  .crashes = file_tail::CrashWatch::of(options())});
+                                  .crashes = file_tail::CrashWatch::of(options()),
+                                  .quiet = quiet_});
     options().metrics.collector([this](MetricFamilies& families) { collect(families); });
     co_return Result<>();
   }
@@ -169,9 +170,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     const auto note = [&](const std::string&, const Error& error) {
       problems.insert(error.message());
     };
-    const auto find = [&] {
-      return given.search.find(followed_, hanging, note, is_first_look_ ? &too_old : nullptr);
-    };
+    const auto find = [&] { return given.search.find(followed_, hanging, note, &too_old); };
     auto found = find();
     if (!found) return;  // Files that are already being read stay.
     std::vector<std::string> vanished;
@@ -187,7 +186,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     leave_out_quiet(given, hanging, *found);
     is_first_search_ = is_first_look_ || (is_first_search_ && targets_->awaits_others());
     if (is_new || !is_complete_ || *found != followed_) reconcile(given, *std::move(found));
-    if (is_first_look_ && given.arguments.start_at == "end") note_ends(too_old);
+    for (const auto& [path, size] : too_old) quiet_->note(path, size);
     problems.merge(targets_->problems());
     health_.report(std::move(problems));
     is_first_look_ = false;
@@ -211,14 +210,6 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
       if (!std::ranges::binary_search(copies_, path))
         logger().info("a file is left out while it is a copy of another one", {{"path", path}});
     copies_ = std::move(copies);
-  }
-
-  // These files become targets when they get new lines, and begin with those.
-  void note_ends(const FileSearch::Sizes& files) {
-    if (files.empty()) return;
-    for (const auto& [path, size] : files) quiet_->note(path, size);
-    if (const auto saved = replace_private_file(quiet_path_, quiet_->text()); !saved)
-      logger().error("error writing the ends of quiet files", {{"error", saved.error()}});
   }
 
   // A known file is read to its end, even if it has become too old or others rank before it now.
@@ -313,7 +304,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
                                      (std::ranges::binary_search(paths, path) ||
                                       kept->search.includes(path));
                             }}};
-    if (arguments.start_at == "end") search_.settings.quiet_at_first = quiet_;
+    search_.settings.skips_first_quiet = arguments.start_at == "end";
     search_.would_find = [kept = last_](const std::string& path) {
       return kept->search.includes(path);
     };
@@ -404,9 +395,9 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
   std::unique_ptr<FileEvents> events_;
   std::shared_ptr<PositionsFile> positions_;
   std::shared_ptr<file_tail::ReadMarks> marks_;
+  std::optional<file_tail::QuietFiles> own_quiet_;
+  file_tail::QuietFiles* quiet_ = nullptr;
   std::unique_ptr<TailedTargets> targets_;
-  const std::shared_ptr<file_tail::QuietFiles> quiet_ = std::make_shared<file_tail::QuietFiles>();
-  std::string quiet_path_;
   GivenPointer given_;
   StopSource pause_;  // Ends the pause between two searches for files.
   // Only for look():

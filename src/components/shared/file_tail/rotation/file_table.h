@@ -92,7 +92,6 @@ class FileTable {
   [[nodiscard]] std::shared_ptr<const TargetList> add_patterns(TargetList patterns);
   std::vector<TargetList> patterns() const;
   QuietFiles& quiet_files() { return quiet_files_; }
-  const QuietFiles& quiet_files() const { return quiet_files_; }
 
   // Describes the log of the target that calls is_of_other_log().
   struct Log {
@@ -128,7 +127,7 @@ class FileTable {
 
   const std::string storage_;
   const outgoing::StoredData* const stored_;
-  QuietFiles quiet_files_;
+  QuietFiles quiet_files_{storage_};
   SerialMutex huge_batch_turn_;
   std::atomic<uint64_t> lost_bytes_ = 0;
   std::atomic<uint64_t> departures_ = 0;

@@ -38,6 +38,10 @@ bool PathFollower::start() {
   }
   const int64_t born = found ? found->info.born_ns : 0;
   const bool is_inherited = files_.empty() && take_inherited(found);
+  if (files_.empty() && !files_.has_finished_files() && !turn_.is_hindered &&
+      take_quiet_marks(turn_, found ? &*found : nullptr) && files_.load() &&
+      !folder_.prepare_search())
+    return false;
   if (!files_.empty())
     resume(std::move(found));
   else if (found && files_.has_finished_files())

@@ -277,6 +277,28 @@ std::optional<Takeover> take_over_excluded(const FoundFile& found, Turn& turn) {
   return Takeover{.has_to_wait = true};
 }
 
+// A log that is left out for its age has no target that would know its copies and its new names.
+std::optional<Takeover> take_over_quiet(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
+  const std::vector<ReadMark> marks = find_quiet_marks(turn, found);
+  if (marks.empty()) return std::nullopt;
+  std::optional<ArchiveReader> archive;
+  std::optional<FoundFile> unpacked;
+  if (turn.is_compressed()) unpacked = archive.emplace(found).content(turn.environment.is_stopped);
+  const FoundFile& text = unpacked ? *unpacked : found;
+  bool may_become_copy = false;
+  for (const ReadMark mark : marks) {
+    if (!mark.is_only_known() && is_same_file(found, mark.identity()))
+      return Takeover{.read = mark};
+    if (has_content_of(text, mark.identity())) return Takeover{.content_read = mark.print().end()};
+    may_become_copy |= text.info.size < mark.print().end() &&
+                       (text.info.size < mark.head().size() || mark.head().matches(text.bytes()));
+  }
+  if (turn.environment.is_stopped() || (may_become_copy && has_writer(found.file.get()) != false &&
+                                        growth.is_growing(found.info, 2s, turn.now())))
+    return Takeover{.has_to_wait = true};
+  return std::nullopt;
+}
+
 // Finds out how much of a file has been read whose inode no mark with its labels names.
 Takeover take_over_text(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
   if (const auto excluded = take_over_excluded(found, turn)) return *excluded;
@@ -350,6 +372,8 @@ bool is_past_of_a_target(const Turn& turn) {
   return log != nullptr && is_past_of(*log, turn.key.path);
 }
 
+bool may_be_past_of_a_target(const Turn& turn) { return find_log(turn) != nullptr; }
+
 bool is_known_to_its_log(ReadMark file, const Turn& turn) {
   const std::shared_ptr<Tail> log = find_log(turn);
   const auto has_read_it = [&](ReadMark mark) {
@@ -389,7 +413,11 @@ Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, Gro
   }
   std::vector<ReadMark> marks = find_marks_of_file(found, turn, turn.key.labels);
   std::erase_if(marks, [&](ReadMark mark) { return own.has(mark); });
-  if (marks.empty() && !turn.is_compressed()) return take_over_text(found, turn, growth);
+  const auto or_quiet = [&](const Takeover& read) {
+    const bool is_settled = read.has_to_wait || read.content_read > 0 || read.read;
+    return is_settled ? read : take_over_quiet(found, turn, growth).value_or(read);
+  };
+  if (marks.empty() && !turn.is_compressed()) return or_quiet(take_over_text(found, turn, growth));
   // Unfinished marks belong to targets of an earlier run, which must not read the file again if
   // they return. They are marked as finished first, in case of a kill.
   for (ReadMark& mark : marks)
@@ -398,7 +426,7 @@ Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, Gro
   if (!marks.empty() && (marks.back().offset() > 0 || !turn.is_compressed()))
     return {.read = marks.back()};
   const bool may_be_read = turn.settings->is_compressed_target || turn.state.current();
-  return may_be_read ? take_over_content(found, turn, growth) : Takeover();
+  return may_be_read ? or_quiet(take_over_content(found, turn, growth)) : Takeover();
 }
 
 }  // namespace alloy::file_tail

@@ -50,6 +50,8 @@ struct Takeover {
 // Tells whether the path is clearly a rotated name of another target, which has the same labels or
 // is excluded.
 bool is_past_of_a_target(const Turn& turn);
+// Works like is_past_of_a_target(), but also for names such as app-2.log.
+bool may_be_past_of_a_target(const Turn& turn);
 // Tells whether the file has a rotated name, and the target of its log has read its text before.
 bool is_known_to_its_log(ReadMark file, const Turn& turn);
 // Tells whether a file with a rotated name has to wait for the target of its log, which knows best
