@@ -1,6 +1,7 @@
 """Tests that a line which waits for its end neither repeats its neighbours after a kill nor outlasts its file, and
 that neither a stop nor a reload splits it."""
 import itertools
+import random
 import socket
 import time
 import unittest
@@ -22,6 +23,8 @@ loki.process "join" {{
   }}
 }}
 """
+TWO_COMPONENTS = STAGES.replace("[loki.write.sink.receiver]", "[loki.process.blocks.receiver]").replace(
+    "stage.cri {{ }}", 'stage.cri {{ }}\n}}\nloki.process "blocks" {{\nforward_to = [loki.write.sink.receiver]')
 OPERATORS = filelog_test.CONFIG.replace("  output", """operators = [
   {{type = "container", add_metadata_from_filepath = false}},
   {{type = "recombine", "if" = `attributes["log.iostream"] == "stderr"`, combine_field = "body",
@@ -56,12 +59,41 @@ class OpenLines(Story):
     def test_operators(self):
         self.check(OPERATORS)
 
+    def test_a_kill_only_repeats_the_open_block_of_two_components(self):
+        alloy = self.start(TWO_COMPONENTS)
+        self.write("stdout F 1", "stderr P pan", "stderr F ic", "stdout F 2")
+        self.write("stdout F late")  # Only this can be under way at the kill.
+        alloy.kill()
+        alloy.start()
+        self.write("stderr F at main", "stderr F panic again", "stdout F 3")
+        self.assertEqual(alloy.stop(), 0)
+        del self.sink.lines["late"]
+        self.assertEqual(self.sink.lines, dict.fromkeys([*"123", "panic\nat main", "panic again"], 1))
+
+    def test_a_stop_at_a_full_queue_repeats_nothing_that_two_components_join(self):
+        config = TWO_COMPONENTS.replace('"200ms"', '"20ms"\nqueue_config {{ capacity = "64KiB" }}').replace('"1h"', '"1s"')
+        alloy = self.start(config)
+        self.sink.status = 503
+        chance = random.Random(1)
+        blocks = [f"panic {number}\nat {chance.randbytes(40).hex()}" for number in range(10000)]
+        draft = self.log.with_suffix(".new")
+        draft.write_text("".join(f"2026-01-01T00:00:00Z stderr P {line[:2]}\n2026-01-01T00:00:00Z stderr F {line[2:]}\n"
+                                 for line in "\n".join(blocks).split("\n")))
+        draft.rename(self.log)
+        eventually(lambda: alloy.metric_sum("loki_write_queue_bytes") >= 64 << 10, what="a full queue")
+        self.assertEqual(alloy.stop(), 0)
+        self.sink.status = 204
+        alloy.start()
+        eventually(lambda: blocks[-1] in self.sink.lines, 60)
+        self.assertEqual(alloy.stop(), 0)
+        self.assertEqual((len(self.sink.missing(blocks)), len(self.sink.repeated()), len(self.sink.lines)), (0, 0, len(blocks)))
+
     def start(self, config):
         self.log = self.folder / "logs/0.log"
         self.log.parent.mkdir()
         self.sink = self.enter(LogSink())
         return self.enter(Alloy(self.folder, config.format(folder=self.folder, pattern="*.log", url=self.sink.url),
-                                ["--stability.level=public-preview"]))
+                                ["--stability.level=experimental"]))
 
     def write(self, *lines):
         with open(self.log, "a") as file:

@@ -78,6 +78,8 @@ class Pipeline::Output final : public Stage {
                        .line = line.text,
                        .structured_metadata = line.metadata,
                        .parsed = line.parsed});
+    run.out_parts.insert(run.out_parts.end(), run.origin.parts.begin(), run.origin.parts.end());
+    run.out_origins.push_back({run.origin.line, run.out_parts.size()});
   }
 };
 
@@ -124,6 +126,7 @@ void Pipeline::take_over(Pipeline& former, const std::function<void()>& flush_fo
 
 void Pipeline::process(const LogBatch& batch, Run& run) {
   Run::BorrowedLine line(run);
+  size_t cursor = 0;
   for (const LogEntry& entry : batch.entries) {
     run.budget.begin_line(entry.line.size() + bytes_of(entry.structured_metadata));
     if (run.budget.is_exceeded()) {
@@ -134,7 +137,8 @@ void Pipeline::process(const LogBatch& batch, Run& run) {
     run.budget.charge_reading(bytes_of(line->labels.get()));
     line->timestamp_ns = entry.timestamp_ns;
     run.series_uid = entry.labels->uid();
-    line->text = run.origin.line = entry.line;
+    line->text = entry.line;
+    run.find_origin(entry, cursor);
     line->metadata = entry.structured_metadata;
     line->parsed = entry.parsed;
     line->extracted.clear(names_);

@@ -25,6 +25,39 @@ constexpr Duration refusal_echo = std::chrono::seconds(2);
 // does come again, it repeats that batch.
 constexpr Duration retry_wait_max = std::chrono::minutes(5);
 
+// While a component passes lines on, the next one learns from this which lines of their file they
+// consist of. Otherwise it would hold the whole batch for one line, and a stop would repeat it.
+class PassingRun {
+ public:
+  PassingRun(Run& run, const LogBatch& out)
+      : run_(run), delivery_(out.delivery.get()), outer_(std::exchange(current, this)) {}
+  ~PassingRun() {
+    current = outer_;
+    run_.out_parts.clear();
+  }
+  PassingRun(const PassingRun&) = delete;
+  PassingRun& operator=(const PassingRun&) = delete;
+
+  // Tells the run where the lines of its batch have come from, if that is known.
+  static void inform(Run& next) {
+    // The holds of earlier parts don't know of a later fan-out, whose other outputs keep the lines.
+    if (current == nullptr || next.delivery == nullptr || next.delivery->is_shared() ||
+        current->delivery_ != next.delivery.get())
+      return;
+    const DeliveryPointer* source = current->run_.source_delivery;
+    if (*source != nullptr && file_of(*source) == nullptr) return;
+    next.earlier = &current->run_;
+    next.source_delivery = source;
+  }
+
+ private:
+  static inline thread_local const PassingRun* current = nullptr;
+
+  Run& run_;
+  const Delivery* const delivery_;
+  const PassingRun* const outer_;
+};
+
 // Tells whether the present batch is of a divided backlog, and counts when its other part passes.
 bool is_backlog_copy(const outgoing::LineRoute::Writers& writers) {
   using outgoing::Withholding;
@@ -141,6 +174,7 @@ Result<> Processor::process(const LogBatch& batch, const Suspects& suspects) {
     if (live_.is_watched()) show("IN", batch.entries);
     run = take_run(*installed);
     run->begin(batch.delivery);
+    PassingRun::inform(*run);
     run->is_copy = is_copy;
     run->work_for(suspects, [&] { installed->pipeline->process(batch, *run); });
     if (stays_apart) installed->pipeline->flush(SteadyTime::max(), *run);
@@ -180,6 +214,7 @@ Result<> Processor::send(Run& run, const LogBatch& batch, Holds holds) {
   const LogBatch out{.entries = run.out,
                      .delivery = with_released(batch.delivery, std::move(run.released)),
                      .read_at_ns = batch.read_at_ns};
+  const PassingRun passing(run, out);
   auto result = pass_before(batch.delivery, out);
   if (result) return result;
   if (batch.delivery == nullptr) {
@@ -331,6 +366,7 @@ Result<> Processor::release_due() {
     if (live_.is_watched()) show("OUT", run->out);
     const LogBatch out{.entries = run->out,
                        .delivery = with_released(nullptr, std::move(run->released))};
+    const PassingRun passing(*run, out);
     run->all_suspects.blame_for([&] { result = pass_on(out); });
     if (!result) remember(keep(out, nullptr, result.error()));
   }
@@ -368,6 +404,7 @@ std::unique_ptr<Processor::Refused> Processor::flush_all(Installed& installed, A
   const LogBatch out{.entries = run->out,
                      .delivery = with_released(nullptr, std::move(run->released))};
   if (is_storing(out.delivery)) out.delivery->set_admit(admit);
+  const PassingRun passing(*run, out);
   const Result<> passed = pass_on(out);
   return passed ? nullptr : keep(out, nullptr, passed.error());
 }

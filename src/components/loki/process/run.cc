@@ -1,6 +1,8 @@
 // Copies lines that outlive the scratch memory of their batch.
 #include "components/loki/process/run.h"
 
+#include <algorithm>
+
 namespace alloy::loki::process {
 namespace {
 
@@ -29,6 +31,23 @@ void Run::free_scratch() {
   long_texts_.clear();
   budget.charge_reading(scratch.bytes());  // It has taken time to fill.
   scratch.reset();
+}
+
+// A component in between may have dropped or changed lines, but keeps their order. A line that
+// isn't found, or that is from no file, holds the whole batch.
+LineOrigin Run::earlier_origin(const LogEntry& entry, size_t& cursor) const {
+  const auto is_it = [&](const LogEntry& out) {
+    return out.line.data() == entry.line.data() && out.timestamp_ns == entry.timestamp_ns;
+  };
+  while (cursor < earlier->out.size() && !is_it(earlier->out[cursor])) ++cursor;
+  const LineOrigin whole{.parts = {&delivery, 1}};
+  if (cursor == earlier->out.size()) return whole;
+  const size_t begin = cursor == 0 ? 0 : earlier->out_origins[cursor - 1].parts_end;
+  const auto [line, end] = earlier->out_origins[cursor++];
+  const auto parts = std::span(earlier->out_parts).subspan(begin, end - begin);
+  if (!std::ranges::all_of(parts, [](const auto& part) { return file_of(part) != nullptr; }))
+    return whole;
+  return {.line = line, .parts = parts};
 }
 
 HeldLine::HeldLine(const Line& line, const DeliveryPointer& delivery, Run& run)

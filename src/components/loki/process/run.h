@@ -23,6 +23,9 @@ class Run {
   // Forgets the last batch.
   void begin(DeliveryPointer of_batch) {
     out.clear();
+    out_origins.clear();
+    out_parts.clear();
+    earlier = nullptr;
     released.clear();
     suspects = all_suspects = {};
     origin = {};
@@ -36,6 +39,7 @@ class Run {
     long_texts_.clear();
     series.trim();
     delivery = std::move(of_batch);
+    source_delivery = &delivery;
     wall_ns_ = 0;
   }
 
@@ -69,6 +73,11 @@ class Run {
     std::swap(suspects, of_lines);
   }
 
+  // Sets `origin` for the next entry of the batch. `cursor` begins at 0, and belongs to the batch.
+  void find_origin(const LogEntry& entry, size_t& cursor) {
+    origin = earlier == nullptr ? LineOrigin{.line = entry.line} : earlier_origin(entry, cursor);
+  }
+
   // Another line, for stages that make lines; gives it back when it is destroyed.
   class BorrowedLine {
    public:
@@ -91,7 +100,17 @@ class Run {
   BatchBudget budget{scratch};
   uint64_t too_costly = 0;  // The lines that were dropped because of the budget.
   SeriesCache series;
-  std::vector<LogEntry> out;              // The lines that have come through.
+  std::vector<LogEntry> out;  // The lines that have come through.
+  // Each line of `out` has an origin, so that the next component can hold back a single one.
+  struct OutOrigin {
+    std::string_view line;
+    size_t parts_end = 0;  // Its parts end here in `out_parts`.
+  };
+  std::vector<OutOrigin> out_origins;
+  std::vector<DeliveryPointer> out_parts;
+  const Run* earlier = nullptr;  // The batch consists of lines that this run has put out.
+  // The lines of origins lie in the batch with this delivery, as the first component has got it.
+  const DeliveryPointer* source_delivery = &delivery;
   DeliveryPointer delivery;               // The delivery of the batch.
   std::vector<DeliveryPointer> released;  // The deliveries of lines that were held back earlier.
   Suspects suspects;                      // They have brought the line that is in the stages.
@@ -108,6 +127,7 @@ class Run {
 
   static constexpr size_t scratch_bytes_usual = 8 << 20;
   void free_scratch();
+  LineOrigin earlier_origin(const LogEntry& entry, size_t& cursor) const;
 
   Scratch finished_texts_;
   size_t lines_finished_ = 0;  // So many lines of `out` have their texts there.

@@ -115,7 +115,9 @@ class CriStage final : public JoiningStage {
     // A part that is cut off whole has nothing to wait for.
     const bool is_cut_off = parsed->is_partial && text.empty() && group.parts() > 0;
     append(group,
-           {.text = text, .delivery = is_cut_off ? nullptr : run.delivery, .origin = run.origin},
+           {.text = text,
+            .delivery = is_cut_off ? nullptr : *run.source_delivery,
+            .origin = run.origin},
            run);
     if (!parsed->is_partial) release(group, run);
     if (group.parts() == 0) joiner().close(key);
@@ -184,7 +186,7 @@ class DockerStage final : public JoiningStage {
     if (!is_partial && joiner().find(key) == nullptr) return pass(line, run);
     Joiner::Group& group = joiner().open(key);
     if (group.parts() == 0) set_head(group, line, run);
-    append(group, {.text = line.text, .delivery = run.delivery, .origin = run.origin}, run);
+    append(group, {.text = line.text, .delivery = *run.source_delivery, .origin = run.origin}, run);
     if (!is_partial) release(group, run);
     if (group.parts() == 0) joiner().close(key);
   }

@@ -78,7 +78,7 @@ void JoiningStage::release(Joiner::Group& group, Run& run) {
     pass(*line, run);
   });
   run.origin = outer;
-  release_holds(std::move(joined.deliveries), run.delivery, run.released);
+  release_holds(std::move(joined.deliveries), *run.source_delivery, run.released);
 }
 
 }  // namespace alloy::loki::process

@@ -36,8 +36,10 @@ class MultilineStage final : public JoiningStage {
     if (is_first) set_head(*block, line, run);
     std::string_view text = line.text;
     if (arguments_.trim_newlines) text = text.substr(0, text.find_last_not_of("\r\n") + 1);
-    append(*block,
-           {.text = text, .separator = "\n", .delivery = run.delivery, .origin = run.origin}, run);
+    append(
+        *block,
+        {.text = text, .separator = "\n", .delivery = *run.source_delivery, .origin = run.origin},
+        run);
     if (block->parts() == arguments_.max_lines) release(*block, run);
     if (block->parts() == 0 && joiner().is_full(*block)) joiner().close(key);
   }
