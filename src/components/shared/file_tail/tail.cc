@@ -38,6 +38,8 @@ constexpr Duration continuation_timeout = 10s;
 constexpr Duration cut_line_timeout = 5min;
 
 constexpr Duration closed_interval = 1s;
+// Stages let go of the lines of a source that has ended within this time.
+constexpr Duration held_lines_timeout = 3s;
 
 // Tells whether reading has stopped before the end, for a reason that will pass.
 bool is_interrupted(const LogFile& file) {
@@ -69,6 +71,7 @@ Tail::Next Tail::work(ReadBuffers& buffers) {
   if (!is_given_up() && !is_open_ && wants_open_.exchange(false)) open();
   const bool awaits_folder = wants_open_ && turn_.has_lost_folder;
   if (awaits_folder) begin_turn();
+  if (is_given_up() && awaits_held_lines()) return {.after = doubtful_interval};
   if (is_given_up() || (awaits_folder && is_retired())) {
     if (!is_given_up() && turn_.now() >= lingers_until()) {
       ++turn_.counters.vanished;
@@ -104,6 +107,23 @@ Tail::Next Tail::work(ReadBuffers& buffers) {
   files_.show();
   show_problem();
   return give_way() ? Next{.after = closed_interval} : next(has_more);
+}
+
+// Stages still pass on the lines that they hold of a target that is cut off from its destination.
+// The marks have to learn of that, or the file's next reader would repeat them.
+bool Tail::awaits_held_lines() {
+  if (!is_open_ || !route().is_cut_off()) return false;
+  if (!cut_off_at_) {
+    cut_off_at_ = turn_.now();
+    for (size_t i = 0; i < files_.size(); ++i)
+      files_[i].ledger()->set_source_state(SourceState::ended);
+    const FileTable* table = turn_.environment.table;
+    if (table != nullptr && table->is_awaited(turn_.key.path)) announce_pause();
+  }
+  bool is_held = false;
+  for (size_t i = 0; i < files_.size(); ++i)
+    is_held |= !files_[i].ledger()->is_settled() && !files_[i].ledger()->find_failed();
+  return is_held && turn_.now() - *cut_off_at_ < held_lines_timeout;
 }
 
 void Tail::begin_turn() {

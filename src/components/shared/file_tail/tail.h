@@ -46,6 +46,7 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
 
  private:
   void begin_turn();
+  bool awaits_held_lines();
   bool is_deleted() const;
   void await_descriptor();
   enum class Opening : unsigned char { waits, was_tried };
@@ -83,6 +84,7 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
   std::optional<FileInfo> closed_;  // The file's state when it was closed to free its descriptor.
   std::optional<FileEvents::Watch> closed_watch_;
   std::optional<FileInfo> unopened_;  // This file waits for a descriptor, and has no mark yet.
+  std::optional<SteadyTime> cut_off_at_;
   bool had_marks_ = false;
   bool has_read_ = false;
   bool is_refused_ = false;

@@ -70,7 +70,8 @@ std::vector<TargetList> FileTable::patterns() const {
 
 bool FileTable::is_awaited(const std::string& path) const {
   return std::ranges::any_of(sections(), [&](const auto& section) {
-    return section->marks->find_path(path).empty() && section->asks_for(path);
+    const std::vector<ReadMark> marks = section->marks->find_path(path);
+    return (marks.empty() || marks.back().handed_on_ns() != 0) && section->asks_for(path);
   });
 }
 
