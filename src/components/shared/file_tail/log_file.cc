@@ -16,6 +16,21 @@ constexpr size_t batch_lines_max = 8192;
 // A longer line is handed on in pieces.
 constexpr int64_t line_bytes_max = int64_t{16} << 20;
 
+// A writer goes on without a new byte order mark after a truncation. Its newlines show the order,
+// since U+0A00 is no character.
+Result<> follow_byte_order(TextEncoding& encoding, ByteSource& source) {
+  const std::string_view newline = encoding.newline();
+  if (newline.size() != 2) return {};
+  std::string text(size_t{header_bytes_max}, '\0');
+  TRY(const size_t size, source.read(0, text));
+  for (size_t at = 0; at + 1 < size && text.compare(at, 2, newline) != 0; at += 2) {
+    if (text[at] != newline[1] || text[at + 1] != newline[0]) continue;
+    TRY(encoding, TextEncoding::find(text[at] == '\n' ? "UTF-16LE" : "UTF-16BE"));
+    break;
+  }
+  return {};
+}
+
 }  // namespace
 
 // Enlarges the buffer and discards its content. resize() would need three times a long line's size.
@@ -65,6 +80,9 @@ Result<> LogFile::open(FoundFile found, const ReadSettings& settings) {
   is_doubtful_ |= checked_ && checked_->modified_ns != modified_ns_;
   watch_present_lines();
   TRY(const int64_t begin, skip_byte_order_mark(settings));
+  if (begin == 0) {
+    TRY(follow_byte_order(encoding_, source()));
+  }
   drop_source();  // An archive may wait long for its turn.
   if (position_ < begin) {
     position_ = scanned_ = begin;
@@ -275,6 +293,10 @@ Result<std::optional<Range>> LogFile::find_piece(ReadBuffers& buffers) {
 // searched again, so that a long line that grows slowly costs nothing.
 Result<std::optional<Range>> LogFile::find_lines(ReadBuffers& buffers) {
   size_t wanted = suspect_region_ ? 4096 : chunk_bytes;  // A suspect region is read by line.
+  if (position_ == 0 && encoding_.newline().size() == 2) {
+    TRY(follow_byte_order(encoding_, source()));
+    scanned_ = 0;  // The last search may have been for the other newline.
+  }
   while (true) {
     make_room(buffers, chunk_bytes);
     const auto unit = static_cast<int64_t>(encoding_.newline().size());

@@ -71,7 +71,7 @@ void LogFile::note_whole_text(int64_t end) {
        at *= 2)
     samples_.push_back(Print::of_file(file_.get(), at));
   // An unpacked file lacks the text that had been read before.
-  const WholeText whole = is_unpacked_ ? WholeText() : WholeText::of_file(file_.get(), end);
+  const WholeText whole = is_unpacked_ ? WholeText() : whole_.grown(file_.get(), end);
   if (std::exchange(whole_, whole).bits != whole.bits)
     environment_.marks->set_whole_text(mark_, whole);
 }
@@ -83,6 +83,9 @@ bool LogFile::may_regain_text() const {
 }
 
 bool LogFile::has_other_middle() const {
+  // A large file is only compared if it has changed without growing, since that takes long.
+  if (position_ > header_bytes_max && (size_ != position_ || modified_ns_ == mark_.modified_ns()))
+    return false;
   const WholeText now = WholeText::of_file(file_.get(), whole_.size());
   return !is_unpacked_ && now.bits != 0 && now.bits != whole_.bits;
 }

@@ -10,6 +10,29 @@
 #include "components/shared/file_tail/decoding/zero_runs.h"
 
 namespace alloy::file_tail {
+namespace {
+
+// Adds the blocks up to `end`. The result is unknown if one is missing or has holes.
+WholeText with_blocks(WholeText whole, Bytes file, int64_t end) {
+  constexpr int64_t block = WholeText::block_bytes;
+  if (whole.size() <= header_bytes_max) whole.bits = 0;
+  std::string text(size_t{header_bytes_max}, '\0');
+  for (int64_t begin = whole.size(); begin + block <= end; begin += std::ssize(text)) {
+    text.resize(static_cast<size_t>(std::min(header_bytes_max, (end - begin) / block * block)));
+    if (file.read(text.data(), text.size(), begin) != std::ssize(text) ||
+        size_before_zeros(text, 1) < text.size())
+      return {};
+    for (int64_t at = 0; at < std::ssize(text); at += block) {
+      const auto number = static_cast<uint64_t>((begin + at) / block + 1);
+      const uint64_t hash = XXH3_64bits(text.data() + at, block) * (2 * number + 1);
+      whole.bits = (whole.bits & ~WholeText::size_mask) + (hash & ~WholeText::size_mask) +
+                   header_bytes_max + number;
+    }
+  }
+  return whole;
+}
+
+}  // namespace
 
 Descriptor::~Descriptor() {
   if (descriptor_ >= 0) ::close(descriptor_);
@@ -86,11 +109,21 @@ bool Print::agrees(Bytes file) const {
 }
 
 WholeText WholeText::of_file(Bytes file, int64_t size) {
-  if (size <= int64_t{Head::size_max} || size > header_bytes_max) return {};
+  if (size <= int64_t{Head::size_max}) return {};
+  if (size > header_bytes_max) return with_blocks({}, file, size);
   std::string text(static_cast<size_t>(size), '\0');
   if (file.read(text.data(), text.size(), 0) != size || size_before_zeros(text, 1) < text.size())
     return {};
   return {(XXH3_64bits(text.data(), text.size()) & ~size_mask) | text.size()};
+}
+
+WholeText WholeText::grown(Bytes file, int64_t end) const {
+  constexpr int64_t step_max = int64_t{512} << 10;
+  end = std::min(end, bytes_max);
+  if (end < header_bytes_max + block_bytes) return of_file(file, std::min(end, header_bytes_max));
+  if (end < size() + block_bytes || end > size() + step_max) return *this;
+  const WholeText longer = with_blocks(*this, file, end);
+  return longer.bits != 0 ? longer : *this;
 }
 
 bool Identity::describes(Bytes file) const {

@@ -121,15 +121,22 @@ class Print {
   uint64_t bits_ = 0;  // The size and hash are packed as in Head; 0 means unknown.
 };
 
-// A WholeText describes all that was read of a small file. Each run of a job may write a log with
-// the same beginning, end and size. The size and the hash are packed into 64 bits; zero means
-// unknown.
+// A WholeText describes all that was read of a file. Each run of a job may write a log with the
+// same beginning, end and size. The size and the hash are packed into 64 bits; zero means unknown.
+// Beyond header_bytes_max, it has the sum of the hashes of whole blocks, which can be continued.
 struct WholeText {
   static constexpr uint64_t size_mask = 2 * header_bytes_max - 1;
+  static constexpr int64_t block_bytes = 4096;
+  static constexpr int64_t bytes_max = int64_t{16} << 20;
 
   // The result is unknown if the file is shorter, or has holes, which may be filled at any time.
   static WholeText of_file(Bytes file, int64_t size);
-  int64_t size() const { return static_cast<int64_t>(bits & size_mask); }
+  // Describes the file up to `end`, unless that takes more than a look at the lines just read.
+  WholeText grown(Bytes file, int64_t end) const;
+  int64_t size() const {
+    const auto stored = static_cast<int64_t>(bits & size_mask);
+    return stored <= header_bytes_max ? stored : (stored - header_bytes_max) * block_bytes;
+  }
 
   uint64_t bits = 0;
 };
