@@ -368,7 +368,7 @@ std::vector<Unread> DiskFolder::unpack_unread(const Window& window, const Unread
     const bool is_unfinished = is_being_written(file);
     ArchiveReader reader(std::move(archive));
     const FoundFile content = reader.content(environment.is_stopped);
-    const auto offset = part(content);
+    const auto offset = unread_by_others(content, part(content));
     if (offset && is_unwanted) {
       count_lost(content, content.info.size - *offset,
                  is_in_shared_folder(content.path) ? unproven_reason : "it is excluded");

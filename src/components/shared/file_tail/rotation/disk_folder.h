@@ -77,6 +77,7 @@ class DiskFolder final : public Folder {
   std::optional<FoundFile> unpack_first(std::span<const Archive> archives, const KnownFile& file,
                                         const FileFilter& is_it);
   bool narrow_to_appended(Archive& archive, const KnownFile& file);
+  std::optional<int64_t> unread_by_others(const FoundFile& text, std::optional<int64_t> offset);
   bool has_rotated_meanwhile();
   Names list_names();
   void count_lost(const FoundFile& file, int64_t bytes, std::string_view why);

@@ -277,6 +277,24 @@ bool DiskFolder::narrow_to_appended(Archive& archive, const KnownFile& file) {
   return archive.packed.begin > 0;
 }
 
+// logrotate's `renamecopy` makes a rotated file after the next log, so the target of its name may
+// have been the first to find it. Moves the offset in an archive behind what that one has
+// delivered.
+std::optional<int64_t> DiskFolder::unread_by_others(const FoundFile& text,
+                                                    std::optional<int64_t> offset) {
+  if (!offset || text.kept_time_ns == 0) return offset;
+  for (const FoundFile& file : list_rotated()) {
+    const std::string plain = folder_of(file.path) += name_before_compression(file.path);
+    for (const ReadMark mark : turn_.marks().find({plain, turn_.key.labels})) {
+      // A job may write the same text again, but not at the same time.
+      if (mark.modified_ns() / 1000 == text.kept_time_ns / 1000 &&
+          has_content_of(text, mark.identity()))
+        offset = std::max(*offset, mark.offset());
+    }
+  }
+  return *offset < text.info.size ? offset : std::nullopt;
+}
+
 // Notes rotated files that can't be opened. Reading continues, since they may stay unreadable.
 void DiskFolder::note_unreadable(const Window& window) {
   for (const FoundFile& file : list_rotated()) {

@@ -393,11 +393,13 @@ std::vector<ReadMark> ReadMarks::find_inode(Inode inode, std::optional<std::stri
 
 std::vector<ReadMark> ReadMarks::find_beginning(std::string_view beginning) {
   std::vector<ReadMark> found;
+  std::vector<Head> heads(Head::size_max + 1);  // Each size is hashed once.
   const MutexLock lock(mutex_);
   for (const auto& [path, record] : by_path_) {
     const Head head = ReadMark(record).head();
-    if (!head.empty() && Head::of(beginning.substr(0, static_cast<size_t>(head.size()))) == head)
-      found.push_back(ReadMark(record));
+    const size_t size = std::min(static_cast<size_t>(head.size()), Head::size_max);
+    if (heads[size].empty()) heads[size] = Head::of(beginning.substr(0, size));
+    if (!head.empty() && heads[size] == head) found.push_back(ReadMark(record));
   }
   std::ranges::sort(found, {}, &ReadMark::sequence);
   return found;

@@ -212,10 +212,13 @@ Takeover take_over_backup(const FoundFile& found, const Tail& log, Turn& turn,
 
 // The log's target doesn't search every folder, so a copy there is treated like a backup.
 std::optional<Takeover> take_over_distant(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
+  const auto originals = distant_originals(turn.environment.directories, turn.key.path);
+  // The search by text goes through all marks, which thousands of new logs can't afford.
+  if (originals.empty() || find_log(turn) != nullptr) return std::nullopt;
   const std::vector<ReadMark> marks = find_marks_by_text(found, turn);
-  if (marks.empty() || find_log(turn) != nullptr) return std::nullopt;
+  if (marks.empty()) return std::nullopt;
   std::optional<Takeover> best;
-  for (const std::string& path : distant_originals(turn.environment.directories, turn.key.path)) {
+  for (const std::string& path : originals) {
     const auto log = turn.environment.find_target({path, turn.key.labels});
     if (log == nullptr) continue;
     // A short text may be another log's too, so this log must have lost it since the copy was made.
@@ -277,6 +280,37 @@ std::optional<Takeover> take_over_excluded(const FoundFile& found, Turn& turn) {
   return Takeover{.has_to_wait = true};
 }
 
+// logrotate's `copy` leaves files that only have the beginning of a log. The log's target has no
+// marks for them if that log has been rotated since, but it reads the longer file.
+std::optional<Takeover> take_over_earlier_state(const FoundFile& found, const Turn& turn) {
+  const std::shared_ptr<Tail> log = find_log(turn);
+  if (log == nullptr || !is_past_of(*log, found.path) || found.info.size == 0) return std::nullopt;
+  const RotationContext around = find_context(turn.environment.directories, log->key().path);
+  for (const ReadMark mark : turn.marks().find(log->key())) {
+    if (mark.is_only_known() || mark.head().empty() || found.info.born_ns < mark.born_ns() ||
+        found.info.born_ns > mark.modified_ns() || log->is_at_path(mark.inode()))
+      continue;
+    const auto longer = find_renamed(around, mark.identity());
+    if (longer ? longer->info.size > found.info.size && is_beginning_of(found, longer->bytes())
+               : mark.head().matches(found.bytes()) && is_earlier_state(found.info, mark))
+      return Takeover{.content_read = found.info.size};
+  }
+  return std::nullopt;
+}
+
+// A rotation during the first search gives old files names under which that search hasn't met them.
+bool is_old_generation(const FoundFile& found, const Turn& turn) {
+  const FileInfo& info = found.info;
+  const int64_t first_run = turn.marks().first_run_ns() - file_time_grain_ns;
+  const auto is_its_log = [&](const std::string& log) {
+    return is_clearly_rotated_name(log, name_in(found.path));
+  };
+  return (turn.settings->tail_from_end || turn.settings->skips_first_quiet) &&
+         std::max(info.born_ns, info.modified_ns) < first_run && info.changed_ns >= first_run &&
+         (turn.state.current() || stored_position(turn) == 0) &&
+         std::ranges::any_of(original_names(name_in(found.path)), is_its_log);
+}
+
 // A log that is left out for its age has no target that would know its copies and its new names.
 std::optional<Takeover> take_over_quiet(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
   const std::vector<ReadMark> marks = find_quiet_marks(turn, found);
@@ -305,7 +339,9 @@ Takeover take_over_text(const FoundFile& found, Turn& turn, GrowthWatch& growth)
   if (const auto log = find_original(found, turn))
     return take_over_backup(found, *log, turn, growth);
   if (const auto distant = take_over_distant(found, turn, growth)) return *distant;
-  if (was_read_by_predecessor(found, turn)) return {.content_read = found.info.size};
+  if (was_read_by_predecessor(found, turn) || is_old_generation(found, turn))
+    return {.content_read = found.info.size};
+  if (const auto earlier = take_over_earlier_state(found, turn)) return *earlier;
   return take_over_restored(found, turn, growth);
 }
 
