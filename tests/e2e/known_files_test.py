@@ -30,7 +30,8 @@ ROTATIONS = ("mv app.log {0}", "cp app.log {0}; : > app.log", "mv app.log {0}; g
              "cp app.log {0}; : > app.log; gzip {0}")
 
 
-class KnownFiles(Story):
+class WithLogs(Story):
+    """Has a folder of logs, and knows which lines have to arrive."""
 
     def setUp(self):
         super().setUp()
@@ -96,6 +97,9 @@ class KnownFiles(Story):
                 return self.sink.lines.total()
         eventually(lambda: count() >= self.expected.total(), what="the lines")
         self.assertEqual(self.sink.lines, self.expected)
+
+
+class KnownFiles(WithLogs):
 
     def test_a_renamed_component_goes_on_after_a_restart(self):
         (self.logs / "link").symlink_to("app.log")

@@ -54,6 +54,12 @@ std::optional<int64_t> unpacked_offset(Turn& turn, const FoundFile& file, int64_
   return ends_line ? number : behind_lines.value_or(number);
 }
 
+bool is_beside_its_log(const std::string& path) {
+  return std::ranges::any_of(original_names(name_in(path)), [&](const std::string& log) {
+    return is_clearly_rotated_name(log, name_in(path)) && inspect(folder_of(path) + log);
+  });
+}
+
 // Tells whether a target leaves out the old text of a quiet log that is still under its path.
 bool skips_old_text(const Turn& turn, ReadMark quiet) {
   if (turn.settings->skips_first_quiet) return quiet.born_ns() <= turn.marks().first_run_ns();
@@ -93,19 +99,24 @@ bool take_quiet_marks(Turn& turn, const FoundFile* at_path) {
   if (turn.environment.quiet == nullptr || turn.is_compressed() || stored_position(turn) > 0 ||
       position < ReadMark::unpublished)
     return false;
+  bool reads_old_text = false;
+  // What has been read of a rotated file is up to the target of its log; see take_over().
   const auto is_wanted = [&](ReadMark quiet) {
-    // What has been read of a rotated file is up to the target of its log; see take_over().
-    if (at_path != nullptr && is_same_file(*at_path, quiet.identity()))
-      return (quiet.head().empty() || skips_old_text(turn, quiet)) &&
-             !may_be_past_of_a_target(turn);
-    return !is_past_of_a_target(turn);
+    if (at_path == nullptr || !is_same_file(*at_path, quiet.identity()))
+      return !is_past_of_a_target(turn) && !is_beside_its_log(turn.key.path);
+    reads_old_text = !skips_old_text(turn, quiet);
+    return !may_be_past_of_a_target(turn);
   };
   if (!turn.environment.quiet->hand_on(turn.key, turn.marks(), is_wanted)) return false;
   for (ReadMark mark : turn.marks().find(turn.key)) {
+    if (reads_old_text && !mark.is_finished()) {
+      mark.set_offset(0);
+      mark.set_print({});
+    } else if (turn.settings->read.piece_bytes > 0 && !mark.is_finished()) {
+      mark.set_offset(mark.print().end());
+    }
     mark.set_published(position);
     mark.set_publishing(position);
-    if (turn.settings->read.piece_bytes > 0 && !mark.is_finished())
-      mark.set_offset(mark.print().end());
   }
   return true;
 }

@@ -461,7 +461,9 @@ void DiskFolder::count_unattributed(const KnownFile& last, const Window& window,
                       std::back_inserter(files));
   }
   for (const FoundFile& file : files) {
-    if (is_read_elsewhere(file) || is_excluded(file)) continue;
+    if (is_read_elsewhere(file) || is_excluded(file) ||
+        is_of_live_neighbour(file.path, window.after_ns))
+      continue;
     std::optional<ArchiveReader> archive;
     std::optional<FoundFile> unpacked;
     if (is_packed(file)) unpacked = archive.emplace(file).content(turn_.environment.is_stopped);

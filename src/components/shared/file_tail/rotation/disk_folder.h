@@ -84,6 +84,7 @@ class DiskFolder final : public Folder {
   void learn_proven_name(const std::vector<ReadMark>& marks);
   bool has_content_of_log(const FoundFile& found, const std::vector<ReadMark>& marks);
   bool is_rotated_from_neighbour(const std::string& path);
+  bool is_of_live_neighbour(const std::string& path, int64_t since_ns) const;
   bool is_named_after_other(const std::string& path) const;
   bool looks_like_copy(const FoundFile& file);
   bool may_be_copy(const FoundFile& file, const Identity& text);

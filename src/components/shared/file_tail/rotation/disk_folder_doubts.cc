@@ -124,6 +124,19 @@ bool DiskFolder::is_rotated_from_neighbour(const std::string& path) {
          std::ranges::none_of(turn_.marks().find(turn_.key), has_such_name);
 }
 
+// Tells whether the name is clearly that of a rotated file of another log which is in use, as
+// app.1.gz is beside `app` and app.log. A rotation of this log explains it less well.
+bool DiskFolder::is_of_live_neighbour(const std::string& path, int64_t since_ns) const {
+  const std::string_view name = name_before_compression(path);
+  if (is_clearly_rotated(name, *this)) return false;
+  return std::ranges::any_of(original_names(name), [&](const std::string& other) {
+    const auto info = inspect(folder_of(behind_links(turn_.key.path)) + other);
+    return info && info->is_regular && info->modified_ns >= since_ns &&
+           std::ranges::count(own_names(), other) == 0 && is_clearly_rotated_name(other, name) &&
+           !is_clearly_rotated(other, *this);
+  });
+}
+
 // Returns the files with clearly rotated names, without opening them.
 std::vector<FoundFile> DiskFolder::list_rotated() const {
   std::vector<FoundFile> files;

@@ -70,6 +70,7 @@ void PathFollower::follow_path() {
   const auto info = inspect(turn_.key.path);
   turn_.is_missing = !info && info.error().kind() == ErrorKind::not_found;
   was_missing_ |= turn_.is_missing;
+  if (info || turn_.is_missing) count_pruned(info ? info->inode : Inode());
   is_locked_out_ = !info && !turn_.is_missing;
   if (is_locked_out_) turn_.report_once("failed to tail file", info.error().message());
   if (turn_.is_missing && !files_.empty() && files_.last().is_open())

@@ -1,6 +1,8 @@
 // This part of PathFollower resumes where an earlier run, or an earlier search, has stopped.
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "components/shared/file_tail/rotation/path_follower.h"
 #include "components/shared/file_tail/start_position.h"
 
@@ -117,6 +119,32 @@ void PathFollower::resume_new_content(Finding finding, std::optional<FoundFile> 
   begin_next(*std::move(found), finding.begun_ns);
   const bool is_begun = !files_.empty() && files_.last().inode() == at_path;
   if (is_begun && finding.seen_ns) files_.last().mark().set_seen_ns(*finding.seen_ns);
+}
+
+// While the process is frozen, a rotation may go on until it deletes the file that is open here.
+// The files after it may then be gone too, as after a stop, and nothing else would show that.
+void PathFollower::count_pruned(Inode at_path) {
+  if (files_.empty() || turn_.is_compressed()) return;
+  const LogFile& last = files_.last();
+  if (!last.is_open() || !last.is_watched() || last.inode() == at_path ||
+      std::exchange(left_sequence_, last.mark().sequence()) == last.mark().sequence())
+    return;
+  const auto info = inspect(last.descriptor());
+  const std::string name = fmt::format("/{} (deleted)", name_in(behind_links(turn_.key.path)));
+  if (!info || info->links > 0 || last.known().is_unpacked ||
+      folder_.now_ns() - info->changed_ns < 2 * second_ns ||
+      real_path_of(last.descriptor()).ends_with(name))
+    return;
+  KnownFile file = last.known();
+  if (file.is_untouched()) file.identity.head = Head::of_file(last.descriptor(), info->size);
+  folder_.find_paths();
+  const auto is_copy = [&](const FoundFile& copy) { return file.is_content_of(copy); };
+  if (file.is_untouched() || folder_.find_archive_of(file) ||
+      folder_.find_copy({.size_min = info->size}, is_copy))
+    return;
+  ++turn_.counters.vanished;
+  turn_.logger().warn("rotated files were deleted unseen, and may have had unread lines",
+                      {{"path", turn_.key.path}});
 }
 
 // Repeats a search that met an unreadable file, once that file can be opened.

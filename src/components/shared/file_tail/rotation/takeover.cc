@@ -418,7 +418,15 @@ bool is_known_to_its_log(ReadMark file, const Turn& turn) {
     return !mark.is_only_known() && mark.head().bits() == file.head().bits() &&
            (was_the_log || is_past_of(*log, turn.key.path));
   };
-  return log != nullptr && std::ranges::any_of(turn.marks().find(log->key()), has_read_it);
+  if (log == nullptr) return false;
+  if (std::ranges::any_of(turn.marks().find(log->key()), has_read_it)) return true;
+  // The log's target goes on in such an archive; see DiskFolder::unread_by_others().
+  const auto has_it = [&](const Archive& archive) {
+    return ArchiveReader(archive.file).has_content_of(file.identity());
+  };
+  const RotationContext around = find_context(turn.environment.directories, log->key().path);
+  return is_past_of(*log, turn.key.path) &&
+         std::ranges::any_of(find_archives(around, file.modified_ns() - second_ns), has_it);
 }
 
 bool awaits_its_log(const FoundFile& found, Turn& turn, GrowthWatch& growth) {

@@ -1,0 +1,147 @@
+"""Tests logs that are copied, rewritten or given to another tenant's source, so that no rename shows what has happened."""
+import signal
+import time
+import unittest
+
+import known_files_test
+from peers import eventually
+
+TENANT = """loki.process "{0}" {{
+  forward_to = [loki.write.sink.receiver]
+  stage.multiline {{
+    firstline     = "."
+    max_wait_time = "2s"
+  }}
+  stage.tenant {{ value = "{0}" }}
+}}
+"""
+SHIFT = "for n in 3 2 1; do for e in '' .gz; do [ ! -e app.log.$n$e ] || mv app.log.$n$e app.log.$((n + 1))$e; done; done; "
+
+
+class ChangedLogs(known_files_test.WithLogs):
+
+    def rotate(self, command):
+        self.shell(SHIFT + command)
+
+    def test_copies_repeat_nothing_after_their_log_has_been_rotated(self):
+        self.write_many()
+        self.start(self.source("a", "app.log*"))
+        self.stop()
+        for command in "cp app.log app.log.1", "cp app.log app.log.1", "mv app.log app.log.1":
+            self.write_many()
+            self.rotate(command)
+        self.write()
+        self.alloy.start()
+        self.check_after_search("app.log-")
+        self.stop()
+
+    def test_a_file_that_is_copied_after_its_rename_is_read_once(self):
+        self.write()
+        self.start(self.source("a", "app.log*"))
+        rename_and_copy = ("[ ! -e app.log.2 ] || gzip app.log.2; mv app.log app.tmp; : > app.log; sleep 0.03; "
+                           "cp app.tmp app.log.1; rm app.tmp")
+        for _ in range(2):
+            self.stop()
+            self.rotate(rename_and_copy)
+            self.write_many()
+            self.rotate(rename_and_copy)
+            self.alloy.start()
+            self.check_after_search("app.log-")
+        self.write()
+        self.check()
+        self.assertEqual(self.alloy.metric_sum("loki_source_file_vanished_files_total"), 0)
+        self.stop()
+
+    def test_an_old_file_that_the_first_search_misses_in_a_rotation_stays_old(self):
+        self.shell("echo old > ../hidden; echo newer > app.log; sleep 0.05")
+        self.start(self.filelog("app.log*").replace("beginning", "end"))
+        eventually(lambda: self.alloy.metric_sum("otelcol_fileconsumer_open_files") == 1)
+        self.shell("mv ../hidden app.log.2")
+        self.check_after_search("app.log-")
+        self.stop()
+
+    def test_files_that_a_rotation_deletes_while_the_process_is_frozen_are_counted(self):
+        for name in "kept.log", "pruned.log", "removed.log":
+            self.write(name)
+        self.start(self.source("a", "*.log"))
+        self.alloy.child.send_signal(signal.SIGSTOP)
+        self.shell("mv kept.log kept.log.1; gzip kept.log.1; rm removed.log; mv pruned.log pruned.log.1; "
+                   "echo lost > pruned.log; mv pruned.log pruned.log.1; rm pruned.log.1")
+        time.sleep(2.1)  # A shorter time counts as no pause.
+        for name in "kept.log", "pruned.log", "removed.log":
+            self.write(name)
+        self.alloy.child.send_signal(signal.SIGCONT)
+        self.check()
+        self.assertEqual(self.alloy.metric_sum("loki_source_file_vanished_files_total"), 1)
+
+    def test_the_rotated_files_of_a_neighbour_with_a_shorter_name_are_no_loss(self):
+        self.write()
+        self.start(self.source("a"))
+        self.stop()
+        self.shell("echo other > app; mv app app.1; gzip app.1; echo other > app; rm app.log")
+        self.write()
+        self.alloy.start()
+        self.check()
+        self.assertEqual(self.alloy.metric_sum("loki_source_file_lost_bytes_total"), 0)
+
+    def test_utf_16_keeps_its_byte_order_after_a_truncation(self):
+        def write(text):
+            with open(self.logs / "app.log", "ab") as file:
+                file.write(f"{text}\n".encode("utf-16-le"))
+            self.expected[text.lstrip("\ufeff")] += 1
+
+        write("\ufeffone")
+        self.start(self.source("a", more='encoding = "UTF-16"'))
+        self.shell("cp app.log app.log.1; : > app.log")
+        write("two")
+        self.check()
+        self.stop()
+        write("three")
+        self.alloy.start()
+        self.check()
+
+    def test_a_large_log_that_is_rewritten_with_the_same_size_and_ends_is_read_again(self):
+        def rewrite(run):
+            lines = [f"result {run if number == 9000 else 0} of step {number}" for number in range(10000)]
+            self.shell("true")
+            with open(self.logs / "app.log", "r+") as file:
+                file.write("".join(line + "\n" for line in lines))
+            self.expected.update(lines)
+
+        self.shell(": > app.log")
+        rewrite(1)
+        self.start(self.source("a"))
+        self.shell("touch app.log")
+        rewrite(2)
+        self.check()
+        self.stop()
+        rewrite(3)
+        self.alloy.start()
+        self.check()
+        self.shell("touch app.log")
+        self.stop()
+        self.alloy.start()
+        self.write()
+        self.check()
+
+    def test_sources_that_swap_their_names_repeat_no_open_block(self):
+        def config(names):
+            return "".join(self.source(name, tenant).replace("loki.write.sink", f"loki.process.{tenant}") + TENANT.format(tenant)
+                           for name, tenant in zip(names, ("red", "blue")))
+
+        self.start(config("ab"))
+        for names in "ba", "ab":
+            for tenant in "red", "blue":
+                self.write_many(tenant, 2)
+            eventually(lambda: len(self.sink.lines) >= len(self.expected) - 2, step=0.01, what="all but the open blocks")
+            self.reload(config(names))
+            for tenant in "red", "blue":
+                self.write(tenant)
+            eventually(lambda: not self.sink.missing(self.expected), what="the lines")
+            self.check()
+        self.assertEqual(self.alloy.metric_sum("loki_source_file_vanished_files_total"), 0)
+        self.stop()
+
+
+if __name__ == "__main__":
+    unittest.main()
