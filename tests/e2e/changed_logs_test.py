@@ -52,6 +52,18 @@ class ChangedLogs(known_files_test.WithLogs):
         self.assertEqual(self.alloy.metric_sum("loki_source_file_vanished_files_total"), 0)
         self.stop()
 
+    def test_a_copy_is_found_although_the_one_before_it_is_compressed_later(self):
+        self.write()
+        self.start(self.source("a"))
+        self.stop()
+        for _ in range(2):
+            self.write()
+            self.rotate("cp app.log app.log.1; : > app.log")
+        self.shell("gzip < app.log.2 > app.log.2.gz; rm app.log.2")
+        self.write()
+        self.alloy.start()
+        self.check()
+
     def test_an_old_file_that_the_first_search_misses_in_a_rotation_stays_old(self):
         self.shell("echo old > ../hidden; echo newer > app.log; sleep 0.05")
         self.start(self.filelog("app.log*").replace("beginning", "end"))

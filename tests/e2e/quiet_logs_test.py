@@ -66,7 +66,7 @@ class QuietLog:
 
     def __init__(self, folder, index, chance, is_from_end):
         self.path, self.index, self.chance = folder / f"log{index}x.log", index, chance
-        self.rotation = chance.choice(("create", "copytruncate"))
+        self.rotation = chance.choice(("create", "copytruncate", "renamecopy", "copy"))
         self.compression = chance.choice((None, "at once", "delayed"))
         self.keeps_time = chance.random() < 0.5  # gzip does, and the kubelet doesn't.
         self.numbers = itertools.count()
@@ -107,7 +107,7 @@ class QuietLog:
         plain.unlink()
 
     def rotate(self):
-        self.events.append("rotate")
+        self.events.append("copy" if self.rotation == "copy" else "rotate")
         for number in range(len(self.rotated), 0, -1):
             path = self.rotated[number - 1]
             self.rotated[number - 1] = path.rename(self.name(number + 1, ".gz" * (path.suffix == ".gz")))
@@ -115,11 +115,17 @@ class QuietLog:
         if self.rotation == "create":
             self.path.rename(self.name(1))
             self.path.touch()
+        elif self.rotation == "renamecopy":
+            draft = self.path.rename(self.path.with_suffix(".tmp"))
+            self.path.touch()
+            self.name(1).write_bytes(draft.read_bytes())
+            draft.unlink()
         else:
             with open(self.name(1), "wb") as copy:
                 copy.write(self.path.read_bytes())
                 copy.flush()
-                os.truncate(self.path, 0)
+                if self.rotation == "copytruncate":
+                    os.truncate(self.path, 0)
         if self.compression:
             self.compress(1 if self.compression == "at once" else 2)
 
@@ -194,7 +200,7 @@ class QuietLogs(Story):
             for log in logs:
                 log.finish()
             try:
-                eventually(lambda: all(log.wanted <= set(sink.arrivals[log.index]) for log in logs), 30, "the lines")
+                eventually(lambda: all(log.wanted <= set(sink.arrivals[log.index]) for log in logs), 20, "the lines")
             except AssertionError:
                 pass  # The comparison says which ones are missing.
             await_search()

@@ -126,6 +126,15 @@ std::optional<FoundFile> find_rest(const ReadHistory& history, const KnownFile& 
   return unpacked ? std::move(unpacked) : std::move(copy);
 }
 
+// An archive may have been made after the next copy of the log, so its time rules out no plain
+// file.
+Window widen_for_archive(Window window, const std::optional<FoundFile>& rest, int64_t seen_ns) {
+  if (!rest || rest->info.links > 0) return window;
+  window.begun_ns = std::min(window.begun_ns, seen_ns);
+  window.after_ns = std::min(window.after_ns, seen_ns);
+  return window;
+}
+
 // Tells whether `info` may be a copy of the file. A new file that reuses the inode may begin in the
 // same way, so a few lines only count if it was renamed into place, as editors and rsync do.
 bool may_be_copy(const FileInfo& info, const KnownFile& file) {
@@ -166,10 +175,12 @@ Finding after_truncation(ReadHistory history, const FoundFile& at_path, WaitMode
                        folder.has_archives(window.begun_ns);
   // Only later copies can have unread content. The window starts after the folder's last known
   // change, because a file with exactly that time may be a copy of data already read.
-  window.begun_ns = window.after_ns = copy ? copy->info.born_ns : window.after_ns + 1;
+  const int64_t seen = window.after_ns + 1;
+  window.begun_ns = window.after_ns = copy ? copy->info.born_ns : seen;
   window.written_ns = std::max(window.written_ns, window.after_ns);
   if (copy) assume_open_in(last, *copy);
-  finding.unread = find_all_unread(history, window, &at_path, {}, folder);
+  finding.unread =
+      find_all_unread(history, widen_for_archive(window, copy, seen), &at_path, {}, folder);
   if (folder.is_cut_short()) return {};
   finding.begun_ns = copy ? now.modified_ns : std::max(now.modified_ns, window.after_ns);
   // Later copies have the file's current content. If the file is truncated again before it is read,
@@ -210,6 +221,7 @@ Finding after_restart(ReadHistory history, const FoundFile* at_path,
   Finding finding{.kind = Kind::new_content, .copies_read_until_ns = window.after_ns};
   // Copies that had been made when the file was last seen have been read with it.
   if (is_truncated) window.begun_ns = ++window.after_ns;
+  const int64_t seen = window.after_ns;
   std::optional<FoundFile>& rest = finding.rest;
   if (!is_begun_alike || !is_truncated) rest = folder.find_renamed(last.identity);
   // The log itself is found if it has just got its header again.
@@ -232,7 +244,8 @@ Finding after_restart(ReadHistory history, const FoundFile* at_path,
         std::max(history.new_from_ns, rest->info.modified_ns + file_time_grain_ns);
     if (last.is_untouched()) last.identity.head = Head::of_file(rest->bytes(), rest->info.size);
   }
-  finding.unread = find_all_unread(history, window, at_path, rewritten, folder);
+  finding.unread =
+      find_all_unread(history, widen_for_archive(window, rest, seen), at_path, rewritten, folder);
   if (folder.is_cut_short()) return {};
   std::erase_if(rewritten, [&](const FoundFile& file) { return file.info.inode == inode; });
   finding.rewritten = std::move(rewritten);
