@@ -78,7 +78,7 @@ class Pipeline::Output final : public Stage {
                        .line = line.text,
                        .structured_metadata = line.metadata,
                        .parsed = line.parsed});
-    run.out_parts.insert(run.out_parts.end(), run.origin.parts.begin(), run.origin.parts.end());
+    for (const DeliveryPointer& part : run.origin.parts) run.out_parts.push_back(part);
     run.out_origins.push_back({run.origin.line, run.out_parts.size()});
   }
 };

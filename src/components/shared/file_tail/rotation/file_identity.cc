@@ -119,6 +119,8 @@ WholeText WholeText::of_file(Bytes file, int64_t size) {
 
 WholeText WholeText::grown(Bytes file, int64_t end) const {
   constexpr int64_t step_max = int64_t{512} << 10;
+  // Hashing all text would make reading a twentieth slower.
+  constexpr int64_t bytes_max = int64_t{1} << 20;
   end = std::min(end, bytes_max);
   if (end < header_bytes_max + block_bytes) return of_file(file, std::min(end, header_bytes_max));
   if (end < size() + block_bytes || end > size() + step_max) return *this;

@@ -127,7 +127,6 @@ class Print {
 struct WholeText {
   static constexpr uint64_t size_mask = 2 * header_bytes_max - 1;
   static constexpr int64_t block_bytes = 4096;
-  static constexpr int64_t bytes_max = int64_t{16} << 20;
 
   // The result is unknown if the file is shorter, or has holes, which may be filled at any time.
   static WholeText of_file(Bytes file, int64_t size);

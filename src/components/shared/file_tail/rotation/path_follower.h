@@ -101,8 +101,8 @@ class PathFollower {
   int64_t passed_until_ns_ = 0;       // The folder had this time at the last add_passed().
   std::optional<int64_t> copied_at_;  // Copies are checked again when delivery passes this offset.
   int64_t compared_at_ = 0;           // The last file had this position at that check.
-  uint64_t left_sequence_ = 0;  // The file of this mark was the last one seen to leave the path.
-  bool was_missing_ = false;    // See ReadHistory::was_missing.
+  uint64_t deleted_sequence_ = 0;     // count_pruned() has judged the file of this mark.
+  bool was_missing_ = false;          // See ReadHistory::was_missing.
   bool is_waiting_ = false;
   bool is_skipped_ = false;
   bool is_link_ = false;

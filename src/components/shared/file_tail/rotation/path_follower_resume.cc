@@ -126,13 +126,13 @@ void PathFollower::resume_new_content(Finding finding, std::optional<FoundFile> 
 void PathFollower::count_pruned(Inode at_path) {
   if (files_.empty() || turn_.is_compressed()) return;
   const LogFile& last = files_.last();
-  if (!last.is_open() || !last.is_watched() || last.inode() == at_path ||
-      std::exchange(left_sequence_, last.mark().sequence()) == last.mark().sequence())
-    return;
+  if (!last.is_open() || !last.is_watched() || last.inode() == at_path) return;
   const auto info = inspect(last.descriptor());
-  const std::string name = fmt::format("/{} (deleted)", name_in(behind_links(turn_.key.path)));
   if (!info || info->links > 0 || last.known().is_unpacked ||
-      folder_.now_ns() - info->changed_ns < 2 * second_ns ||
+      std::exchange(deleted_sequence_, last.mark().sequence()) == last.mark().sequence())
+    return;
+  const std::string name = fmt::format("/{} (deleted)", name_in(behind_links(turn_.key.path)));
+  if (folder_.now_ns() - info->changed_ns < 2 * second_ns ||
       real_path_of(last.descriptor()).ends_with(name))
     return;
   KnownFile file = last.known();
