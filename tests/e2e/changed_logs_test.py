@@ -64,6 +64,17 @@ class ChangedLogs(known_files_test.WithLogs):
         self.alloy.start()
         self.check()
 
+    def test_the_copy_of_a_quiet_log_waits_for_the_search_that_finds_the_log(self):
+        self.shell("echo old > app.log; touch -d '2 hours ago' app.log; : > app.log.1")
+        search = '{\nenabled = true\nsync_period = "3s"\nignore_older_than = "1h"\n}'
+        self.start(self.source("a", "app.log*", "tail_from_end = true").replace("{ enabled = true }", search))
+        self.check_after_search("app.log-")
+        self.write()
+        self.shell("cp app.log ../copy; mv ../copy app.log.1")
+        self.write()
+        self.check()
+        self.check_after_search("app.log-")
+
     def test_an_old_file_that_the_first_search_misses_in_a_rotation_stays_old(self):
         self.shell("echo old > ../hidden; echo newer > app.log; sleep 0.05")
         self.start(self.filelog("app.log*").replace("beginning", "end"))

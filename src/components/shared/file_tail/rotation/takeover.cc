@@ -315,6 +315,16 @@ bool is_old_generation(const FoundFile& found, const Turn& turn) {
 std::optional<Takeover> take_over_quiet(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
   const std::vector<ReadMark> marks = find_quiet_marks(turn, found);
   if (marks.empty()) return std::nullopt;
+  // A log that has changed is about to get a target, which reads the new lines of its copies.
+  const auto has_woken = [&](const std::string& log) {
+    return std::ranges::any_of(marks, [&](ReadMark mark) {
+      return !mark.is_finished() && mark.handed_on_ns() == 0 && turn.marks().has_path(mark, log) &&
+             inspect(log).value_or(FileInfo()).modified_ns > mark.modified_ns();
+    });
+  };
+  if (find_log(turn) == nullptr && std::ranges::any_of(original_paths(found.path), has_woken) &&
+      growth.is_growing(found.info, GrowthWatch::wait_max, turn.now()))
+    return Takeover{.has_to_wait = true};
   std::optional<ArchiveReader> archive;
   std::optional<FoundFile> unpacked;
   if (turn.is_compressed()) unpacked = archive.emplace(found).content(turn.environment.is_stopped);
