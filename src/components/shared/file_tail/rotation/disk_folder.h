@@ -77,12 +77,14 @@ class DiskFolder final : public Folder {
   std::optional<FoundFile> unpack_first(std::span<const Archive> archives, const KnownFile& file,
                                         const FileFilter& is_it);
   bool narrow_to_appended(Archive& archive, const KnownFile& file);
+  std::optional<int64_t> unread_by_others(const FoundFile& text, std::optional<int64_t> offset);
   bool has_rotated_meanwhile();
   Names list_names();
   void count_lost(const FoundFile& file, int64_t bytes, std::string_view why);
   void learn_proven_name(const std::vector<ReadMark>& marks);
   bool has_content_of_log(const FoundFile& found, const std::vector<ReadMark>& marks);
   bool is_rotated_from_neighbour(const std::string& path);
+  bool is_of_live_neighbour(const std::string& path, int64_t since_ns) const;
   bool is_named_after_other(const std::string& path) const;
   bool looks_like_copy(const FoundFile& file);
   bool may_be_copy(const FoundFile& file, const Identity& text);

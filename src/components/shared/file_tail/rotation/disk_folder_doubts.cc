@@ -124,6 +124,19 @@ bool DiskFolder::is_rotated_from_neighbour(const std::string& path) {
          std::ranges::none_of(turn_.marks().find(turn_.key), has_such_name);
 }
 
+// Tells whether the name is clearly that of a rotated file of another log which is in use, as
+// app.1.gz is beside `app` and app.log. A rotation of this log explains it less well.
+bool DiskFolder::is_of_live_neighbour(const std::string& path, int64_t since_ns) const {
+  const std::string_view name = name_before_compression(path);
+  if (is_clearly_rotated(name, *this)) return false;
+  return std::ranges::any_of(original_names(name), [&](const std::string& other) {
+    const auto info = inspect(folder_of(behind_links(turn_.key.path)) + other);
+    return info && info->is_regular && info->modified_ns >= since_ns &&
+           std::ranges::count(own_names(), other) == 0 && is_clearly_rotated_name(other, name) &&
+           !is_clearly_rotated(other, *this);
+  });
+}
+
 // Returns the files with clearly rotated names, without opening them.
 std::vector<FoundFile> DiskFolder::list_rotated() const {
   std::vector<FoundFile> files;
@@ -275,6 +288,24 @@ bool DiskFolder::narrow_to_appended(Archive& archive, const KnownFile& file) {
     if (matches > 1 || is_stopped()) return false;
   }
   return archive.packed.begin > 0;
+}
+
+// logrotate's `renamecopy` makes a rotated file after the next log, so the target of its name may
+// have been the first to find it. Moves the offset in an archive behind what that one has
+// delivered.
+std::optional<int64_t> DiskFolder::unread_by_others(const FoundFile& text,
+                                                    std::optional<int64_t> offset) {
+  if (!offset || text.kept_time_ns == 0) return offset;
+  for (const FoundFile& file : list_rotated()) {
+    const std::string plain = folder_of(file.path) += name_before_compression(file.path);
+    for (const ReadMark mark : turn_.marks().find({plain, turn_.key.labels})) {
+      // A job may write the same text again, but not at the same time.
+      if (mark.modified_ns() / 1000 == text.kept_time_ns / 1000 &&
+          has_content_of(text, mark.identity()))
+        offset = std::max(*offset, mark.offset());
+    }
+  }
+  return *offset < text.info.size ? offset : std::nullopt;
 }
 
 // Notes rotated files that can't be opened. Reading continues, since they may stay unreadable.

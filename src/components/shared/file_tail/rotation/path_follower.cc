@@ -38,6 +38,10 @@ bool PathFollower::start() {
   }
   const int64_t born = found ? found->info.born_ns : 0;
   const bool is_inherited = files_.empty() && take_inherited(found);
+  if (files_.empty() && !files_.has_finished_files() && !turn_.is_hindered &&
+      take_quiet_marks(turn_, found ? &*found : nullptr) && files_.load() &&
+      !folder_.prepare_search())
+    return false;
   if (!files_.empty())
     resume(std::move(found));
   else if (found && files_.has_finished_files())
@@ -66,6 +70,7 @@ void PathFollower::follow_path() {
   const auto info = inspect(turn_.key.path);
   turn_.is_missing = !info && info.error().kind() == ErrorKind::not_found;
   was_missing_ |= turn_.is_missing;
+  if (info || turn_.is_missing) count_pruned(info ? info->inode : Inode());
   is_locked_out_ = !info && !turn_.is_missing;
   if (is_locked_out_) turn_.report_once("failed to tail file", info.error().message());
   if (turn_.is_missing && !files_.empty() && files_.last().is_open())

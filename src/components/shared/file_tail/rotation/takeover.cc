@@ -212,10 +212,13 @@ Takeover take_over_backup(const FoundFile& found, const Tail& log, Turn& turn,
 
 // The log's target doesn't search every folder, so a copy there is treated like a backup.
 std::optional<Takeover> take_over_distant(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
+  const auto originals = distant_originals(turn.environment.directories, turn.key.path);
+  // The search by text goes through all marks, which thousands of new logs can't afford.
+  if (originals.empty() || find_log(turn) != nullptr) return std::nullopt;
   const std::vector<ReadMark> marks = find_marks_by_text(found, turn);
-  if (marks.empty() || find_log(turn) != nullptr) return std::nullopt;
+  if (marks.empty()) return std::nullopt;
   std::optional<Takeover> best;
-  for (const std::string& path : distant_originals(turn.environment.directories, turn.key.path)) {
+  for (const std::string& path : originals) {
     const auto log = turn.environment.find_target({path, turn.key.labels});
     if (log == nullptr) continue;
     // A short text may be another log's too, so this log must have lost it since the copy was made.
@@ -277,13 +280,78 @@ std::optional<Takeover> take_over_excluded(const FoundFile& found, Turn& turn) {
   return Takeover{.has_to_wait = true};
 }
 
+// logrotate's `copy` leaves files that only have the beginning of a log. The log's target has no
+// marks for them if that log has been rotated since, but it reads the longer file.
+std::optional<Takeover> take_over_earlier_state(const FoundFile& found, const Turn& turn) {
+  const std::shared_ptr<Tail> log = find_log(turn);
+  if (log == nullptr || !is_past_of(*log, found.path) || found.info.size == 0) return std::nullopt;
+  const RotationContext around = find_context(turn.environment.directories, log->key().path);
+  for (const ReadMark mark : turn.marks().find(log->key())) {
+    if (mark.is_only_known() || mark.head().empty() || found.info.born_ns < mark.born_ns() ||
+        found.info.born_ns > mark.modified_ns() || log->is_at_path(mark.inode()))
+      continue;
+    const auto longer = find_renamed(around, mark.identity());
+    if (longer ? longer->info.size > found.info.size && is_beginning_of(found, longer->bytes())
+               : mark.head().matches(found.bytes()) && is_earlier_state(found.info, mark))
+      return Takeover{.content_read = found.info.size};
+  }
+  return std::nullopt;
+}
+
+// A rotation during the first search gives old files names under which that search hasn't met them.
+bool is_old_generation(const FoundFile& found, const Turn& turn) {
+  const FileInfo& info = found.info;
+  const int64_t first_run = turn.marks().first_run_ns() - file_time_grain_ns;
+  const auto is_its_log = [&](const std::string& log) {
+    return is_clearly_rotated_name(log, name_in(found.path));
+  };
+  return (turn.settings->tail_from_end || turn.settings->skips_first_quiet) &&
+         std::max(info.born_ns, info.modified_ns) < first_run && info.changed_ns >= first_run &&
+         (turn.state.current() || stored_position(turn) == 0) &&
+         std::ranges::any_of(original_names(name_in(found.path)), is_its_log);
+}
+
+// A log that is left out for its age has no target that would know its copies and its new names.
+std::optional<Takeover> take_over_quiet(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
+  const std::vector<ReadMark> marks = find_quiet_marks(turn, found);
+  if (marks.empty()) return std::nullopt;
+  // A log that has changed is about to get a target, which reads the new lines of its copies.
+  const auto has_woken = [&](const std::string& log) {
+    return std::ranges::any_of(marks, [&](ReadMark mark) {
+      return !mark.is_finished() && mark.handed_on_ns() == 0 && turn.marks().has_path(mark, log) &&
+             inspect(log).value_or(FileInfo()).modified_ns > mark.modified_ns();
+    });
+  };
+  if (find_log(turn) == nullptr && std::ranges::any_of(original_paths(found.path), has_woken) &&
+      growth.is_growing(found.info, GrowthWatch::wait_max, turn.now()))
+    return Takeover{.has_to_wait = true};
+  std::optional<ArchiveReader> archive;
+  std::optional<FoundFile> unpacked;
+  if (turn.is_compressed()) unpacked = archive.emplace(found).content(turn.environment.is_stopped);
+  const FoundFile& text = unpacked ? *unpacked : found;
+  bool may_become_copy = false;
+  for (const ReadMark mark : marks) {
+    if (!mark.is_only_known() && is_same_file(found, mark.identity()))
+      return Takeover{.read = mark};
+    if (has_content_of(text, mark.identity())) return Takeover{.content_read = mark.print().end()};
+    may_become_copy |= text.info.size < mark.print().end() &&
+                       (text.info.size < mark.head().size() || mark.head().matches(text.bytes()));
+  }
+  if (turn.environment.is_stopped() || (may_become_copy && has_writer(found.file.get()) != false &&
+                                        growth.is_growing(found.info, 2s, turn.now())))
+    return Takeover{.has_to_wait = true};
+  return std::nullopt;
+}
+
 // Finds out how much of a file has been read whose inode no mark with its labels names.
 Takeover take_over_text(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
   if (const auto excluded = take_over_excluded(found, turn)) return *excluded;
   if (const auto log = find_original(found, turn))
     return take_over_backup(found, *log, turn, growth);
   if (const auto distant = take_over_distant(found, turn, growth)) return *distant;
-  if (was_read_by_predecessor(found, turn)) return {.content_read = found.info.size};
+  if (was_read_by_predecessor(found, turn) || is_old_generation(found, turn))
+    return {.content_read = found.info.size};
+  if (const auto earlier = take_over_earlier_state(found, turn)) return *earlier;
   return take_over_restored(found, turn, growth);
 }
 
@@ -350,6 +418,8 @@ bool is_past_of_a_target(const Turn& turn) {
   return log != nullptr && is_past_of(*log, turn.key.path);
 }
 
+bool may_be_past_of_a_target(const Turn& turn) { return find_log(turn) != nullptr; }
+
 bool is_known_to_its_log(ReadMark file, const Turn& turn) {
   const std::shared_ptr<Tail> log = find_log(turn);
   const auto has_read_it = [&](ReadMark mark) {
@@ -358,7 +428,15 @@ bool is_known_to_its_log(ReadMark file, const Turn& turn) {
     return !mark.is_only_known() && mark.head().bits() == file.head().bits() &&
            (was_the_log || is_past_of(*log, turn.key.path));
   };
-  return log != nullptr && std::ranges::any_of(turn.marks().find(log->key()), has_read_it);
+  if (log == nullptr) return false;
+  if (std::ranges::any_of(turn.marks().find(log->key()), has_read_it)) return true;
+  // The log's target goes on in such an archive; see DiskFolder::unread_by_others().
+  const auto has_it = [&](const Archive& archive) {
+    return ArchiveReader(archive.file).has_content_of(file.identity());
+  };
+  const RotationContext around = find_context(turn.environment.directories, log->key().path);
+  return is_past_of(*log, turn.key.path) &&
+         std::ranges::any_of(find_archives(around, file.modified_ns() - second_ns), has_it);
 }
 
 bool awaits_its_log(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
@@ -389,7 +467,11 @@ Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, Gro
   }
   std::vector<ReadMark> marks = find_marks_of_file(found, turn, turn.key.labels);
   std::erase_if(marks, [&](ReadMark mark) { return own.has(mark); });
-  if (marks.empty() && !turn.is_compressed()) return take_over_text(found, turn, growth);
+  const auto or_quiet = [&](const Takeover& read) {
+    const bool is_settled = read.has_to_wait || read.content_read > 0 || read.read;
+    return is_settled ? read : take_over_quiet(found, turn, growth).value_or(read);
+  };
+  if (marks.empty() && !turn.is_compressed()) return or_quiet(take_over_text(found, turn, growth));
   // Unfinished marks belong to targets of an earlier run, which must not read the file again if
   // they return. They are marked as finished first, in case of a kill.
   for (ReadMark& mark : marks)
@@ -398,7 +480,7 @@ Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, Gro
   if (!marks.empty() && (marks.back().offset() > 0 || !turn.is_compressed()))
     return {.read = marks.back()};
   const bool may_be_read = turn.settings->is_compressed_target || turn.state.current();
-  return may_be_read ? take_over_content(found, turn, growth) : Takeover();
+  return may_be_read ? or_quiet(take_over_content(found, turn, growth)) : Takeover();
 }
 
 }  // namespace alloy::file_tail
