@@ -19,6 +19,7 @@ bool is_service_attribute(std::string_view key) {
 PackedLabels pack(const LabelMap& labels) {
   PackedLabels packed;
   for (const auto& [name, value] : labels) append_label(packed, name, value);
+  packed.shrink_to_fit();  // The page keeps it.
   return packed;
 }
 
