@@ -12,6 +12,7 @@
 #include "runtime/module.h"
 #include "runtime/reload/load_or_keep.h"
 #include "runtime/reload/module_offers.h"
+#include "runtime/reload/text_changes.h"
 #include "syntax/parser.h"
 
 namespace alloy::runtime {
@@ -61,9 +62,6 @@ std::unexpected<LoadFailure> failure(ModuleFailure of_module, LoadFailure::Stage
 // The components of a usual configuration take this much heap per byte of its text.
 constexpr size_t heap_bytes_per_byte = 26;
 
-// Files that change together are noticed one after another.
-constexpr Duration offers_settle_time = 100ms;
-
 const std::string no_hash(64, '0');
 
 Task<> calculate_hash(ConfigSource source, std::shared_ptr<std::string> result) {
@@ -85,10 +83,12 @@ struct Controller::State {
   void forget_mended_refusal();
   Task<Result<ModuleLock::Entries>> read_lock();
   void enforce_lock(const ModuleLock::Entries& entries);
-  Task<LoadResult> apply(ModuleContent content, ModuleLock::Entries locked);
+  Task<LoadResult> apply(ModuleContent content, ModuleLock::Entries locked, TextOffers texts);
   LoadOrKeep::Next next_of(ModuleContent content, ModuleLock::Entries locked,
                            const std::string& its_hash) const;
   Task<LoadResult> apply_or_keep(LoadOrKeep::Next next);
+  Task<TextOffers> settled_texts() { return settled_offers_of(root, following_stop.get_token()); }
+  Task<> follow_lone_texts();
   Task<> follow_offers();
   Task<bool> load_offers();
   Task<LoadResult> decide_offers(ConfigSource in_force);
@@ -170,10 +170,13 @@ void Controller::State::enforce_lock(const ModuleLock::Entries& entries) {
   if (!options.lock_file.empty()) options.module_lock->enforce(entries, options.lock_file);
 }
 
-Task<LoadResult> Controller::State::apply(ModuleContent content, ModuleLock::Entries locked) {
+Task<LoadResult> Controller::State::apply(ModuleContent content, ModuleLock::Entries locked,
+                                          TextOffers texts) {
   enforce_lock(locked);
   environment.is_first_load_of_program = is_root() && root->structure() == nullptr;
+  environment.prepared_texts.set(std::make_shared<const TextOffers>(std::move(texts)));
   auto loaded = co_await root->load(std::move(content));
+  environment.prepared_texts.set(nullptr);
   environment.is_first_load_of_program = false;
   if (loaded) co_return LoadResult();
   if (loaded.error().is_structure) enforce_lock(locked_modules);
@@ -200,6 +203,11 @@ Task<LoadResult> Controller::State::apply_or_keep(LoadOrKeep::Next next) {
   co_return failure(std::move(loaded).error().failure, stage);
 }
 
+Task<> Controller::State::follow_lone_texts() {
+  while (co_await environment.text_offered.wait(following_stop.get_token()) == Wake::notified)
+    if (export_lone_texts(root)) environment.content_offered.notify();
+}
+
 Task<> Controller::State::follow_offers() {
   Backoff backoff(1s, 5min);
   Duration pause = Duration::max();
@@ -207,7 +215,7 @@ Task<> Controller::State::follow_offers() {
     const Wake wake = co_await environment.content_offered.wait(following_stop.get_token(), pause);
     if (wake == Wake::stopped) break;
     if (wake == Wake::notified) backoff.reset();
-    co_await sleep_for(offers_settle_time, following_stop.get_token());
+    if (keeps_former()) co_await sleep_for(offers_settle_time, following_stop.get_token());
     const bool may_pass = co_await load_offers();
     pause = may_pass ? backoff.next() : Duration::max();
   }
@@ -217,6 +225,7 @@ Task<> Controller::State::follow_offers() {
 Task<LoadResult> Controller::State::decide_offers(ConfigSource in_force) {
   const ModuleOffers offers(root);
   LoadOrKeep::Next next{.content = *parse(in_force), .is_text_new = false};
+  next.texts = co_await settled_texts();
   LoadResult loaded = co_await apply_or_keep(std::move(next));
   offers.refuse_new(loaded ? "the block of its import can't be evaluated" : loaded.error().message);
   co_return loaded;
@@ -231,7 +240,13 @@ Task<bool> Controller::State::load_offers() {
     if (is_shut_down) co_return false;
     in_force.files = sources;
   }
-  const bool may_text_pass = co_await load_or_keep.decide_texts(root, *parse(in_force));
+  TextOffers texts = co_await settled_texts();
+  if (!keeps_former()) {
+    co_await export_texts(root, std::move(texts));
+    co_return false;
+  }
+  const bool may_text_pass =
+      co_await load_or_keep.decide_texts(root, *parse(in_force), std::move(texts));
   LoadResult loaded;
   const ModuleOffers offers(root);
   if (offers.has_new() || offers.has_refused()) loaded = co_await decide_offers(in_force);
@@ -292,16 +307,18 @@ Task<LoadResult> Controller::load(ConfigSource source) {
     co_return std::unexpected(LoadFailure{.message = locked.error().message()});
   }
 
+  TextOffers texts = co_await state_->settled_texts();
   const HeapRoom room(heap_bytes_per_byte * source.size());
   const bool keeps_former = state_->keeps_former();
   LoadResult loaded;
   if (keeps_former) {
-    loaded = co_await state_->apply_or_keep(
-        state_->next_of(*std::move(content), *std::move(locked), *hash));
+    LoadOrKeep::Next next = state_->next_of(*std::move(content), *std::move(locked), *hash);
+    next.texts = std::move(texts);
+    loaded = co_await state_->apply_or_keep(std::move(next));
   } else {
     // Grafana Alloy counts a load as successful once its text is parsed.
     state_->note_attempt(*hash, true);
-    loaded = co_await state_->apply(*std::move(content), *std::move(locked));
+    loaded = co_await state_->apply(*std::move(content), *std::move(locked), std::move(texts));
     if (!loaded) state_->note_refusal(loaded.error().stage);
   }
   bool is_first = false;
@@ -315,8 +332,11 @@ Task<LoadResult> Controller::load(ConfigSource source) {
     is_first = loaded && !std::exchange(state_->is_started, true);
   }
   if (keeps_former) state_->note_attempt(*hash, loaded.has_value());
-  if (is_first) co_await state_->root->start();
-  if (is_first && state_->keeps_former()) state_->following.spawn(state_->follow_offers());
+  if (is_first) {
+    co_await state_->root->start();
+    state_->following.spawn(state_->follow_lone_texts());
+    state_->following.spawn(state_->follow_offers());
+  }
   if (!loaded) loaded.error().sources = std::move(source.files);
   co_return loaded;
 }
@@ -337,6 +357,7 @@ Task<std::expected<ReloadEffects, LoadFailure>> Controller::plan(
   if (!locked) co_return std::unexpected(LoadFailure{.message = locked.error().message()});
   LoadOrKeep::Next next = state_->next_of(*std::move(content), *std::move(locked), source.sha256());
   next.stop = std::move(stop);
+  next.texts = text_offers_of(state_->root);
   auto prepared = co_await state_->load_or_keep.prepare(state_->root, std::move(next));
   if (!prepared) co_return failure(std::move(prepared).error(), Stage::refused);
   co_return std::move((*prepared)->effects);

@@ -41,9 +41,10 @@ struct Environment {
   const ModuleRoom::Total blocks_in_modules = std::make_shared<std::atomic<size_t>>(0);
   // With --config.on-failure=keep, a node notifies this event instead of using new content.
   Event content_offered;
+  Event text_offered;  // Without that flag, a component that has read a new text notifies this one.
   // While a prepared load is committed, the nodes use the contents that their trial copies used.
   Current<ModuleContents> prepared_modules;
-  Current<TextOffers> prepared_texts;
+  Current<TextOffers> prepared_texts;  // It is also set while texts change together.
   Current<InheritedExports> inherited_exports;
   // While a prepared load is committed, these nodes replace the running ones.
   Current<PreparedNodes> prepared_nodes;

@@ -132,9 +132,7 @@ Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
     co_return std::unexpected(
         ModuleFailure{.is_structure = true, .diagnostics = std::move(built).error()});
   const StructurePointer next = *std::move(built);
-  if (const auto texts = environment_.prepared_texts.get())
-    for (const auto& [id, offer] : *texts)
-      if (next->find(*offer.node) != nullptr) offer.node->accept(offer);
+  accept_prepared_texts(*next);
   UpdateOrder order = order_updates(previous.get(), *next, find_outdated(*next));
   if (order.reroutes_exports && options_.kind == ModuleKind::custom && !stop_senders)
     co_return std::unexpected(ModuleFailure{.needs_senders_stopped = true});
@@ -212,6 +210,7 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Updat
     if (step == order.stop_at) co_await stop_leaving_sources(&order);
     const uint32_t place = order.places[step];
     const uint32_t index = structure->order[place];
+    if (order.left_out.contains(index)) continue;
     const Member& member = structure->members[index];
     // A reader that waited at a door of a standstill would go on without another look at its route.
     if (!pause && readers && previous && order.changes[index] &&
@@ -397,11 +396,11 @@ void Module::request_evaluation_of_all() {
   tasks_.spawn(evaluate_all_again(shared_from_this()));
 }
 
-Task<> Module::evaluate_all_again(std::shared_ptr<Module> self) {
+Task<> Module::evaluate_all_again(std::shared_ptr<Module> self, TextOffers texts) {
   const auto hold = co_await self->lock_.lock(AsyncLock::Mode::exclusive);
   {
     MutexLock lock(self->mutex_);
-    self->is_evaluation_of_all_due_ = false;
+    if (texts.empty()) self->is_evaluation_of_all_due_ = false;
     if (self->is_stopping_) co_return;
   }
   co_await await_readers(self->environment_);
@@ -409,9 +408,14 @@ Task<> Module::evaluate_all_again(std::shared_ptr<Module> self) {
   const LoadBudget::Change change = self->environment_.load_budget.join_change();
   const StructurePointer present = self->structure();
   bool may_pass = false;
-  co_await self->evaluate_all(present,
-                              order_updates(present.get(), *present, self->find_outdated(*present)),
-                              Occasion::change, &may_pass);
+  if (!texts.empty()) {
+    self->environment_.prepared_texts.set(std::make_shared<const TextOffers>(texts));
+    self->accept_prepared_texts(*present);
+  }
+  UpdateOrder order = order_updates(present.get(), *present, self->find_outdated(*present));
+  if (!texts.empty()) order.left_out = find_unreached(*present, order.changes);
+  co_await self->evaluate_all(present, std::move(order), Occasion::change, &may_pass);
+  if (!texts.empty()) self->environment_.prepared_texts.set(nullptr);
   self->publish_exports();
   co_await self->run_instead(present, present);
 }

@@ -78,8 +78,9 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   // this shuts stay so until the next load.
   Task<std::string> shut_for_new_guards(ModuleContent content,
                                         std::shared_ptr<EvaluationBudget> budget);
-  // Lets the nodes export these texts, so that each module sees its own change together.
-  static Task<> accept(TextOffers texts);
+  // Evaluates the present structure like a load. With texts, which may be those of inner modules,
+  // it exports them on the way, and leaves out the nodes that no change reaches.
+  static Task<> evaluate_all_again(std::shared_ptr<Module> self, TextOffers texts = {});
   // Runs the nodes from now on, including those of later loads. A second call has no effect.
   Task<> start();
   // Stops all running nodes, each before the nodes that it uses, and ends all other tasks. The
@@ -135,6 +136,7 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
                           const AsyncLock::Hold& hold);
   static Task<> evaluate_again(std::shared_ptr<Module> self, StructurePointer structure,
                                uint32_t index, AsyncLock::Hold hold, LoadBudget::Change held);
+  void accept_prepared_texts(const Structure& structure) const;
   std::vector<uint32_t> find_outdated(const Structure& structure) const;
   SteadyTime requested_at(const Node& node) const;
   bool finish_evaluation(const StructurePointer& structure, uint32_t index, const Outcome& outcome);
@@ -142,7 +144,6 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   static Task<> retry(std::shared_ptr<Module> self, NodePointer node, Duration delay);
   void wake_propagation() REQUIRES(mutex_);
   void request_evaluation_of_all();
-  static Task<> evaluate_all_again(std::shared_ptr<Module> self);
 
   // These methods keep clients out of servers that have failed.
   Task<std::string> shut_failed_node(StructurePointer structure, uint32_t index,

@@ -26,15 +26,11 @@ void Module::node_changed(Node& node) {
   wake_propagation();
 }
 
-Task<> Module::accept(TextOffers texts) {
-  std::map<std::string, Module*> modules;  // As in a load, outer modules are locked first.
-  // A single text needn't wait for evaluations, which may be waiting for a server.
-  if (texts.size() > 1)
-    for (const auto& [id, offer] : texts) modules.emplace(offer.module->id(), offer.module.get());
-  std::vector<AsyncLock::Hold> holds;
-  for (const auto& [id, module] : modules)
-    holds.push_back(co_await module->lock_.lock(AsyncLock::Mode::exclusive));
-  for (const auto& [id, offer] : texts) offer.node->accept(offer);
+// An inner module takes its texts when it is loaded, together with its new arguments.
+void Module::accept_prepared_texts(const Structure& structure) const {
+  if (const auto texts = environment_.prepared_texts.get())
+    for (const auto& [id, offer] : *texts)
+      if (structure.find(*offer.node) != nullptr) offer.node->accept(offer);
 }
 
 void Module::wake_propagation() {
@@ -147,6 +143,13 @@ Task<> Module::evaluate_again(std::shared_ptr<Module> self, StructurePointer str
 
 std::vector<uint32_t> Module::find_outdated(const Structure& structure) const {
   std::vector<uint32_t> outdated;
+  if (const auto texts = environment_.prepared_texts.get(); texts != nullptr && !texts->empty()) {
+    for (const uint32_t index : structure.order) {
+      const std::string inside = join_path(id(), structure.members[index].node->id()) + "/";
+      const auto first = texts->lower_bound(inside);
+      if (first != texts->end() && first->first.starts_with(inside)) outdated.push_back(index);
+    }
+  }
   const MutexLock lock(mutex_);
   for (const uint32_t index : structure.order) {
     const uint64_t changed_at = structure.members[index].node->schedule.changed_at;

@@ -50,7 +50,12 @@ bool ComponentNode::differs_only_in_amounts(const ComponentNode& copy) const {
 Outcome ComponentNode::forecast(Arguments arguments) {
   const auto* const running =
       find_node<ComponentNode>(*environment_.forecast_of, join_path(module_id_, id()));
-  const std::optional<Value> exports = running != nullptr ? running->value() : std::nullopt;
+  std::optional<Value> exports = running != nullptr ? running->value() : std::nullopt;
+  // A reader in a module only exports its new text when that module is loaded.
+  const auto texts = running != nullptr ? running->environment_.prepared_texts.get() : nullptr;
+  if (const std::string global_id = join_path(module_id_, id());
+      texts && texts->contains(global_id))
+    exports = encode(*type_.exports, texts->at(global_id).exports.get());
   const MutexLock lock(mutex_);
   arguments_ = std::move(arguments);
   exports_value_ = exports;

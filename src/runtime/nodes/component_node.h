@@ -38,6 +38,7 @@ class ComponentNode final : public Node, private SingletonHost {
   void note_guards(const BlockContext& context);
   // See text_offers.h.
   std::optional<TextOffer> open_offer();
+  void read_again(std::shared_ptr<const void> hold);
   void accept(const TextOffer& offer);
   void refuse(const TextOffer& offer, std::string_view reason);
 

@@ -10,6 +10,7 @@
 #include "runtime/nodes/component_node.h"
 #include "runtime/nodes/config_nodes.h"
 #include "runtime/reload/module_offers.h"
+#include "runtime/reload/text_changes.h"
 
 namespace alloy::runtime {
 namespace {
@@ -159,8 +160,7 @@ Task<Loaded> configure_services(const ControllerOptions* options, const Preparat
 
 }  // namespace
 
-Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_once(std::shared_ptr<Module> root, Next next,
-                                                    TextOffers texts) {
+Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_once(std::shared_ptr<Module> root, Next next) {
   const ControllerOptions& options = environment_.options;
   if (executor_ == nullptr) {
     auto made = Executor::create(1, 1);
@@ -174,7 +174,7 @@ Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_once(std::shared_ptr<Module> root
                       .ports = net::DryRunPorts::add_to(executor_->any()),
                       .has_new_lock = next.new_lock != nullptr,
                       .offered_modules = next.offered_modules,
-                      .texts = std::move(texts),
+                      .texts = std::move(next.texts),
                       .excuses_old_failures = options.keeps_on_failure,
                       .committing = next.stop ? nullptr : &environment_});
   Environment copies(options_for_copies(options, *executor_, preparation->services->services()));
@@ -191,11 +191,10 @@ Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_once(std::shared_ptr<Module> root
 
 // A load may need the offered texts, but one that fails must not block it.
 Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_with_texts(std::shared_ptr<Module> root, Next next) {
-  TextOffers texts = text_offers_of(root);
   while (true) {
-    Prepared prepared = co_await prepare_once(root, next, texts);
+    Prepared prepared = co_await prepare_once(root, next);
     if (prepared || prepared.error().suspected_texts.empty()) co_return prepared;
-    take_suspects(texts, prepared.error().suspected_texts);
+    take_suspects(next.texts, prepared.error().suspected_texts);
   }
 }
 
@@ -217,17 +216,20 @@ Task<std::expected<void, Refusal>> LoadOrKeep::load(std::shared_ptr<Module> root
 }
 
 // A failure that no new text reaches holds back none.
-Task<bool> LoadOrKeep::decide_texts(std::shared_ptr<Module> root, ModuleContent in_force) {
+Task<bool> LoadOrKeep::decide_texts(std::shared_ptr<Module> root, ModuleContent in_force,
+                                    TextOffers texts) {
   const StopToken stop = environment_.options.stop;
-  const Next next{
-      .content = std::move(in_force), .stop = stop, .offered_modules = OfferedModules::none};
+  Next next{.content = std::move(in_force),
+            .stop = stop,
+            .offered_modules = OfferedModules::none,
+            .texts = std::move(texts)};
   bool may_pass = false;
-  for (TextOffers texts = text_offers_of(root); !texts.empty();) {
-    Prepared prepared = co_await prepare_once(root, next, texts);
+  while (!next.texts.empty()) {
+    Prepared prepared = co_await prepare_once(root, next);
     if (stop.stop_requested()) break;
     if (!prepared && !prepared.error().suspected_texts.empty()) {
       may_pass |= prepared.error().may_pass;
-      for (const auto& [id, offer] : take_suspects(texts, prepared.error().suspected_texts))
+      for (const auto& [id, offer] : take_suspects(next.texts, prepared.error().suspected_texts))
         offer.node->refuse(offer, prepared.error().diagnostics.summary());
       continue;
     }
@@ -238,7 +240,7 @@ Task<bool> LoadOrKeep::decide_texts(std::shared_ptr<Module> root, ModuleContent 
     }
     const auto kept_ports = prepared ? std::move((*prepared)->kept_ports) : nullptr;
     prepared = nullptr;
-    co_await Module::accept(std::exchange(texts, {}));
+    co_await export_texts(root, std::exchange(next.texts, {}));
     if (kept_ports != nullptr) co_await kept_ports->wait_until_taken(stop);
   }
   co_return may_pass;

@@ -36,17 +36,18 @@ class LoadOrKeep {
     // This token replaces the program's stop token. It is only set when no load need follow.
     std::optional<StopToken> stop = {};
     OfferedModules offered_modules = OfferedModules::all;
+    TextOffers texts = {};
   };
   Task<std::expected<void, Refusal>> load(std::shared_ptr<Module> root, Next next);
   // Accepts or refuses each offered text. Returns whether a refused one may succeed on a retry.
-  Task<bool> decide_texts(std::shared_ptr<Module> root, ModuleContent in_force);
+  Task<bool> decide_texts(std::shared_ptr<Module> root, ModuleContent in_force, TextOffers texts);
 
   using Prepared = std::expected<std::unique_ptr<Preparation>, ModuleFailure>;
   // Does the first half of load(): it tries the configuration without changing anything.
   Task<Prepared> prepare(std::shared_ptr<Module> root, Next next);
 
  private:
-  Task<Prepared> prepare_once(std::shared_ptr<Module> root, Next next, TextOffers texts);
+  Task<Prepared> prepare_once(std::shared_ptr<Module> root, Next next);
   Task<Prepared> prepare_with_texts(std::shared_ptr<Module> root, Next next);
   Task<std::expected<void, Refusal>> commit(std::shared_ptr<Module> root, Next next,
                                             std::unique_ptr<Preparation> preparation);

@@ -1,5 +1,6 @@
 #include "runtime/reload/text_offers.h"
 
+#include "component/reads_again.h"
 #include "runtime/nodes/component_node.h"
 #include "runtime/reload/preparation.h"
 #include "schema/encode.h"
@@ -27,7 +28,6 @@ TextOffers text_offers_of(const std::shared_ptr<Module>& root) {
       new_change->insert(id);
       offer->change = new_change;
     }
-    offer->module = running.module;
     offers.emplace(id, *std::move(offer));
   }
   return offers;
@@ -47,7 +47,7 @@ TextOffers take_suspects(TextOffers& texts, std::set<std::string> suspects) {
 
 // A text that new arguments bring isn't offered, because it belongs to the change under way.
 bool ComponentNode::try_to_offer(const std::shared_ptr<const void>& exports) {
-  if (!environment_.options.keeps_on_failure || !exports_only_texts(type_)) return false;
+  if (!exports_only_texts(type_)) return false;
   if (refused_change_ != nullptr && equal(*type_.exports, offered_.get(), exports.get()))
     return true;
   if (!is_running_ || exports_ == nullptr || before_update_ != nullptr ||
@@ -58,7 +58,8 @@ bool ComponentNode::try_to_offer(const std::shared_ptr<const void>& exports) {
   if (offered_ != nullptr && equal(*type_.exports, offered_.get(), exports.get())) return true;
   offered_ = exports;
   refused_change_.reset();
-  environment_.content_offered.notify();
+  const bool is_tried = environment_.options.keeps_on_failure;
+  (is_tried ? environment_.content_offered : environment_.text_offered).notify();
   return true;
 }
 
@@ -74,6 +75,12 @@ std::optional<TextOffer> ComponentNode::open_offer() {
   if (offered_ == nullptr) return std::nullopt;
   return TextOffer{std::static_pointer_cast<ComponentNode>(shared_from_this()), offered_, exports_,
                    refused_change_ != nullptr, refused_change_};
+}
+
+void ComponentNode::read_again(std::shared_ptr<const void> hold) {
+  const auto built = is_running_ ? instance() : nullptr;
+  if (auto* const reader = built ? dynamic_cast<ReadsAgain*>(built->component.get()) : nullptr)
+    reader->read_again(std::move(hold));
 }
 
 void ComponentNode::accept(const TextOffer& offer) {

@@ -1,5 +1,6 @@
-// With --config.on-failure=keep, a component that reads text from a file or a server doesn't export
-// a new text at once. It offers it, and its users get it once their copies have accepted it.
+// A component that reads text from a file or a server doesn't export a new text at once, but offers
+// it. Its users get it together with the texts that have changed with it (text_changes.h), and with
+// --config.on-failure=keep only once their copies have accepted it.
 #pragma once
 
 #include <map>
@@ -24,7 +25,6 @@ struct TextOffer {
   // The texts with these ids, its own among them, have changed together, like the keys of a
   // ConfigMap.
   std::shared_ptr<const std::set<std::string>> change = nullptr;
-  std::shared_ptr<Module> module = nullptr;
 };
 using TextOffers = std::map<std::string, TextOffer>;  // The key is the global id.
 

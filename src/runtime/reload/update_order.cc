@@ -298,6 +298,15 @@ std::set<uint32_t> users_of(const Structure& structure, std::vector<uint32_t> op
   return users;
 }
 
+std::set<uint32_t> find_unreached(const Structure& structure, const std::vector<bool>& changes) {
+  std::set<uint32_t> unreached;
+  const auto is_unreached = [&](uint32_t used) { return unreached.contains(used); };
+  for (const uint32_t index : structure.order)
+    if (!changes[index] && std::ranges::all_of(structure.graph.dependencies(index), is_unreached))
+      unreached.insert(index);
+  return unreached;
+}
+
 bool may_take_telemetry(const Node& node) {
   const auto* const built_in = dynamic_cast<const ComponentNode*>(&node);
   return built_in != nullptr ? takes_telemetry(built_in->type()) : node.is_component();

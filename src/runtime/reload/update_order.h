@@ -37,6 +37,7 @@ struct UpdateOrder {
   // its key, and ends after the element at the next index in `standstill_ends`.
   std::map<size_t, Standstill> standstills;
   std::set<size_t> standstill_ends;
+  std::set<uint32_t> left_out;  // These nodes of the next structure aren't evaluated.
 };
 // `previous` is null at the first load. The nodes in `outdated` use a value that has changed.
 UpdateOrder order_updates(const Structure* previous, const Structure& next,
@@ -46,6 +47,8 @@ UpdateOrder order_updates(const Structure* previous, const Structure& next,
 bool needs_update_order(const Structure& structure, std::vector<uint32_t> nodes);
 // Returns the nodes that depend on any node in `open`, directly or indirectly.
 std::set<uint32_t> users_of(const Structure& structure, std::vector<uint32_t> open);
+// Returns the nodes that neither change nor depend on one that does.
+std::set<uint32_t> find_unreached(const Structure& structure, const std::vector<bool>& changes);
 
 // The nodes that send data to a module.
 struct Senders {

@@ -3,8 +3,10 @@
 
 #include <filesystem>
 
+#include "base/mutex.h"
 #include "base/text.h"
 #include "component/component.h"
+#include "component/reads_again.h"
 
 namespace alloy::local::file {
 namespace {
@@ -51,16 +53,18 @@ Result<> check_frequency(const Arguments& arguments) {
   return fail("poll_frequency must be greater than 0");
 }
 
-class File final : public AwaitingComponentWith<Arguments, Exports> {
+class File final : public AwaitingComponentWith<Arguments, Exports>, public ReadsAgain {
  public:
   explicit File(Options options);
   Task<Result<>> update(Arguments arguments) override;
   Task<> run(StopToken stop) override;
+  void read_again(std::shared_ptr<const void> hold) override;
 
  private:
   Task<Result<std::string>> read(std::string filename);
   void publish(std::string content);
   void notice(Result<std::string> content);
+  std::shared_ptr<const void> exchange_hold(std::shared_ptr<const void> next);
   Task<> follow(StopToken stop);
   Task<> poll(Duration frequency, StopToken stop);
   Task<> watch(std::string filename, Duration frequency, StopToken stop);
@@ -71,6 +75,8 @@ class File final : public AwaitingComponentWith<Arguments, Exports> {
   std::string published_;
   bool is_readable_ = false;
   Event changed_;  // The file may have changed, or the arguments.
+  Mutex mutex_;
+  std::shared_ptr<const void> hold_ GUARDED_BY(mutex_);
 };
 
 File::File(Options options)
@@ -117,6 +123,16 @@ void File::notice(Result<std::string> content) {
   logger().error("failed to read file", {{"path", arguments_.filename}, {"err", content.error()}});
 }
 
+void File::read_again(std::shared_ptr<const void> hold) {
+  exchange_hold(std::move(hold));
+  changed_.notify();
+}
+
+std::shared_ptr<const void> File::exchange_hold(std::shared_ptr<const void> next) {
+  const MutexLock lock(mutex_);
+  return std::exchange(hold_, std::move(next));
+}
+
 Task<> File::run(StopToken stop) {
   while (!stop.stop_requested()) {
     StopSource detectors_stop;
@@ -137,6 +153,7 @@ Task<> File::follow(StopToken stop) {
   while (co_await changed_.wait(stop) == Wake::notified) {
     for (int round = 0; round < settle_rounds_max; ++round)
       if (co_await changed_.wait(stop, settle_time) != Wake::notified) break;
+    const auto hold = exchange_hold(nullptr);
     if (updates != updates_ || stop.stop_requested()) co_return;
     auto content = co_await read(arguments_.filename);
     if (updates != updates_) co_return;

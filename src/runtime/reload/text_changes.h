@@ -1,0 +1,26 @@
+// Lets texts that change together enter the graph as one change. A URL and its token, or a port and
+// its tenant, must not be used with only one of them new.
+//
+// Two texts are companions if they reach the same component, the same pipeline, or both a port.
+#pragma once
+
+#include "base/task.h"
+#include "runtime/reload/text_offers.h"
+
+namespace alloy::runtime {
+
+// Files that change together are written and noticed one after another.
+inline constexpr Duration offers_settle_time = std::chrono::milliseconds(100);
+
+// Returns the open offers, once the companions of the new ones have been read again and have
+// stopped changing.
+Task<TextOffers> settled_offers_of(std::shared_ptr<Module> root, StopToken stop);
+
+// Gives the texts to their users. No load may be in progress.
+Task<> export_texts(std::shared_ptr<Module> root, TextOffers texts);
+
+// Exports the offered texts that have no companion and need no order, so that they wait for no load
+// and no server. Returns whether others are left.
+bool export_lone_texts(const std::shared_ptr<Module>& root);
+
+}  // namespace alloy::runtime

@@ -1,0 +1,151 @@
+"""Tests that texts which change together reach the graph as one change, so that no line takes a route of half of them."""
+import contextlib
+import itertools
+import json
+import os
+import socket
+import threading
+import unittest
+
+from changing_hands_test import push
+from entrance_test import TIMEOUT
+from http_targets import Quiet, Server, sink
+from peers import Alloy, Story, eventually, free_port
+from safe_changes_test import KEEP, api
+
+ROUNDS = 4
+READER = ('declare "reader" {\nargument "path" { }\nargument "detector" { }\n'
+          'local.file "f" {\nfilename = argument.path.value\ndetector = argument.detector.value\npoll_frequency = "1h"\n}\n'
+          'export "content" { value = local.file.f.content }\n}\n')
+
+
+def writer(**arguments):
+    return 'loki.write "out" {\nendpoint {\nbatch_wait = "1ms"\n' + "".join(f"{k} = {v}\n" for k, v in arguments.items()) + "}\n}\n"
+
+
+def syslog(address, to="loki.write.out.receiver"):
+    return f'loki.source.syslog "in" {{\nlistener {{ address = {address} }}\nforward_to = [{to}]\n}}\n'
+
+
+class FilesTogether(Story):
+    flags = []
+
+    def setUp(self):
+        super().setUp()
+        self.port, self.version = free_port(), itertools.count()
+        self.arrivals = arrivals = set()  # It has the path, the token, the tenant and the line.
+
+        class Backend(Quiet):
+            def do_POST(self):
+                body = self.rfile.read(int(self.headers["Content-Length"]))
+                route = (self.path[1:], self.headers.get("Authorization", "").removeprefix("Bearer "), self.headers.get("X-Scope-OrgID"))
+                arrivals.update([(*route, line) for _, lines in sink.decode_push_request(body) for line in lines])
+                self.answer(204, b"")
+        self.backend = f"http://{self.enter(Server(Backend)).address}/"
+
+    def publish(self, **contents):
+        """Replaces all files in one step, as Kubernetes does."""
+        folder = self.folder / "files" / f"..{next(self.version)}"
+        folder.mkdir(parents=True)
+        for name, text in contents.items():
+            (folder / name).write_text(text)
+            with contextlib.suppress(FileExistsError):
+                (folder.parent / name).symlink_to(f"..data/{name}")
+        (folder.parent / "..next").symlink_to(folder.name)
+        os.replace(folder.parent / "..next", folder.parent / "..data")
+
+    def file(self, name, more=""):
+        return f'local.file "{name}" {{\nfilename = "{self.folder}/files/{name}"\n{more}\n}}\n'
+
+    def start(self, config):
+        self.alloy = self.enter(Alloy(self.folder, config, self.flags))
+
+    def keep_sending(self, send):
+        has_ended = threading.Event()
+
+        def run():
+            while not has_ended.wait(0.001):
+                with contextlib.suppress(OSError):
+                    send()
+        sender = threading.Thread(target=run)
+        sender.start()
+        self.addCleanup(sender.join)
+        self.addCleanup(has_ended.set)
+
+    def rotate_account(self, config):
+        """Each account has a URL and a token of the same name."""
+        def account(name):
+            return {"url": self.backend + name, "token": name, "both": json.dumps({"url": self.backend + name, "token": name})}
+        self.publish(**account("0"))
+        self.start(config + api(self.port))
+        self.keep_sending(lambda: push(self.port, "line"))
+        for name in map(str, range(ROUNDS + 1)):
+            self.publish(**account(name))
+            eventually(lambda: any(path == name for path, *_ in list(self.arrivals)), what=f"a line at URL {name}")
+            self.assertEqual([each for each in list(self.arrivals) if each[0] != each[1]], [])
+
+    def test_a_url_and_its_token_although_one_file_is_seldom_read(self):
+        self.rotate_account(self.file("url") + self.file("token", 'detector = "poll"\npoll_frequency = "1h"')
+                            + writer(url="local.file.url.content", bearer_token="local.file.token.content"))
+
+    def test_a_url_and_its_token_from_two_modules(self):
+        self.rotate_account(READER + "".join(f'reader "{name}" {{\npath = "{self.folder}/files/{name}"\ndetector = "{detector}"\n}}\n'
+                                             for name, detector in (("url", "poll"), ("token", "fsnotify")))
+                            + writer(url="reader.url.content", bearer_token="reader.token.content"))
+
+    def test_a_url_and_its_token_from_one_file_on_ways_of_different_lengths(self):
+        self.rotate_account(self.file("both") + "locals {\nall = encoding.from_json(local.file.both.content)\n"
+                            "slow = [length([for a in range(300) : [for b in range(300) : b]]), locals.all.url]\n}\n"
+                            + writer(url="locals.slow[1]", bearer_token="locals.all.token"))
+
+    def test_a_token_waits_for_the_url_that_a_server_names_for_it(self):
+        backend, arrivals, port = self.backend, self.arrivals, self.port
+
+        class Directory(Quiet):
+            def do_GET(self):
+                line = f"while {self.path} is looked up"
+                if self.path != "/0" and push(port, line) == 204:
+                    eventually(lambda: any(line in each for each in list(arrivals)), what=line)
+                self.answer(200, (backend + self.path[1:]).encode())
+        lookup = (f'remote.http "url" {{\nurl = "http://{self.enter(Server(Directory)).address}/" + local.file.token.content\n'
+                  'poll_frequency = "1h"\npoll_timeout = "10m"\n}\n')
+        self.rotate_account(self.file("token") + lookup + writer(url="remote.http.url.content", bearer_token="local.file.token.content"))
+
+    def move_tenant(self, config):
+        """Each tenant has a port of the same name, and its lines say which port they were sent to."""
+        ports = [free_port() for _ in range(ROUNDS + 1)]
+
+        def send():
+            for port in ports:
+                with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port), TIMEOUT) as connection:
+                    connection.sendall(f"<14>1 - h a - - - {port}\n".encode())
+        self.publish(address=f"127.0.0.1:{ports[0]}", tenant=str(ports[0]))
+        self.start(config)
+        self.keep_sending(send)
+        for port in map(str, ports):
+            self.publish(address=f"127.0.0.1:{port}", tenant=port)
+            eventually(lambda: any(tenant == port for _, _, tenant, _ in list(self.arrivals)), what=f"a line for tenant {port}")
+            self.assertEqual([each for each in list(self.arrivals) if each[2] != each[3]], [])
+
+    def tenant_writer(self):
+        return self.file("tenant") + writer(url=f'"{self.backend}"', tenant_id="local.file.tenant.content")
+
+    def test_a_port_and_its_tenant_although_one_file_is_seldom_read(self):
+        self.move_tenant(self.tenant_writer() + self.file("address", 'detector = "poll"\npoll_frequency = "1h"')
+                         + syslog("local.file.address.content"))
+
+    def test_a_port_in_a_module_and_its_tenant_outside(self):
+        self.move_tenant(self.tenant_writer() + 'declare "source" {\nargument "to" { }\n' + self.file("address")
+                         + syslog("local.file.address.content", "argument.to.value") + '}\nsource "a" { to = loki.write.out.receiver }\n')
+
+    def test_a_port_outside_of_a_module_and_its_tenant_inside(self):
+        self.move_tenant('declare "sink" {\n' + self.tenant_writer() + 'export "input" { value = loki.write.out.receiver }\n}\nsink "a" { }\n'
+                         + self.file("address") + syslog("local.file.address.content", "sink.a.input"))
+
+
+class FilesTogetherUnderKeep(FilesTogether):
+    flags = KEEP
+
+
+if __name__ == "__main__":
+    unittest.main()
