@@ -453,6 +453,8 @@ std::vector<syntax::SourcePointer> Controller::sources() const {
   return state_->sources;
 }
 
+const ControllerOptions& Controller::options() const { return state_->environment.options; }
+
 std::string Controller::hash() const {
   MutexLock lock(state_->mutex);
   return state_->hash;

@@ -132,6 +132,7 @@ class Controller final : public ComponentDirectory {
   void collect_metrics(MetricSink& out) const;
   // Returns the names that a block of this module could use now; null if there is no such module.
   std::unique_ptr<Scope> scope_of(std::string_view module_id) const;
+  const ControllerOptions& options() const;
   // Returns the source texts of the configuration in force.
   std::vector<syntax::SourcePointer> sources() const;
   // Returns ConfigSource::sha256() of the configuration in force, or an empty string if there is

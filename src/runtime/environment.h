@@ -20,6 +20,7 @@ namespace alloy::runtime {
 class Node;
 struct Preparation;
 struct RunningNode;
+class Sketch;
 using RunningNodes = std::map<std::string, RunningNode>;             // The key is the global id.
 using PreparedNodes = std::map<std::string, std::shared_ptr<Node>>;  // The key is the global id.
 using ModuleContents = std::map<std::string, ConfigSource>;  // The key is the import's global id.
@@ -34,6 +35,7 @@ struct Environment {
   Preparation* preparation = nullptr;
   // It is only set where components are merely decoded (port_forecast.h), and has the originals.
   const RunningNodes* forecast_of = nullptr;
+  Sketch* sketch = nullptr;  // It is only set in a graph whose values may be unknown (sketch.h).
   LoadBudget load_budget;
   GuardedPorts guarded_ports;
   // Counts the updates of processors and writers, after each of which data may go elsewhere.

@@ -15,6 +15,7 @@
 #include "runtime/reload/preparation.h"
 #include "runtime/reload/update_order.h"
 #include "runtime/singleton_election.h"
+#include "runtime/sketch/sketch.h"
 #include "services/tracer.h"
 #include "signals/otlp/consumer.h"
 #include "text/hex.h"
@@ -347,6 +348,8 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
 Task<Outcome> Module::evaluate_block(StructurePointer structure, uint32_t index,
                                      BlockContext context, Extent extent) {
   const NodePointer node = structure->members[index].node;
+  if (environment_.sketch != nullptr)
+    co_return co_await environment_.sketch->evaluate(join_path(id(), node->id()), node, context);
   const bool has_lifecycle =
       node->is_component() && std::ranges::any_of(context.block->body, is_lifecycle);
   const auto attempt = [&] {

@@ -20,6 +20,7 @@ double seconds(Duration duration) { return std::chrono::duration<double>(duratio
 }  // namespace
 
 void Module::node_changed(Node& node) {
+  if (environment_.sketch != nullptr) return;  // A sketch is evaluated once, and has no tasks.
   MutexLock lock(mutex_);
   node.schedule.changed_at = ++time_;
   changed_.push_back(node.shared_from_this());

@@ -120,6 +120,41 @@ class RandomPairs(WithProgram):
         self.compare(2, KEEP)
 
 
+class Words(WithProgram):
+
+    def compare_texts(self, config):
+        (self.folder / "next").write_text(config)
+        return self.command("plan", "--text-only", self.folder / "next")
+
+    def test_an_argument_is_listed_if_and_only_if_its_value_changes(self):
+        for port in "12":
+            (self.folder / port).write_text(f"http://127.0.0.1:{port}/hunter")
+        config = ('local.file "u" { filename = "%s" }\nloki.write "w" {\n'
+                  'endpoint {\nurl = local.file.u.content\nbatch_wait = "%s"\ntenant_id = %s\n}\n}\n')
+        self.start(config % (self.folder / "1", "2s", 'sys.env("V")'))
+        text = self.plan(config % (self.folder / "2", "3s", 'sys.env("V") + ""'))[1]
+        self.assertIn('change loki.write.w\n    ~ endpoint[0].batch_wait = "2s" -> "3s"\n'
+                      "    ~ endpoint[0].url = local.file.u.content (another value)\n\n", text)
+        self.assertNotIn("hunter", text)
+
+    def test_texts_are_compared_through_modules_as_far_as_they_are_known(self):
+        config = ('declare "m" {\nargument "a" { }\nargument "b" {\noptional = true\ndefault = "%s"\n}\n'
+                  'local.file "known" { filename = "/dev/" + argument.b.value }\nlocal.file "unknown" { filename = try(argument.a.value, "") }\n}\n'
+                  'foreach "f" {\ncollection = []\nvar = "item"\ntemplate {\nm "a" { a = item + "%s" }\n}\n}\n')
+        self.start(config % ("null", "x"))
+        self.assertEqual(self.compare_texts(config % ("zero", "y")), (0, (
+            'change foreach.f/*/m.a/local.file.known\n    ~ filename = "/dev/null" -> "/dev/zero"\n'
+            'change foreach.f/*/m.a/local.file.unknown\n    ~ filename = try(argument.a.value, "...") (another value)\n'
+            "\n0 to add, 2 to change, 0 to restart, 0 to remove.\n")))
+
+    def test_texts_are_refused_for_a_structure_that_a_load_refuses(self):
+        self.start("")
+        config = 'declare "m" {\n' + relabel("r", "argument.missing.value") + '}\nm "a" { }\n'
+        status, text = self.compare_texts(config)
+        self.assertEqual((status, self.alloy.reload(config)[0]), (1, 400), text)
+        self.assertIn('"argument.missing.value" does not exist', text)
+
+
 class Owner(WithProgram):
 
     def post(self, path, body):

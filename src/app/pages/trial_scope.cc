@@ -22,12 +22,12 @@ class RefusedFunction final : public Function {
   const std::string name_;
 };
 
-}  // namespace
-
 Scope::Found refused_name(std::span<const std::string_view> path) {
   return {Value::function(std::make_shared<RefusedFunction>(fmt::to_string(fmt::join(path, ".")))),
           path.size()};
 }
+
+}  // namespace
 
 // A name that isn't found here is looked up in the standard library.
 Scope::Found TrialScope::resolve(std::span<const std::string_view> path) const {

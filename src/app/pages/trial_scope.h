@@ -5,9 +5,6 @@
 
 namespace alloy::app {
 
-// Stands for a name that can't be used: a function that only fails.
-Scope::Found refused_name(std::span<const std::string_view> path);
-
 // It hides the parts of the standard library that tell something about the machine.
 class TrialScope final : public Scope {
  public:

@@ -1,6 +1,6 @@
 #include "app/plan/eval_api.h"
 
-#include "app/plan/terms.h"
+#include "runtime/sketch/value_text.h"
 #include "services/pages/api_answers.h"
 #include "syntax/parser.h"
 #include "text/json_document.h"
@@ -45,7 +45,7 @@ Result<std::string> evaluate_to_text(std::string_view expression, const Scope& s
   if (!value) return fail(value.error().to_string());
   // Quoting makes up to four bytes of one.
   if (!budget.take_bytes(4 * unshared_size(*value).bytes)) return fail(budget.refusal());
-  std::string text = text_of(*value, Strings::shown);
+  std::string text = runtime::text_of(*value, runtime::Strings::shown);
   if (budget.is_spent()) return fail(budget.refusal());
   return text;
 }

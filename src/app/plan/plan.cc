@@ -22,8 +22,8 @@ constexpr std::string_view misses_port =
     "another component has its port, so the reload may fail unless the program runs with "
     "--config.on-failure=keep";
 
-std::vector<ChangedArgument> changed_arguments(const OutlinedBlock& before,
-                                               const OutlinedBlock& after) {
+std::vector<ChangedArgument> changed_arguments(const BlockSettings& before,
+                                               const BlockSettings& after) {
   std::vector<ChangedArgument> changed;
   for (const auto& [path, was] : before.settings) {
     const auto is = after.settings.find(path);
@@ -64,7 +64,7 @@ Change change_of(const std::string& id, const ComponentType* type,
   return {"change", id, std::move(arguments)};
 }
 
-size_t count_endpoints(const OutlinedBlock& block) {
+size_t count_endpoints(const BlockSettings& block) {
   std::set<std::string_view> endpoints;
   for (const auto& [path, setting] : block.settings)
     if (path.starts_with("endpoint["))
@@ -72,7 +72,7 @@ size_t count_endpoints(const OutlinedBlock& block) {
   return endpoints.size();
 }
 
-// Returns the ids of the blocks that lead to a running component, as an outline has them, the
+// Returns the ids of the blocks that lead to a running component, as a sketch has them, the
 // outermost first.
 std::vector<std::string> blocks_above(std::string_view global_id) {
   std::vector<std::string> ids;
@@ -88,7 +88,7 @@ std::vector<std::string> blocks_above(std::string_view global_id) {
 }
 
 // Returns what becomes of the data that waits in a component; empty if it stays where it is.
-std::string_view fate_of(const std::string& id, const Outline& before, const Outline& after) {
+std::string_view fate_of(const std::string& id, const Settings& before, const Settings& after) {
   std::string_view fate;
   for (const std::string& block : blocks_above(id)) {
     const auto was = before.find(block);
@@ -147,7 +147,7 @@ std::string_view fate_among(const std::vector<std::string>& orphans,
   return lost < std::ssize(component.reader_keys) ? endpoint_loses_owner : "it loses its owner";
 }
 
-Changes changes_of_texts(const Outline& before, const Outline& after) {
+Changes changes_of_texts(const Settings& before, const Settings& after) {
   Changes changes;
   for (const auto& [id, was] : before)
     if (!after.contains(id)) changes[id] = {.action = "remove", .id = id};
@@ -162,36 +162,69 @@ Changes changes_of_texts(const Outline& before, const Outline& after) {
   return changes;
 }
 
-// A value can change although the texts don't, such as in an imported module.
+bool has_unknown_blocks(const BlockSettings& block) {
+  return std::ranges::any_of(block.settings,
+                             [](const auto& each) { return each.first.ends_with("].for_each"); });
+}
+
 std::vector<ChangedArgument> arguments_in_words(const runtime::ReloadEffect& effect,
-                                                const Change* of_texts) {
-  std::vector<ChangedArgument> arguments;
-  for (const std::string_view name : effect.arguments) {
-    const size_t size = arguments.size();
-    if (of_texts != nullptr) {
-      std::ranges::copy_if(
-          of_texts->arguments, std::back_inserter(arguments),
-          [&](const auto& argument) { return first_name_of(argument.path) == name; });
+                                                const BlockSettings& before,
+                                                const BlockSettings& after) {
+  // A sketch can't number the blocks that come from an unknown list.
+  const bool has_numbers = !has_unknown_blocks(before) && !has_unknown_blocks(after);
+  std::set<std::string_view> paths;
+  for (const std::string& path : effect.arguments)
+    paths.insert(has_numbers ? std::string_view(path) : first_name_of(path));
+  const std::vector<ChangedArgument> of_texts = changed_arguments(before, after);
+  const auto is_real = [&](const ChangedArgument& argument) {
+    for (std::string_view path = argument.path; !paths.contains(path);) {
+      const size_t last = path.find_last_of(".[");
+      if (last == std::string_view::npos) return false;
+      path = path.substr(0, last);
     }
-    if (arguments.size() == size) arguments.push_back({std::string(name), "...", "..."});
+    return true;
+  };
+  std::map<std::string_view, ChangedArgument> listed;
+  std::vector<const ChangedArgument*> others;
+  for (const ChangedArgument& each : of_texts)
+    is_real(each) ? (void)listed.emplace(each.path, each) : others.push_back(&each);
+  for (const std::string_view path : paths) {
+    const auto first = std::ranges::lower_bound(of_texts, path, {}, &ChangedArgument::path);
+    if (first != of_texts.end() && first->path.starts_with(path) && is_real(*first)) continue;
+    // Decoding moves some arguments within their block, such as bearer_token to authorization.
+    const auto written = after.settings.find(std::string(path));
+    bool is_moved = false;
+    for (const ChangedArgument* each : others) {
+      if (written != after.settings.end() ||
+          !path.starts_with(each->path.substr(0, each->path.rfind('.') + 1)))
+        continue;
+      listed.emplace(each->path, *each);
+      is_moved = true;
+    }
+    // A value can change although its text doesn't, as with another file or an imported module.
+    const std::string shown = written != after.settings.end() ? written->second.shown : "...";
+    if (!is_moved) listed.emplace(path, ChangedArgument{std::string(path), shown, shown});
   }
-  std::ranges::sort(arguments, {}, &ChangedArgument::path);
+  std::vector<ChangedArgument> arguments;
+  for (auto& [path, argument] : listed) arguments.push_back(std::move(argument));
   return arguments;
 }
 
 Changes changes_of_effects(const runtime::ReloadEffects& effects, const Changes& of_texts,
-                           const Outline& after) {
+                           const Settings& before, const Settings& after) {
+  const BlockSettings none;
   Changes changes;
   for (const auto& [id, effect] : effects) {
     const std::string block = blocks_above(id).back();
     const Change* const written = of_texts.contains(block) ? &of_texts.at(block) : nullptr;
+    const BlockSettings& was = before.contains(block) ? before.at(block) : none;
+    const BlockSettings& is = after.contains(block) ? after.at(block) : none;
     if (effect.action == Action::add) {
-      changes[id] = {.action = "add", .id = id};
-      if (after.contains(block)) changes[id].arguments = changed_arguments({}, after.at(block));
+      changes[id] = {"add", id, changed_arguments({}, is)};
     } else if (effect.action == Action::remove) {
       changes[id] = {.action = "remove", .id = id};
     } else if (effect.action == Action::change) {
-      changes[id] = change_of(id, effect.type, arguments_in_words(effect, written));
+      changes[id] = change_of(id, effect.type, arguments_in_words(effect, was, is));
     } else if (effect.action == Action::unknown && written != nullptr) {
       changes[id] = {written->action, id, written->arguments, written->reason};
     }
@@ -202,11 +235,11 @@ Changes changes_of_effects(const runtime::ReloadEffects& effects, const Changes&
 
 }  // namespace
 
-Plan make_plan(const Outline& before, const Outline& after, const Running& running,
+Plan make_plan(const Settings& before, const Settings& after, const Running& running,
                const runtime::ReloadEffects* effects) {
   Plan plan{.is_prepared = effects != nullptr};
   Changes changes = changes_of_texts(before, after);
-  if (plan.is_prepared) changes = changes_of_effects(*effects, changes, after);
+  if (plan.is_prepared) changes = changes_of_effects(*effects, changes, before, after);
   const auto is_removed = [&](const std::string& id) {
     return changes.contains(id) && changes.at(id).action == "remove";
   };

@@ -1,5 +1,6 @@
-// What a reload would do. A prepared reload says which components change, and the outlines of the
-// two texts give the words for it. For a text that may not be prepared, they are all that there is.
+// What a reload would do. A prepared reload says which arguments of which components change, and
+// the sketches of the two texts give the words for it. For a text that may not be prepared, they
+// are all that there is.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "app/plan/outline.h"
+#include "app/plan/settings.h"
 #include "runtime/reload/reload_effects.h"
 
 namespace alloy::app::plan {
@@ -45,7 +46,7 @@ struct Plan {
 };
 
 // `effects` is null if the reload hasn't been prepared.
-Plan make_plan(const Outline& before, const Outline& after, const Running& running,
+Plan make_plan(const Settings& before, const Settings& after, const Running& running,
                const runtime::ReloadEffects* effects);
 
 }  // namespace alloy::app::plan

@@ -13,6 +13,19 @@
 namespace alloy::app::plan {
 namespace {
 
+std::unexpected<Error> too_much_work(std::string_view reason) {
+  return fail(fmt::format("the configuration is too much work for a plan: {}", reason),
+              ErrorKind::invalid);
+}
+
+Result<> sketch_into(Settings& settings, const std::vector<syntax::SourcePointer>& files,
+                     const PlanContext& context, EvaluationBudget& budget) {
+  runtime::Sketch sketch(budget, [&](const runtime::SketchedBlock& block) {
+    add_settings(block, context.find_schema, settings);
+  });
+  return sketch.load(context.controller->options(), files);
+}
+
 Running find_running(const PlanContext& context) {
   const runtime::Controller& controller = *context.controller;
   Running running;
@@ -91,8 +104,17 @@ Result<net::ServerResponse> plan_for(pages::ClientEvaluations::Text text, Asker 
   runtime::Controller& controller = *context.controller;
   const auto in_force = masked(context.references, controller.sources());
   for (const syntax::SourcePointer& source : in_force) budget.allow_for_input(source->text.size());
-  TRY(const Outline before, make_outline(in_force, context.find_schema, budget));
-  TRY(const Outline after, make_outline(next.files, context.find_schema, budget));
+  Settings before;
+  Settings after;
+  // A module may be failing in the configuration in force, which the next one is to mend.
+  (void)sketch_into(before, in_force, context, budget);
+  const Result<> sketched = sketch_into(after, next.files, context, budget);
+  if (budget.is_spent()) return too_much_work(budget.refusal());
+  if (!sketched && sketched.error().kind() == ErrorKind::full)
+    return too_much_work(sketched.error().message());
+  // For the owner, the prepared reload judges the structure.
+  if (asker != Asker::owner && !sketched)
+    return fail("the configuration has mistakes:\n" + sketched.error().message());
   if (asker != Asker::owner)
     return json_of(make_plan(before, after, find_running(context), nullptr));
   Result<runtime::ReloadEffects> prepared;

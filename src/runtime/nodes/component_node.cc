@@ -214,8 +214,9 @@ Task<Outcome> ComponentNode::update(std::shared_ptr<Instance> instance, Argument
   const auto changes_more = [&](const void* before) {
     return pipeline_updates_ != environment_.pipeline_updates ||
            std::ranges::any_of(
-               differing_arguments(type_, before, arguments.get()),
-               [this](std::string_view name) { return !is_listening_argument(type_, name); });
+               differing_arguments(type_, before, arguments.get()), [this](std::string_view path) {
+                 return !is_listening_argument(type_, path.substr(0, path.find_first_of(".[")));
+               });
   };
   is_half_moved_ =
       !updated && type_.exports == nullptr && listens(type_) &&

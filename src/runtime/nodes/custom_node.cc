@@ -6,6 +6,7 @@
 #include "runtime/graph/blocks.h"
 #include "runtime/nodes/value_nodes.h"
 #include "runtime/reload/preparation.h"
+#include "runtime/sketch/unknown.h"
 #include "schema/guards.h"
 #include "schema/json.h"
 
@@ -99,7 +100,7 @@ Task<Outcome> CustomNode::evaluate(BlockContext context) {
   }
   const Template source = context.declares->find(name(), context.occasion);
   auto arguments = evaluate_attributes(context);
-  if (arguments && source.block != nullptr)
+  if (arguments && source.block != nullptr && !context.is_sketch)
     arguments = with_declared_types(**arguments, source.block->body, context);
   if (!arguments) co_return std::unexpected(Failure::decoding(arguments.error()));
   {
@@ -232,7 +233,8 @@ Evaluated<ObjectPointer> evaluate_attributes(const BlockContext& context) {
     }
     evaluation.quoting =
         carries_credentials(attribute->name.name) ? Quoting::masked : Quoting::shown;
-    auto value = alloy::evaluate(*attribute->value, evaluation);
+    Evaluated<Value> value = context.is_sketch ? value_or_unknown(*attribute->value, context)
+                                               : alloy::evaluate(*attribute->value, evaluation);
     if (!value) return std::unexpected(std::move(value).error());
     // If several members have the same name, the last one counts.
     std::erase_if(members, [&](const auto& m) { return m.key == attribute->name.name; });

@@ -7,6 +7,7 @@
 #include "runtime/nodes/component_node.h"
 #include "runtime/nodes/custom_node.h"
 #include "runtime/reload/preparation.h"
+#include "runtime/sketch/unknown.h"
 #include "schema/check.h"
 #include "schema/decode.h"
 #include "schema/guards.h"
@@ -93,6 +94,18 @@ syntax::Diagnostics check_template(Environment& environment, const syntax::Block
   return errors;
 }
 
+Task<Outcome> sketch_child(Environment* environment, std::string module_id,
+                           const syntax::BlockStatement* block, BlockContext context) {
+  const auto* const written = find_attribute(context.block->body, "var");
+  const Value var = written != nullptr ? value_or_unknown(*written, context) : Value();
+  if (!var.is_string()) co_return Outcome();
+  const auto child =
+      Module::create(*environment, {.id = join_path(module_id, "*"), .kind = ModuleKind::foreach});
+  auto loaded = co_await child->load(content_of(*block, var.as_string(), unknown_value(), context));
+  if (loaded) co_return Outcome();
+  co_return std::unexpected(failure_of(std::move(loaded).error(), "loading foreach children"));
+}
+
 // Returns the local values and the module's arguments that a foreach uses.
 std::vector<Value> outer_values_in(const Scope& scope) {
   std::vector<Value> values;
@@ -124,6 +137,8 @@ Task<Outcome> ForeachNode::evaluate(BlockContext context) {
   const auto statements = without_templates(context.block->body);
   const syntax::BlockStatement* const block = template_in(context.block->body);
   if (block == nullptr) co_return failed("the block template is missing in the foreach block");
+  if (context.is_sketch)
+    co_return co_await sketch_child(&environment_, module_id_, block, std::move(context));
   auto decoded =
       decode(schema_of<ForeachArguments>, syntax::Body(statements), context.evaluation());
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));

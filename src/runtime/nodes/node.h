@@ -61,6 +61,7 @@ struct BlockContext {
   std::shared_ptr<EvaluationBudget> budget;
   // Stops the sources that send to the node. It is null unless all nodes are being evaluated.
   std::function<Task<>()> stop_senders = nullptr;
+  bool is_sketch = false;  // Values may be unknown (sketch/unknown.h).
 
   Evaluation evaluation() const { return {*scope, file->name(), *budget}; }
   // A value that fails while the program runs shuts no server that was open by choice.

@@ -2,6 +2,7 @@
 
 #include "runtime/graph/argument_type.h"
 #include "runtime/graph/blocks.h"
+#include "runtime/sketch/unknown.h"
 #include "schema/decode.h"
 
 namespace alloy::runtime {
@@ -49,15 +50,31 @@ Evaluated<T> decode_block(const BlockContext& context) {
   return decode<T>(context.block->body, context.evaluation());
 }
 
+// An unknown argument is unknown as a whole, so that an expression notices when it uses one.
+Value sketch_argument(const Value* given, const BlockContext& context) {
+  Value value = given != nullptr ? *given : Value();
+  if (const auto* otherwise = find_attribute(context.block->body, "default"); otherwise && !given)
+    value = value_or_unknown(*otherwise, context);
+  if (as_unknown(value)) return value;
+  const auto typed = ArgumentType::written_in(*context.block).accept(value);
+  return Value::object(Object::sorted({{"value", typed.value_or(value)}}));
+}
+
 }  // namespace
 
 const Schema& argument_block_schema() { return schema_of<ArgumentBlock>; }
 const Schema& export_block_schema() { return schema_of<ExportBlock>; }
 
 Task<Outcome> ArgumentNode::evaluate(BlockContext context) {
+  const Value* given = context.arguments != nullptr ? context.arguments->find(label()) : nullptr;
+  if (context.is_sketch) {
+    Value value = sketch_argument(given, context);
+    const MutexLock lock(mutex_);
+    value_ = std::move(value);
+    co_return Outcome();
+  }
   auto block = decode_block<ArgumentBlock>(context);
   if (!block) co_return std::unexpected(Failure::decoding(block.error()));
-  const Value* given = context.arguments != nullptr ? context.arguments->find(label()) : nullptr;
   if (given == nullptr && !block->is_optional)
     co_return failed(fmt::format("missing required argument \"{}\" to module", label()));
   auto content = block->accept(given != nullptr ? *given : block->default_value);
@@ -80,7 +97,9 @@ std::optional<Value> ArgumentNode::value() const {
 
 // After a failure the node has no value, so its users keep their arguments and show the reason.
 Task<Outcome> LocalNode::evaluate(BlockContext context) {
-  auto value = alloy::evaluate(*context.attribute->value, context.evaluation());
+  const syntax::Expression& written = *context.attribute->value;
+  Evaluated<Value> value = context.is_sketch ? value_or_unknown(written, context)
+                                             : alloy::evaluate(written, context.evaluation());
   {
     MutexLock lock(mutex_);
     if (!value) {

@@ -6,6 +6,7 @@
 #include "runtime/nodes/component_node.h"
 #include "runtime/reload/update_order.h"
 #include "schema/encode.h"
+#include "schema/find_field.h"
 #include "schema/guards.h"
 
 namespace alloy::runtime {
@@ -14,12 +15,44 @@ namespace {
 using Action = ReloadEffect::Action;
 
 void add_differing(std::span<const Field> fields, const void* before, const void* after,
-                   std::vector<std::string_view>& names) {
+                   const std::string& prefix, std::vector<std::string>& paths);
+
+// A block that only one side has, or that has a label, is named as a whole.
+void add_differing_blocks(const MemberType& type, void* before, void* after, std::string path,
+                          std::vector<std::string>& paths) {
+  const bool are_both_there = before != nullptr && after != nullptr;
+  if (are_both_there && equal_members(type, before, after)) return;
+  if (are_both_there && type.kind == MemberKind::optional) {
+    add_differing_blocks(*type.element, type.optional->get(before), type.optional->get(after),
+                         std::move(path), paths);
+  } else if (are_both_there && type.kind == MemberKind::list) {
+    const auto element = [&](void* list, size_t i) {
+      return i < type.list->size(list) ? type.list->element(list, i) : nullptr;
+    };
+    for (size_t i = 0; element(before, i) != nullptr || element(after, i) != nullptr; ++i)
+      add_differing_blocks(*type.element, element(before, i), element(after, i),
+                           fmt::format("{}[{}]", path, i), paths);
+  } else if (are_both_there && type.kind == MemberKind::structure &&
+             !find_label(type.schema(), nullptr)) {
+    add_differing(type.schema().fields, before, after, path + ".", paths);
+  } else {
+    paths.push_back(std::move(path));
+  }
+}
+
+void add_differing(std::span<const Field> fields, const void* before, const void* after,
+                   const std::string& prefix, std::vector<std::string>& paths) {
   for (const Field& field : fields) {
+    void* const was = const_cast<void*>(field.member_of(before));
+    void* const is = const_cast<void*>(field.member_of(after));
     if (field.kind == FieldKind::inlined) {
-      add_differing(field.inlined_fields, field.member_of(before), field.member_of(after), names);
-    } else if (!equal_members(*field.type, field.member_of(before), field.member_of(after))) {
-      names.push_back(field.name);
+      add_differing(field.inlined_fields, was, is, prefix, paths);
+    } else if (equal_members(*field.type, was, is)) {
+      continue;
+    } else if (field.kind == FieldKind::block || field.kind == FieldKind::blocks) {
+      add_differing_blocks(*field.type, was, is, prefix + std::string(field.name), paths);
+    } else {
+      paths.push_back(prefix + std::string(field.name));
     }
   }
 }
@@ -96,11 +129,11 @@ ControllerOptions options_for_copies(const ControllerOptions& running, Executor&
           .stop = running.stop};
 }
 
-std::vector<std::string_view> differing_arguments(const ComponentType& type, const void* before,
-                                                  const void* after) {
-  std::vector<std::string_view> names;
-  add_differing(type.arguments->fields, before, after, names);
-  return names;
+std::vector<std::string> differing_arguments(const ComponentType& type, const void* before,
+                                             const void* after) {
+  std::vector<std::string> paths;
+  add_differing(type.arguments->fields, before, after, "", paths);
+  return paths;
 }
 
 RunningNodes nodes_of(const std::shared_ptr<Module>& root) {

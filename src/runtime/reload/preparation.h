@@ -41,8 +41,9 @@ std::set<std::string> with_their_modules(std::set<std::string> ids);
 ControllerOptions options_for_copies(const ControllerOptions& running, Executor& executor,
                                      const Services& services);
 
-std::vector<std::string_view> differing_arguments(const ComponentType& type, const void* before,
-                                                  const void* after);
+// Returns paths such as "endpoint[0].url".
+std::vector<std::string> differing_arguments(const ComponentType& type, const void* before,
+                                             const void* after);
 
 // Says which of the new contents of imports are tried. With `none`, only new texts are.
 enum class OfferedModules : unsigned char { all, not_refused, none };

@@ -4,7 +4,6 @@
 #include <map>
 #include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "component/component.h"
@@ -21,10 +20,10 @@ struct ReloadEffect {
     unknown,
   };
   Action action = Action::unknown;
-  // The next two fields are only set for Action::change. `arguments` names the arguments and blocks
-  // that differ; the schema owns these strings.
+  // The next two fields are only set for Action::change. `arguments` has the paths of the arguments
+  // and blocks that differ, such as "endpoint[0].url".
   const ComponentType* type = nullptr;
-  std::vector<std::string_view> arguments = {};
+  std::vector<std::string> arguments = {};
   // These keys name the destinations of the queues of an added or changed component.
   std::set<std::string> reader_keys = {};
   // Another component holds a port that this component needs, and ports are only handed over with

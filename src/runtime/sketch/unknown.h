@@ -1,0 +1,27 @@
+// The value of an expression that needs the environment, a file or an export, in a sketch.
+#pragma once
+
+#include <string>
+
+#include "runtime/nodes/node.h"
+#include "values/function.h"
+
+namespace alloy::runtime {
+
+// It is a function, because no operator and no argument accepts one.
+struct Unknown final : Function {
+  std::string meaning;   // Equal meanings stand for equal values.
+  std::string spelling;  // The expression without its strings.
+
+  CallResult call(std::span<const Value>, EvaluationBudget&) const override {
+    return std::unexpected(CallError::plain("the value is unknown"));
+  }
+};
+
+Value unknown_value(std::string meaning = {}, std::string spelling = {});
+// Returns null for a value that is known.
+const Unknown* as_unknown(const Value& value);
+// An expression that fails is unknown too.
+Value value_or_unknown(const syntax::Expression& expression, const BlockContext& context);
+
+}  // namespace alloy::runtime
