@@ -17,14 +17,19 @@
 
 namespace alloy::runtime {
 
-class Node;
 struct Preparation;
 struct RunningNode;
 class Sketch;
-using RunningNodes = std::map<std::string, RunningNode>;             // The key is the global id.
-using PreparedNodes = std::map<std::string, std::shared_ptr<Node>>;  // The key is the global id.
+using RunningNodes = std::map<std::string, RunningNode>;     // The key is the global id.
 using ModuleContents = std::map<std::string, ConfigSource>;  // The key is the import's global id.
 using InheritedExports = std::map<std::string, std::shared_ptr<const void>>;  // By global id.
+
+// What the copy of a reader or an import has got from its file or server.
+struct Reading {
+  std::shared_ptr<const void> arguments;
+  std::shared_ptr<const void> result;
+};
+using Readings = std::map<std::string, Reading>;  // The key is the global id.
 
 struct Environment {
   ControllerOptions options;
@@ -48,8 +53,7 @@ struct Environment {
   Current<ModuleContents> prepared_modules;
   Current<TextOffers> prepared_texts;  // It is also set while texts change together.
   Current<InheritedExports> inherited_exports;
-  // While a prepared load is committed, these nodes replace the running ones.
-  Current<PreparedNodes> prepared_nodes;
+  Current<Readings> prepared_readings;
 
   explicit Environment(ControllerOptions o) : options(std::move(o)) {
     for (const ComponentType* type : options.components) components.emplace(type->name, type);

@@ -35,14 +35,14 @@ def two_sources(ports, outputs):
     return "".join(api(f"{ports}.{name}", name).replace(OUT, f"{outputs}.{name}") for name in ("own", "other"))
 
 
-def fetcher(server, more=""):
-    return f'remote.http "slow" {{\nurl = "http://127.0.0.1:{server.port}"\npoll_timeout = "10m"\npoll_frequency = "1h"\n{more}\n}}\n'
+def fetcher(server):
+    return f'remote.http "slow" {{\nurl = "http://127.0.0.1:{server.port}"\npoll_timeout = "10m"\npoll_frequency = "1h"\n}}\n'
 
 
 class Stall(Server):
     """Answers the first requests at once, and the next one when it is released."""
 
-    def __init__(self, at_once, status):
+    def __init__(self, at_once, status, body=b""):
         self.reached, self.released = reached, released = threading.Event(), threading.Event()
         free = threading.Semaphore(at_once)
 
@@ -53,8 +53,9 @@ class Stall(Server):
                     reached.set()
                     released.wait(TIMEOUT)
                 self.send_response(status)
-                self.send_header("Content-Length", "0")
+                self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
+                self.wfile.write(body)
             do_POST = do_GET
         super().__init__(Handler)
 
@@ -76,8 +77,9 @@ class ChangingHands(Story):
     @contextlib.contextmanager
     def committing(self, config):
         """Holds a reload in the middle of its commit. The slow block stands where the text has SLOW."""
-        stall = self.enter(Stall(1, 200))
-        slow = fetcher(stall, "lifecycle { singleton = true }")  # A singleton asks its server again at the commit.
+        stall = self.enter(Stall(1, 200, b'{"data": {"data": {"a": "b"}}}'))
+        # Only this component asks its server again at the commit, because it needs a login of its own.
+        slow = f'remote.vault "slow" {{\nserver = "http://127.0.0.1:{stall.port}"\npath = "secret/a"\nauth.token {{ token = "t" }}\n}}\n'
         with concurrent.futures.ThreadPoolExecutor() as pool:
             reloaded = pool.submit(self.alloy.reload, config.replace("SLOW", slow))
             try:

@@ -3,9 +3,11 @@
 #include "base/backoff.h"
 #include "base/formats/url_credentials.h"
 #include "base/mutex.h"
+#include "component/prepared_exports.h"
 #include "runtime/async_lock.h"
 #include "runtime/imports/module_lock.h"
 #include "runtime/module_copies.h"
+#include "runtime/reload/preparation.h"
 #include "schema/decode.h"
 #include "schema/encode.h"
 
@@ -48,10 +50,11 @@ struct ModuleRequest {
 };
 using ModuleRequestPointer = std::shared_ptr<const ModuleRequest>;
 
-class ComponentImport final : public ImportSource, private ComponentHost {
+class ComponentImport final : public ImportSource, public ComponentHost, public PreparedHost {
  public:
   ComponentImport(const std::string& id, Environment& environment, const ComponentType& type)
       : environment_(environment),
+        id_(id),
         type_(type),
         lock_(environment.options.module_lock),
         folder_(fmt::format("{}/{}", environment.options.storage_path, id)),
@@ -83,6 +86,7 @@ class ComponentImport final : public ImportSource, private ComponentHost {
   static Task<> run_component(Component* component, StopToken stop);
 
   Environment& environment_;
+  const std::string id_;
   const ComponentType& type_;
   ModuleLock* const lock_;  // If it is null, no copies are kept on disk either.
   const std::string folder_;
@@ -162,8 +166,11 @@ Task<std::expected<ConfigSource, Failure>> ComponentImport::evaluate(BlockContex
 // Applies the arguments to the component, which fetches the module. The caller holds `applying_`.
 Task<Result<>> ComponentImport::apply(ModuleRequestPointer request) {
   const Progress before = progress();
-  if (before.wanted == before.applied && is_same(before.applied, request)) co_return Result<>();
-  if (!is_same(before.applied, request)) {
+  // With a new lock file, the copy has also asked for arguments that stay the same.
+  exports_of_copy = prepared_reading(environment_, id_, *type_.arguments, request->arguments.get());
+  const bool is_new = exports_of_copy != nullptr || !is_same(before.applied, request);
+  if (before.wanted == before.applied && !is_new) co_return Result<>();
+  if (is_new) {
     const bool is_first = component_ == nullptr;
     std::unique_ptr<Component> first = is_first ? type_.create(make_options(request->id)) : nullptr;
     Component* const component = is_first ? first.get() : component_.get();
@@ -177,6 +184,8 @@ Task<Result<>> ComponentImport::apply(ModuleRequestPointer request) {
     if (is_first) component_ = std::move(first);
   }
   MutexLock lock(mutex_);
+  if (environment_.preparation != nullptr)
+    environment_.preparation->readings[id_] = {request->arguments, exports_};
   progress_ = {.wanted = request, .applied = request};
   changed_.notify();
   co_return Result<>();

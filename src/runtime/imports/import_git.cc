@@ -126,11 +126,18 @@ Result<ConfigSource> read_inside(const std::string& folder, const std::string& p
   return content;
 }
 
+// The clones of copies outlast their other folders, because the commit fetches from them.
+const std::string& folder_for_clones(const Environment& environment) {
+  return environment.preparation != nullptr ? environment.preparation->folder->path
+                                            : environment.options.storage_path;
+}
+
 class GitSource final : public ImportSource {
  public:
   GitSource(const std::string& id, Environment& environment)
-      : environment_(environment),
-        clone_(fmt::format("{}/{}/repo", environment.options.storage_path, id)),
+      : id_(id),
+        environment_(environment),
+        clone_(fmt::format("{}/{}/repo", folder_for_clones(environment), id)),
         next_clone_(fmt::format("{}/{}/next", environment.options.storage_path, id)) {}
 
   Task<std::expected<ConfigSource, Failure>> evaluate(BlockContext context) override {
@@ -145,6 +152,7 @@ class GitSource final : public ImportSource {
       failure.may_pass = true;
       co_return std::unexpected(std::move(failure));
     }
+    note_content(environment_, id_, *arguments, *content);
     {
       MutexLock lock(mutex_);
       arguments_ = *std::move(arguments);
@@ -213,6 +221,10 @@ class GitSource final : public ImportSource {
       if (locked) wanted.revision = locked->commit;
       wanted.is_commit = locked.has_value();
     }
+    if (const auto prepared = prepared_content(environment_, id_, arguments)) {
+      wanted = at_commit(std::move(wanted), prepared->commit);
+      wanted.mirror = prepared->module_path;
+    }
     const bool keeps_apart = environment_.options.keeps_on_failure && !installed_commit_.empty();
     GitClone* clone = keeps_apart ? &next_clone_ : &clone_;
     auto updated = co_await clone->update(wanted, stop, silence_max);
@@ -270,6 +282,7 @@ class GitSource final : public ImportSource {
     return is_changed_;
   }
 
+  const std::string id_;
   Environment& environment_;
   GitClone clone_;
   // With --config.on-failure=keep, new commits come here until they are accepted. Running

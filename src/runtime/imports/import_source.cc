@@ -73,7 +73,8 @@ struct FileArguments {
 // import.file "m" { filename = ... }
 class FileSource final : public ImportSource {
  public:
-  explicit FileSource(Environment& environment) : environment_(environment) {}
+  FileSource(std::string id, Environment& environment)
+      : id_(std::move(id)), environment_(environment) {}
 
   Task<std::expected<ConfigSource, Failure>> evaluate(BlockContext context) override {
     auto arguments = decode_import<FileArguments>(context);
@@ -83,12 +84,16 @@ class FileSource final : public ImportSource {
       co_return failed("import.file is not allowed in a module that came over HTTP");
     if (arguments->poll_frequency <= Duration::zero())
       co_return failed("poll_frequency must be greater than 0");
-    auto content = co_await read(arguments->filename);
+    const auto prepared = prepared_content(environment_, id_, *arguments);
+    Result<ConfigSource> content = prepared != nullptr ? *prepared : ConfigSource();
+    if (prepared == nullptr) content = co_await read(arguments->filename);
     if (!content) {
       Failure failure = Failure::whole("failed to read file: " + content.error().message());
       failure.may_pass = true;
       co_return std::unexpected(std::move(failure));
     }
+    note_content(environment_, id_, *arguments, *content);
+    may_be_outdated_ = prepared != nullptr;
     {
       MutexLock lock(mutex_);
       arguments_ = *std::move(arguments);
@@ -106,6 +111,7 @@ class FileSource final : public ImportSource {
                          .poll_frequency = arguments.poll_frequency,
                          .uses_inotify = arguments.detector == Detector::fsnotify},
                         environment_.options.executor, environment_.options.clock, changed_);
+      if (may_be_outdated_) changed_->notify();
       while (co_await watch.wait(stop)) {
         if (updates != current().second) break;
         auto content = co_await read(arguments.filename);
@@ -133,7 +139,9 @@ class FileSource final : public ImportSource {
     });
   }
 
+  const std::string id_;
   Environment& environment_;
+  std::atomic<bool> may_be_outdated_ = false;  // The file was read some time before the evaluation.
   std::shared_ptr<Event> changed_ = std::make_shared<Event>();
   Mutex mutex_;
   FileArguments arguments_ GUARDED_BY(mutex_);
@@ -148,7 +156,7 @@ const Schema& import_file_schema() { return schema_of<FileArguments>; }
 std::unique_ptr<ImportSource> make_import_source(std::string_view name, const std::string& id,
                                                  Environment& environment) {
   if (name == "import.string") return std::make_unique<StringSource>();
-  if (name == "import.file") return std::make_unique<FileSource>(environment);
+  if (name == "import.file") return std::make_unique<FileSource>(id, environment);
   // In `alloy test`, a component called import.git takes the place of git.
   const std::string_view component = name == "import.http" ? named::module_fetcher : name;
   if (const auto type = environment.components.find(component);

@@ -8,6 +8,7 @@
 #include "runtime/config_source.h"
 #include "runtime/environment.h"
 #include "runtime/nodes/node.h"
+#include "runtime/reload/preparation.h"
 #include "schema/decode.h"
 
 namespace alloy::runtime {
@@ -42,6 +43,22 @@ std::unique_ptr<ImportSource> make_import_source(std::string_view name, const st
 
 // Makes the source of an import.git block. It is defined in import_git.cc.
 std::unique_ptr<ImportSource> make_git_import(const std::string& id, Environment& environment);
+
+// These two pass the content that the copy of an import has got on to the commit of its load.
+template <class Arguments>
+void note_content(const Environment& environment, const std::string& id, const Arguments& arguments,
+                  const ConfigSource& content) {
+  if (environment.preparation == nullptr) return;
+  environment.preparation->readings[id] = {std::make_shared<Arguments>(arguments),
+                                           std::make_shared<ConfigSource>(content)};
+}
+template <class Arguments>
+std::shared_ptr<const ConfigSource> prepared_content(const Environment& environment,
+                                                     const std::string& id,
+                                                     const Arguments& arguments) {
+  return std::static_pointer_cast<const ConfigSource>(
+      prepared_reading(environment, id, schema_of<Arguments>, &arguments));
+}
 
 // Decodes the arguments of an import.
 template <class T>

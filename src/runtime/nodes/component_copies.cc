@@ -9,12 +9,6 @@
 namespace alloy::runtime {
 namespace {
 
-// Tells whether all that the component does is to export a text from a file or a server.
-bool only_reads_text(const ComponentType& type) {
-  return type.exports != nullptr && type.exports->fields.size() == 1 &&
-         type.exports->fields.front().type->kind == MemberKind::optional_secret;
-}
-
 bool equal_but_for_amounts(const MemberType& type, const void* left, const void* right);
 
 bool equal_but_for_amounts(const Schema& schema, const void* left, const void* right) {
@@ -68,21 +62,12 @@ ComponentNode::Arguments ComponentNode::borrow_from_running() {
   const std::string global_id = join_path(module_id_, id());
   const auto* const running = preparation.find_running<ComponentNode>(global_id);
   if (running == nullptr) return nullptr;
-  Arguments arguments = borrow_from(*running);
-  if (preparation.texts.contains(global_id)) {
-    const MutexLock lock(mutex_);
-    exports_ = preparation.texts.at(global_id).exports;
-    exports_value_.reset();
-  }
-  return arguments;
-}
-
-ComponentNode::Arguments ComponentNode::borrow_from(const ComponentNode& other) {
-  const MutexPairLock locks(mutex_, other.mutex_);
-  instance_ = other.instance_;
-  exports_ = other.exports_;
-  exports_value_ = other.exports_value_;
-  return other.arguments_;
+  const MutexPairLock locks(mutex_, running->mutex_);
+  instance_ = running->instance_;
+  const auto offer = preparation.texts.find(global_id);
+  exports_ = offer != preparation.texts.end() ? offer->second.exports : running->exports_;
+  exports_value_ = offer != preparation.texts.end() ? std::nullopt : running->exports_value_;
+  return running->arguments_;
 }
 
 // A discovery only exports once it runs. A renamed one begins with the targets that it had, so that
@@ -113,23 +98,6 @@ void ComponentNode::inherit_exports() {
   preparation->lacks_exports = true;
 }
 
-// Builds the node that the commit will use, so that the text is only read once. A second attempt
-// could fail, or bring another text than the one that the users were tried with.
-Task<Result<>> ComponentNode::prepare_reader(Arguments arguments) {
-  Preparation& preparation = *environment_.preparation;
-  const auto reader = std::make_shared<ComponentNode>(*preparation.committing, type_, label(),
-                                                      module_id_, std::weak_ptr<NodeOwner>());
-  CO_TRY(co_await boost::asio::co_spawn(
-      reader->strand_, reader->build_instance(std::move(arguments)), boost::asio::use_awaitable));
-  // A reader that got no text mustn't replace a component that still exports its former text.
-  if (reader->health_state() == HealthState::unhealthy && instance() != nullptr)
-    co_return Result<>();
-  reader->owes_warnings_ = true;
-  borrow_from(*reader);
-  preparation.readers[join_path(module_id_, id())] = reader;
-  co_return Result<>();
-}
-
 // Builds a copy if the arguments differ from those of the running node.
 Task<Outcome> ComponentNode::prepare(Arguments arguments, Arguments running_arguments) {
   Preparation& preparation = *environment_.preparation;
@@ -151,10 +119,12 @@ Task<Outcome> ComponentNode::prepare(Arguments arguments, Arguments running_argu
   Result<> accepted = check_guards(*type_.arguments, arguments.get());
   if (accepted && type_.check_start != nullptr)
     accepted = type_.check_start(arguments.get(), environment_.options.stability_min);
-  const bool is_reader =
-      preparation.committing != nullptr && only_reads_text(type_) && !is_singleton_;
-  if (accepted)
-    accepted = co_await (is_reader ? prepare_reader(arguments) : build_instance(arguments));
+  if (accepted) accepted = co_await build_instance(arguments);
+  // A reader that has got no text still has the exports of the running node.
+  if (accepted && exports_only_texts(type_) && health_state() != HealthState::unhealthy) {
+    const MutexLock lock(mutex_);
+    preparation.readings[global_id] = {arguments, exports_};
+  }
   // A trial copy reports `stopped` if starting would use up credentials. That is no failure; the
   // users of a new component then wait and aren't tried.
   if (!accepted && accepted.error().kind() == ErrorKind::stopped) accepted = {};

@@ -105,11 +105,6 @@ void ComponentNode::note_guards(const BlockContext& context) {
 
 // Builds the component or updates it, unless it has these arguments.
 Task<Outcome> ComponentNode::apply(BlockContext context, Arguments arguments) {
-  const auto warn = [&] {
-    log_warnings(*type_.arguments, context.block->body, context.file->name(), *context.scope,
-                 make_logger());
-  };
-  if (std::exchange(owes_warnings_, false)) warn();
   std::shared_ptr<Instance> instance;
   Arguments running;
   // The components behind this one have been updated by now, and those in front come next.
@@ -127,7 +122,9 @@ Task<Outcome> ComponentNode::apply(BlockContext context, Arguments arguments) {
       co_return Outcome();
     before_update_ = std::make_unique<const Shown>(shown());
   }
-  if (instance == nullptr || context.occasion == Occasion::load) warn();
+  if (instance == nullptr || context.occasion == Occasion::load)
+    log_warnings(*type_.arguments, context.block->body, context.file->name(), *context.scope,
+                 make_logger());
   warn_of_removed_guards(running.get(), arguments.get());
   if (instance == nullptr)
     co_return outcome_of("building", co_await build_instance(std::move(arguments)));
@@ -164,6 +161,9 @@ Task<Result<>> ComponentNode::apply_to(Instance* instance, Arguments arguments) 
   Component* const component = instance->component.get();
   const uint64_t ceiling_bytes = component_ceiling_bytes(environment_);
   const StopToken& stop = environment_.options.stop;
+  if (exports_only_texts(type_))
+    exports_of_copy = prepared_reading(environment_, join_path(module_id_, id()), *type_.arguments,
+                                       arguments.get());
   if (is_running_ && is_in_standstill(strand_))
     return apply_arguments(component, std::move(arguments), ceiling_bytes, stop, strand_);
   auto applying = apply_arguments(component, std::move(arguments), ceiling_bytes, stop);

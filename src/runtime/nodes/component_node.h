@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/mutex.h"
+#include "component/prepared_exports.h"
 #include "component/singleton_host.h"
 #include "runtime/environment.h"
 #include "runtime/nodes/node.h"
@@ -13,7 +14,7 @@
 
 namespace alloy::runtime {
 
-class ComponentNode final : public Node, private SingletonHost {
+class ComponentNode final : public Node, public SingletonHost, public PreparedHost {
  public:
   ComponentNode(Environment& environment, const ComponentType& type, std::string_view label,
                 std::string module_id, std::weak_ptr<NodeOwner> owner);
@@ -86,9 +87,7 @@ class ComponentNode final : public Node, private SingletonHost {
   static Outcome outcome_of(std::string_view doing, const Result<>& result);
   Outcome forecast(Arguments arguments);
   Arguments borrow_from_running();
-  Arguments borrow_from(const ComponentNode& other);
   void inherit_exports();
-  Task<Result<>> prepare_reader(Arguments arguments);
   Task<Outcome> prepare(Arguments arguments, Arguments running_arguments);
   Task<Result<>> apply_to(Instance* instance, Arguments arguments);
   Task<Result<>> build_instance(Arguments arguments);
@@ -115,7 +114,6 @@ class ComponentNode final : public Node, private SingletonHost {
   std::atomic<bool> is_running_ = false;
   std::atomic<bool> is_singleton_ = false;
   std::atomic<bool> is_half_moved_ = false;
-  bool owes_warnings_ = false;  // It was built while a reload was prepared, which logs nothing.
   GuardsInText guards_in_text_;
   uint64_t pipeline_updates_ = 0;  // Their number at the last evaluation that has succeeded.
 

@@ -124,10 +124,6 @@ class Node : public std::enable_shared_from_this<Node> {
   // Returns the id split at its dots, which is how expressions refer to the node.
   std::vector<std::string_view> path() const;
 
-  // Sets the owner of a node that was made without a module. Call it before the node runs.
-  void join(std::weak_ptr<NodeOwner> owner) {
-    if (owner_.expired()) owner_ = std::move(owner);
-  }
   // Brings the node up to date with its block. It is never called concurrently for one node.
   virtual Task<Outcome> evaluate(BlockContext context) = 0;
   // Is called with a block that has failed. Each server in the node that lacks a guard of that
@@ -208,7 +204,7 @@ class Node : public std::enable_shared_from_this<Node> {
   std::atomic<bool> is_left_behind_ = false;
   const std::string id_;  // Name and label are views of the id, to save memory with many nodes.
   const size_t name_size_;
-  std::weak_ptr<NodeOwner> owner_;
+  const std::weak_ptr<NodeOwner> owner_;
 };
 
 }  // namespace alloy::runtime

@@ -28,14 +28,6 @@ NodePointer find_previous(const Structure* previous, std::string_view name,
 
 NodePointer NodeFactory::component(const Structure* previous, const ComponentType& type,
                                    const std::string& label) const {
-  if (const auto prepared = environment_.prepared_nodes.get()) {
-    const auto found =
-        prepared->find(join_path(module_id_, fmt::format("{}.{}", type.name, label)));
-    if (found != prepared->end()) {
-      found->second->join(owner_);
-      return found->second;
-    }
-  }
   if (auto node = find_previous<ComponentNode>(previous, type.name, label)) return node;
   return std::make_shared<ComponentNode>(environment_, type, label, module_id_, owner_);
 }

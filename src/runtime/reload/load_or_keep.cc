@@ -167,18 +167,18 @@ Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_once(std::shared_ptr<Module> root
     if (!made) co_return refused("preparing", made.error().message());
     executor_ = *std::move(made);
   }
-  std::unique_ptr<Preparation> preparation(
-      new Preparation{.running = nodes_of(root),
-                      .services = std::make_unique<CopyServices>(
-                          options.services, options.storage_path, next.stop.value_or(options.stop)),
-                      .ports = net::DryRunPorts::add_to(executor_->any()),
-                      .has_new_lock = next.new_lock != nullptr,
-                      .offered_modules = next.offered_modules,
-                      .texts = std::move(next.texts),
-                      .excuses_old_failures = options.keeps_on_failure,
-                      .committing = next.stop ? nullptr : &environment_});
+  std::unique_ptr<Preparation> preparation(new Preparation{
+      .running = nodes_of(root),
+      .services = std::make_unique<CopyServices>(options.services, options.storage_path,
+                                                 next.stop.value_or(options.stop)),
+      .ports = net::DryRunPorts::add_to(executor_->any()),
+      .folder = std::make_unique<PreparationFolder>(make_folder_for_copies(options)),
+      .has_new_lock = next.new_lock != nullptr,
+      .offered_modules = next.offered_modules,
+      .texts = std::move(next.texts),
+      .excuses_old_failures = options.keeps_on_failure});
   Environment copies(options_for_copies(options, *executor_, preparation->services->services()));
-  copies.options.storage_path = make_folder_for_copies(options);
+  copies.options.storage_path = preparation->folder->path + "/copies";
   copies.options.stop = next.stop.value_or(options.stop);
   if (next.new_lock != nullptr) copies.options.module_lock = next.new_lock.get();
   copies.preparation = preparation.get();
@@ -262,16 +262,17 @@ Task<std::expected<void, Refusal>> LoadOrKeep::commit(std::shared_ptr<Module> ro
   }
   environment_.prepared_modules.set(std::make_shared<const ModuleContents>(preparation->modules));
   environment_.prepared_texts.set(std::make_shared<const TextOffers>(preparation->texts));
-  environment_.prepared_nodes.set(std::make_shared<const PreparedNodes>(preparation->readers));
+  environment_.prepared_readings.set(std::make_shared<const Readings>(preparation->readings));
   environment_.inherited_exports.set(
       std::make_shared<const InheritedExports>(preparation->inherited));
+  const auto folder_with_clones = std::move(preparation->folder);
   preparation.reset();  // It would keep removed components alive.
   if (next.new_lock != nullptr)
     options.module_lock->enforce(next.new_lock->entries(), options.lock_file);
   Loaded loaded = co_await root->load(std::move(next.content));
   environment_.prepared_modules.set(nullptr);
   environment_.prepared_texts.set(nullptr);
-  environment_.prepared_nodes.set(nullptr);
+  environment_.prepared_readings.set(nullptr);
   environment_.inherited_exports.set(nullptr);
   co_await kept_ports->wait_until_taken(options.stop);
   if (loaded) co_return std::expected<void, Refusal>();

@@ -3,7 +3,8 @@
 // The text is first loaded into a second graph, which never runs and receives no data. Its nodes
 // borrow the exports of running components whose arguments are unchanged, and build trial copies of
 // the other components. A failure there refuses the load, and there is nothing to undo. Otherwise,
-// the text is loaded into the running graph in the usual way.
+// the text is loaded into the running graph, whose readers and imports take what their copies have
+// read (Reading).
 #pragma once
 
 #include <expected>
@@ -16,8 +17,8 @@ namespace alloy::runtime {
 
 struct Refusal {
   ModuleFailure failure;
-  // If this is false, the new configuration runs despite the failure, which arose because a server
-  // or a file changed after the load was prepared.
+  // If this is false, the new configuration runs despite the failure, which arose because
+  // something that only a component's update() reads, such as a certificate, changed meanwhile.
   bool is_former_kept = true;
 };
 

@@ -1,5 +1,7 @@
 #include "runtime/reload/preparation.h"
 
+#include <filesystem>
+
 #include "component/role.h"
 #include "runtime/imports/import_node.h"
 #include "runtime/module.h"
@@ -134,6 +136,20 @@ std::vector<std::string> differing_arguments(const ComponentType& type, const vo
   std::vector<std::string> paths;
   add_differing(type.arguments->fields, before, after, "", paths);
   return paths;
+}
+
+std::shared_ptr<const void> prepared_reading(const Environment& environment,
+                                             const std::string& global_id, const Schema& schema,
+                                             const void* arguments) {
+  const auto readings = environment.prepared_readings.get();
+  if (readings == nullptr || !readings->contains(global_id)) return nullptr;
+  const Reading& reading = readings->at(global_id);
+  return equal(schema, reading.arguments.get(), arguments) ? reading.result : nullptr;
+}
+
+PreparationFolder::~PreparationFolder() {
+  std::error_code ignored;
+  std::filesystem::remove_all(path, ignored);
 }
 
 RunningNodes nodes_of(const std::shared_ptr<Module>& root) {

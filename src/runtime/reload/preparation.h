@@ -45,6 +45,17 @@ ControllerOptions options_for_copies(const ControllerOptions& running, Executor&
 std::vector<std::string> differing_arguments(const ComponentType& type, const void* before,
                                              const void* after);
 
+// Returns the result of a copy's reading with these arguments while its load is committed, or null.
+std::shared_ptr<const void> prepared_reading(const Environment& environment,
+                                             const std::string& global_id, const Schema& schema,
+                                             const void* arguments);
+
+// The folder is deleted together with this object.
+struct PreparationFolder {
+  const std::string path;
+  ~PreparationFolder();
+};
+
 // Says which of the new contents of imports are tried. With `none`, only new texts are.
 enum class OfferedModules : unsigned char { all, not_refused, none };
 
@@ -58,16 +69,15 @@ struct Preparation {
   const RunningNodes running;
   const std::unique_ptr<CopyServices> services;
   net::DryRunPorts& ports;
+  std::unique_ptr<const PreparationFolder> folder;
   // A new lock file may forbid modules that have already been fetched.
   const bool has_new_lock = false;
   const OfferedModules offered_modules = OfferedModules::all;
   const TextOffers texts;
   const bool excuses_old_failures = true;
-  // This is the environment of the running graph, or null if the reload is merely planned.
-  Environment* const committing = nullptr;
 
   std::unique_ptr<net::KeptPorts> kept_ports = std::make_unique<net::KeptPorts>();
-  PreparedNodes readers = {};       // See ComponentNode::prepare_reader().
+  Readings readings = {};
   InheritedExports inherited = {};  // See ComponentNode::inherit_exports().
   bool lacks_exports = false;  // A new component only exports once it runs, as a discovery does.
   bool has_changed_guard = false;

@@ -6,6 +6,7 @@
 #include "base/mutex.h"
 #include "base/text.h"
 #include "component/component.h"
+#include "component/prepared_exports.h"
 #include "component/reads_again.h"
 
 namespace alloy::local::file {
@@ -74,7 +75,8 @@ class File final : public AwaitingComponentWith<Arguments, Exports>, public Read
   int updates_ = 0;
   std::string published_;
   bool is_readable_ = false;
-  Event changed_;  // The file may have changed, or the arguments.
+  bool may_be_outdated_ = false;  // The file was read some time before the update.
+  Event changed_;                 // The file may have changed, or the arguments.
   Mutex mutex_;
   std::shared_ptr<const void> hold_ GUARDED_BY(mutex_);
 };
@@ -87,7 +89,12 @@ File::File(Options options)
 
 Task<Result<>> File::update(Arguments arguments) {
   CO_TRY(check_frequency(arguments));
-  CO_TRY(auto content, co_await read(arguments.filename));
+  const auto prepared = take_prepared_exports<Exports>(options().host);
+  std::string content = prepared != nullptr ? prepared->content.value : "";
+  if (prepared == nullptr) {
+    CO_TRY(content, co_await read(arguments.filename));
+  }
+  may_be_outdated_ = prepared != nullptr;
   arguments_ = std::move(arguments);
   publish(std::move(content));
   ++updates_;
@@ -141,6 +148,7 @@ Task<> File::run(StopToken stop) {
     if (arguments_.detector == Detector::fsnotify)
       detectors.spawn(
           watch(arguments_.filename, arguments_.poll_frequency, detectors_stop.get_token()));
+    if (std::exchange(may_be_outdated_, false)) changed_.notify();
     co_await follow(stop);
     detectors_stop.request_stop();
     co_await detectors.join();

@@ -2,6 +2,7 @@
 #include "base/text.h"
 #include "component/component.h"
 #include "component/load_stop.h"
+#include "component/prepared_exports.h"
 #include "components/shared/http_client_arguments.h"
 #include "components/shared/shown_url.h"
 #include "net/http/client/http_client.h"
@@ -89,7 +90,11 @@ Task<Result<>> Http::update(Arguments arguments) {
              options().executor.any(),
              arguments.client.options(identity != nullptr ? identity->user_agent : "Alloy")));
   setup->arguments = std::move(arguments);
-  CO_TRY(auto content, co_await ask(setup, LoadStop::of(options().services)));
+  const auto prepared = take_prepared_exports<Exports>(options().host);
+  std::string content = prepared != nullptr ? prepared->content.value : "";
+  if (prepared == nullptr) {
+    CO_TRY(content, co_await ask(setup, LoadStop::of(options().services)));
+  }
   setup_ = setup;
   std::exchange(updated_, StopSource()).request_stop();
   publish(*setup, std::move(content));

@@ -2,6 +2,7 @@
 // and asks for it again every now and then.
 #include "component/component.h"
 #include "component/load_stop.h"
+#include "component/prepared_exports.h"
 #include "components/remote/s3/object_client.h"
 #include "services/stop_either.h"
 
@@ -48,6 +49,7 @@ class S3 final : public AwaitingComponentWith<Arguments, Exports> {
     std::unique_ptr<ObjectClient> client;
   };
 
+  void publish(Exports exports);
   Task<> poll(std::shared_ptr<const Setup> setup, StopToken stop);
 
   Counter& errors_;
@@ -72,7 +74,10 @@ Task<Result<>> S3::update(Arguments arguments) {
   setup->arguments = std::move(arguments);
   setup_ = setup;
   std::exchange(updated_, StopSource()).request_stop();
-  co_await poll(setup, LoadStop::of(options().services));
+  if (const auto prepared = take_prepared_exports<Exports>(options().host))
+    publish(*prepared);
+  else
+    co_await poll(setup, LoadStop::of(options().services));
   co_return Result<>();
 }
 
@@ -87,7 +92,11 @@ Task<> S3::poll(std::shared_ptr<const Setup> setup, StopToken stop) {
     if (is_running_) logger().error("failed to get the object", {{"err", content.error()}});
     co_return;
   }
-  set_exports({.content = {*std::move(content), setup->arguments.is_secret}});
+  publish({.content = {*std::move(content), setup->arguments.is_secret}});
+}
+
+void S3::publish(Exports exports) {
+  set_exports(std::move(exports));
   accessed_.set(std::chrono::duration<double>(clock().wall().time_since_epoch()).count());
   report_healthy("s3 file updated");
 }

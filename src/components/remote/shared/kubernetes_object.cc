@@ -1,6 +1,7 @@
 #include "components/remote/shared/kubernetes_object.h"
 
 #include "component/load_stop.h"
+#include "component/prepared_exports.h"
 #include "services/stop_either.h"
 #include "text/base64.h"
 #include "text/json_document.h"
@@ -36,7 +37,11 @@ Task<Result<>> KubernetesObject::update(KubernetesObjectArguments arguments) {
   auto setup = std::make_shared<Setup>();
   CO_TRY(setup->client, kubernetes::ApiClient::create(arguments.client, options()));
   setup->arguments = std::move(arguments);
-  CO_TRY(auto data, co_await ask(kind_, setup, LoadStop::of(options().services)));
+  const auto prepared = take_prepared_exports<KubernetesObjectExports>(options().host);
+  Data data = prepared != nullptr ? prepared->data : Data();
+  if (prepared == nullptr) {
+    CO_TRY(data, co_await ask(kind_, setup, LoadStop::of(options().services)));
+  }
   setup_ = setup;
   std::exchange(updated_, StopSource()).request_stop();
   publish(std::move(data));
