@@ -4,13 +4,14 @@ import itertools
 import json
 import os
 import socket
+import subprocess
 import threading
 import unittest
 
 from changing_hands_test import push
 from entrance_test import TIMEOUT
 from http_targets import Quiet, Server, sink
-from peers import Alloy, Story, eventually, free_port
+from peers import ALLOY, Alloy, Story, eventually, free_port
 from safe_changes_test import KEEP, api
 
 ROUNDS = 4
@@ -27,7 +28,7 @@ def syslog(address, to="loki.write.out.receiver"):
     return f'loki.source.syslog "in" {{\nlistener {{ address = {address} }}\nforward_to = [{to}]\n}}\n'
 
 
-class FilesTogether(Story):
+class WithFiles(Story):
     flags = []
 
     def setUp(self):
@@ -59,6 +60,9 @@ class FilesTogether(Story):
 
     def start(self, config):
         self.alloy = self.enter(Alloy(self.folder, config, self.flags))
+
+
+class FilesTogether(WithFiles):
 
     def keep_sending(self, send):
         has_ended = threading.Event()
@@ -145,6 +149,38 @@ class FilesTogether(Story):
 
 class FilesTogetherUnderKeep(FilesTogether):
     flags = KEEP
+
+
+class Others(WithFiles):
+
+    def test_one_file_mends_the_module_that_two_have_broken(self):
+        def module_is(state):
+            eventually(lambda: self.alloy.component("m.a")["health"]["state"] == state, what=state)
+        self.publish(inner="1", outer="1")
+        self.start('declare "m" {\nargument "n" { }\n' + self.file("inner")
+                   + "locals { sum = argument.n.value + encoding.from_json(local.file.inner.content) }\n}\n"
+                   + self.file("outer") + 'm "a" { n = encoding.from_json(local.file.outer.content) }\n')
+        self.publish(inner="[", outer="2")
+        module_is("unhealthy")
+        self.publish(inner="2", outer="2")
+        module_is("healthy")
+
+    def test_a_text_without_companions_waits_for_no_plan(self):
+        self.publish(token="former")
+        config = self.file("token") + writer(url=f'"{self.backend}"', bearer_token="local.file.token.content") + api(self.port)
+        self.start(config)
+        silent = self.enter(socket.create_server(("127.0.0.1", 0)))
+        silent.settimeout(TIMEOUT)
+        (self.folder / "next").write_text(config + f'remote.http "r" {{\nurl = "http://127.0.0.1:{silent.getsockname()[1]}"\n'
+                                          'poll_frequency = "2h"\npoll_timeout = "1h"\n}\n')
+        with subprocess.Popen([ALLOY, "plan", f"--endpoint={self.alloy.url('')}", self.folder / "next"]) as plan:
+            try:
+                self.enter(silent.accept()[0])
+                self.publish(token="next")
+                eventually(lambda: push(self.port, "line") and any("next" in each for each in list(self.arrivals)), what="the token")
+                self.assertIsNone(plan.poll())
+            finally:
+                plan.kill()
 
 
 if __name__ == "__main__":

@@ -114,7 +114,8 @@ Task<TextOffers> settled_offers_of(std::shared_ptr<Module> root, StopToken stop)
     const auto text = [](const auto& each) { return each.second.exports; };
     if (std::ranges::equal(former, offers, {}, text, text)) break;
   }
-  co_return offers;
+  // Half of a change would otherwise decide where the last data goes.
+  co_return stop.stop_requested() ? TextOffers() : offers;
 }
 
 Task<> export_texts(std::shared_ptr<Module> root, TextOffers texts) {

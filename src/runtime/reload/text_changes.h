@@ -13,7 +13,7 @@ namespace alloy::runtime {
 inline constexpr Duration offers_settle_time = std::chrono::milliseconds(100);
 
 // Returns the open offers, once the companions of the new ones have been read again and have
-// stopped changing.
+// stopped changing. Returns none after a stop.
 Task<TextOffers> settled_offers_of(std::shared_ptr<Module> root, StopToken stop);
 
 // Gives the texts to their users. No load may be in progress.
