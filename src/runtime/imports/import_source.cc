@@ -93,7 +93,6 @@ class FileSource final : public ImportSource {
       co_return std::unexpected(std::move(failure));
     }
     note_content(environment_, id_, *arguments, *content);
-    may_be_outdated_ = prepared != nullptr;
     {
       MutexLock lock(mutex_);
       arguments_ = *std::move(arguments);
@@ -111,7 +110,6 @@ class FileSource final : public ImportSource {
                          .poll_frequency = arguments.poll_frequency,
                          .uses_inotify = arguments.detector == Detector::fsnotify},
                         environment_.options.executor, environment_.options.clock, changed_);
-      if (may_be_outdated_) changed_->notify();
       while (co_await watch.wait(stop)) {
         if (updates != current().second) break;
         auto content = co_await read(arguments.filename);
@@ -141,7 +139,6 @@ class FileSource final : public ImportSource {
 
   const std::string id_;
   Environment& environment_;
-  std::atomic<bool> may_be_outdated_ = false;  // The file was read some time before the evaluation.
   std::shared_ptr<Event> changed_ = std::make_shared<Event>();
   Mutex mutex_;
   FileArguments arguments_ GUARDED_BY(mutex_);

@@ -75,8 +75,7 @@ class File final : public AwaitingComponentWith<Arguments, Exports>, public Read
   int updates_ = 0;
   std::string published_;
   bool is_readable_ = false;
-  bool may_be_outdated_ = false;  // The file was read some time before the update.
-  Event changed_;                 // The file may have changed, or the arguments.
+  Event changed_;  // The file may have changed, or the arguments.
   Mutex mutex_;
   std::shared_ptr<const void> hold_ GUARDED_BY(mutex_);
 };
@@ -94,7 +93,6 @@ Task<Result<>> File::update(Arguments arguments) {
   if (prepared == nullptr) {
     CO_TRY(content, co_await read(arguments.filename));
   }
-  may_be_outdated_ = prepared != nullptr;
   arguments_ = std::move(arguments);
   publish(std::move(content));
   ++updates_;
@@ -148,7 +146,6 @@ Task<> File::run(StopToken stop) {
     if (arguments_.detector == Detector::fsnotify)
       detectors.spawn(
           watch(arguments_.filename, arguments_.poll_frequency, detectors_stop.get_token()));
-    if (std::exchange(may_be_outdated_, false)) changed_.notify();
     co_await follow(stop);
     detectors_stop.request_stop();
     co_await detectors.join();
