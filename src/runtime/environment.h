@@ -17,13 +17,19 @@
 
 namespace alloy::runtime {
 
-class Node;
 struct Preparation;
 struct RunningNode;
-using RunningNodes = std::map<std::string, RunningNode>;             // The key is the global id.
-using PreparedNodes = std::map<std::string, std::shared_ptr<Node>>;  // The key is the global id.
+class Sketch;
+using RunningNodes = std::map<std::string, RunningNode>;     // The key is the global id.
 using ModuleContents = std::map<std::string, ConfigSource>;  // The key is the import's global id.
 using InheritedExports = std::map<std::string, std::shared_ptr<const void>>;  // By global id.
+
+// What the copy of a reader or an import has got from its file or server.
+struct Reading {
+  std::shared_ptr<const void> arguments;
+  std::shared_ptr<const void> result;
+};
+using Readings = std::map<std::string, Reading>;  // The key is the global id.
 
 struct Environment {
   ControllerOptions options;
@@ -34,6 +40,7 @@ struct Environment {
   Preparation* preparation = nullptr;
   // It is only set where components are merely decoded (port_forecast.h), and has the originals.
   const RunningNodes* forecast_of = nullptr;
+  Sketch* sketch = nullptr;  // It is only set in a graph whose values may be unknown (sketch.h).
   LoadBudget load_budget;
   GuardedPorts guarded_ports;
   // Counts the updates of processors and writers, after each of which data may go elsewhere.
@@ -41,12 +48,12 @@ struct Environment {
   const ModuleRoom::Total blocks_in_modules = std::make_shared<std::atomic<size_t>>(0);
   // With --config.on-failure=keep, a node notifies this event instead of using new content.
   Event content_offered;
+  Event text_offered;  // Without that flag, a component that has read a new text notifies this one.
   // While a prepared load is committed, the nodes use the contents that their trial copies used.
   Current<ModuleContents> prepared_modules;
-  Current<TextOffers> prepared_texts;
+  Current<TextOffers> prepared_texts;  // It is also set while texts change together.
   Current<InheritedExports> inherited_exports;
-  // While a prepared load is committed, these nodes replace the running ones.
-  Current<PreparedNodes> prepared_nodes;
+  Current<Readings> prepared_readings;
 
   explicit Environment(ControllerOptions o) : options(std::move(o)) {
     for (const ComponentType* type : options.components) components.emplace(type->name, type);

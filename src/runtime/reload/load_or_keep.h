@@ -3,7 +3,8 @@
 // The text is first loaded into a second graph, which never runs and receives no data. Its nodes
 // borrow the exports of running components whose arguments are unchanged, and build trial copies of
 // the other components. A failure there refuses the load, and there is nothing to undo. Otherwise,
-// the text is loaded into the running graph in the usual way.
+// the text is loaded into the running graph, whose readers and imports take what their copies have
+// read (Reading).
 #pragma once
 
 #include <expected>
@@ -16,8 +17,8 @@ namespace alloy::runtime {
 
 struct Refusal {
   ModuleFailure failure;
-  // If this is false, the new configuration runs despite the failure, which arose because a server
-  // or a file changed after the load was prepared.
+  // If this is false, the new configuration runs despite the failure, which arose because
+  // something that only a component's update() reads, such as a certificate, changed meanwhile.
   bool is_former_kept = true;
 };
 
@@ -36,17 +37,18 @@ class LoadOrKeep {
     // This token replaces the program's stop token. It is only set when no load need follow.
     std::optional<StopToken> stop = {};
     OfferedModules offered_modules = OfferedModules::all;
+    TextOffers texts = {};
   };
   Task<std::expected<void, Refusal>> load(std::shared_ptr<Module> root, Next next);
   // Accepts or refuses each offered text. Returns whether a refused one may succeed on a retry.
-  Task<bool> decide_texts(std::shared_ptr<Module> root, ModuleContent in_force);
+  Task<bool> decide_texts(std::shared_ptr<Module> root, ModuleContent in_force, TextOffers texts);
 
   using Prepared = std::expected<std::unique_ptr<Preparation>, ModuleFailure>;
   // Does the first half of load(): it tries the configuration without changing anything.
   Task<Prepared> prepare(std::shared_ptr<Module> root, Next next);
 
  private:
-  Task<Prepared> prepare_once(std::shared_ptr<Module> root, Next next, TextOffers texts);
+  Task<Prepared> prepare_once(std::shared_ptr<Module> root, Next next);
   Task<Prepared> prepare_with_texts(std::shared_ptr<Module> root, Next next);
   Task<std::expected<void, Refusal>> commit(std::shared_ptr<Module> root, Next next,
                                             std::unique_ptr<Preparation> preparation);
