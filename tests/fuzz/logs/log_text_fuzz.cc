@@ -1,5 +1,7 @@
 // Fuzzes the readers of log files: lines in any encoding, damaged archives, and quiet_files.
 #include <cstdlib>
+#include <filesystem>
+#include <fstream>
 #include <string>
 #include <string_view>
 #include <sys/mman.h>
@@ -28,16 +30,24 @@ void read_compressed(std::string_view data, alloy::file_tail::Compression compre
   ::close(file);
 }
 
-void restore_quiet_files(std::string_view text) {
+void import_quiet_files(std::string_view text) {
   using namespace alloy::file_tail;
-  const FoundFile file{.path = "a.log", .info = {.size = std::ssize(text)}, .text = text};
-  QuietFiles files;
-  // The first entry gets the key of the file, which a fuzzer wouldn't find.
-  files.restore(std::to_string(ReadMarks::key_of(file.path)) + std::string(text));
-  const int64_t old = files.old_bytes(file, 0).value_or(0);
-  QuietFiles again;
-  again.restore(files.text());
-  if (old < 0 || old > file.info.size || again.text() != files.text()) std::abort();
+  std::string folder = std::filesystem::temp_directory_path() / "fuzz-XXXXXX";
+  if (::mkdtemp(folder.data()) == nullptr) std::abort();
+  const std::string log = folder + "/a.log";
+  std::ofstream(log) << text;
+  // The first entry gets the key of the log, which a fuzzer wouldn't find.
+  std::ofstream(folder + "/quiet_files") << ReadMarks::key_of(log) << text;
+  QuietFiles files(folder);
+  files.import(folder);
+  files.note(log, std::ssize(text));
+  const auto marks = ReadMarks::open(folder + "/read_marks");
+  if (!marks) std::abort();
+  files.hand_on({log, "{}"}, **marks, [&](ReadMark mark) {
+    if (mark.offset() < 0 || mark.offset() > std::ssize(text)) std::abort();
+    return true;
+  });
+  std::filesystem::remove_all(folder);
 }
 
 }  // namespace
@@ -46,7 +56,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace alloy::file_tail;
   std::string_view text(reinterpret_cast<const char*>(data), size);
   if (text.empty()) return 0;
-  restore_quiet_files(text);
+  import_quiet_files(text);
   const auto kind = static_cast<unsigned char>(text.front()) % 8;
   text.remove_prefix(1);
   if (kind < 3) {

@@ -43,14 +43,15 @@ void check_page(ServedSeries& served, TextFormat format, bool escapes_names) {
 void run(uint8_t choice, std::string encoded) {
   if (!otlp::check_and_repair(otlp::Signal::metrics, encoded)) return;
   const Naming naming{.adds_suffixes = (choice & 1) != 0, .keeps_characters = (choice & 2) != 0};
-  auto read = read_points(encoded, {.naming = naming, .has_resource_labels = (choice & 4) != 0},
-                          otlp::RequestBudget(encoded.size()));
-  if (!read) return;
   ManualClock clock;
   ServedSeries served(clock, {}, nullptr);
   ServedSeries::Dropped dropped;
   served.set_expiration(1min);
-  for (ReadMetric& metric : read->metrics) served.add(std::move(metric), dropped);
+  auto read = read_points({.signal = otlp::Signal::metrics, .encoded = encoded},
+                          {.naming = naming, .has_resource_labels = (choice & 4) != 0},
+                          otlp::RequestBudget(encoded.size()),
+                          [&](ReadMetric piece) { served.add(std::move(piece), dropped); });
+  if (!read) return;
   served.add(std::move(read->target_info), dropped);
   for (const auto format : {TextFormat::prometheus, TextFormat::open_metrics, TextFormat::protobuf})
     for (const bool escapes_names : {true, false}) check_page(served, format, escapes_names);
