@@ -11,7 +11,7 @@ class ReadsAgain {
  public:
   virtual ~ReadsAgain() = default;
   // The component keeps `hold` until it has exported the result of a reading that began after this
-  // call. It may be called on any thread.
+  // call, or has found that it needs none. It may be called on any thread.
   virtual void read_again(std::shared_ptr<const void> hold) = 0;
 };
 

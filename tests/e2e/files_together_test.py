@@ -102,19 +102,6 @@ class FilesTogether(WithFiles):
                             "slow = [length([for a in range(300) : [for b in range(300) : b]]), locals.all.url]\n}\n"
                             + writer(url="locals.slow[1]", bearer_token="locals.all.token"))
 
-    def test_a_token_waits_for_the_url_that_a_server_names_for_it(self):
-        backend, arrivals, port = self.backend, self.arrivals, self.port
-
-        class Directory(Quiet):
-            def do_GET(self):
-                line = f"while {self.path} is looked up"
-                if self.path != "/0" and push(port, line) == 204:
-                    eventually(lambda: any(line in each for each in list(arrivals)), what=line)
-                self.answer(200, (backend + self.path[1:]).encode())
-        lookup = (f'remote.http "url" {{\nurl = "http://{self.enter(Server(Directory)).address}/" + local.file.token.content\n'
-                  'poll_frequency = "1h"\npoll_timeout = "10m"\n}\n')
-        self.rotate_account(self.file("token") + lookup + writer(url="remote.http.url.content", bearer_token="local.file.token.content"))
-
     def move_tenant(self, config):
         """Each tenant has a port of the same name, and its lines say which port they were sent to."""
         ports = [free_port() for _ in range(ROUNDS + 1)]
@@ -165,6 +152,50 @@ class Others(WithFiles):
         self.publish(inner="2", outer="2")
         module_is("healthy")
 
+    def arrives_with(self, token):
+        eventually(lambda: push(self.port, "line") and any(token in each for each in list(self.arrivals)), what=f"the token {token}")
+
+    def test_a_server_that_two_texts_change_holds_up_no_other_pipeline(self):
+        asked, may_answer = threading.Event(), threading.Event()
+
+        class Slow(Quiet):
+            def do_GET(self):
+                if self.path != "/0/0":
+                    asked.set()
+                    may_answer.wait(10 * TIMEOUT)
+                self.answer(200, b"")
+        self.publish(a="0", b="0", token="former")
+        self.start(self.file("a") + self.file("b") + self.file("token") + api(self.port)
+                   + writer(url=f'"{self.backend}"', bearer_token="local.file.token.content")
+                   + f'remote.http "r" {{\nurl = "http://{self.enter(Server(Slow)).address}/" + local.file.a.content + "/" + local.file.b.content\n'
+                   'poll_frequency = "2h"\npoll_timeout = "1h"\n}\n')
+        self.addCleanup(may_answer.set)
+        self.publish(a="1", b="1", token="former")
+        self.assertTrue(asked.wait(TIMEOUT))
+        self.publish(a="1", b="1", token="next")
+        self.arrives_with("next")
+
+    def test_a_polled_file_that_is_being_written_is_not_read_out_of_turn(self):
+        self.publish(token="former", tenant="red")
+        self.start(self.file("token") + self.file("tenant", 'detector = "poll"\npoll_frequency = "1h"') + api(self.port)
+                   + writer(url=f'"{self.backend}"', bearer_token="local.file.token.content", tenant_id="local.file.tenant.content"))
+        files = self.folder / "files"
+        for token in ("next", "last"):  # After the first change, the reading at the start is surely over.
+            (files / "new").write_text(token)
+            os.replace(files / "new", files / "token")
+            self.arrives_with(token)
+            (files / "tenant").write_text("")
+        self.assertEqual({tenant for _, _, tenant, _ in list(self.arrivals)}, {"red"})
+
+    def test_a_refused_text_holds_back_none_of_another_pipeline(self):
+        self.flags = KEEP
+        self.publish(token="former", other=self.backend)
+        self.start(self.file("token") + self.file("other") + api(self.port)
+                   + writer(url=f'"{self.backend}"', bearer_token="local.file.token.content")
+                   + 'loki.write "other" {\nendpoint { url = local.file.other.content }\n}\n')
+        self.publish(token="next", other="::%zz")
+        self.arrives_with("next")
+
     def test_a_text_without_companions_waits_for_no_plan(self):
         self.publish(token="former")
         config = self.file("token") + writer(url=f'"{self.backend}"', bearer_token="local.file.token.content") + api(self.port)
@@ -177,7 +208,7 @@ class Others(WithFiles):
             try:
                 self.enter(silent.accept()[0])
                 self.publish(token="next")
-                eventually(lambda: push(self.port, "line") and any("next" in each for each in list(self.arrivals)), what="the token")
+                self.arrives_with("next")
                 self.assertIsNone(plan.poll())
             finally:
                 plan.kill()

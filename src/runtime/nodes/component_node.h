@@ -40,6 +40,7 @@ class ComponentNode final : public Node, public SingletonHost, public PreparedHo
   // See text_offers.h.
   std::optional<TextOffer> open_offer();
   void read_again(std::shared_ptr<const void> hold);
+  bool asks_server() const;
   void accept(const TextOffer& offer);
   void refuse(const TextOffer& offer, std::string_view reason);
 

@@ -20,6 +20,8 @@ struct Reach {
   std::shared_ptr<Module> outermost;
   // Evaluations that run side by side could give a node the new text on only one of two ways.
   bool needs_order = false;
+  // An evaluation in order holds up its whole module, so it must not wait for a server.
+  bool asks_server = false;
 
   void note_module(const std::shared_ptr<Module>& module) {
     if (outermost == nullptr || module->id().size() < outermost->id().size()) outermost = module;
@@ -49,8 +51,11 @@ Reach reach_of(const std::string& text_id, const RunningNodes& all) {
     const bool is_new = ways[&node]++ == 0;
     if (!(gets_value && with_value.insert(&node).second) && !is_new) continue;
     reach.note_module(at.module);
-    const auto add = [&reach, gets_value](const Node& each) {
+    const auto add = [&, gets_value](const Node& each) {
       reach.nodes.insert(&each);
+      const auto* const reader = dynamic_cast<const ComponentNode*>(&each);
+      reach.asks_server |= gets_value && reader != nullptr && reader->asks_server() &&
+                           reader != find_node<ComponentNode>(all, text_id);
       if (gets_value && is_listening_source(each)) reach.nodes.insert(nullptr);
     };
     add(node);
@@ -96,6 +101,23 @@ std::set<std::string> new_ids_in(const TextOffers& offers) {
 
 }  // namespace
 
+void group_into_changes(TextOffers& offers, const RunningNodes& all) {
+  std::map<std::string, std::shared_ptr<std::set<std::string>>> changes;
+  std::map<const Node*, std::string> first_to_reach;
+  for (const std::string& id : new_ids_in(offers)) {
+    changes[id] = std::make_shared<std::set<std::string>>(std::set{id});
+    for (const Node* node : reach_of(id, all).nodes) {
+      auto larger = changes.at(first_to_reach.try_emplace(node, id).first->second);
+      auto smaller = changes.at(id);
+      if (larger == smaller) continue;
+      if (larger->size() < smaller->size()) std::swap(larger, smaller);
+      for (const std::string& each : *smaller) changes[each] = larger;
+      larger->merge(*smaller);
+    }
+  }
+  for (auto& [id, change] : changes) offers.at(id).change = std::move(change);
+}
+
 // If no reader finds anything new, all files have had these contents at the same time.
 Task<TextOffers> settled_offers_of(std::shared_ptr<Module> root, StopToken stop) {
   TextOffers offers = text_offers_of(root);
@@ -121,13 +143,15 @@ Task<TextOffers> settled_offers_of(std::shared_ptr<Module> root, StopToken stop)
 Task<> export_texts(std::shared_ptr<Module> root, TextOffers texts) {
   const RunningNodes all = nodes_of(root);
   bool needs_order = texts.size() > 1;
+  bool asks_server = false;
   std::set<std::shared_ptr<Module>> modules;
   for (const std::string& id : texts | std::views::keys) {
     const Reach reach = reach_of(id, all);
     needs_order |= reach.needs_order;
+    asks_server |= reach.asks_server;
     if (reach.outermost != nullptr) modules.insert(reach.outermost);
   }
-  if (needs_order)
+  if (needs_order && !asks_server)
     co_await Module::evaluate_all_again(modules.size() == 1 ? *modules.begin() : root, texts);
   // This also reaches the texts in a module whose own block has failed.
   for (const auto& [id, offer] : texts) offer.node->accept(offer);

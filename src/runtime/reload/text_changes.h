@@ -5,12 +5,17 @@
 #pragma once
 
 #include "base/task.h"
+#include "runtime/environment.h"
 #include "runtime/reload/text_offers.h"
 
 namespace alloy::runtime {
 
 // Files that change together are written and noticed one after another.
 inline constexpr Duration offers_settle_time = std::chrono::milliseconds(100);
+
+// Makes one change of each group of new texts that are companions, directly or through others. So a
+// text that is refused holds back none of another pipeline.
+void group_into_changes(TextOffers& offers, const RunningNodes& all);
 
 // Returns the open offers, once the companions of the new ones have been read again and have
 // stopped changing. Returns none after a stop.

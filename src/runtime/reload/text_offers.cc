@@ -3,6 +3,7 @@
 #include "component/reads_again.h"
 #include "runtime/nodes/component_node.h"
 #include "runtime/reload/preparation.h"
+#include "runtime/reload/text_changes.h"
 #include "schema/encode.h"
 
 namespace alloy::runtime {
@@ -19,17 +20,13 @@ bool exports_only_texts(const ComponentType& type) {
 
 TextOffers text_offers_of(const std::shared_ptr<Module>& root) {
   TextOffers offers;
-  const auto new_change = std::make_shared<std::set<std::string>>();
-  for (const auto& [id, running] : nodes_of(root)) {
+  const RunningNodes all = nodes_of(root);
+  for (const auto& [id, running] : all) {
     auto* const node = dynamic_cast<ComponentNode*>(running.member.node.get());
     auto offer = node != nullptr ? node->open_offer() : std::nullopt;
-    if (!offer) continue;
-    if (!offer->is_refused) {
-      new_change->insert(id);
-      offer->change = new_change;
-    }
-    offers.emplace(id, *std::move(offer));
+    if (offer) offers.emplace(id, *std::move(offer));
   }
+  group_into_changes(offers, all);
   return offers;
 }
 
@@ -81,6 +78,12 @@ void ComponentNode::read_again(std::shared_ptr<const void> hold) {
   const auto built = is_running_ ? instance() : nullptr;
   if (auto* const reader = built ? dynamic_cast<ReadsAgain*>(built->component.get()) : nullptr)
     reader->read_again(std::move(hold));
+}
+
+bool ComponentNode::asks_server() const {
+  const auto built = instance();
+  return exports_only_texts(type_) &&
+         (built == nullptr || dynamic_cast<ReadsAgain*>(built->component.get()) == nullptr);
 }
 
 void ComponentNode::accept(const TextOffer& offer) {

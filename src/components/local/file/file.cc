@@ -1,6 +1,7 @@
 // local.file exposes the contents of a file to other components, and follows its changes.
 #include "base/file.h"
 
+#include <atomic>
 #include <filesystem>
 
 #include "base/mutex.h"
@@ -66,6 +67,7 @@ class File final : public AwaitingComponentWith<Arguments, Exports>, public Read
   void publish(std::string content);
   void notice(Result<std::string> content);
   std::shared_ptr<const void> exchange_hold(std::shared_ptr<const void> next);
+  Task<bool> needs_reading();
   Task<> follow(StopToken stop);
   Task<> poll(Duration frequency, StopToken stop);
   Task<> watch(std::string filename, Duration frequency, StopToken stop);
@@ -75,6 +77,8 @@ class File final : public AwaitingComponentWith<Arguments, Exports>, public Read
   int updates_ = 0;
   std::string published_;
   bool is_readable_ = false;
+  std::atomic<bool> is_poll_due_ = false;
+  std::filesystem::path behind_links_;
   Event changed_;  // The file may have changed, or the arguments.
   Mutex mutex_;
   std::shared_ptr<const void> hold_ GUARDED_BY(mutex_);
@@ -96,6 +100,7 @@ Task<Result<>> File::update(Arguments arguments) {
   arguments_ = std::move(arguments);
   publish(std::move(content));
   ++updates_;
+  is_poll_due_ = true;
   changed_.notify();
   co_return Result<>();
 }
@@ -152,6 +157,19 @@ Task<> File::run(StopToken stop) {
   }
 }
 
+// A polled file that is read out of turn may be half written, and would stay so until the next
+// poll. A link that leads elsewhere, as for the keys of a ConfigMap, leads to a whole file.
+Task<bool> File::needs_reading() {
+  if (arguments_.detector != Detector::poll) co_return true;
+  const auto path =
+      co_await run_blocking(options().executor.blocking(), [name = arguments_.filename] {
+        std::error_code ignored;
+        return std::filesystem::canonical(name, ignored);
+      });
+  const bool is_swapped = std::exchange(behind_links_, path) != path;
+  co_return is_poll_due_.exchange(false) || is_swapped;
+}
+
 // Reads the file whenever it may have changed, until there are new arguments.
 Task<> File::follow(StopToken stop) {
   const int updates = updates_;
@@ -160,6 +178,7 @@ Task<> File::follow(StopToken stop) {
       if (co_await changed_.wait(stop, settle_time) != Wake::notified) break;
     const auto hold = exchange_hold(nullptr);
     if (updates != updates_ || stop.stop_requested()) co_return;
+    if (!co_await needs_reading()) continue;
     auto content = co_await read(arguments_.filename);
     if (updates != updates_) co_return;
     notice(std::move(content));
@@ -167,7 +186,10 @@ Task<> File::follow(StopToken stop) {
 }
 
 Task<> File::poll(Duration frequency, StopToken stop) {
-  while (co_await clock().sleep(frequency, stop) == Wake::elapsed) changed_.notify();
+  while (co_await clock().sleep(frequency, stop) == Wake::elapsed) {
+    is_poll_due_ = true;
+    changed_.notify();
+  }
 }
 
 // Watches the directory rather than the file, which may not exist or be replaced by another one.
