@@ -165,6 +165,33 @@ class ChangedLogs(known_files_test.WithLogs):
         self.assertEqual(self.alloy.metric_sum("loki_source_file_vanished_files_total"), 0)
         self.stop()
 
+    def test_a_busy_log_that_a_reload_gives_to_another_source_is_given_up(self):
+        def matched(name, pattern, to):
+            return (f'local.file_match "{name}" {{ path_targets = [{{__path__ = "{self.logs}/{pattern}"}}] }}\n'
+                    f'loki.source.file "{name}" {{\ntargets = local.file_match.{name}.targets\nforward_to = [{to}.receiver]\n}}\n')
+
+        def write_new_file():
+            number = next(self.numbers)
+            self.shell(f"mv y.log y.log-{number}; echo line {number} > y.log")
+            return number
+
+        def is_given(number):
+            with self.sink.lock:
+                return f"given {number}" in self.sink.lines
+        self.write("x.log")
+        self.write("y.log")
+        self.start(matched("a", "*.log", "loki.write.sink"))
+        self.reload(matched("a", "x*.log", "loki.write.sink") + matched("b", "y.log", "loki.process.b") + """loki.process "b" {
+            forward_to = [loki.write.sink.receiver]
+            stage.replace {\nexpression = "(line)"\nreplace = "given"\n}
+        }\n""")
+        written = []
+        eventually(lambda: written.append(write_new_file()) or any(map(is_given, written)), step=0.5, what="the second source")
+        last = write_new_file()
+        eventually(lambda: is_given(last), what="the last line")
+        self.assertEqual(self.alloy.stop(), 0)
+        self.assertNotIn(f"line {last}", self.sink.lines)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -20,7 +20,7 @@ constexpr std::string_view filename_label = "filename";
 bool is_missed_by(const FileSearch& search, const PositionKey& key, const FileInfo& file,
                   const FileTable* table) {
   if (file_time_now() - std::min(file.born_ns, file.modified_ns) > 5 * second_ns) return false;
-  return search.find_pattern(key, table).has_value();
+  return search.find_pattern(key, table).has_value() && !search.has_lost_pattern_for(key);
 }
 
 }  // namespace

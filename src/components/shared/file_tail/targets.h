@@ -38,6 +38,7 @@ struct FileSearch {
   std::function<bool(const std::string& path)> would_find = {};
   // All local.file_match had these patterns when the targets came, and may have others by now.
   std::vector<TargetList> found_by = {};
+  std::vector<TargetList> found_by_before = {};  // The same for the targets before these.
 
   bool searches_itself() const { return has_patterns || would_find; }
   // Tells whether a target names the path.
@@ -46,6 +47,8 @@ struct FileSearch {
   bool may_find(const std::string& path, const TargetList& patterns) const;
   // Works like find_pattern(), but with the patterns of `found_by`.
   bool had_pattern_for(const PositionKey& key) const;
+  // Tells whether a pattern that found the file before these targets is gone or has been changed.
+  bool has_lost_pattern_for(const PositionKey& key) const;
   std::multimap<std::string, Glob> exclusions_by_labels() const;
   // Returns the pattern that would find a missing file, here or in a local.file_match of `table`.
   std::optional<Target> find_pattern(const PositionKey& key, const FileTable* table) const;

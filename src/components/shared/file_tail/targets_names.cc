@@ -114,6 +114,21 @@ bool FileSearch::had_pattern_for(const PositionKey& key) const {
   return !has_patterns && find_in(found_by, key);
 }
 
+bool FileSearch::has_lost_pattern_for(const PositionKey& key) const {
+  const auto count_in = [&](const std::vector<TargetList>& lists, const Target& pattern) {
+    size_t count = 0;
+    for (const TargetList& patterns : lists)
+      for (const Target& each : patterns) count += each == pattern ? 1 : 0;
+    return count;
+  };
+  for (const TargetList& patterns : found_by_before)
+    for (const Target& pattern : patterns)
+      if (has_pattern_for(pattern, key.path) &&
+          count_in(found_by, pattern) < count_in(found_by_before, pattern))
+        return true;
+  return false;
+}
+
 std::optional<Target> FileSearch::find_pattern(const PositionKey& key,
                                                const FileTable* table) const {
   if (would_find) return would_find(key.path) ? std::optional(Target()) : std::nullopt;

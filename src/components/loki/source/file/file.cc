@@ -87,6 +87,7 @@ Task<Result<>> SourceFile::update(Arguments arguments) {
   auto search = arguments.search();
   if (const auto* table = options().services.find<file_tail::FileTable>())
     search.found_by = table->patterns();
+  if (given_ != nullptr) search.found_by_before = given_->search.found_by;
   if (targets_ == nullptr) CO_TRY(co_await start(arguments.legacy_positions_file));
   if (given_ == nullptr) report_healthy("");
   route_.set_receivers(arguments.forward_to, &pending_);
