@@ -39,6 +39,14 @@ std::string_view field_of(std::string_view message, uint32_t number) {
   return {};
 }
 
+void add_histogram(exporter_prometheus_endpoint::ServedSeries& served, const char* name,
+                   exporter_prometheus_endpoint::ServedSeries::Dropped& dropped) {
+  const std::string encoded = histogram_with_long_label(1000, 7, name);
+  REQUIRE(exporter_prometheus_endpoint::read_points(
+      {.signal = otlp::Signal::metrics, .encoded = encoded}, {}, otlp::RequestBudget(),
+      [&](auto piece) { served.add(std::move(piece), dropped); }));
+}
+
 struct Fixture {
   explicit Fixture(std::string_view arguments = without_scope)
       : endpoint(otelcol_exporter_prometheus_endpoint,
@@ -118,10 +126,7 @@ TEST_CASE("a large page takes no new series while memory is short") {
   ServedSeries served(clock, {}, &memory);
   served.set_expiration(1min);
   ServedSeries::Dropped dropped;
-  const auto add = [&](const char* name) {
-    auto read = read_points(histogram_with_long_label(1000, 7, name), {}, otlp::RequestBudget());
-    served.add(std::move(read.value().metrics.at(0)), dropped);
-  };
+  const auto add = [&](const char* name) { add_histogram(served, name, dropped); };
   for (const char* name : {"a", "b", "a"}) add(name);
   CHECK(dropped.page_full == 1);
   used = 0;
@@ -141,10 +146,7 @@ TEST_CASE("a full page takes new values, and new series when old ones have expir
   ServedSeries served(clock, {.page_bytes = 25'000}, nullptr);
   served.set_expiration(1min);
   ServedSeries::Dropped dropped;
-  const auto add = [&](const char* name) {
-    auto read = read_points(histogram_with_long_label(1000, 7, name), {}, otlp::RequestBudget());
-    served.add(std::move(read.value().metrics.at(0)), dropped);
-  };
+  const auto add = [&](const char* name) { add_histogram(served, name, dropped); };
   for (const char* name : {"a", "b", "c", "a", "b"}) add(name);
   CHECK(dropped.page_full == 1);
   CHECK(served.snapshot().size() == 2);

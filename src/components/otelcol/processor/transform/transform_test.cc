@@ -186,8 +186,8 @@ TEST_CASE("a row of processors frees each large copy that only the next one has 
   };
   const std::string idle = "statements {\nlog = [`set(log.body, 1) where false`]\n}\n";
   CHECK(is_freed(setting("first"), "left"));
-  CHECK(is_freed(setting("first"), "left, right"));
   CHECK(is_freed(idle, "left"));
+  CHECK(is_freed(setting("first"), "left, right"));
   CHECK(!is_freed(idle, "left, right"));
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/memory/memory_share.h"
 #include "components/shared/outgoing/write_behind.h"
 
 namespace alloy::otelcol {
@@ -24,6 +25,12 @@ class KeptBatch final : public outgoing::KeptDelivery {
  private:
   std::shared_ptr<BatchFile> file_;
 };
+
+// A batch is closed before it would exceed this, whatever the settings say. Each output of each
+// pipeline may have one under way at any time, in several copies, so many have to fit the limit.
+size_t batch_bytes_max(const MemoryBudget* memory) {
+  return bytes_of_share(memory, {.parts = 128, .bytes_max = 16 << 20});
+}
 
 }  // namespace
 
@@ -58,10 +65,10 @@ void Batcher::add(const QueueRecord& content, size_t items, const DeliveryPointe
 void Batcher::add_part(const QueueRecord& content, size_t items, const DeliveryPointer& delivery,
                        Waits waits) {
   auto batch = open_.find(content.client);
-  const bool is_added =
-      batch != open_.end() &&
-      batch->second.file->bytes().size() + content.encoded.size() <= batch_bytes_max &&
-      batch->second.file->add(content.encoded, items);
+  const bool is_added = batch != open_.end() &&
+                        batch->second.file->bytes().size() + content.encoded.size() <=
+                            batch_bytes_max(options_.memory) &&
+                        batch->second.file->add(content.encoded, items);
   if (!is_added) {
     if (batch != open_.end()) close(batch);
     batch = open(content);

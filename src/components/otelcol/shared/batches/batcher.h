@@ -12,14 +12,15 @@
 #include "components/otelcol/shared/batches/batch_file.h"
 #include "components/otelcol/shared/exporting/queue_record.h"
 
+namespace alloy {
+class MemoryBudget;
+}
+
 namespace alloy::otelcol {
 
 // Not thread-safe.
 class Batcher {
  public:
-  // A batch is closed before it would exceed this, whatever the settings say.
-  static constexpr size_t batch_bytes_max = size_t{16} << 20;
-
   struct Options {
     otlp::Signal signal;
     std::shared_ptr<queue::Log> log;
@@ -27,6 +28,7 @@ class Batcher {
     Clock& clock;
     // Gets each batch when it has become a record, with the deliveries that wait for its result.
     std::function<void(uint64_t sequence, const otlp::Batch& batch)> closed;
+    const MemoryBudget* memory = nullptr;  // May be null.
   };
   struct Rules {
     QueueBatchArguments batch;

@@ -313,10 +313,12 @@ void SignalQueue::open_log() {
                          .log = log_,
                          .place = {context_.files, log_->folder(), context_.logger},
                          .clock = context_.clock,
-                         .closed = [this](uint64_t sequence, const otlp::Batch& batch) {
-                           mutex_.assume_held();
-                           note_record(sequence, batch);
-                         }});
+                         .closed =
+                             [this](uint64_t sequence, const otlp::Batch& batch) {
+                               mutex_.assume_held();
+                               note_record(sequence, batch);
+                             },
+                         .memory = context_.memory});
     if (running_) tasks_.spawn(outgoing::WriteBehind::run(write_behind_, log_ended_.get_token()));
   }
   apply_rules();
