@@ -248,6 +248,8 @@ std::vector<std::string> TailedTargets::find_passed_logs(const FileSearch& searc
       const auto info = inspect(path);
       if (!info || info->modified_ns <= since || info->born_ns < born_min) continue;
       const std::string plain(name_before_compression(path));
+      // A log with a date in its name is about to become a target itself.
+      if (plain == entry.name && is_searched(path)) continue;
       std::vector<std::string> logs;
       if (plain != entry.name) logs.push_back(folder + plain);
       for (const std::string& name : original_names(plain))

@@ -319,7 +319,7 @@ TEST_CASE("logs that have gone during a stop are also counted behind local.file_
   read_as(folder, "a", "one");
   folder.let_time_pass();
   std::filesystem::rename(folder.log, folder.log + ".1");
-  for (const char* name : {"/b.log.gz", "/c.txt.gz", "/d.log"})
+  for (const char* name : {"/b.log.gz", "/c.txt.gz", "/d.log", "/e-2026-01-02.log"})
     std::ofstream(folder.path + name) << "two\n";
   FileTable table(folder.path);
   // The patterns lack the label that the targets get on their way.
