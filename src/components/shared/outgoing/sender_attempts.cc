@@ -130,7 +130,9 @@ void Sender::find_order_keys(Request& request) {
 Task<> Sender::deliver(RequestPointer request, Room room, StopToken stop) {
   HandoverGate::Pass pass;  // It lasts until the log knows the outcome.
   Task<Outcome> sending = send_parts(request, &pass, stop);
-  if (request->note) {
+  // A record that is set aside is settled without a pause, in which other work could end the
+  // program, so that the next start would set it aside again.
+  if (request->note && !has_crashed_too_often(*request)) {
     // A processor's output may differ at each start, so after a crash the record is stored first.
     if (request->source && request->record.memory &&
         !queue::real_file_system().is_missing(options_.crash_folder)) {

@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <boost/asio/post.hpp>
 #include <doctest/doctest.h>
 
 #include "base/executor.h"
@@ -28,6 +29,7 @@ class HarmedTransport final : public Transport, private SendObserver {
   SendObserver& listener() const override { return *observer_; }
 
   std::function<void()> harm;
+  std::function<void()> after_refusal = [] {};
   std::string refused_path;
 
  private:
@@ -35,6 +37,7 @@ class HarmedTransport final : public Transport, private SendObserver {
   void on_sent(const queue::Record&) override { is_bad_settled_ = true; }
   void on_refused(const queue::Record& record, const Answer&) override {
     std::ofstream(refused_path, std::ios::app) << record.payload;
+    after_refusal();
     is_bad_settled_ = true;
   }
   void on_retry(const queue::Record&) override {}
@@ -63,6 +66,8 @@ struct CrashFixture {
     const auto transport = std::make_shared<HarmedTransport>();
     transport->harm = harm;
     transport->refused_path = folder + "/refused";
+    if (dies_after_refusal)
+      transport->after_refusal = [&] { boost::asio::post(executor.any(), [] { std::abort(); }); };
     transport->keeps_order = false;
     transport->concurrency.usual = 3;
     const auto sender = std::make_shared<Sender>(
@@ -94,9 +99,17 @@ struct CrashFixture {
 
   std::string folder = std::filesystem::temp_directory_path() / "alloy-crashes-XXXXXX";
   bool comes_from_source = false;
+  bool dies_after_refusal = false;  // The next work on the same thread ends the process.
 };
 
 }  // namespace
+
+TEST_CASE_FIXTURE(CrashFixture, "a record is given up once, although other work ends that start") {
+  store({"bad"});
+  dies_after_refusal = true;
+  CHECK(count_deaths([] { std::abort(); }) <= 3);
+  CHECK(refused() == "bad");
+}
 
 TEST_CASE_FIXTURE(CrashFixture, "a record that crashes two starts is given up, and no other") {
   store({"before", "bad", "after"});
