@@ -86,10 +86,13 @@ bool StrictChecker::is_known(const syntax::Expression& expression) const {
 }
 
 bool StrictChecker::has_error_in(syntax::Span span) const {
-  // Far fewer are shown, and searching all of them for each expression would take quadratic time.
-  constexpr size_t searched_max = 2000;
-  if (found_.size() > searched_max || !budget_.pass_time(found_.size())) return true;
-  return std::ranges::any_of(found_, [&](const syntax::Diagnostic& known) {
+  // Searching all for each expression would take quadratic time. An error that is missed may be
+  // reported twice, but far fewer than these are shown.
+  constexpr size_t searched_max = 1000;
+  const size_t searched = std::min(found_.size(), searched_max);
+  if (!budget_.pass_time(searched)) return true;
+  const auto first = std::prev(found_.end(), static_cast<ptrdiff_t>(searched));
+  return std::any_of(first, found_.end(), [&](const syntax::Diagnostic& known) {
     const uint32_t place = known.range.start.offset;
     return known.severity == syntax::Severity::error && known.range.file == file_ &&
            place >= span.start.offset && place <= span.end.offset;

@@ -22,6 +22,7 @@ struct Reach {
   bool needs_order = false;
   // An evaluation in order holds up its whole module, so it must not wait for a server.
   bool asks_server = false;
+  bool mends_module = false;  // A failed module only notices the text when it is loaded.
 
   void note_module(const std::shared_ptr<Module>& module) {
     if (outermost == nullptr || module->id().size() < outermost->id().size()) outermost = module;
@@ -39,9 +40,8 @@ Reach reach_of(const std::string& text_id, const RunningNodes& all) {
     if (id == text_id) {
       open.emplace_back(found->second, true);
     } else if (found->second.member.node->failure.get() != nullptr) {
-      // A module only notices that the text has mended it when it is loaded.
       reach.note_module(found->second.module);
-      reach.needs_order = true;
+      reach.needs_order = reach.mends_module = true;
     }
   }
   while (!open.empty()) {
@@ -51,11 +51,12 @@ Reach reach_of(const std::string& text_id, const RunningNodes& all) {
     const bool is_new = ways[&node]++ == 0;
     if (!(gets_value && with_value.insert(&node).second) && !is_new) continue;
     reach.note_module(at.module);
+    // Inside the modules around the text, its way is known node by node.
+    const bool has_text = (text_id + "/").starts_with(join_path(at.module->id(), node.id()) + "/");
     const auto add = [&, gets_value](const Node& each) {
       reach.nodes.insert(&each);
       const auto* const reader = dynamic_cast<const ComponentNode*>(&each);
-      reach.asks_server |= gets_value && reader != nullptr && reader->asks_server() &&
-                           reader != find_node<ComponentNode>(all, text_id);
+      reach.asks_server |= gets_value && !has_text && reader != nullptr && reader->asks_server();
       if (gets_value && is_listening_source(each)) reach.nodes.insert(nullptr);
     };
     add(node);
@@ -142,17 +143,19 @@ Task<TextOffers> settled_offers_of(std::shared_ptr<Module> root, StopToken stop)
 
 Task<> export_texts(std::shared_ptr<Module> root, TextOffers texts) {
   const RunningNodes all = nodes_of(root);
-  bool needs_order = texts.size() > 1;
-  bool asks_server = false;
+  TextOffers in_order = texts;
+  for (const auto& [id, offer] : texts)
+    if (const Reach reach = reach_of(id, all); reach.asks_server && !reach.mends_module)
+      for (const std::string& companion : *offer.change) in_order.erase(companion);
+  bool needs_order = in_order.size() > 1;
   std::set<std::shared_ptr<Module>> modules;
-  for (const std::string& id : texts | std::views::keys) {
+  for (const std::string& id : in_order | std::views::keys) {
     const Reach reach = reach_of(id, all);
     needs_order |= reach.needs_order;
-    asks_server |= reach.asks_server;
     if (reach.outermost != nullptr) modules.insert(reach.outermost);
   }
-  if (needs_order && !asks_server)
-    co_await Module::evaluate_all_again(modules.size() == 1 ? *modules.begin() : root, texts);
+  if (needs_order)
+    co_await Module::evaluate_all_again(modules.size() == 1 ? *modules.begin() : root, in_order);
   // This also reaches the texts in a module whose own block has failed.
   for (const auto& [id, offer] : texts) offer.node->accept(offer);
 }

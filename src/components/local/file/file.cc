@@ -177,6 +177,7 @@ Task<> File::follow(StopToken stop) {
     for (int round = 0; round < settle_rounds_max; ++round)
       if (co_await changed_.wait(stop, settle_time) != Wake::notified) break;
     const auto hold = exchange_hold(nullptr);
+    if (updates != updates_) changed_.notify();  // The next call owes the poll that is due.
     if (updates != updates_ || stop.stop_requested()) co_return;
     if (!co_await needs_reading()) continue;
     auto content = co_await read(arguments_.filename);

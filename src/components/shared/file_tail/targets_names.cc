@@ -115,6 +115,7 @@ bool FileSearch::had_pattern_for(const PositionKey& key) const {
 }
 
 bool FileSearch::has_lost_pattern_for(const PositionKey& key) const {
+  if (searches_itself()) return false;
   const auto count_in = [&](const std::vector<TargetList>& lists, const Target& pattern) {
     size_t count = 0;
     for (const TargetList& patterns : lists)
