@@ -24,7 +24,7 @@ using RunningNodes = std::map<std::string, RunningNode>;     // The key is the g
 using ModuleContents = std::map<std::string, ConfigSource>;  // The key is the import's global id.
 using InheritedExports = std::map<std::string, std::shared_ptr<const void>>;  // By global id.
 
-// What the copy of a reader or an import has got from its file or server.
+// A trial copy keeps here what it has read, so that the commit needn't read it again.
 struct Reading {
   std::shared_ptr<const void> arguments;
   std::shared_ptr<const void> result;

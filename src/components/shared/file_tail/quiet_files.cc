@@ -94,7 +94,7 @@ bool QuietFiles::enter(const std::string& path, int64_t size) {
   const auto folder = inspect(folder_of(behind_links(path)));
   const auto log = open_found(path);
   if (!folder || !log) return false;
-  // As for a target, the time comes from the folder, because file times use its clock.
+  // We take the time from the folder, as a target does, because file times use its clock.
   int64_t begun = std::max(folder->changed_ns, log->info.born_ns);
   if (begun < file_time_now()) ++begun;
   OldText text(*log, size_of_text(log->bytes(), std::min(size, log->info.size)));

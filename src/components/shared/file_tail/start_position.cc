@@ -100,7 +100,7 @@ bool take_quiet_marks(Turn& turn, const FoundFile* at_path) {
       position < ReadMark::unpublished)
     return false;
   bool reads_old_text = false;
-  // What has been read of a rotated file is up to the target of its log; see take_over().
+  // The target of a log decides how much of its rotated files has been read; see take_over().
   const auto is_wanted = [&](ReadMark quiet) {
     if (at_path == nullptr || !is_same_file(*at_path, quiet.identity()))
       return !is_past_of_a_target(turn) && !is_beside_its_log(turn.key.path);
