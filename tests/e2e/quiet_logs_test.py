@@ -17,6 +17,7 @@ from peers import Alloy, Story, eventually
 
 SEED = int(os.environ.get("ALLOY_TORTURE_SEED", "1"))
 LOGS = 16
+FLAGS = ["--stability.level=public-preview"]
 SOURCES = {
     "block": """loki.source.file "{name}" {{
         targets       = [{{__path__ = "{pattern}"}}]
@@ -138,6 +139,33 @@ class QuietLog:
         return f"{self.path.name}: {self.rotation}, {self.compression}, {self.keeps_time=}, {len(self.old)} old, {self.events}"
 
 
+def config_of(source, name, pattern, sink, is_from_end):
+    return (SOURCES[source] + OUTPUTS).format(name=name, pattern=pattern, url=sink.url, is_from_end=str(is_from_end).lower(),
+                                              start_at="end" if is_from_end else "beginning")
+
+
+def open_files_of(source):
+    return "otelcol_fileconsumer_open_files" if source == "filelog" else "loki_source_file_files_active_total"
+
+
+def await_search(folder, sink, probes):
+    """The second new file is only found by a search that began after the call."""
+    for index in itertools.islice(probes, 2):
+        (folder / f"logs/probe{index}x.log").write_text(line_of(index, 0) + "\n")
+        eventually(lambda: sink.arrivals[index], 60, "a new file", step=0.02)
+
+
+def faults_of(logs, sink):
+    faults = []
+    for log in logs:
+        arrived = collections.Counter(sink.arrivals[log.index])
+        found = {"missing": log.wanted - set(arrived), "old": set(arrived) - log.wanted - log.allowed,
+                 "repeated": {number for number in arrived if arrived[number] > 1},
+                 "misnamed": {labels for labels in sink.labels[log.index] if f"/{log.path.name}" not in labels}}
+        faults += [f"{log}: {kind} {min(each)} to {max(each)}" for kind, each in found.items() if each]
+    return faults
+
+
 class QuietLogs(Story):
 
     def test_the_file_match_block(self):
@@ -148,6 +176,33 @@ class QuietLogs(Story):
 
     def test_filelog(self):
         self.try_all("filelog")
+
+    def test_a_search_between_the_rename_and_the_new_log(self):
+        for source, is_from_end in itertools.product(SOURCES, (True, False)):
+            with self.subTest(source=source, is_from_end=is_from_end), TortureSink() as sink:
+                folder = self.folder / f"{source}-{is_from_end}"
+                (folder / "logs").mkdir(parents=True)
+                logs = [QuietLog(folder / "logs", index, random.Random(index), is_from_end) for index in range(6)]
+                (folder / "logs/busy.log").touch()
+                with Alloy(folder, config_of(source, "a", folder / "logs/*.log*", sink, is_from_end), FLAGS) as alloy:
+                    eventually(lambda: alloy.metric_sum(open_files_of(source)) == 1, 60, "the first search")
+                    probes = itertools.count(LOGS)
+                    await_search(folder, sink, probes)
+                    alloy.child.send_signal(signal.SIGSTOP)
+                    for log in logs:
+                        log.append()
+                        log.name(1).rename(log.name(2))
+                        log.path.rename(log.name(1))
+                        if log.index % 2:
+                            log.compress(1)
+                    alloy.child.send_signal(signal.SIGCONT)
+                    await_search(folder, sink, probes)
+                    for log in logs:
+                        log.append()
+                    eventually(lambda: all(log.wanted <= set(sink.arrivals[log.index]) for log in logs), 60, "the lines")
+                    await_search(folder, sink, probes)
+                    self.assertEqual(alloy.stop(), 0)
+                self.assertEqual(faults_of(logs, sink), [])
 
     def try_all(self, source):
         chance = random.Random(f"{SEED} {source}")
@@ -165,15 +220,7 @@ class QuietLogs(Story):
         probes = itertools.count(LOGS)
 
         def config(name):
-            return (SOURCES[source] + OUTPUTS).format(
-                name=name, pattern=folder / "logs" / pattern, url=sink.url, is_from_end=str(is_from_end).lower(),
-                start_at="end" if is_from_end else "beginning")
-
-        def await_search():
-            """The second new file is only found by a search that began after the call."""
-            for index in itertools.islice(probes, 2):
-                (folder / f"logs/probe{index}x.log").write_text(line_of(index, 0) + "\n")
-                eventually(lambda: sink.arrivals[index], 60, "a new file", step=0.02)
+            return config_of(source, name, folder / "logs" / pattern, sink, is_from_end)
 
         def act():
             for _ in range(3):
@@ -181,10 +228,10 @@ class QuietLogs(Story):
                 for log in logs:
                     chance.choice((log.append, log.rotate, lambda: None))()
 
-        with Alloy(folder, config("a"), ["--stability.level=public-preview"]) as alloy:
-            metric = "otelcol_fileconsumer_open_files" if source == "filelog" else "loki_source_file_files_active_total"
+        with Alloy(folder, config("a"), FLAGS) as alloy:
+            metric = open_files_of(source)
             eventually(lambda: alloy.metric_sum(metric) == 1, 60, "the first search")
-            await_search()
+            await_search(folder, sink, probes)
             if pause == "freeze":
                 alloy.child.send_signal(signal.SIGSTOP)
             elif pause == "kill":
@@ -203,18 +250,12 @@ class QuietLogs(Story):
                 eventually(lambda: all(log.wanted <= set(sink.arrivals[log.index]) for log in logs), 20, "the lines")
             except AssertionError:
                 pass  # The comparison says which ones are missing.
-            await_search()
+            await_search(folder, sink, probes)
             losses = {name: alloy.metric_sum(metric.split("_open")[0].split("_files_")[0] + name)
                       for name in ("_lost_bytes_total", "_vanished_files_total")}
             self.assertEqual(alloy.stop(), 0)
             warnings = [line for line in alloy.log().splitlines() if re.search("level=(warn|error)", line)]
-        faults = []
-        for log in logs:
-            arrived = collections.Counter(sink.arrivals[log.index])
-            found = {"missing": log.wanted - set(arrived), "old": set(arrived) - log.wanted - log.allowed,
-                     "repeated": {number for number in arrived if arrived[number] > 1},
-                     "misnamed": {labels for labels in sink.labels[log.index] if f"/{log.path.name}" not in labels}}
-            faults += [f"{log}: {kind} {min(each)} to {max(each)}" for kind, each in found.items() if each]
+        faults = faults_of(logs, sink)
         self.assertFalse(bool(faults or sink.strange or any(losses.values())), "\n".join(["", *faults, str(losses), *warnings]))
 
 

@@ -8,6 +8,7 @@
 #include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/rotation/rotation_detector.h"
 #include "components/shared/file_tail/rotation/takeover.h"
+#include "components/shared/file_tail/tail.h"
 
 namespace alloy::file_tail {
 namespace {
@@ -66,6 +67,22 @@ bool skips_old_text(const Turn& turn, ReadMark quiet) {
   return turn.settings->tail_from_end && quiet.born_ns() <= turn.marks().new_since_ns();
 }
 
+// A search that comes between a rotation and the next log only finds the rotated file, whose target
+// then has nobody to wait for.
+bool has_other_reader(const Turn& turn, ReadMark quiet) {
+  OpenFiles& open_files = turn.environment.open_files;
+  const RotationContext around = find_context(turn.environment.directories, turn.key.path);
+  const auto renamed = find_renamed(around, quiet.identity());
+  const auto taking = open_files.lock_taking(renamed ? Compression::none : Compression::gz);
+  if (renamed) return open_files.find_other(*renamed, turn.tail) != nullptr;
+  const auto is_read = [&](const Archive& archive) {
+    const std::shared_ptr<Tail> reader = open_files.find_other(archive.file, turn.tail);
+    return reader != nullptr && reader->compression() != Compression::none &&
+           ArchiveReader(archive.file).has_content_of(quiet.identity());
+  };
+  return std::ranges::any_of(find_archives(around, quiet.modified_ns()), is_read);
+}
+
 }  // namespace
 
 int64_t published_position(const PositionsFile& positions, const PositionKey& key) {
@@ -100,16 +117,19 @@ bool take_quiet_marks(Turn& turn, const FoundFile* at_path) {
       position < ReadMark::unpublished)
     return false;
   bool reads_old_text = false;
+  bool is_rotated = false;
   // The target of a log decides how much of its rotated files has been read; see take_over().
   const auto is_wanted = [&](ReadMark quiet) {
-    if (at_path == nullptr || !is_same_file(*at_path, quiet.identity()))
-      return !is_past_of_a_target(turn) && !is_beside_its_log(turn.key.path);
+    is_rotated = at_path == nullptr || !is_same_file(*at_path, quiet.identity());
+    if (is_rotated) return !is_past_of_a_target(turn) && !is_beside_its_log(turn.key.path);
     reads_old_text = !skips_old_text(turn, quiet);
     return !may_be_past_of_a_target(turn);
   };
   if (!turn.environment.quiet->hand_on(turn.key, turn.marks(), is_wanted)) return false;
   for (ReadMark mark : turn.marks().find(turn.key)) {
-    if (reads_old_text && !mark.is_finished()) {
+    if (is_rotated && !mark.is_finished() && has_other_reader(turn, mark)) {
+      mark.set_finished();
+    } else if (reads_old_text && !mark.is_finished()) {
       mark.set_offset(0);
       mark.set_print({});
     } else if (turn.settings->read.piece_bytes > 0 && !mark.is_finished()) {
