@@ -235,10 +235,6 @@ bool DiskFolder::is_excluded(const FoundFile& found) {
   };
   if (std::ranges::any_of(turn_.settings->excluded, excludes) || is_of_other_log(found))
     return true;
-  if (is_named_unlike_rotation(found)) {
-    report_neighbour(found);
-    return true;
-  }
   if (!is_in_shared_folder(found.path)) return false;
   if (!is_packed(found) && is_clearly_rotated(name_in(found.path), *this))
     count_lost(found, found.info.size, unproven_reason);
@@ -251,7 +247,7 @@ bool DiskFolder::is_of_other_log(const FoundFile& found) {
     leaves_folder_open(found) ? count_doubtful(found) : report_neighbour(found);
     return true;
   }
-  if (is_rotated_from_neighbour(found.path)) {
+  if (is_rotated_from_neighbour(found.path) || is_named_unlike_rotation(found)) {
     report_neighbour(found);
     return true;
   }

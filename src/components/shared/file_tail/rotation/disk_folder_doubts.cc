@@ -234,13 +234,10 @@ bool DiskFolder::is_in_shared_folder(const std::string& path) const {
 // Programs give names such as app-2024-01-31.log to their daily logs. An empty log may have been
 // copied there unseen, but not slowly, and not while its rotations make app.log.1.
 bool DiskFolder::is_named_unlike_rotation(const FoundFile& found) const {
-  const auto has_whole_name = [&](const std::string& path) {
-    return std::ranges::any_of(
-        paths_, [&](const std::string& own) { return name_in(path).starts_with(name_in(own)); });
-  };
-  if (compression_of(found) != Compression::none || has_whole_name(found.path) ||
-      found.info.changed_ns > found.info.modified_ns || has_proven_form(name_in(found.path), *this))
-    return false;
+  const std::string_view name = name_before_compression(found.path);
+  const bool is_renamed =
+      compression_of(found) == Compression::none && found.info.changed_ns > found.info.modified_ns;
+  if (is_renamed || has_whole_name(name, *this) || has_proven_form(name, *this)) return false;
   const std::vector<ReadMark> marks = turn_.marks().find(turn_.key);
   if (marks.empty() || !marks.back().head().empty()) return false;
   // Even a slow disk copies a megabyte in a second.
@@ -251,9 +248,10 @@ bool DiskFolder::is_named_unlike_rotation(const FoundFile& found) const {
     return true;
   int64_t known_since = no_time_limit;
   for (const ReadMark mark : marks)
-    if (!mark.is_only_known()) known_since = std::min(known_since, mark.begun_ns());
+    if (!mark.is_only_known() || mark == marks.back())
+      known_since = std::min(known_since, mark.begun_ns());
   return std::ranges::any_of(list_rotated(), [&](const FoundFile& file) {
-    return has_whole_name(file.path) && file.info.changed_ns > known_since;
+    return has_whole_name(name_in(file.path), *this) && file.info.changed_ns > known_since;
   });
 }
 

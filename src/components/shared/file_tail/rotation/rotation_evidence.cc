@@ -90,6 +90,11 @@ bool is_clearly_rotated(std::string_view name, const Folder& folder) {
   });
 }
 
+bool has_whole_name(std::string_view name, const Folder& folder) {
+  return std::ranges::any_of(folder.own_names(),
+                             [&](const std::string& own) { return name.starts_with(own); });
+}
+
 bool has_small_counter(std::string_view name, const Folder& folder) {
   return std::ranges::any_of(folder.own_names(), [&](const std::string& own) {
     return is_rotated_name(own, name) && name.size() <= own.size() + std::string_view("-99").size();
@@ -178,6 +183,22 @@ bool RotationEvidence::has_scheme(std::string_view name) {
   return !(place() && place()->renamed) && has_proven_form(name, folder_);
 }
 
+// Programs also give names such as app-2024-01-31.log to daily logs of their own. If the last file
+// has been deleted without a copy, only the start of the next log can show that such a file was
+// rotated. Counts the file if nothing does.
+bool RotationEvidence::lacks_rotation(const FoundFile& file) {
+  Identity inode = last_.identity;
+  inode.head = {};
+  if (folder_.find_renamed(inode)) return false;
+  // An empty file leaves no trace in its archive.
+  if (file.packed == nullptr ? is_followed_at_once(file.info, before_ns_, folder_)
+                             : last_.is_untouched() || folder_.has_archives(before_ns_ - second_ns))
+    return false;
+  folder_.note_other_log(file);
+  folder_.count_doubtful(file);
+  return true;
+}
+
 bool RotationEvidence::was_under_path(const FoundFile& file) {
   const std::string_view name = name_in(file.path);
   const FileInfo& info = file.info;
@@ -194,18 +215,9 @@ bool RotationEvidence::was_under_path(const FoundFile& file) {
     return false;
   }
   if (!is_clear) return is_form_known ? has_scheme(name) : shows_rename(info);
-  // A dated file that was never renamed, and is still being written, is a log of its own.
-  const auto is_behind = [&](const std::string& own) { return name.starts_with(own); };
-  if (!last && !shows_rename(info) && std::ranges::none_of(folder_.own_names(), is_behind)) {
-    if (is_live) return false;
-    // Nothing shows a rotation if the last file was seen to be deleted, and has left no copy.
-    if (last_.links == 0 && !last_.is_unpacked && !last_.is_untouched() &&
-        !is_followed_at_once(info, before_ns_, folder_)) {
-      folder_.note_other_log(file);
-      folder_.count_doubtful(file);
-      return false;
-    }
-  }
+  if (!last && !shows_rename(info) && !has_whole_name(name, folder_) &&
+      (is_live || lacks_rotation(file)))
+    return false;
   // Two programs may rotate one log, each with its own names.
   if (!last || has_scheme(name) || is_outside_of_scheme(name) || is_outside_of_scheme(last->name))
     return true;
@@ -216,7 +228,13 @@ bool RotationEvidence::was_under_path(const FoundFile& file) {
 // The times of an archive are those of its compression, so only its name can be compared.
 bool RotationEvidence::admits_archive(const FoundFile& archive) {
   const std::string_view name = name_before_compression(archive.path);
-  if (is_usually_rotated(name, folder_) || has_scheme(name)) return !is_stray(archive);
+  if (has_scheme(name)) return !is_stray(archive);
+  if (is_usually_rotated(name, folder_)) {
+    if (has_whole_name(name, folder_) || (place() && is_outside_of_scheme(place()->name)))
+      return !is_stray(archive);
+    if (!place()) return !lacks_rotation(archive);
+    folder_.note_other_log(archive);
+  }
   // If the last file isn't found, a small counter suffices, since live logs aren't compressed.
   if (!place() && folder_.proven_name().empty() && has_small_counter(name, folder_))
     return !is_stray(archive);

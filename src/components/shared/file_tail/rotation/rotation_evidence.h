@@ -20,6 +20,8 @@ bool was_log_at(int64_t time_ns, const FileInfo& rotated, const FileInfo& log, b
 bool is_clearly_rotated(std::string_view name, const Folder& folder);
 // Applies has_form_of() to the names of the target.
 bool has_proven_form(std::string_view name, const Folder& folder);
+// Tells whether the name begins with that of the log, as app.log.1 does, and app-1.log doesn't.
+bool has_whole_name(std::string_view name, const Folder& folder);
 // Tells whether a rotated name has at most two digits, unlike one with a port.
 bool has_small_counter(std::string_view name, const Folder& folder);
 // Tells whether a file shows no rename, and no rotation has counted up to its number.
@@ -51,6 +53,7 @@ class RotationEvidence {
   bool is_written_beside(const FoundFile& file);
   bool has_pushed_last(std::string_view name);
   bool is_stray(const FoundFile& file);
+  bool lacks_rotation(const FoundFile& file);
   bool is_alive(const FoundFile& file);
   bool has_scheme(std::string_view name);
   const std::optional<Place>& place();

@@ -80,6 +80,26 @@ TEST_CASE("a daily log is no copy of an empty log whose rotations give other nam
   }
 }
 
+TEST_CASE("a daily log stays out, however its neighbour is rotated or replaced") {
+  for (const bool is_running : {false, true}) {
+    for (const std::string_view first : {": > a.log", "echo one > a.log"}) {
+      for (const std::string_view packing : {"true", "gzip a-20261230.log"}) {
+        for (const std::string_view rotation :
+             {"mv a.log a.log.1", "mv a.log a.log.1; gzip a.log.1", "mv a.log a.log-20261230",
+              "gzip < a.log > a.log.1.gz; : > a.log", "sleep 0.05; rm a.log"}) {
+          // An archive that is made just before the next log begins looks like its rotation.
+          if (packing != "true" && rotation.contains("rm")) continue;
+          INFO(is_running, ", ", first, ", ", packing, ", ", rotation);
+          Story story{is_running};
+          story.after({first});
+          CHECK(story.after({"echo daily > a-20261230.log", packing, rotation,
+                             "echo two >> a.log"}) == "two ");
+        }
+      }
+    }
+  }
+}
+
 TEST_CASE("a file that was written for a minute is no copy of an empty log") {
   for (const bool is_running : {false, true}) {
     CAPTURE(is_running);
