@@ -27,6 +27,17 @@ LabelSet public_labels(const Target& target);
 // Tells whether the target's pattern names the path, and doesn't exclude it.
 bool has_pattern_for(const Target& target, const std::string& path);
 
+// Holds the patterns of each local.file_match that a component's targets may come from. Nothing
+// links the two, and equal labels are common among tenants, so the files that they find decide.
+struct Feeders {
+  // These find no file that only other components read, or they also find a target. That is enough
+  // to go on with the component's own logs.
+  std::vector<TargetList> possible;
+  // These find a target, and no file that only other components read. A log of another component
+  // is only taken over for them.
+  std::vector<TargetList> certain;
+};
+
 // The files to read, and how to find them.
 struct FileSearch {
   TargetList targets;         // Each target names a file in the label __path__.
@@ -45,15 +56,15 @@ struct FileSearch {
   bool asks_for(const std::string& path) const;
   // Tells whether the component's own search or one of `patterns` would find a missing file.
   bool may_find(const std::string& path, const TargetList& patterns) const;
-  // Works like find_pattern(), but with the patterns of `found_by`.
-  bool had_pattern_for(const PositionKey& key) const;
+  Feeders find_feeders(const FileTable* table, const ReadMarks& own) const;
   // Tells whether a pattern that found the file before these targets is gone or has been changed.
   bool has_lost_pattern_for(const PositionKey& key) const;
   std::multimap<std::string, Glob> exclusions_by_labels() const;
-  // Returns the pattern that would find a missing file, here or in a local.file_match of `table`.
-  std::optional<Target> find_pattern(const PositionKey& key, const FileTable* table) const;
-  // Returns the own patterns, or those of each local.file_match whose labels a target has.
-  std::vector<Target> serving_patterns(const FileTable* table) const;
+  // Returns the pattern that would find a missing file, here or in one of the feeders.
+  std::optional<Target> find_pattern(const PositionKey& key,
+                                     std::span<const TargetList> feeders) const;
+  // Returns the own patterns, or those of the feeders whose labels a target has.
+  std::vector<Target> serving_patterns(std::span<const TargetList> feeders) const;
   // Returns the keys under which those would read a former target's log, or only its former key.
   std::vector<PositionKey> keys_under(
       std::span<const Target> patterns, const PositionKey& former,
@@ -96,7 +107,8 @@ class TailedTargets {
 
   // Enters the wanted paths into the program's table. A component calls it in update(), so that
   // the others know of them before any file is read.
-  void announce(std::function<bool(const std::string& path)> asks_for);
+  void announce(const FileSearch& search);
+  void announce(std::function<bool(const std::string& path)> asks_for, TargetList given = {});
   // Starts, keeps and ends targets to match the search. It blocks, and must not run concurrently.
   // Returns false if it should be called again soon, because a target waits for its predecessor or
   // its mount. Patterns skip hanging mounts until a later search.
@@ -196,6 +208,7 @@ class TailedTargets {
   const TailEnvironment environment_;
   // The search of the current or last reconcile(). After that call, it may only be compared.
   const FileSearch* previous_ = nullptr;
+  Feeders feeders_;            // Only reconcile() uses them.
   bool is_complete_ = true;    // The result of reconcile().
   bool awaits_mount_ = false;  // Some targets are on a mount that doesn't answer.
   // Only reconcile() uses these invalid patterns, to log each once.

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "base/contains.h"
 #include "components/shared/cursors/position_labels.h"
 #include "components/shared/file_tail/targets.h"
 #include "signals/long_targets.h"
@@ -9,7 +10,7 @@
 namespace alloy::file_tail {
 namespace {
 
-std::optional<Target> find_in(const std::vector<TargetList>& lists, const PositionKey& key) {
+std::optional<Target> find_in(std::span<const TargetList> lists, const PositionKey& key) {
   for (const TargetList& patterns : lists)
     for (const Target& target : patterns)
       if (public_labels(target).describe() == key.labels && has_pattern_for(target, key.path))
@@ -20,6 +21,26 @@ std::optional<Target> find_in(const std::vector<TargetList>& lists, const Positi
 // Returns the text with which all paths of a pattern begin.
 std::string_view fixed_start(std::string_view pattern) {
   return pattern.starts_with('/') ? pattern.substr(0, pattern.find_first_of("*?[{\\")) : "";
+}
+
+using Paths = std::set<std::string, std::less<>>;
+
+Paths paths_of(const TargetList& targets) {
+  Paths paths;
+  for (const Target& target : targets) paths.emplace(target.get(path_label));
+  return paths;
+}
+
+bool finds_any(const TargetList& patterns, const Paths& paths) {
+  return std::ranges::any_of(patterns, [&](const Target& pattern) {
+    const std::string_view start = fixed_start(pattern.get(path_label));
+    auto at = paths.lower_bound(start);
+    if (at == paths.end() || !at->starts_with(start)) return false;
+    const auto glob = Glob::parse(pattern.get(path_label));
+    for (; glob && at != paths.end() && at->starts_with(start); ++at)
+      if (glob->matches(*at) && has_pattern_for(pattern, *at)) return true;
+    return false;
+  });
 }
 
 // Tells whether a file that nobody follows may have been rotated to `rotated`. It isn't enough
@@ -75,13 +96,33 @@ std::vector<PositionKey> FileSearch::keys_under(
   return keys;
 }
 
-std::vector<Target> FileSearch::serving_patterns(const FileTable* table) const {
+Feeders FileSearch::find_feeders(const FileTable* table, const ReadMarks& own) const {
+  if (searches_itself() || table == nullptr) return {};
+  const Paths paths = paths_of(targets);
+  Paths foreign;
+  for (const TargetList& given : table->given_to_others(own)) foreign.merge(paths_of(given));
+  for (const std::string& path : paths) foreign.erase(path);
+  Feeders feeders;
+  for (const TargetList& patterns : table->patterns()) {
+    const bool finds_own = finds_any(patterns, paths);
+    const bool finds_foreign = finds_any(patterns, foreign);
+    if (finds_own || !finds_foreign) feeders.possible.push_back(patterns);
+    if (finds_own && !finds_foreign) feeders.certain.push_back(patterns);
+  }
+  for (const TargetList& patterns : found_by) {
+    if (finds_any(patterns, paths) && !contains(feeders.certain, patterns) &&
+        !finds_any(patterns, foreign))
+      feeders.certain.push_back(patterns);
+  }
+  return feeders;
+}
+
+std::vector<Target> FileSearch::serving_patterns(std::span<const TargetList> feeders) const {
   if (has_patterns) return {targets.begin(), targets.end()};
-  if (would_find || table == nullptr) return {};
   std::set<std::string> labels;
   for (const Target& target : targets) labels.insert(public_labels(target).describe());
   std::vector<Target> patterns;
-  for (const TargetList& list : table->patterns())
+  for (const TargetList& list : feeders)
     for (const Target& each : list)
       if (labels.contains(public_labels(each).describe())) patterns.push_back(each);
   return patterns;
@@ -110,10 +151,6 @@ std::multimap<std::string, Glob> FileSearch::exclusions_by_labels() const {
   return patterns;
 }
 
-bool FileSearch::had_pattern_for(const PositionKey& key) const {
-  return !has_patterns && find_in(found_by, key);
-}
-
 bool FileSearch::has_lost_pattern_for(const PositionKey& key) const {
   if (searches_itself()) return false;
   const auto count_in = [&](const std::vector<TargetList>& lists, const Target& pattern) {
@@ -131,10 +168,9 @@ bool FileSearch::has_lost_pattern_for(const PositionKey& key) const {
 }
 
 std::optional<Target> FileSearch::find_pattern(const PositionKey& key,
-                                               const FileTable* table) const {
+                                               std::span<const TargetList> feeders) const {
   if (would_find) return would_find(key.path) ? std::optional(Target()) : std::nullopt;
-  if (!has_patterns && table == nullptr) return std::nullopt;
-  return find_in(has_patterns ? std::vector{targets} : table->patterns(), key);
+  return find_in(has_patterns ? std::span(&targets, 1) : feeders, key);
 }
 
 // Returns the wanted targets, or nothing if they can't be determined at the moment.
@@ -188,28 +224,16 @@ std::optional<TailedTargets::Labels> TailedTargets::find_wanted(const FileSearch
   return wanted;
 }
 
-// Returns the patterns from which the targets may come. Nothing says which local.file_match serves
-// a component, or how its targets are changed on the way, so these are only good for counting.
+// Returns the patterns from which present or former targets may come. Nothing says how targets are
+// changed on the way, so these are only good for counting.
 TargetList TailedTargets::patterns_of(const FileSearch& search) const {
   if (search.has_patterns) return search.targets;
-  if (search.would_find || options_.table == nullptr) return {};
-  std::set<std::string> paths;
+  if (feeders_.possible.empty()) return {};
+  Paths paths = paths_of(search.targets);
   for (const auto& [key, position] : options_.positions->all()) paths.insert(key.path);
-  for (const Target& target : search.targets) paths.emplace(target.get(path_label));
   std::vector<Target> patterns;
-  for (const TargetList& list : options_.table->patterns()) {
-    const auto has_found_one = [&](const Target& target) {
-      const auto pattern = Glob::parse(target.get(path_label));
-      if (!pattern) return false;
-      const std::string_view start = fixed_start(target.get(path_label));
-      for (auto at = paths.lower_bound(std::string(start));
-           at != paths.end() && at->starts_with(start); ++at)
-        if (pattern->matches(*at)) return true;
-      return false;
-    };
-    if (std::ranges::any_of(list, has_found_one))
-      patterns.insert(patterns.end(), list.begin(), list.end());
-  }
+  for (const TargetList& list : feeders_.possible)
+    if (finds_any(list, paths)) patterns.insert(patterns.end(), list.begin(), list.end());
   return TargetList(std::move(patterns));
 }
 
@@ -348,7 +372,7 @@ bool TailedTargets::leave_out_second_names(Labels& wanted, const HangingMounts& 
     const PositionKey behind{rank == Rank::link ? behind_link(key.path) : "", key.labels};
     const bool may_be_missed = !file || file_time_now() - file->born_ns < 5 * second_ns;
     if (wanted.contains(behind) ||
-        (may_be_missed && rank == Rank::link && previous_->find_pattern(behind, options_.table)))
+        (may_be_missed && rank == Rank::link && previous_->find_pattern(behind, feeders_.possible)))
       first = &behind.path;
     if (first == nullptr || first == &key.path) continue;
     second_names_.insert(key);

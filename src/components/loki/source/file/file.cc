@@ -91,7 +91,7 @@ Task<Result<>> SourceFile::update(Arguments arguments) {
   if (targets_ == nullptr) CO_TRY(co_await start(arguments.legacy_positions_file));
   if (given_ == nullptr) report_healthy("");
   route_.set_receivers(arguments.forward_to, &pending_);
-  targets_->announce([search](const std::string& path) { return search.asks_for(path); });
+  targets_->announce(search);
   given_ = std::make_shared<const Given>(std::move(arguments), std::move(search));
   report_health();
   pause_.request_stop();

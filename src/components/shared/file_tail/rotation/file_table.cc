@@ -68,6 +68,13 @@ std::vector<TargetList> FileTable::patterns() const {
   return alive;
 }
 
+std::vector<TargetList> FileTable::given_to_others(const ReadMarks& own) const {
+  std::vector<TargetList> given;
+  for (const auto& section : sections())
+    if (section->marks.get() != &own) given.push_back(section->given);
+  return given;
+}
+
 bool FileTable::is_awaited(const std::string& path) const {
   return std::ranges::any_of(sections(), [&](const auto& section) {
     const std::vector<ReadMark> marks = section->marks->find_path(path);

@@ -50,6 +50,7 @@ class FileTable {
     std::function<bool(const std::string& path)> gives_up = {};
     int64_t begun_ns = 0;      // The time when the component was created.
     int64_t announced_ns = 0;  // The time when the component got its current targets.
+    TargetList given = {};     // These targets name files, and may come from a local.file_match.
   };
   // The section stays in the table as long as the result lives.
   [[nodiscard]] std::shared_ptr<const Section> add(Section section);
@@ -91,6 +92,8 @@ class FileTable {
   // name files that exist.
   [[nodiscard]] std::shared_ptr<const TargetList> add_patterns(TargetList patterns);
   std::vector<TargetList> patterns() const;
+  // Returns the given targets of all components but the one with these marks.
+  std::vector<TargetList> given_to_others(const ReadMarks& own) const;
   QuietFiles& quiet_files() { return quiet_files_; }
 
   // Describes the log of the target that calls is_of_other_log().
