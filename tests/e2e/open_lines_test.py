@@ -139,6 +139,11 @@ class OpenLines(Story):
         def rename():
             self.assertEqual(alloy.reload(first_text.replace('"files"', f'"files_{next(numbers)}"'))[0], 200)
 
+        def rotate_and_relabel():
+            self.log.rename(f"{self.log}.20260101-{next(numbers):06}")
+            self.enter(open(self.log, "a"))
+            self.assertEqual(alloy.reload(alloy.config_path.read_text().replace('"e2e', '"e2e_'))[0], 200)
+
         def line_around(event):
             """Returns nothing if the machine was so slow that the first part may have timed out."""
             number, began = next(numbers), time.monotonic()
@@ -148,7 +153,7 @@ class OpenLines(Story):
             return time.monotonic() - began < PART_TIMEOUT and f"panic {number}: no database"
 
         first_text = alloy.config_path.read_text()
-        lines = [eventually(lambda: line_around(event), 300) for event in (restart, reload, rename)]
+        lines = [eventually(lambda: line_around(event), 300) for event in (restart, reload, rename, rotate_and_relabel)]
         self.assertEqual(alloy.stop(), 0)
         self.assertEqual(self.sink.missing(lines), [])
         self.assertEqual(self.sink.repeated(), {})

@@ -19,6 +19,7 @@ struct LineHold {
 struct OfferedLines {
   std::shared_ptr<const std::atomic<SourceState>> state;
   std::function<bool(SteadyTime)> catch_up;
+  std::shared_ptr<const void> log;
   Mutex mutex;  // The mutex also guards the `stretches` of the holds.
   std::string_view text GUARDED_BY(mutex);
   const FilePlace* place GUARDED_BY(mutex) = nullptr;
@@ -95,8 +96,10 @@ bool hold_single_line(const DeliveryPointer& batch, std::string_view part,
 
 DeliveryPointer make_file_delivery(Delivery::Settled settled,
                                    std::shared_ptr<const std::atomic<SourceState>> state,
-                                   std::function<bool(SteadyTime)> catch_up) {
+                                   std::function<bool(SteadyTime)> catch_up,
+                                   std::shared_ptr<const void> log) {
   auto lines = std::make_shared<OfferedLines>();
+  lines->log = log != nullptr ? std::move(log) : state;
   lines->state = std::move(state);
   lines->catch_up = std::move(catch_up);
   return make_attached(std::move(settled), {.lines = std::move(lines)});
@@ -186,9 +189,9 @@ DeliveryPointer with_released(const DeliveryPointer& batch, std::vector<Delivery
   return all;
 }
 
-std::shared_ptr<const void> file_of(const DeliveryPointer& batch) {
+std::shared_ptr<const void> log_of(const DeliveryPointer& batch) {
   const LinesAttachment* attachment = attachment_of(batch);
-  return attachment == nullptr ? nullptr : attachment->lines->state;
+  return attachment == nullptr ? nullptr : attachment->lines->log;
 }
 
 SourceState source_state(const DeliveryPointer& hold) {

@@ -39,10 +39,12 @@ struct FilePlace {
   std::function<int64_t(int64_t from, const Visit& visit)> read_earlier;
 };
 
-// Creates the delivery of a batch from a file, whose reader keeps `state` up to date.
+// Creates the delivery of a batch from a file, whose reader keeps `state` up to date. The files of
+// one log have the same `log`; without it, the file stands for itself.
 DeliveryPointer make_file_delivery(Delivery::Settled settled,
                                    std::shared_ptr<const std::atomic<SourceState>> state,
-                                   std::function<bool(SteadyTime)> catch_up = {});
+                                   std::function<bool(SteadyTime)> catch_up = {},
+                                   std::shared_ptr<const void> log = nullptr);
 // Makes the lines of such a batch available to hold_line(). The text and the place have to stay
 // valid until detach_held_lines() is called.
 void offer_lines(const DeliveryPointer& batch, std::string_view text, const FilePlace& place);
@@ -76,8 +78,9 @@ void release_holds(std::vector<DeliveryPointer> holds, const DeliveryPointer& ba
 // again.
 DeliveryPointer with_released(const DeliveryPointer& batch, std::vector<DeliveryPointer> released);
 
-// Identifies the file of a batch as its reader knows it. It is null for other sources.
-std::shared_ptr<const void> file_of(const DeliveryPointer& batch);
+// Identifies the log of a batch across rotations and changes of labels. It is null unless the batch
+// comes from a file.
+std::shared_ptr<const void> log_of(const DeliveryPointer& batch);
 SourceState source_state(const DeliveryPointer& hold);
 // Returns whether the hold's reader has passed on all lines that its log had at this time, which
 // must not be in the future. Otherwise, the reader is asked to do so. Other sources count as done.

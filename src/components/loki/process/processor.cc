@@ -45,7 +45,7 @@ class PassingRun {
         current->delivery_ != next.delivery.get())
       return;
     const DeliveryPointer* source = current->run_.source_delivery;
-    if (*source != nullptr && file_of(*source) == nullptr) return;
+    if (*source != nullptr && log_of(*source) == nullptr) return;
     next.earlier = &current->run_;
     next.source_delivery = source;
   }

@@ -45,7 +45,7 @@ LineOrigin Run::earlier_origin(const LogEntry& entry, size_t& cursor) const {
   const size_t begin = cursor == 0 ? 0 : earlier->out_origins[cursor - 1].parts_end;
   const auto [line, end] = earlier->out_origins[cursor++];
   const auto parts = std::span(earlier->out_parts).subspan(begin, end - begin);
-  if (!std::ranges::all_of(parts, [](const auto& part) { return file_of(part) != nullptr; }))
+  if (!std::ranges::all_of(parts, [](const auto& part) { return log_of(part) != nullptr; }))
     return whole;
   return {.line = line, .parts = parts};
 }

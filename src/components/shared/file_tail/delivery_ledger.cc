@@ -16,7 +16,7 @@ DeliveryPointer DeliveryLedger::begin(Range range) {
         ledger->settle(underway, settlement.refusal.is_permanent ? Delivery::Outcome::delivered
                                                                  : settlement.outcome);
       },
-      {ledger, &state_}, std::bind_front(&DeliveryLedger::catch_up, ledger));
+      {ledger, &state_}, std::bind_front(&DeliveryLedger::catch_up, ledger), log_);
 }
 
 bool DeliveryLedger::catch_up(SteadyTime time) {

@@ -19,8 +19,10 @@ class DeliveryLedger : public std::enable_shared_from_this<DeliveryLedger> {
  public:
   // The ledger keeps `marks` alive. Until silence(), `wake` is called from any thread when a
   // range has to be sent again, or a stage waits for the reader.
-  DeliveryLedger(std::shared_ptr<ReadMarks> marks, ReadMark mark, std::function<void()> wake)
+  DeliveryLedger(std::shared_ptr<ReadMarks> marks, ReadMark mark, std::function<void()> wake,
+                 std::shared_ptr<const void> log)
       : marks_(std::move(marks)),
+        log_(std::move(log)),
         mark_(mark),
         committed_(mark.offset()),
         end_(committed_),
@@ -57,6 +59,7 @@ class DeliveryLedger : public std::enable_shared_from_this<DeliveryLedger> {
   std::atomic<SourceState> state_ = SourceState::open;
   std::atomic<SteadyTime> caught_up_ = SteadyTime::min();
   const std::shared_ptr<ReadMarks> marks_;  // It keeps the mark's memory mapped.
+  const std::shared_ptr<const void> log_;   // See log_of().
   mutable Mutex mutex_;
   std::optional<ReadMark> mark_ GUARDED_BY(mutex_);
   int64_t committed_ GUARDED_BY(mutex_);

@@ -43,11 +43,12 @@ int64_t timestamp_after(int64_t last_ns, int64_t now_ns) {
   return last_ns < now_ns + ahead_max ? std::max(last_ns + 1, now_ns) : now_ns;
 }
 
-LogFile::LogFile(const ReadEnvironment& environment, ReadMark mark, std::function<void()> wake)
+LogFile::LogFile(const ReadEnvironment& environment, ReadMark mark, std::function<void()> wake,
+                 std::shared_ptr<const void> log)
     : environment_(environment),
       mark_(mark),
       wake_(std::move(wake)),
-      ledger_(std::make_shared<DeliveryLedger>(environment.marks, mark, wake_)),
+      ledger_(std::make_shared<DeliveryLedger>(environment.marks, mark, wake_, std::move(log))),
       delivered_(environment.marks->delivered(mark)),
       head_(mark.head()),
       print_(mark.print()),

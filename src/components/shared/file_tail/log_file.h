@@ -98,8 +98,9 @@ int64_t timestamp_after(int64_t last_ns, int64_t now_ns);
 class LogFile {
  public:
   // Creates a file from its read mark; open() supplies the descriptor. `wake` is called from any
-  // thread when the file has changed or lines have to be sent again.
-  LogFile(const ReadEnvironment& environment, ReadMark mark, std::function<void()> wake);
+  // thread when the file has changed or lines have to be sent again. For `log`, see log_of().
+  LogFile(const ReadEnvironment& environment, ReadMark mark, std::function<void()> wake,
+          std::shared_ptr<const void> log);
   ~LogFile();
   LogFile(const LogFile&) = delete;
   LogFile& operator=(const LogFile&) = delete;

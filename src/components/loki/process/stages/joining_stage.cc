@@ -19,7 +19,7 @@ void JoiningStage::flush(SteadyTime now, Run& run) {
 
 JoiningStage::PartSource JoiningStage::source_of(const Line& line, const Run& run) const {
   if (run.delivery == nullptr || !run.origin.parts.empty()) return {};
-  return {file_of(run.delivery),
+  return {log_of(run.delivery),
           std::hash<std::string_view>()(line.labels.value("stream")) + run.delivery->way(),
           {run.series_uid, this}};
 }
@@ -29,11 +29,11 @@ uint64_t JoiningStage::key_of(const Line& line, const Run& run) {
   const uint64_t key = line.labels.hash();
   if (joiner_.find(key) != nullptr) return key;
   const PartSource part = source_of(line, run);
-  if (part.file == nullptr) return key;
+  if (part.log == nullptr) return key;
   for (const auto& [former, group] : joiner_.groups()) {
     const PartSource& first = group.head.first_part;
     // Labels that differ for no such reason come from the text, and tell its writers apart.
-    if (first.file == part.file && first.stream == part.stream && first.labels != part.labels)
+    if (first.log == part.log && first.stream == part.stream && first.labels != part.labels)
       return former;
   }
   return key;

@@ -21,7 +21,7 @@ class JoiningStage : public Stage {
  protected:
   // Says where a part has come from, and what has made its labels.
   struct PartSource {
-    std::shared_ptr<const void> file;
+    std::shared_ptr<const void> log;
     uint64_t stream = 0;  // It is a hash of the label `stream` and the way to this stage.
     std::pair<uint64_t, const Stage*> labels = {};
   };

@@ -47,7 +47,7 @@ std::function<void()> FileChain::waker() const {
 }
 
 void FileChain::append(ReadMark mark) {
-  files_.push_back(std::make_unique<LogFile>(turn_.environment.read, mark, waker()));
+  files_.push_back(std::make_unique<LogFile>(turn_.environment.read, mark, waker(), identity_));
   turn_.environment.open_files.add(mark, turn_.tail.weak_from_this());
 }
 

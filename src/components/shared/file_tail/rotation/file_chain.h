@@ -87,6 +87,8 @@ class FileChain {
   void mark_finished(const FoundFile& copy, int64_t offset, int64_t seen_ns = 0);
 
   Turn& turn_;
+  // Stages know by this that a line goes on in the next file, even if its labels have changed.
+  const std::shared_ptr<const void> identity_ = std::make_shared<char>();
   std::deque<std::unique_ptr<LogFile>> files_;
   std::vector<ReadMark> finished_;
   bool is_noted_ = false;  // positions.yml or the list of new logs names the target.
