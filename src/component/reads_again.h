@@ -4,15 +4,21 @@
 #pragma once
 
 #include <memory>
+#include <string>
+
+#include "component/file_snapshot.h"
 
 namespace alloy {
 
+// Its methods may be called on any thread.
 class ReadsAgain {
  public:
   virtual ~ReadsAgain() = default;
   // The component keeps `hold` until it has exported the result of a reading that began after this
-  // call, or has found that it needs none. It may be called on any thread.
-  virtual void read_again(std::shared_ptr<const void> hold) = 0;
+  // call, or has found that it needs none. It only reads from `files` until a call without any.
+  virtual void read_again(std::shared_ptr<const void> hold, FileSnapshotPointer files) = 0;
+  // Returns mount_of() for its file.
+  virtual std::string mount() const = 0;
 };
 
 }  // namespace alloy

@@ -10,9 +10,10 @@
 #include "runtime/heap_room.h"
 #include "runtime/imports/module_lock.h"
 #include "runtime/module.h"
+#include "runtime/nodes/component_node.h"
 #include "runtime/reload/load_or_keep.h"
 #include "runtime/reload/module_offers.h"
-#include "runtime/reload/text_changes.h"
+#include "runtime/reload/pending_changes.h"
 #include "syntax/parser.h"
 
 namespace alloy::runtime {
@@ -87,7 +88,8 @@ struct Controller::State {
   LoadOrKeep::Next next_of(ModuleContent content, ModuleLock::Entries locked,
                            const std::string& its_hash) const;
   Task<LoadResult> apply_or_keep(LoadOrKeep::Next next);
-  Task<TextOffers> settled_texts() { return settled_offers_of(root, following_stop.get_token()); }
+  Task<LoadResult> load(ConfigSource source);
+  Task<TextOffers> settled_texts() { return changes.for_load(root, following_stop.get_token()); }
   Task<> follow_lone_texts();
   Task<> follow_offers();
   Task<bool> load_offers();
@@ -97,6 +99,7 @@ struct Controller::State {
   std::shared_ptr<Module> root;
   AsyncLock loading;
   LoadOrKeep load_or_keep{environment};
+  PendingChanges changes{environment};
   ConfigMetrics metrics;
   // These are the lock file entries of the configuration in force. `loading` guards them.
   ModuleLock::Entries locked_modules;
@@ -205,7 +208,7 @@ Task<LoadResult> Controller::State::apply_or_keep(LoadOrKeep::Next next) {
 
 Task<> Controller::State::follow_lone_texts() {
   while (co_await environment.text_offered.wait(following_stop.get_token()) == Wake::notified)
-    if (export_lone_texts(root)) environment.content_offered.notify();
+    if (changes.export_lone_texts(root)) environment.content_offered.notify();
 }
 
 Task<> Controller::State::follow_offers() {
@@ -217,7 +220,9 @@ Task<> Controller::State::follow_offers() {
     if (wake == Wake::notified) backoff.reset();
     if (keeps_former()) co_await sleep_for(offers_settle_time, following_stop.get_token());
     const bool may_pass = co_await load_offers();
-    pause = may_pass ? backoff.next() : Duration::max();
+    pause = changes.has_waiting() ? PendingChanges::retry_pause
+            : may_pass            ? backoff.next()
+                                  : Duration::max();
   }
 }
 
@@ -240,22 +245,33 @@ Task<bool> Controller::State::load_offers() {
     if (is_shut_down) co_return false;
     in_force.files = sources;
   }
-  TextOffers texts = co_await settled_texts();
+  const auto snapshot = changes.take_snapshot();
+  TextChange change = co_await changes.take(root, following_stop.get_token());
   if (!keeps_former()) {
-    co_await export_texts(root, std::move(texts));
+    co_await PendingChanges::apply(root, std::move(change));
     co_return false;
   }
-  const bool may_text_pass =
-      co_await load_or_keep.decide_texts(root, *parse(in_force), std::move(texts));
+  TextOffers with_modules = take_changes_of(change.texts, change.with_modules);
+  bool may_text_pass =
+      co_await load_or_keep.decide_texts(root, *parse(in_force), std::move(change.texts));
   LoadResult loaded;
   const ModuleOffers offers(root);
-  if (offers.has_new() || offers.has_refused()) loaded = co_await decide_offers(in_force);
+  // A load would also take the texts that have to wait.
+  if ((offers.has_new() || offers.has_refused() || !with_modules.empty()) && !changes.has_waiting())
+    loaded = co_await decide_offers(in_force);
   // If several modules changed and the load failed, try each alone so that the good ones get in.
   const size_t tried_alone = !loaded && offers.count_new() > 1 ? offers.count_new() : 0;
   for (size_t i = 0; i < tried_alone && !following_stop.stop_requested(); ++i) {
     offers.renew(i);
     (void)co_await decide_offers(in_force);
   }
+  // A module that is refused must not keep a revoked password valid.
+  std::erase_if(with_modules, [](const auto& each) {
+    const auto open = each.second.node->open_offer();
+    return !open || open->exports != each.second.exports;
+  });
+  if (!with_modules.empty())
+    may_text_pass |= co_await load_or_keep.decide_texts(root, *parse(in_force), with_modules);
   metrics.set_successful(is_last_text_accepted && !has_refused_content());
   co_return may_text_pass ||
       (ModuleOffers(root).has_refused() && (loaded || loaded.error().may_pass));
@@ -274,68 +290,73 @@ Controller::Controller(std::unique_ptr<State> state) : state_(std::move(state)) 
 Controller::~Controller() { ASSERT(state_->is_shut_down || state_->root->structure() == nullptr); }
 
 Task<LoadResult> Controller::load_path(std::string path) {
-  auto source =
-      co_await run_blocking(state_->environment.options.executor.blocking(),
-                            [path, this] { return state_->environment.options.read(path); });
-  if (source) co_return co_await load(*std::move(source));
   const auto hold = co_await state_->loading.lock(AsyncLock::Mode::exclusive);
+  const auto snapshot = state_->changes.take_snapshot();
+  auto source = co_await state_->changes.read_config(std::move(path));
+  if (source) co_return co_await state_->load(*std::move(source));
   state_->note_attempt(no_hash, false);
   co_return std::unexpected(LoadFailure{.message = source.error().message()});
 }
 
 Task<LoadResult> Controller::load(ConfigSource source) {
-  using Stage = LoadFailure::Stage;
   const auto hold = co_await state_->loading.lock(AsyncLock::Mode::exclusive);
+  const auto snapshot = state_->changes.take_snapshot();
+  co_return co_await state_->load(std::move(source));
+}
+
+// The caller holds `loading`, and a snapshot of the files.
+Task<LoadResult> Controller::State::load(ConfigSource source) {
+  using Stage = LoadFailure::Stage;
   {
-    MutexLock lock(state_->mutex);
-    if (state_->is_shut_down)
+    MutexLock lock(mutex);
+    if (is_shut_down)
       co_return std::unexpected(LoadFailure{.message = "the program is shutting down"});
   }
   // Hashing takes a third as long as parsing, so another thread does it meanwhile.
-  const auto hash = std::make_shared<std::string>();
-  TaskGroup hashing(state_->environment.options.executor.blocking());
-  hashing.spawn(calculate_hash(source, hash));
+  const auto next_hash = std::make_shared<std::string>();
+  TaskGroup hashing(environment.options.executor.blocking());
+  hashing.spawn(calculate_hash(source, next_hash));
   auto content = parse(source);
   co_await hashing.join();
   if (!content) {
-    state_->note_attempt(*hash, false);
+    note_attempt(*next_hash, false);
     co_return failure(Stage::parsing, std::move(content).error(), std::move(source.files));
   }
-  auto locked = co_await state_->read_lock();
+  auto locked = co_await read_lock();
   if (!locked) {
-    state_->note_attempt(*hash, false);
+    note_attempt(*next_hash, false);
     co_return std::unexpected(LoadFailure{.message = locked.error().message()});
   }
 
-  TextOffers texts = co_await state_->settled_texts();
+  TextOffers texts = co_await settled_texts();
   const HeapRoom room(heap_bytes_per_byte * source.size());
-  const bool keeps_former = state_->keeps_former();
+  const bool keeps = keeps_former();
   LoadResult loaded;
-  if (keeps_former) {
-    LoadOrKeep::Next next = state_->next_of(*std::move(content), *std::move(locked), *hash);
+  if (keeps) {
+    LoadOrKeep::Next next = next_of(*std::move(content), *std::move(locked), *next_hash);
     next.texts = std::move(texts);
-    loaded = co_await state_->apply_or_keep(std::move(next));
+    loaded = co_await apply_or_keep(std::move(next));
   } else {
     // Grafana Alloy counts a load as successful once its text is parsed.
-    state_->note_attempt(*hash, true);
-    loaded = co_await state_->apply(*std::move(content), *std::move(locked), std::move(texts));
-    if (!loaded) state_->note_refusal(loaded.error().stage);
+    note_attempt(*next_hash, true);
+    loaded = co_await apply(*std::move(content), *std::move(locked), std::move(texts));
+    if (!loaded) note_refusal(loaded.error().stage);
   }
   bool is_first = false;
   if (loaded || loaded.error().stage == Stage::evaluation) {
-    if (const ModuleLock* modules = state_->environment.options.module_lock)
-      state_->locked_modules = modules->entries();
-    MutexLock lock(state_->mutex);
-    state_->sources = source.files;
-    state_->module_path = source.module_path;
-    state_->hash = *hash;
-    is_first = loaded && !std::exchange(state_->is_started, true);
+    if (const ModuleLock* modules = environment.options.module_lock)
+      locked_modules = modules->entries();
+    MutexLock lock(mutex);
+    sources = source.files;
+    module_path = source.module_path;
+    hash = *next_hash;
+    is_first = loaded && !std::exchange(is_started, true);
   }
-  if (keeps_former) state_->note_attempt(*hash, loaded.has_value());
+  if (keeps) note_attempt(*next_hash, loaded.has_value());
   if (is_first) {
-    co_await state_->root->start();
-    state_->following.spawn(state_->follow_lone_texts());
-    state_->following.spawn(state_->follow_offers());
+    co_await root->start();
+    following.spawn(follow_lone_texts());
+    following.spawn(follow_offers());
   }
   if (!loaded) loaded.error().sources = std::move(source.files);
   co_return loaded;

@@ -9,6 +9,7 @@
 #include <unordered_map>
 
 #include "base/current.h"
+#include "component/file_snapshot.h"
 #include "runtime/controller.h"
 #include "runtime/guarded_ports.h"
 #include "runtime/load_budget.h"
@@ -54,6 +55,9 @@ struct Environment {
   Current<TextOffers> prepared_texts;  // It is also set while texts change together.
   Current<InheritedExports> inherited_exports;
   Current<Readings> prepared_readings;
+  // The controller sets this for each load and each change, so that all read the same generations.
+  Current<FileSnapshot> files;
+  Current<std::string> config_mount;  // It is only set if the configuration lies in a mount.
 
   explicit Environment(ControllerOptions o) : options(std::move(o)) {
     for (const ComponentType* type : options.components) components.emplace(type->name, type);

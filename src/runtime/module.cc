@@ -40,6 +40,12 @@ ObservedLoad observe_load(const Services& services) {
   return ObservedLoad(services);
 }
 
+// A module that loads by itself, as for a discovered target, also reads one generation of files.
+FileSnapshotPointer snapshot_for_load(const Environment& environment) {
+  FileSnapshotPointer files = environment.files.get();
+  return files != nullptr ? files : std::make_shared<FileSnapshot>();
+}
+
 void announce_removal(const Node& node) {
   for (const std::shared_ptr<Module>& inner : node.modules())
     if (const StructurePointer inside = inner->structure())
@@ -134,7 +140,7 @@ Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
         ModuleFailure{.is_structure = true, .diagnostics = std::move(built).error()});
   const StructurePointer next = *std::move(built);
   accept_prepared_texts(*next);
-  UpdateOrder order = order_updates(previous.get(), *next, find_outdated(*next));
+  UpdateOrder order = order_change(previous.get(), *next);
   if (order.reroutes_exports && options_.kind == ModuleKind::custom && !stop_senders)
     co_return std::unexpected(ModuleFailure{.needs_senders_stopped = true});
   if (auto refusal = take_room(*next)) co_return std::unexpected(*std::move(refusal));
@@ -202,6 +208,8 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Updat
   logger.info("starting complete graph evaluation");
   std::map<uint32_t, syntax::Diagnostics> failures;  // Errors are reported in graph order.
   users_of_swaps_.clear();
+  files_ = snapshot_for_load(environment_);
+  postpone(*structure, order.postponed);
   auto* const readers = environment_.options.services.find<LogReaders>();
   auto* const gate = environment_.options.services.find<HandoverGate>();
   const StructurePointer previous = this->structure();
@@ -251,6 +259,7 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Updat
   logger.info("finished complete graph evaluation",
               {{"duration", environment_.options.clock.steady() - began}});
   metrics_.evaluating.set(0);
+  files_ = nullptr;
   syntax::Diagnostics diagnostics;
   for (auto& [place, found] : failures) diagnostics.merge(std::move(found));
   whole.set_status(diagnostics.empty() ? SpanStatus::ok : SpanStatus::error);
@@ -280,6 +289,7 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
   {
     MutexLock lock(mutex_);
     NodeSchedule& schedule = member.node->schedule;
+    if (schedule.is_postponed && extent == Extent::all_nodes) co_return Outcome();
     schedule.evaluated_at = ++time_;
     schedule.is_retried_at_start = false;
     if (!schedule.shut_reason.empty()) co_return failed(schedule.shut_reason);
@@ -348,6 +358,7 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
 Task<Outcome> Module::evaluate_block(StructurePointer structure, uint32_t index,
                                      BlockContext context, Extent extent) {
   const NodePointer node = structure->members[index].node;
+  if (extent == Extent::all_nodes) context.files = files_;
   if (environment_.sketch != nullptr)
     co_return co_await environment_.sketch->evaluate(join_path(id(), node->id()), node, context);
   const bool has_lifecycle =
@@ -356,7 +367,9 @@ Task<Outcome> Module::evaluate_block(StructurePointer structure, uint32_t index,
     return has_lifecycle || node->is_switched_off() ? evaluate_with_lifecycle(node, context, extent)
                                                     : node->evaluate(context);
   };
+  const bool was_switched_off = node->is_switched_off();
   const Outcome outcome = co_await attempt();
+  if (extent == Extent::all_nodes) stop_postponing_if_ended(*structure, *node, was_switched_off);
   if (outcome || !outcome.error().needs_rebuilding) co_return outcome;
   co_await stop_and_discard(structure, {index});
   co_return co_await attempt();
@@ -399,7 +412,8 @@ void Module::request_evaluation_of_all() {
   tasks_.spawn(evaluate_all_again(shared_from_this()));
 }
 
-Task<> Module::evaluate_all_again(std::shared_ptr<Module> self, TextOffers texts) {
+Task<> Module::evaluate_all_again(std::shared_ptr<Module> self, TextOffers texts,
+                                  ModuleContents modules) {
   const auto hold = co_await self->lock_.lock(AsyncLock::Mode::exclusive);
   {
     MutexLock lock(self->mutex_);
@@ -413,12 +427,16 @@ Task<> Module::evaluate_all_again(std::shared_ptr<Module> self, TextOffers texts
   bool may_pass = false;
   if (!texts.empty()) {
     self->environment_.prepared_texts.set(std::make_shared<const TextOffers>(texts));
+    self->environment_.prepared_modules.set(std::make_shared<const ModuleContents>(modules));
     self->accept_prepared_texts(*present);
   }
-  UpdateOrder order = order_updates(present.get(), *present, self->find_outdated(*present));
+  UpdateOrder order = self->order_change(present.get(), *present);
   if (!texts.empty()) order.left_out = find_unreached(*present, order.changes);
   co_await self->evaluate_all(present, std::move(order), Occasion::change, &may_pass);
-  if (!texts.empty()) self->environment_.prepared_texts.set(nullptr);
+  if (!texts.empty()) {
+    self->environment_.prepared_texts.set(nullptr);
+    self->environment_.prepared_modules.set(nullptr);
+  }
   self->publish_exports();
   co_await self->run_instead(present, present);
 }

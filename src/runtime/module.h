@@ -79,8 +79,10 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   Task<std::string> shut_for_new_guards(ModuleContent content,
                                         std::shared_ptr<EvaluationBudget> budget);
   // Evaluates the present structure like a load. With texts, which may be those of inner modules,
-  // it exports them on the way, and leaves out the nodes that no change reaches.
-  static Task<> evaluate_all_again(std::shared_ptr<Module> self, TextOffers texts = {});
+  // it exports them on the way, and leaves out the nodes that no change reaches. The imports that
+  // `modules` names read their files again.
+  static Task<> evaluate_all_again(std::shared_ptr<Module> self, TextOffers texts = {},
+                                   ModuleContents modules = {});
   // Runs the nodes from now on, including those of later loads. A second call has no effect.
   Task<> start();
   // Stops all running nodes, each before the nodes that it uses, and ends all other tasks. The
@@ -95,6 +97,8 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   // Returns the current structure, or null before the first load. This method and the public
   // methods below are thread-safe.
   StructurePointer structure() const;
+  // Tells whether an evaluation of all nodes would first have to wait for a server.
+  bool is_asking_server() const;
   std::vector<ComponentInfo> components() const;
   std::vector<std::string> unhealthy_components() const;
   std::optional<ComponentInfo> component(std::string_view local_id) const;
@@ -137,7 +141,13 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   static Task<> evaluate_again(std::shared_ptr<Module> self, StructurePointer structure,
                                uint32_t index, AsyncLock::Hold hold, LoadBudget::Change held);
   void accept_prepared_texts(const Structure& structure) const;
+  std::set<uint32_t> find_holders_of_change(const Structure& structure) const;
   std::vector<uint32_t> find_outdated(const Structure& structure) const;
+  UpdateOrder order_change(const Structure* previous, const Structure& next) const;
+  void postpone(const Structure& structure, const std::set<uint32_t>& nodes);
+  void stop_postponing_if_ended(const Structure& structure, const Node& node,
+                                bool was_switched_off);
+  void release_postponed(const Structure& structure);
   SteadyTime requested_at(const Node& node) const;
   bool finish_evaluation(const StructurePointer& structure, uint32_t index, const Outcome& outcome);
   void retry_later(const NodePointer& node);
@@ -180,7 +190,9 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   ModuleRoom room_{environment_.blocks_in_modules};  // Only loads use this member.
   // These ports are kept open for sources that are rebuilt. Only loads use this member.
   std::vector<std::unique_ptr<net::KeptPorts>> kept_ports_;
-  // Only evaluations of all nodes use these two. The nodes in the set send to a module that swaps.
+  // Only evaluations of all nodes use these three. The nodes in the set send to a module that
+  // swaps.
+  FileSnapshotPointer files_;
   std::function<Task<>()> stop_outer_senders_;
   std::set<uint32_t> users_of_swaps_;
   // It is set while the outer module has to end a load. Only holders of `lock_` use this member.
@@ -208,6 +220,8 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   // These nodes are due for a retry, so they are evaluated themselves rather than their dependants.
   std::vector<NodePointer> overdue_ GUARDED_BY(mutex_);
   bool is_propagating_ GUARDED_BY(mutex_) = false;
+  // Postponed nodes wait for the end of the outermost load, which needs this module's lock again.
+  bool holds_postponed_ GUARDED_BY(mutex_) = false;
   bool is_evaluation_of_all_due_ GUARDED_BY(mutex_) = false;
   bool is_running_ GUARDED_BY(mutex_) = false;
   bool is_stopping_ GUARDED_BY(mutex_) = false;

@@ -62,9 +62,13 @@ Task<> Module::propagate(std::shared_ptr<Module> self, LoadBudget::Change /*held
       return dynamic_cast<const ExportNode*>(node.get()) != nullptr;
     });
     self->request_evaluations(structure, changed, hold);
-    for (const auto& node : overdue)
+    for (const auto& node : overdue) {
+      // A second request for the same change would ask a server that fails twice.
+      if (const MutexLock lock(self->mutex_); node->schedule.is_postponed && node->schedule.is_busy)
+        continue;
       if (const uint32_t* index = structure->find(*node))
         self->request_evaluation(structure, *index, hold);
+    }
     if (exports_changed) self->publish_exports();
   }
 }
@@ -104,6 +108,12 @@ void Module::request_evaluation(const StructurePointer& structure, uint32_t inde
                                 const AsyncLock::Hold& hold) {
   MutexLock lock(mutex_);
   NodeSchedule& schedule = structure->members[index].node->schedule;
+  const auto is_postponed = [&](uint32_t used) {
+    return structure->members[used].node->schedule.is_postponed;
+  };
+  if (schedule.is_postponed &&
+      (holds_postponed_ || std::ranges::any_of(structure->graph.dependencies(index), is_postponed)))
+    return;
   if (schedule.is_busy) {
     if (!std::exchange(schedule.is_pending, true))
       schedule.requested_at = environment_.options.clock.steady();
@@ -142,15 +152,83 @@ Task<> Module::evaluate_again(std::shared_ptr<Module> self, StructurePointer str
   }
 }
 
+// Returns the modules that have one of the new texts inside, and the imports that change with them.
+std::set<uint32_t> Module::find_holders_of_change(const Structure& structure) const {
+  std::set<uint32_t> holders;
+  const auto texts = environment_.prepared_texts.get();
+  if (texts == nullptr || texts->empty()) return holders;
+  // A prepared load names all its imports, not only those that change.
+  const auto modules =
+      environment_.options.keeps_on_failure ? nullptr : environment_.prepared_modules.get();
+  for (const uint32_t index : structure.order) {
+    const std::string own = join_path(id(), structure.members[index].node->id());
+    const auto has_inside = [inside = own + "/"](const auto& by_id) {
+      const auto first = by_id.lower_bound(inside);
+      return first != by_id.end() && first->first.starts_with(inside);
+    };
+    if (has_inside(*texts) || (modules && (modules->contains(own) || has_inside(*modules))))
+      holders.insert(index);
+  }
+  return holders;
+}
+
+// Nodes are only postponed for new texts, and only while the module keeps the same nodes.
+UpdateOrder Module::order_change(const Structure* previous, const Structure& next) const {
+  const std::set<uint32_t> holders = find_holders_of_change(next);
+  std::vector<uint32_t> outdated = find_outdated(next);
+  outdated.insert(outdated.end(), holders.begin(), holders.end());
+  UpdateOrder order = order_updates(previous, next, outdated);
+  const auto texts = environment_.prepared_texts.get();
+  if (previous == nullptr || texts == nullptr) return order;
+  const auto is_own = [&](const auto& text) { return text.first.starts_with(join_path(id(), "")); };
+  const auto stays = [&](const Member& member) { return next.find(*member.node) != nullptr; };
+  if ((previous == &next || next.content.occasion == Occasion::change) &&
+      std::ranges::any_of(*texts, is_own) && previous->members.size() == next.members.size() &&
+      std::ranges::all_of(previous->members, stays))
+    order.postponed = find_postponed(next, order.changes, outdated, holders);
+  return order;
+}
+
+// Nodes that were postponed before, and no longer are, are due at once.
+void Module::postpone(const Structure& structure, const std::set<uint32_t>& nodes) {
+  const MutexLock lock(mutex_);
+  holds_postponed_ = !nodes.empty();
+  for (uint32_t index = 0; index < structure.members.size(); ++index) {
+    const NodePointer& node = structure.members[index].node;
+    if (!std::exchange(node->schedule.is_postponed, nodes.contains(index))) continue;
+    overdue_.push_back(node);
+    wake_propagation();
+  }
+}
+
+// A postponed node must not go on sending to one that is about to stop.
+void Module::stop_postponing_if_ended(const Structure& structure, const Node& node,
+                                      bool was_switched_off) {
+  if (const MutexLock lock(mutex_); !holds_postponed_) return;
+  if (was_switched_off != node.is_switched_off() ||
+      std::ranges::any_of(node.modules(), &Module::has_replaced_nodes))
+    postpone(structure, {});
+}
+
+void Module::release_postponed(const Structure& structure) {
+  const MutexLock lock(mutex_);
+  if (!std::exchange(holds_postponed_, false)) return;
+  for (const Member& member : structure.members)
+    if (member.node->schedule.is_postponed) overdue_.push_back(member.node);
+  wake_propagation();
+}
+
+bool Module::is_asking_server() const {
+  const StructurePointer present = structure();
+  return present != nullptr && std::ranges::any_of(present->members, [&](const Member& member) {
+           if (!may_wait_for_server(*member.node)) return false;
+           if (const MutexLock lock(mutex_); member.node->schedule.is_busy) return true;
+           return std::ranges::any_of(member.node->modules(), &Module::is_asking_server);
+         });
+}
+
 std::vector<uint32_t> Module::find_outdated(const Structure& structure) const {
   std::vector<uint32_t> outdated;
-  if (const auto texts = environment_.prepared_texts.get(); texts != nullptr && !texts->empty()) {
-    for (const uint32_t index : structure.order) {
-      const std::string inside = join_path(id(), structure.members[index].node->id()) + "/";
-      const auto first = texts->lower_bound(inside);
-      if (first != texts->end() && first->first.starts_with(inside)) outdated.push_back(index);
-    }
-  }
   const MutexLock lock(mutex_);
   for (const uint32_t index : structure.order) {
     const uint64_t changed_at = structure.members[index].node->schedule.changed_at;
@@ -183,6 +261,12 @@ bool Module::finish_evaluation(const StructurePointer& structure, uint32_t index
                 !is_evaluation_of_all_due_ && schedule.task == nullptr;
     may_retry = !outcome && outcome.error().may_pass;
     if (outcome) schedule.retry_delay = Duration::zero();
+    if (std::exchange(schedule.is_postponed, false)) {
+      for (const uint32_t user : structure->graph.dependants(index))
+        if (const NodePointer& next = structure->members[user].node; next->schedule.is_postponed)
+          overdue_.push_back(next);
+      wake_propagation();
+    }
   }
   if (may_start && node->is_started()) start_node(node);
   if (may_retry) retry_later(node);

@@ -154,6 +154,7 @@ Task<> Module::start_new() {
   for (std::unique_ptr<net::KeptPorts>& ports : std::exchange(kept_ports_, {}))
     tasks_.spawn(keep_until_taken(std::move(ports), stop_.get_token()));
   unfinished_load_.reset();
+  release_postponed(*present);
 }
 
 Task<> Module::stop_for_rebuilding(NodePointer node) {

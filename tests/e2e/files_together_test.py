@@ -3,12 +3,14 @@ import contextlib
 import itertools
 import json
 import os
+import shutil
 import socket
 import subprocess
 import threading
+import time
 import unittest
 
-from changing_hands_test import push
+from changing_hands_test import Stall, fetcher, push
 from entrance_test import TIMEOUT
 from http_targets import Quiet, Server, sink
 from peers import ALLOY, Alloy, Story, eventually, free_port
@@ -53,16 +55,16 @@ class WithFiles(Story):
             with contextlib.suppress(FileExistsError):
                 (folder.parent / name).symlink_to(f"..data/{name}")
         (folder.parent / "..next").symlink_to(folder.name)
+        former = (folder.parent / "..data").resolve()
         os.replace(folder.parent / "..next", folder.parent / "..data")
+        if former.name != "..data":
+            shutil.rmtree(former)
 
     def file(self, name, more=""):
         return f'local.file "{name}" {{\nfilename = "{self.folder}/files/{name}"\n{more}\n}}\n'
 
     def start(self, config):
         self.alloy = self.enter(Alloy(self.folder, config, self.flags))
-
-
-class FilesTogether(WithFiles):
 
     def keep_sending(self, send):
         has_ended = threading.Event()
@@ -76,17 +78,26 @@ class FilesTogether(WithFiles):
         self.addCleanup(sender.join)
         self.addCleanup(has_ended.set)
 
-    def rotate_account(self, config):
+    def account(self, name):
         """Each account has a URL and a token of the same name."""
-        def account(name):
-            return {"url": self.backend + name, "token": name, "both": json.dumps({"url": self.backend + name, "token": name})}
-        self.publish(**account("0"))
-        self.start(config + api(self.port))
+        return {"url": self.backend + name, "token": name, "both": json.dumps({"url": self.backend + name, "token": name}),
+                "module": 'declare "sink" {\nargument "token" { }\nexport "input" { value = loki.write.out.receiver }\n'
+                          + writer(url=f'"{self.backend}{name}"', bearer_token="argument.token.value") + "}\n"}
+
+    def arrives_unmixed(self, name):
+        eventually(lambda: any(path == token == name for path, token, *_ in list(self.arrivals)), what=f"a line at URL {name}", step=0.02)
+        self.assertEqual([each for each in list(self.arrivals) if each[0] != each[1]], [])
+
+    def rotate_account(self, config, source=api, rounds=ROUNDS):
+        self.publish(**self.account("0"))
+        self.start(config + source(self.port))
         self.keep_sending(lambda: push(self.port, "line"))
-        for name in map(str, range(ROUNDS + 1)):
-            self.publish(**account(name))
-            eventually(lambda: any(path == name for path, *_ in list(self.arrivals)), what=f"a line at URL {name}")
-            self.assertEqual([each for each in list(self.arrivals) if each[0] != each[1]], [])
+        for name in map(str, range(rounds + 1)):
+            self.publish(**self.account(name))
+            self.arrives_unmixed(name)
+
+
+class FilesTogether(WithFiles):
 
     def test_a_url_and_its_token_although_one_file_is_seldom_read(self):
         self.rotate_account(self.file("url") + self.file("token", 'detector = "poll"\npoll_frequency = "1h"')
@@ -101,6 +112,26 @@ class FilesTogether(WithFiles):
         self.rotate_account(self.file("both") + "locals {\nall = encoding.from_json(local.file.both.content)\n"
                             "slow = [length([for a in range(300) : [for b in range(300) : b]]), locals.all.url]\n}\n"
                             + writer(url="locals.slow[1]", bearer_token="locals.all.token"))
+
+    def rotate_module(self, imported):
+        self.rotate_account(self.file("token") + imported + 'm.sink "a" { token = local.file.token.content }\n',
+                            lambda port: api(port).replace("loki.write.out.receiver", "m.sink.a.input"), rounds=1)
+
+    def test_a_module_and_its_token(self):
+        self.rotate_module(f'import.file "m" {{\nfilename = "{self.folder}/files/module"\ndetector = "poll"\n}}\n')
+
+    def test_the_text_of_a_module_and_its_token(self):
+        self.rotate_module(self.file("module") + 'import.string "m" { content = local.file.module.content }\n')
+
+    def test_a_token_and_the_url_that_a_server_gives_for_it(self):
+        backend = self.backend
+
+        class Directory(Quiet):
+            def do_GET(self):
+                time.sleep(0.1)  # Meanwhile, a writer that had only the token would send with it.
+                self.answer(200, (backend + self.path[1:]).encode())
+        self.rotate_account(self.file("token") + f'remote.http "url" {{ url = "http://{self.enter(Server(Directory)).address}/" + local.file.token.content }}\n'
+                            + writer(url="remote.http.url.content", bearer_token="local.file.token.content"), rounds=1)
 
     def move_tenant(self, config):
         """Each tenant has a port of the same name, and its lines say which port they were sent to."""
@@ -136,6 +167,61 @@ class FilesTogether(WithFiles):
 
 class FilesTogetherUnderKeep(FilesTogether):
     flags = KEEP
+
+
+class OneGeneration(WithFiles):
+
+    def pipeline(self, between="", token=""):
+        return (self.file("url") + between + self.file("token", token) + api(self.port)
+                + writer(url="local.file.url.content", bearer_token="local.file.token.content"))
+
+    def test_a_swap_during_a_slow_start(self):
+        self.publish(**self.account("0"))
+        stall = self.enter(Stall(0, 200))
+        self.enter(Alloy(self.folder, self.pipeline(between=fetcher(stall))).start_only())
+        self.keep_sending(lambda: push(self.port, "line"))
+        self.assertTrue(stall.reached.wait(TIMEOUT))
+        self.publish(**self.account("1"))
+        stall.released.set()
+        self.arrives_unmixed("1")
+
+    def test_swaps_that_never_pause(self):
+        self.publish(**self.account("0"))
+        self.start(self.pipeline(token='detector = "poll"'))
+        self.keep_sending(lambda: push(self.port, "line"))
+        names = map(str, itertools.count(1))
+        eventually(lambda: self.publish(**self.account(next(names))) or len({path for path, *_ in list(self.arrivals)}) > 3, step=0.002)
+        self.assertEqual([each for each in list(self.arrivals) if each[0] != each[1]], [])
+
+    def test_a_token_waits_for_the_reload_of_its_configuration(self):
+        def publish(name):
+            self.publish(token=name, config=self.file("token") + api(self.port) + writer(url=f'"{self.backend}{name}"', bearer_token="local.file.token.content"))
+        publish("0")
+        self.alloy = Alloy(self.folder, "", ["--config.watch"])
+        self.alloy.config_path.unlink()
+        self.alloy.config_path.symlink_to("files/config")
+        self.enter(self.alloy)
+        self.keep_sending(lambda: push(self.port, "line"))
+        self.arrives_unmixed("0")
+        publish("1")
+        self.arrives_unmixed("1")
+
+    def test_texts_that_a_silent_server_also_gets(self):
+        stall = self.enter(Stall(2, 200))
+        asking = fetcher(stall).replace("{\n", "{\nheaders = {a = argument.a.value}\n", 1)
+        self.publish(**self.account("0"))
+        self.start(self.file("both") + self.file("token") + api(self.port) + f'declare "m" {{\nargument "a" {{ }}\n{asking}}}\n'
+                   'm "a" { a = local.file.token.content }\n' + asking.replace("argument.a.value", "local.file.token.content")
+                   + "locals { slow = [length([for a in range(300) : [for b in range(300) : b]]), encoding.from_json(local.file.both.content).url] }\n"
+                   + writer(url="locals.slow[1]", bearer_token="local.file.token.content"))
+        self.addCleanup(stall.released.set)
+        self.keep_sending(lambda: push(self.port, "line"))
+        self.publish(**self.account("1"))
+        self.assertTrue(stall.reached.wait(TIMEOUT))
+        self.arrives_unmixed("1")
+        self.publish(**self.account("2"))
+        stall.released.set()
+        self.arrives_unmixed("2")
 
 
 class Others(WithFiles):
@@ -174,6 +260,9 @@ class Others(WithFiles):
         self.assertTrue(asked.wait(TIMEOUT))
         self.publish(a="1", b="1", token="next")
         self.arrives_with("next")
+        for token in ("third", "last"):  # After the first, the change that has to wait is surely known.
+            self.publish(a="2", b="2", token=token)
+            self.arrives_with(token)
 
     def test_a_polled_file_that_is_being_written_is_not_read_out_of_turn(self):
         self.publish(token="former", tenant="red")

@@ -128,7 +128,8 @@ Task<Result<>> ImportNode::take(ConfigSource content, Occasion occasion) {
 // Bad content fails neither the load nor the import, only the blocks that use a missing declare.
 Task<> ImportNode::apply(ConfigSource content, Occasion occasion) {
   const auto hold = co_await loading_.lock(AsyncLock::Mode::exclusive);
-  const bool is_load_needed = occasion == Occasion::load && has_nested_news();
+  const bool is_load_needed =
+      (occasion == Occasion::load || !environment_.options.keeps_on_failure) && has_nested_news();
   bool is_known = false;
   {
     MutexLock lock(mutex_);
@@ -276,7 +277,34 @@ Task<> ImportNode::run(StopToken stop) {
                         std::bind_front(&ImportNode::note_source_failure, this), std::move(stop));
 }
 
+bool ImportNode::waits_for_permission(const ConfigSource& content) {
+  if (environment_.options.keeps_on_failure || mount().empty()) return false;
+  const std::string key = fingerprint(content, content.module_path);
+  const MutexLock lock(mutex_);
+  if (key == seen_ || key == std::exchange(permitted_, "")) return false;
+  environment_.content_offered.notify();
+  return true;
+}
+
+Task<std::optional<ConfigSource>> ImportNode::read_again(FileSnapshotPointer files) {
+  auto content = co_await source_->read_from(std::move(files));
+  if (!content) co_return std::nullopt;
+  const bool is_tried = environment_.options.keeps_on_failure;
+  if (is_tried) (void)waits_for_reload(*content);
+  const MutexLock lock(mutex_);
+  const bool is_new = is_tried ? offer_ && offer_->refusal.empty()
+                               : fingerprint(*content, content->module_path) != seen_;
+  co_return is_new ? std::optional(*std::move(content)) : std::nullopt;
+}
+
+void ImportNode::permit(const ConfigSource& content) {
+  const MutexLock lock(mutex_);
+  permitted_ = fingerprint(content, content.module_path);
+  source_->look_again();
+}
+
 Task<> ImportNode::take_change(ConfigSource content) {
+  if (waits_for_permission(content)) co_return;
   const Result<> taken = co_await take(std::move(content), Occasion::change);
   if (!taken) note_source_failure(taken.error());
 }

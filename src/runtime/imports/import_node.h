@@ -48,6 +48,13 @@ class ImportNode final : public Node {
   void refuse_offer(const ConfigSource& content, std::string_view reason);
   void renew_offer();
 
+  // A module in a mount may change together with texts, so the controller decides when it is used.
+  std::string mount() const { return source_->mount(); }
+  // Returns the content in the snapshot if it is new. With --config.on-failure=keep, it offers it.
+  Task<std::optional<ConfigSource>> read_again(FileSnapshotPointer files);
+  // Without that flag, this lets the import use the content.
+  void permit(const ConfigSource& content);
+
   // The reason why imported content isn't used, worded for the log and for the health.
   struct Rejection {
     std::string_view log_message;
@@ -62,6 +69,7 @@ class ImportNode final : public Node {
   bool has_lost_good_content() const;
   bool has_nested_news() const;
   bool waits_for_reload(const ConfigSource& content);
+  bool waits_for_permission(const ConfigSource& content);
   Task<> take_change(ConfigSource content);
   void note_source_failure(const Error& error);
   Task<Result<>> take(ConfigSource content, Occasion occasion);
@@ -92,8 +100,9 @@ class ImportNode final : public Node {
   std::optional<Value> arguments_ GUARDED_BY(mutex_);
   std::optional<ConfigSource> good_content_ GUARDED_BY(mutex_);
   std::optional<Offer> offer_ GUARDED_BY(mutex_);
-  std::string seen_ GUARDED_BY(mutex_);      // The fingerprint of the last content, valid or not.
-  bool is_good_ GUARDED_BY(mutex_) = false;  // The last content was a valid module.
+  std::string seen_ GUARDED_BY(mutex_);       // The fingerprint of the last content, valid or not.
+  std::string permitted_ GUARDED_BY(mutex_);  // This is a fingerprint too.
+  bool is_good_ GUARDED_BY(mutex_) = false;   // The last content was a valid module.
   bool source_failed_ GUARDED_BY(mutex_) = false;  // The source failed, so newer content may exist.
   // Holds the nested imports; null before the first load.
   std::shared_ptr<Module> imported_ GUARDED_BY(mutex_);

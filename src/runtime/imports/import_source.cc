@@ -6,6 +6,7 @@
 #include "runtime/graph/blocks.h"
 #include "runtime/imports/component_import.h"
 #include "runtime/reload/config_watch.h"
+#include "runtime/testing/test_files.h"
 #include "schema/guards.h"
 
 namespace alloy::runtime {
@@ -70,6 +71,19 @@ struct FileArguments {
   }
 };
 
+// Returns what read_config() would for a path that had these files.
+Result<ConfigSource> config_from_files(const std::string& path, const FileSnapshot::Files& files) {
+  if (files.empty()) return fail(fmt::format("stat {}: no such file or directory", path));
+  if (files.contains(path)) return config_from_text(path, files.at(path), module_path_of(path));
+  ConfigSource source{.files = {}, .module_path = path};
+  for (const auto& [name, text] : files) {
+    if (!name.ends_with(".alloy")) continue;
+    auto file = config_from_text(name, text).files.front();
+    if (!name.ends_with("_test.alloy") || !is_test_file(*file)) source.files.push_back(file);
+  }
+  return source;
+}
+
 // import.file "m" { filename = ... }
 class FileSource final : public ImportSource {
  public:
@@ -86,7 +100,7 @@ class FileSource final : public ImportSource {
       co_return failed("poll_frequency must be greater than 0");
     const auto prepared = prepared_content(environment_, id_, *arguments);
     Result<ConfigSource> content = prepared != nullptr ? *prepared : ConfigSource();
-    if (prepared == nullptr) content = co_await read(arguments->filename);
+    if (prepared == nullptr) content = co_await read(arguments->filename, context.files);
     if (!content) {
       Failure failure = Failure::whole("failed to read file: " + content.error().message());
       failure.may_pass = true;
@@ -112,7 +126,7 @@ class FileSource final : public ImportSource {
                         environment_.options.executor, environment_.options.clock, changed_);
       while (co_await watch.wait(stop)) {
         if (updates != current().second) break;
-        auto content = co_await read(arguments.filename);
+        auto content = co_await read(arguments.filename, nullptr);
         if (updates != current().second) break;
         if (content)
           co_await on_content(*std::move(content));
@@ -123,25 +137,44 @@ class FileSource final : public ImportSource {
     }
   }
 
+  std::string mount() const override {
+    const MutexLock lock(mutex_);
+    return mount_;
+  }
+  Task<Result<ConfigSource>> read_from(FileSnapshotPointer files) override {
+    return read(current().first.filename, std::move(files));
+  }
+  void look_again() override { changed_->notify(); }
+
  private:
   std::pair<FileArguments, int> current() {
     MutexLock lock(mutex_);
     return {arguments_, updates_};
   }
 
-  Task<Result<ConfigSource>> read(std::string filename) {
+  Task<Result<ConfigSource>> read(std::string filename, FileSnapshotPointer files) {
     const ControllerOptions& options = environment_.options;
-    return run_blocking(options.executor.blocking(), [name = std::move(filename),
-                                                      logger = Logger(options.log_sink)] {
-      return read_finished_config(name, [&](const std::string& warning) { logger.warn(warning); });
+    std::string mount;
+    auto content = co_await run_blocking(options.executor.blocking(), [&] {
+      mount = mount_of(filename);
+      if (files != nullptr) files->include(filename);
+      auto present = read_finished_config(
+          filename, [&](const std::string& warning) { Logger(options.log_sink).warn(warning); });
+      const auto replaced = files != nullptr ? files->replaced_files(filename) : std::nullopt;
+      if (!replaced) return present;
+      look_again();
+      return config_from_files(filename, *replaced);
     });
+    if (const MutexLock lock(mutex_); content) mount_ = std::move(mount);
+    co_return content;
   }
 
   const std::string id_;
   Environment& environment_;
   std::shared_ptr<Event> changed_ = std::make_shared<Event>();
-  Mutex mutex_;
+  mutable Mutex mutex_;
   FileArguments arguments_ GUARDED_BY(mutex_);
+  std::string mount_ GUARDED_BY(mutex_);
   int updates_ GUARDED_BY(mutex_) = 0;
 };
 

@@ -123,7 +123,7 @@ Task<Outcome> ComponentNode::prepare(Arguments arguments, Arguments running_argu
   // A reader that has got no text still has the exports of the running node.
   if (accepted && exports_only_texts(type_) && health_state() != HealthState::unhealthy) {
     const MutexLock lock(mutex_);
-    preparation.readings[global_id] = {arguments, exports_};
+    preparation.readings[global_id] = {arguments, exports_of_copy ? exports_of_copy : exports_};
   }
   // A trial copy reports `stopped` if starting would use up credentials. That is no failure; the
   // users of a new component then wait and aren't tried.

@@ -70,6 +70,7 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
   is_singleton_ = context.singleton.is_inside;
   if (environment_.forecast_of != nullptr) co_return forecast(*std::move(decoded));
+  files_of_load = context.files;
   if (environment_.preparation != nullptr)
     co_return co_await prepare(*std::move(decoded), borrowed);
   // The values may change during the update, so they are noted first.
@@ -77,6 +78,7 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   GuardsInText former = guards_in_text_;
   note_guards(context);
   const Outcome applied = co_await apply(context, *std::move(decoded));
+  files_of_load = nullptr;
   if (applied) pipeline_updates_ = environment_.pipeline_updates;
   if (!applied && !is_new) guards_in_text_ = std::move(former);
   if (is_new && is_authenticator()) note_guards(context);

@@ -39,7 +39,8 @@ class ComponentNode final : public Node, public SingletonHost, public PreparedHo
   void note_guards(const BlockContext& context);
   // See text_offers.h.
   std::optional<TextOffer> open_offer();
-  void read_again(std::shared_ptr<const void> hold);
+  void read_again(std::shared_ptr<const void> hold, FileSnapshotPointer files);
+  std::string mount() const;
   bool asks_server() const;
   void accept(const TextOffer& offer);
   void refuse(const TextOffer& offer, std::string_view reason);

@@ -15,6 +15,7 @@
 #include "base/executor.h"
 #include "base/metrics.h"
 #include "component/directory.h"
+#include "component/file_snapshot.h"
 #include "component/health.h"
 #include "runtime/graph/declares.h"
 #include "runtime/graph/searchable_scope.h"
@@ -61,7 +62,8 @@ struct BlockContext {
   std::shared_ptr<EvaluationBudget> budget;
   // Stops the sources that send to the node. It is null unless all nodes are being evaluated.
   std::function<Task<>()> stop_senders = nullptr;
-  bool is_sketch = false;  // Values may be unknown (sketch/unknown.h).
+  FileSnapshotPointer files = nullptr;  // It is null unless all nodes are being evaluated.
+  bool is_sketch = false;               // Values may be unknown (sketch/unknown.h).
 
   Evaluation evaluation() const { return {*scope, file->name(), *budget}; }
   // A value that fails while the program runs shuts no server that was open by choice.
@@ -88,7 +90,8 @@ struct NodeSchedule {
   bool is_pending = false;    // Another evaluation is needed after the current one.
   Duration retry_delay{};     // The delay before a temporarily failed evaluation is retried.
   bool is_retrying = false;
-  bool is_waiting = false;  // Its last evaluation needed an export that is lacking.
+  bool is_postponed = false;  // An evaluation of all nodes has left it out; see find_postponed().
+  bool is_waiting = false;    // Its last evaluation needed an export that is lacking.
   // An evaluation failed temporarily before the module ran, so it is retried at the start.
   bool is_retried_at_start = false;
   // The former text is void until the next load, for example because a new one has a guard.

@@ -182,6 +182,7 @@ Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_once(std::shared_ptr<Module> root
   copies.options.stop = next.stop.value_or(options.stop);
   if (next.new_lock != nullptr) copies.options.module_lock = next.new_lock.get();
   copies.preparation = preparation.get();
+  copies.files.set(environment_.files.get());
   Loaded loaded = co_await boost::asio::co_spawn(executor_->strand(),
                                                  load_copies(&copies, std::move(next.content)),
                                                  boost::asio::use_awaitable);
@@ -240,7 +241,7 @@ Task<bool> LoadOrKeep::decide_texts(std::shared_ptr<Module> root, ModuleContent 
     }
     const auto kept_ports = prepared ? std::move((*prepared)->kept_ports) : nullptr;
     prepared = nullptr;
-    co_await export_texts(root, std::exchange(next.texts, {}));
+    co_await export_texts(root, {.texts = std::exchange(next.texts, {})});
     if (kept_ports != nullptr) co_await kept_ports->wait_until_taken(stop);
   }
   co_return may_pass;

@@ -20,9 +20,6 @@ struct Reach {
   std::shared_ptr<Module> outermost;
   // Evaluations that run side by side could give a node the new text on only one of two ways.
   bool needs_order = false;
-  // An evaluation in order holds up its whole module, so it must not wait for a server.
-  bool asks_server = false;
-  bool mends_module = false;  // A failed module only notices the text when it is loaded.
 
   void note_module(const std::shared_ptr<Module>& module) {
     if (outermost == nullptr || module->id().size() < outermost->id().size()) outermost = module;
@@ -41,7 +38,7 @@ Reach reach_of(const std::string& text_id, const RunningNodes& all) {
       open.emplace_back(found->second, true);
     } else if (found->second.member.node->failure.get() != nullptr) {
       reach.note_module(found->second.module);
-      reach.needs_order = reach.mends_module = true;
+      reach.needs_order = true;  // A failed module only notices the text when it is loaded.
     }
   }
   while (!open.empty()) {
@@ -51,12 +48,8 @@ Reach reach_of(const std::string& text_id, const RunningNodes& all) {
     const bool is_new = ways[&node]++ == 0;
     if (!(gets_value && with_value.insert(&node).second) && !is_new) continue;
     reach.note_module(at.module);
-    // Inside the modules around the text, its way is known node by node.
-    const bool has_text = (text_id + "/").starts_with(join_path(at.module->id(), node.id()) + "/");
     const auto add = [&, gets_value](const Node& each) {
       reach.nodes.insert(&each);
-      const auto* const reader = dynamic_cast<const ComponentNode*>(&each);
-      reach.asks_server |= gets_value && !has_text && reader != nullptr && reader->asks_server();
       if (gets_value && is_listening_source(each)) reach.nodes.insert(nullptr);
     };
     add(node);
@@ -93,6 +86,10 @@ std::set<std::string> with_companions(const std::set<std::string>& ids, const Ru
   return found;
 }
 
+bool is_local_import(const Node* node) {
+  return node != nullptr && (node->name() == "import.string" || node->name() == "import.file");
+}
+
 std::set<std::string> new_ids_in(const TextOffers& offers) {
   std::set<std::string> ids;
   for (const auto& [id, offer] : offers)
@@ -119,54 +116,77 @@ void group_into_changes(TextOffers& offers, const RunningNodes& all) {
   for (auto& [id, change] : changes) offers.at(id).change = std::move(change);
 }
 
-// If no reader finds anything new, all files have had these contents at the same time.
-Task<TextOffers> settled_offers_of(std::shared_ptr<Module> root, StopToken stop) {
+// If no reader finds anything new, all files have had these contents at the same time. Files in
+// mounts are read from one snapshot, so they stop changing however often their links are swapped.
+Task<TextOffers> settled_offers_of(std::shared_ptr<Module> root, FileSnapshotPointer files,
+                                   std::set<std::string> readers, StopToken stop) {
   TextOffers offers = text_offers_of(root);
-  for (int round = 0; round < settle_rounds_limit && !offers.empty(); ++round) {
+  std::set<std::shared_ptr<ComponentNode>> asked;
+  for (int round = 0; round < settle_rounds_limit; ++round) {
+    if (offers.empty() && readers.empty()) break;
     const RunningNodes all = nodes_of(root);
-    const std::set<std::string> readers = with_companions(new_ids_in(offers), all);
-    if (readers.empty() || co_await sleep_for(offers_settle_time, stop) == Wake::stopped) break;
+    std::set<std::string> companions = with_companions(new_ids_in(offers), all);
+    if (companions.empty() && (readers.empty() || round > 0)) break;
+    if (!companions.empty() && co_await sleep_for(offers_settle_time, stop) == Wake::stopped) break;
+    readers.merge(companions);
     const auto all_have_read = std::make_shared<Event>();
     std::shared_ptr<const void> hold(all_have_read.get(),
                                      [all_have_read](Event*) { all_have_read->notify(); });
-    for (const std::string& id : readers)
-      if (auto* const reader = find_node<ComponentNode>(all, id)) reader->read_again(hold);
+    for (const std::string& id : readers) {
+      auto* const reader = find_node<ComponentNode>(all, id);
+      if (reader == nullptr) continue;
+      asked.insert(std::static_pointer_cast<ComponentNode>(reader->shared_from_this()));
+      reader->read_again(hold, files);
+    }
     hold.reset();
     co_await all_have_read->wait(stop, reading_time_max);
     const TextOffers former = std::exchange(offers, text_offers_of(root));
     const auto text = [](const auto& each) { return each.second.exports; };
     if (std::ranges::equal(former, offers, {}, text, text)) break;
   }
+  for (const auto& reader : asked) reader->read_again(nullptr, nullptr);
   // Half of a change would otherwise decide where the last data goes.
   co_return stop.stop_requested() ? TextOffers() : offers;
 }
 
-Task<> export_texts(std::shared_ptr<Module> root, TextOffers texts) {
+OrderedTexts find_ordered_texts(const std::shared_ptr<Module>& root, const TextChange& change) {
+  OrderedTexts ordered{.module = root};
+  if (change.texts.empty()) return ordered;
   const RunningNodes all = nodes_of(root);
-  TextOffers in_order = texts;
-  for (const auto& [id, offer] : texts)
-    if (const Reach reach = reach_of(id, all); reach.asks_server && !reach.mends_module)
-      for (const std::string& companion : *offer.change) in_order.erase(companion);
-  bool needs_order = in_order.size() > 1;
+  std::map<std::string, Reach> reaches;
+  std::map<const Node*, int> texts_reaching;
+  for (const std::string& id : change.texts | std::views::keys)
+    for (const Node* node : (reaches[id] = reach_of(id, all)).nodes) ++texts_reaching[node];
+  const auto is_shared = [&](const Node* node) { return texts_reaching.at(node) > 1; };
   std::set<std::shared_ptr<Module>> modules;
-  for (const std::string& id : in_order | std::views::keys) {
-    const Reach reach = reach_of(id, all);
-    needs_order |= reach.needs_order;
+  for (const auto& [id, reach] : reaches) {
+    if (!reach.needs_order && !change.with_modules.contains(id) &&
+        std::ranges::none_of(reach.nodes, is_shared))
+      continue;
+    ordered.texts.emplace(id, change.texts.at(id));
+    if (std::ranges::any_of(reach.nodes, is_local_import)) ordered.for_imports.insert(id);
     if (reach.outermost != nullptr) modules.insert(reach.outermost);
   }
-  if (needs_order)
-    co_await Module::evaluate_all_again(modules.size() == 1 ? *modules.begin() : root, in_order);
-  // This also reaches the texts in a module whose own block has failed.
-  for (const auto& [id, offer] : texts) offer.node->accept(offer);
+  if (modules.size() == 1 && change.modules.empty()) ordered.module = *modules.begin();
+  return ordered;
 }
 
-bool export_lone_texts(const std::shared_ptr<Module>& root) {
+Task<> export_texts(std::shared_ptr<Module> root, TextChange change) {
+  if (OrderedTexts ordered = find_ordered_texts(root, change); !ordered.texts.empty())
+    co_await Module::evaluate_all_again(ordered.module, std::move(ordered.texts), change.modules);
+  // This also reaches the texts in a module whose own block has failed.
+  for (const auto& [id, offer] : change.texts) offer.node->accept(offer);
+}
+
+bool export_lone_texts(const std::shared_ptr<Module>& root, const MountTest& must_wait) {
   TextOffers offers = text_offers_of(root);
   const RunningNodes all = nodes_of(root);
   const std::set<std::string> together = with_companions(new_ids_in(offers), all);
   std::erase_if(offers, [&](const auto& each) {
     const auto& [id, offer] = each;
     if (together.contains(id) || reach_of(id, all).needs_order) return false;
+    if (const std::string mount = offer.node->mount(); !mount.empty() && must_wait(mount))
+      return false;
     offer.node->accept(offer);
     return true;
   });

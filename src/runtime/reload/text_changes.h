@@ -17,15 +17,32 @@ inline constexpr Duration offers_settle_time = std::chrono::milliseconds(100);
 // text that is refused holds back none of another pipeline.
 void group_into_changes(TextOffers& offers, const RunningNodes& all);
 
-// Returns the open offers, once the companions of the new ones have been read again and have
-// stopped changing. Returns none after a stop.
-Task<TextOffers> settled_offers_of(std::shared_ptr<Module> root, StopToken stop);
+// Returns the open offers, once the `readers` and the companions of the new texts have been read
+// again and have stopped changing. Returns none after a stop.
+Task<TextOffers> settled_offers_of(std::shared_ptr<Module> root, FileSnapshotPointer files,
+                                   std::set<std::string> readers, StopToken stop);
+
+struct TextChange {
+  TextOffers texts;
+  // These imports have new content in a mount. The texts in `with_modules` change with a module.
+  ModuleContents modules = {};
+  std::set<std::string> with_modules = {};
+};
+
+struct OrderedTexts {
+  std::shared_ptr<Module> module;  // It contains all that the texts reach.
+  TextOffers texts = {};
+  std::set<std::string> for_imports = {};  // These of them are the text or the path of a module.
+};
+// Returns the texts whose users have to be evaluated in the order of a load.
+OrderedTexts find_ordered_texts(const std::shared_ptr<Module>& root, const TextChange& change);
 
 // Gives the texts to their users. No load may be in progress.
-Task<> export_texts(std::shared_ptr<Module> root, TextOffers texts);
+Task<> export_texts(std::shared_ptr<Module> root, TextChange change);
 
 // Exports the offered texts that have no companion and need no order, so that they wait for no load
 // and no server. Returns whether others are left.
-bool export_lone_texts(const std::shared_ptr<Module>& root);
+using MountTest = std::function<bool(const std::string& mount)>;
+bool export_lone_texts(const std::shared_ptr<Module>& root, const MountTest& must_wait);
 
 }  // namespace alloy::runtime

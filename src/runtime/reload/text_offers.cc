@@ -30,16 +30,19 @@ TextOffers text_offers_of(const std::shared_ptr<Module>& root) {
   return offers;
 }
 
-TextOffers take_suspects(TextOffers& texts, std::set<std::string> suspects) {
-  const auto is_new = [&](const std::string& id) { return !texts.at(id).is_refused; };
-  if (!std::ranges::all_of(suspects, is_new)) std::erase_if(suspects, is_new);
+TextOffers take_changes_of(TextOffers& texts, const std::set<std::string>& ids) {
   TextOffers taken;
   for (const auto& [id, offer] : texts)
-    if (std::ranges::any_of(suspects,
-                            [&](const auto& each) { return offer.change->contains(each); }))
+    if (std::ranges::any_of(*offer.change, [&](const auto& each) { return ids.contains(each); }))
       taken.emplace(id, offer);
   for (const auto& [id, offer] : taken) texts.erase(id);
   return taken;
+}
+
+TextOffers take_suspects(TextOffers& texts, std::set<std::string> suspects) {
+  const auto is_new = [&](const std::string& id) { return !texts.at(id).is_refused; };
+  if (!std::ranges::all_of(suspects, is_new)) std::erase_if(suspects, is_new);
+  return take_changes_of(texts, suspects);
 }
 
 // A text that new arguments bring isn't offered, because it belongs to the change under way.
@@ -74,10 +77,16 @@ std::optional<TextOffer> ComponentNode::open_offer() {
                    refused_change_ != nullptr, refused_change_};
 }
 
-void ComponentNode::read_again(std::shared_ptr<const void> hold) {
-  const auto built = is_running_ ? instance() : nullptr;
+void ComponentNode::read_again(std::shared_ptr<const void> hold, FileSnapshotPointer files) {
+  const auto built = is_running_ || files == nullptr ? instance() : nullptr;
   if (auto* const reader = built ? dynamic_cast<ReadsAgain*>(built->component.get()) : nullptr)
-    reader->read_again(std::move(hold));
+    reader->read_again(std::move(hold), std::move(files));
+}
+
+std::string ComponentNode::mount() const {
+  const auto built = instance();
+  const auto* const reader = built ? dynamic_cast<ReadsAgain*>(built->component.get()) : nullptr;
+  return reader != nullptr ? reader->mount() : "";
 }
 
 bool ComponentNode::asks_server() const {

@@ -31,6 +31,8 @@ using TextOffers = std::map<std::string, TextOffer>;  // The key is the global i
 bool exports_only_texts(const ComponentType& type);
 // Returns the open offers of a module and of all modules in it.
 TextOffers text_offers_of(const std::shared_ptr<Module>& root);
+// Removes and returns the texts with these ids, and those that have changed together with them.
+TextOffers take_changes_of(TextOffers& texts, const std::set<std::string>& ids);
 // Removes and returns the texts that the next trial should do without. Those that were refused
 // before go first, so that they block no later change.
 TextOffers take_suspects(TextOffers& texts, std::set<std::string> suspects);

@@ -307,6 +307,47 @@ std::set<uint32_t> find_unreached(const Structure& structure, const std::vector<
   return unreached;
 }
 
+std::set<uint32_t> find_postponed(const Structure& structure, const std::vector<bool>& changes,
+                                  const std::vector<uint32_t>& outdated,
+                                  const std::set<uint32_t>& holders) {
+  std::vector<uint32_t> changing;
+  std::ranges::copy_if(structure.order, std::back_inserter(changing),
+                       [&](uint32_t index) { return changes[index]; });
+  if (needs_update_order(structure, changing)) return {};
+  const auto passes_change = [&](uint32_t index) {
+    const Node& node = *structure.members[index].node;
+    return changes[index] && (!may_take_telemetry(node) || !node.modules().empty());
+  };
+  const std::set<uint32_t> with_new_value(outdated.begin(), outdated.end());
+  std::set<uint32_t> late;  // These nodes ask a server or use an answer.
+  std::set<uint32_t> postponed;
+  for (const uint32_t index : changing) {
+    if (holders.contains(index)) continue;
+    const Node& node = *structure.members[index].node;
+    const bool asks = !node.is_switched_off() && may_wait_for_server(node);
+    int inputs = with_new_value.contains(index) || structure.content.has_other_variables ? 1 : 0;
+    for (const uint32_t used : structure.graph.dependencies(index)) {
+      if (!passes_change(used)) continue;
+      ++inputs;
+      if (late.contains(used)) late.insert(index);
+    }
+    if (asks) late.insert(index);
+    if (asks || (inputs > 1 && late.contains(index))) postponed.insert(index);
+  }
+  for (const uint32_t index : std::views::reverse(changing))
+    for (const uint32_t used : structure.graph.dependencies(index))
+      if (postponed.contains(index) && late.contains(used) && passes_change(used))
+        postponed.insert(used);
+  return postponed;
+}
+
+bool may_wait_for_server(const Node& node) {
+  return has_node(node, [](const Node& each) {
+    const auto* const built_in = dynamic_cast<const ComponentNode*>(&each);
+    return built_in != nullptr && built_in->asks_server();
+  });
+}
+
 bool may_take_telemetry(const Node& node) {
   const auto* const built_in = dynamic_cast<const ComponentNode*>(&node);
   return built_in != nullptr ? takes_telemetry(built_in->type()) : node.is_component();

@@ -37,7 +37,8 @@ struct UpdateOrder {
   // its key, and ends after the element at the next index in `standstill_ends`.
   std::map<size_t, Standstill> standstills;
   std::set<size_t> standstill_ends;
-  std::set<uint32_t> left_out;  // These nodes of the next structure aren't evaluated.
+  std::set<uint32_t> left_out;   // These nodes of the next structure aren't evaluated.
+  std::set<uint32_t> postponed;  // These are evaluated afterwards; see find_postponed().
 };
 // `previous` is null at the first load. The nodes in `outdated` use a value that has changed.
 UpdateOrder order_updates(const Structure* previous, const Structure& next,
@@ -49,6 +50,16 @@ bool needs_update_order(const Structure& structure, std::vector<uint32_t> nodes)
 std::set<uint32_t> users_of(const Structure& structure, std::vector<uint32_t> open);
 // Returns the nodes that neither change nor depend on one that does.
 std::set<uint32_t> find_unreached(const Structure& structure, const std::vector<bool>& changes);
+// An evaluation in order holds up its whole module, so new texts must not make it wait for a
+// server. This returns the changing nodes that may ask one, and those that need an answer together
+// with another changing value. They are evaluated afterwards, each after those that it uses. The
+// `holders` have new texts inside, and decide that for their own nodes. If a port has to change in
+// step with a pipeline, no node is postponed.
+std::set<uint32_t> find_postponed(const Structure& structure, const std::vector<bool>& changes,
+                                  const std::vector<uint32_t>& outdated,
+                                  const std::set<uint32_t>& holders);
+// Tells whether the node gets its exports from a server, or has such a node in its modules.
+bool may_wait_for_server(const Node& node);
 
 // The nodes that send data to a module.
 struct Senders {

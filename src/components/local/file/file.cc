@@ -60,14 +60,15 @@ class File final : public AwaitingComponentWith<Arguments, Exports>, public Read
   explicit File(Options options);
   Task<Result<>> update(Arguments arguments) override;
   Task<> run(StopToken stop) override;
-  void read_again(std::shared_ptr<const void> hold) override;
+  void read_again(std::shared_ptr<const void> hold, FileSnapshotPointer files) override;
+  std::string mount() const override;
 
  private:
-  Task<Result<std::string>> read(std::string filename);
+  Task<Result<std::string>> read(std::string filename, FileSnapshotPointer files);
   void publish(std::string content);
   void notice(Result<std::string> content);
-  std::shared_ptr<const void> exchange_hold(std::shared_ptr<const void> next);
-  Task<bool> needs_reading();
+  std::pair<std::shared_ptr<const void>, FileSnapshotPointer> take_request();
+  Task<bool> is_swapped(FileSnapshotPointer files);
   Task<> follow(StopToken stop);
   Task<> poll(Duration frequency, StopToken stop);
   Task<> watch(std::string filename, Duration frequency, StopToken stop);
@@ -78,10 +79,12 @@ class File final : public AwaitingComponentWith<Arguments, Exports>, public Read
   std::string published_;
   bool is_readable_ = false;
   std::atomic<bool> is_poll_due_ = false;
-  std::filesystem::path behind_links_;
+  std::string behind_links_;
   Event changed_;  // The file may have changed, or the arguments.
-  Mutex mutex_;
+  mutable Mutex mutex_;
   std::shared_ptr<const void> hold_ GUARDED_BY(mutex_);
+  FileSnapshotPointer files_ GUARDED_BY(mutex_);
+  std::string mount_ GUARDED_BY(mutex_);
 };
 
 File::File(Options options)
@@ -95,7 +98,7 @@ Task<Result<>> File::update(Arguments arguments) {
   const auto prepared = take_prepared_exports<Exports>(options().host);
   std::string content = prepared != nullptr ? prepared->content.value : "";
   if (prepared == nullptr) {
-    CO_TRY(content, co_await read(arguments.filename));
+    CO_TRY(content, co_await read(arguments.filename, files_of_load(options().host)));
   }
   arguments_ = std::move(arguments);
   publish(std::move(content));
@@ -105,10 +108,17 @@ Task<Result<>> File::update(Arguments arguments) {
   co_return Result<>();
 }
 
-Task<Result<std::string>> File::read(std::string filename) {
-  auto content = co_await run_blocking(options().executor.blocking(),
-                                       [name = std::move(filename)] { return read_file(name); });
-  if (content) co_return content;
+Task<Result<std::string>> File::read(std::string filename, FileSnapshotPointer files) {
+  std::string mount;
+  auto content = co_await run_blocking(options().executor.blocking(), [&] {
+    mount = mount_of(filename);
+    return files != nullptr && !mount.empty() ? files->read(filename) : read_file(filename);
+  });
+  if (content) {
+    const MutexLock lock(mutex_);
+    mount_ = std::move(mount);
+    co_return content;
+  }
   Error error = std::move(content).error().with_context("failed to read file");
   report_unhealthy(error.message());
   co_return std::unexpected(std::move(error));
@@ -133,14 +143,21 @@ void File::notice(Result<std::string> content) {
   logger().error("failed to read file", {{"path", arguments_.filename}, {"err", content.error()}});
 }
 
-void File::read_again(std::shared_ptr<const void> hold) {
-  exchange_hold(std::move(hold));
+void File::read_again(std::shared_ptr<const void> hold, FileSnapshotPointer files) {
+  const MutexLock lock(mutex_);
+  hold_.swap(hold);
+  files_.swap(files);
   changed_.notify();
 }
 
-std::shared_ptr<const void> File::exchange_hold(std::shared_ptr<const void> next) {
+std::string File::mount() const {
   const MutexLock lock(mutex_);
-  return std::exchange(hold_, std::move(next));
+  return mount_;
+}
+
+std::pair<std::shared_ptr<const void>, FileSnapshotPointer> File::take_request() {
+  const MutexLock lock(mutex_);
+  return {std::exchange(hold_, nullptr), files_};
 }
 
 Task<> File::run(StopToken stop) {
@@ -157,17 +174,13 @@ Task<> File::run(StopToken stop) {
   }
 }
 
-// A polled file that is read out of turn may be half written, and would stay so until the next
-// poll. A link that leads elsewhere, as for the keys of a ConfigMap, leads to a whole file.
-Task<bool> File::needs_reading() {
-  if (arguments_.detector != Detector::poll) co_return true;
-  const auto path =
-      co_await run_blocking(options().executor.blocking(), [name = arguments_.filename] {
-        std::error_code ignored;
-        return std::filesystem::canonical(name, ignored);
+// Tells whether a link leads to another file than at the last call.
+Task<bool> File::is_swapped(FileSnapshotPointer files) {
+  const std::string path =
+      co_await run_blocking(options().executor.blocking(), [&, name = arguments_.filename] {
+        return files != nullptr ? files->behind_links(name) : behind_links(name);
       });
-  const bool is_swapped = std::exchange(behind_links_, path) != path;
-  co_return is_poll_due_.exchange(false) || is_swapped;
+  co_return std::exchange(behind_links_, path) != path;
 }
 
 // Reads the file whenever it may have changed, until there are new arguments.
@@ -176,11 +189,17 @@ Task<> File::follow(StopToken stop) {
   while (co_await changed_.wait(stop) == Wake::notified) {
     for (int round = 0; round < settle_rounds_max; ++round)
       if (co_await changed_.wait(stop, settle_time) != Wake::notified) break;
-    const auto hold = exchange_hold(nullptr);
     if (updates != updates_) changed_.notify();  // The next call owes the poll that is due.
     if (updates != updates_ || stop.stop_requested()) co_return;
-    if (!co_await needs_reading()) continue;
-    auto content = co_await read(arguments_.filename);
+    const auto [hold, files] = take_request();
+    // A polled file that is read out of turn may be half written, and would stay so until the next
+    // poll. A link that leads elsewhere, as for the keys of a ConfigMap, leads to a whole file.
+    const bool is_polled = arguments_.detector == Detector::poll;
+    const bool has_moved = is_polled && co_await is_swapped(files);
+    if (is_polled && !is_poll_due_.exchange(false) && !has_moved) continue;
+    auto content = co_await read(arguments_.filename, files);
+    // After a swap during the reading, it is unknown which of the two files was read.
+    if (is_polled && co_await is_swapped(files)) behind_links_.clear();
     if (updates != updates_) co_return;
     notice(std::move(content));
   }

@@ -1,0 +1,48 @@
+// Decides which of the new texts and modules a controller applies next, and which have to wait.
+//
+// Whatever lies in one mount (component/file_snapshot.h) is of one generation. So a text goes
+// together with a module that has changed in its mount, and waits for the reload if the
+// configuration has.
+#pragma once
+
+#include <optional>
+
+#include "runtime/reload/text_changes.h"
+
+namespace alloy::runtime {
+
+// Only export_lone_texts() may be called without the controller's lock for loads.
+class PendingChanges {
+ public:
+  // `environment` must outlive this object.
+  explicit PendingChanges(Environment& environment) : environment_(environment) {}
+
+  // Environment::files is set while the result lives. The next three methods need that.
+  [[nodiscard]] std::shared_ptr<void> take_snapshot();
+  Task<Result<ConfigSource>> read_config(std::string path);
+  // Returns all new texts, since any of them may belong to the next configuration.
+  Task<TextOffers> for_load(std::shared_ptr<Module> root, StopToken stop);
+  // Returns what can be applied now.
+  Task<TextChange> take(std::shared_ptr<Module> root, StopToken stop);
+  // Tells whether take() has left something out, and has to be called again after the pause.
+  bool has_waiting() const { return has_waiting_; }
+  static constexpr Duration retry_pause = std::chrono::milliseconds(500);
+
+  // These two are for controllers that don't keep the former configuration on a failure.
+  static Task<> apply(std::shared_ptr<Module> root, TextChange change);
+  bool export_lone_texts(const std::shared_ptr<Module>& root) const;
+
+ private:
+  std::set<std::string> mounts_with_blocks(const RunningNodes& all) const;
+  Task<bool> awaits_reload();
+  bool may_wait(std::optional<SteadyTime>& since, Duration limit) const;
+
+  Environment& environment_;
+  std::string config_path_;
+  std::string config_hash_;  // No text waits for a reload of this content.
+  std::optional<SteadyTime> awaits_reload_since_;
+  std::optional<SteadyTime> awaits_server_since_;
+  bool has_waiting_ = false;
+};
+
+}  // namespace alloy::runtime
