@@ -56,7 +56,7 @@ class Stall(Server):
                 self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
                 self.wfile.write(body)
-            do_POST = do_GET
+            do_POST = do_PUT = do_GET
         super().__init__(Handler)
 
 
@@ -77,9 +77,9 @@ class ChangingHands(Story):
     @contextlib.contextmanager
     def committing(self, config):
         """Holds a reload in the middle of its commit. The slow block stands where the text has SLOW."""
-        stall = self.enter(Stall(1, 200, b'{"data": {"data": {"a": "b"}}}'))
-        # Only this component asks its server again at the commit, because it needs a login of its own.
-        slow = f'remote.vault "slow" {{\nserver = "http://127.0.0.1:{stall.port}"\npath = "secret/a"\nauth.token {{ token = "t" }}\n}}\n'
+        stall = self.enter(Stall(0, 200, b'{"auth": {"client_token": "t"}, "data": {"data": {"a": "b"}}}'))
+        # Only such a login waits for the commit, because it may work only once.
+        slow = f'remote.vault "slow" {{\nserver = "http://127.0.0.1:{stall.port}"\npath = "secret/a"\nauth.approle {{\nrole_id = "r"\nsecret = "s"\n}}\n}}\n'
         with concurrent.futures.ThreadPoolExecutor() as pool:
             reloaded = pool.submit(self.alloy.reload, config.replace("SLOW", slow))
             try:

@@ -56,6 +56,8 @@ class S3 final : public AwaitingComponentWith<Arguments, Exports> {
   Gauge& accessed_;
   std::shared_ptr<const Setup> setup_;
   bool is_running_ = false;
+  bool is_prepared_ =
+      false;            // Its users were tried with the text of a copy, so run() needs no other.
   StopSource updated_;  // Asked when there is another setup.
 };
 
@@ -74,7 +76,9 @@ Task<Result<>> S3::update(Arguments arguments) {
   setup->arguments = std::move(arguments);
   setup_ = setup;
   std::exchange(updated_, StopSource()).request_stop();
-  if (const auto prepared = take_prepared_exports<Exports>(options().host))
+  const auto prepared = take_prepared_exports<Exports>(options().host);
+  is_prepared_ = prepared != nullptr;
+  if (is_prepared_)
     publish(*prepared);
   else
     co_await poll(setup, LoadStop::of(options().services));
@@ -103,7 +107,7 @@ void S3::publish(Exports exports) {
 
 Task<> S3::run(StopToken stop) {
   is_running_ = true;
-  bool is_due = true;
+  bool is_due = !is_prepared_;
   while (!stop.stop_requested()) {
     if (is_due) co_await poll(setup_, stop);
     // An update asks itself, and begins a new period.

@@ -6,6 +6,7 @@
 #include "base/mutex.h"
 #include "component/dry_run.h"
 #include "component/load_stop.h"
+#include "component/prepared_exports.h"
 #include "components/remote/vault/lease.h"
 #include "components/remote/vault/login.h"
 
@@ -41,7 +42,15 @@ class Vault final : public AwaitingComponentWith<Arguments, Exports> {
     Counter* reads = nullptr;
     Counter* renewals = nullptr;
   };
+  // The copy that a reload has tried leaves this for the commit.
+  struct Session {
+    std::string token;
+    Lease of_token;
+    Lease of_secret;
+  };
 
+  Task<Result<>> begin_session(std::shared_ptr<Setup> setup);
+  void continue_session(const Session& session);
   Task<Result<std::optional<Answer>>> ask_for_token(const Setup& setup, StopToken stop);
   Task<Result<>> get_token(std::shared_ptr<Setup> setup, StopToken stop);
   Task<Result<>> get_secret(std::shared_ptr<Setup> setup, StopToken stop);
@@ -88,18 +97,43 @@ Task<Result<>> Vault::update(Arguments arguments) {
   setup->arguments = std::move(arguments);
   const bool is_first = setup_ == nullptr;
   setup_ = setup;
-  auto result = co_await get_token(setup, LoadStop::of(options().services));
-  if (result) {
-    result = co_await get_secret(setup, LoadStop::of(options().services));
-  } else {
-    const MutexLock lock(mutex_);
-    secret_.lease.fail(clock());
-  }
+  Result<> result;
+  if (const auto session = take_prepared_exports<Session>(options().host))
+    continue_session(*session);
+  else
+    result = co_await begin_session(setup);
   report();
   if (!result && is_first)
     co_return std::unexpected(std::move(result).error().with_context("failed to get token"));
   std::exchange(updated_, StopSource()).request_stop();
   co_return Result<>();
+}
+
+Task<Result<>> Vault::begin_session(std::shared_ptr<Setup> setup) {
+  if (auto result = co_await get_token(setup, LoadStop::of(options().services)); !result) {
+    const MutexLock lock(mutex_);
+    secret_.lease.fail(clock());
+    co_return result;
+  }
+  CO_TRY(co_await get_secret(setup, LoadStop::of(options().services)));
+  const MutexLock lock(mutex_);
+  if (DryRun::includes(options()))
+    leave_for_commit(options().host, std::make_shared<Session>(setup->client->token(), token_.lease,
+                                                               secret_.lease));
+  co_return Result<>();
+}
+
+void Vault::continue_session(const Session& session) {
+  setup_->client->set_token(session.token);
+  reread_at_ = clock().steady() + setup_->arguments.reread_frequency;
+  publish(*session.of_secret.answer());
+  const MutexLock lock(mutex_);
+  token_.lease = session.of_token;
+  secret_.lease = session.of_secret;
+  for (Kept* kept : {&token_, &secret_}) {
+    kept->error.clear();
+    kept->reads->add(1);
+  }
 }
 
 Task<Result<std::optional<Answer>>> Vault::ask_for_token(const Setup& setup, StopToken stop) {
