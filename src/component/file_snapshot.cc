@@ -128,12 +128,12 @@ std::optional<FileSnapshot::Files> FileSnapshot::replaced_files(const std::strin
 }
 
 Result<std::string> FileSnapshot::read(const std::string& path) const {
-  if (mount_of(path).empty()) return read_file(path);
-  include(path);
+  const auto place = place_in_mount(path);
+  const auto kept = place ? generation_of(place->mount) : nullptr;
   Result<std::string> present = read_file(path);
-  auto replaced = replaced_files(path);
-  if (!replaced) return present;
-  if (replaced->contains(path)) return std::move(replaced->at(path));
+  if (kept == nullptr || kept->name == present_generation(place->mount)) return present;
+  if (const auto found = kept->files.find(place->inside); found != kept->files.end())
+    return found->second;
   errno = ENOENT;
   return std::unexpected(Error::from_errno("open " + path));
 }
