@@ -4,6 +4,8 @@
 // Two texts are companions if they reach the same component, the same pipeline, or both a port.
 #pragma once
 
+#include <functional>
+
 #include "base/task.h"
 #include "runtime/environment.h"
 #include "runtime/reload/text_offers.h"
@@ -40,9 +42,9 @@ OrderedTexts find_ordered_texts(const std::shared_ptr<Module>& root, const TextC
 // Gives the texts to their users. No load may be in progress.
 Task<> export_texts(std::shared_ptr<Module> root, TextChange change);
 
+using MountTest = std::function<bool(const std::string& mount)>;
 // Exports the offered texts that have no companion and need no order, so that they wait for no load
 // and no server. Returns whether others are left.
-using MountTest = std::function<bool(const std::string& mount)>;
 bool export_lone_texts(const std::shared_ptr<Module>& root, const MountTest& must_wait);
 
 }  // namespace alloy::runtime
