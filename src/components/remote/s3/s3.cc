@@ -56,8 +56,8 @@ class S3 final : public AwaitingComponentWith<Arguments, Exports> {
   Gauge& accessed_;
   std::shared_ptr<const Setup> setup_;
   bool is_running_ = false;
-  bool is_prepared_ =
-      false;            // Its users were tried with the text of a copy, so run() needs no other.
+  // Its users were tried with the text of a copy, so run() needs no other.
+  bool is_prepared_ = false;
   StopSource updated_;  // Asked when there is another setup.
 };
 
