@@ -120,6 +120,10 @@ TEST_CASE("the name of a reference shows no value of a reference within it") {
 TEST_CASE("a number stays a reference in its usual spelling") {
   CHECK(masked_for("a: ${K}", "0x1F2E3D4C", "a = 523124044") == R"(a = "${env:K}")");
   CHECK(masked_for("a: ${K}", "0091827364", "a = 91827364.0") == R"(a = "${env:K}")");
+  CHECK(masked_for("a: ${K}", "48151623e42", R"("value":4.8151623e+49)") ==
+        R"("value":"${env:K}")");
+  CHECK(masked_for("a: ${K}", "9876543210987654321", R"("value":9876543210987655000)") ==
+        R"("value":"${env:K}")");
 }
 
 TEST_CASE("the keys of a map from a reference are hidden, unless they could name settings") {

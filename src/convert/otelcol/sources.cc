@@ -11,6 +11,7 @@
 #include "convert/otelcol/guards/missing_guards.h"
 #include "convert/otelcol/value_parts.h"
 #include "convert/source_file.h"
+#include "text/number_text.h"
 #include "values/stdlib/yaml_scalar.h"
 
 namespace alloy::convert::otelcol {
@@ -274,11 +275,15 @@ class References {
   // The parts of a list or a map become settings of their own.
   void note_parts(const YamlNode& node, const std::string& reference, size_t line) {
     if (node.is_scalar()) replacements_.push_back({reference, node.text, line});
-    // A setting shows a number in its usual spelling.
+    // A setting shows a number in its usual spelling, and JSON rounded or with an exponent.
     const auto value =
         node.is_scalar() ? stdlib::resolve_yaml_scalar(node.tag, node.text) : Value();
-    if (value && value->is_number())
+    if (value && value->is_number()) {
       replacements_.push_back({reference, value->as_number().to_string(), line});
+      std::string in_json;
+      append_json_number(value->as_number().as_floating(), in_json);
+      if (in_json != "null") replacements_.push_back({reference, std::move(in_json), line});
+    }
     for (const YamlNode& item : node.items) note_parts(item, reference, line);
     for (const YamlMember& member : node.members) {
       if (!may_name_setting(member.key)) replacements_.push_back({reference, member.key, line});
