@@ -65,6 +65,22 @@ Value hide_credentials(const Object& by_name, CredentialTest is_credential) {
   return Value::object(Object::ordered(std::move(members)));
 }
 
+// The body of a request is often a login. Grafana Alloy's API shows it, so it has no mark.
+bool is_request_body(const Field& field) {
+  return field.name == "body" && field.type->kind == MemberKind::string;
+}
+
+// Finds the names of a form's parameters as well as the keys of JSON.
+bool has_name_of_credentials(std::string_view text) {
+  while (!text.empty()) {
+    const auto end = std::ranges::find_if_not(text, ascii::is_letter_or_digit);
+    const std::string_view word(text.begin(), end);
+    if (names_credentials(word)) return true;
+    text.remove_prefix(std::min(word.size() + 1, text.size()));
+  }
+  return false;
+}
+
 }  // namespace
 
 CredentialTest credential_test_of(const Field& field) {
@@ -75,6 +91,8 @@ CredentialTest credential_test_of(const Field& field) {
 }
 
 Value shown_value(const Field& field, const Value& value) {
+  if (is_request_body(field) && value.is_string() && has_name_of_credentials(value.as_string()))
+    return shown_value(Secrecy::whole, value);
   const CredentialTest test = value.is_object() ? credential_test_of(field) : nullptr;
   return shown_part(field.type, field.secrecy,
                     test != nullptr ? hide_credentials(*value.as_object(), test) : value);
@@ -99,7 +117,7 @@ bool is_login_to_database(std::string_view text) {
 }
 
 bool may_be_secret(const Field& field) {
-  return field.secrecy == Secrecy::whole || may_be_secret(*field.type);
+  return field.secrecy == Secrecy::whole || is_request_body(field) || may_be_secret(*field.type);
 }
 
 bool may_be_secret(const MemberType& type) {

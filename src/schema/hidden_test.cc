@@ -36,7 +36,21 @@ struct MarkedArguments {
   }
 };
 
+struct RequestArguments {
+  std::string body = {};
+
+  static constexpr auto schema() {
+    return fields(optional<&RequestArguments::body>("body", "What is sent."));
+  }
+};
+
 }  // namespace
+
+TEST_CASE("the API hides the body of a request if it names credentials") {
+  for (const char* body : {"id=a&client_secret=PRIVATE", R"({"apiKey": "PRIVATE"})"})
+    CHECK_FALSE(body_json(RequestArguments{body})->contains("PRIVATE"));
+  CHECK(body_json(RequestArguments{"query=up"})->contains("query=up"));
+}
 
 TEST_CASE("the API hides what is marked, whatever its type") {
   const std::string json = *body_json(MarkedArguments{.endpoint = "https://u:PRIVATE@h/p?k=PRIVATE",

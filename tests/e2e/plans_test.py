@@ -147,6 +147,30 @@ class Words(WithProgram):
             'change foreach.f/*/m.a/local.file.unknown\n    ~ filename = try(argument.a.value, "...") (another value)\n'
             "\n0 to add, 2 to change, 0 to restart, 0 to remove.\n")))
 
+    def test_a_plan_shows_no_item_from_the_environment_and_no_body_of_a_request(self):
+        loop = 'foreach "%s" {\ncollection = [%s]\nvar = "item"\ntemplate {\nloki.echo "e" { }\n}\n}\n'
+        self.start(loop % ("old", 'sys.env("V")'))
+        module = 'declare "m" {\nargument "a" { }\n%s}\nm "a" { a = locals.v }\n' % (loop % ("inner", "argument.a.value"))
+        text = self.plan(loop % ("new", 'locals.v, locals.v + "2"') + loop % ("written", '"plain"')
+                         + 'locals { v = sys.env("V") }\n' + module)[1]
+        for line in ("remove foreach.old/#1/", "add foreach.new/#1/", "add foreach.new/#2/", "add m.a/foreach.inner/#1/",
+                     "add foreach.written/foreach_plain_1/"):
+            self.assertIn(line + "loki.echo.e\n", text)
+        text += self.compare_texts('remote.http "h" {\nurl = "http://127.0.0.1:1/"\nbody = "login=hunter"\n}\n')[1]
+        self.assertIn('body = "..."', text)
+        self.assertNotIn("hunter", text)
+
+    def test_a_token_without_its_quotation_marks_is_in_no_message(self):
+        config = 'loki.write "w" {\nendpoint {\nurl = "http://127.0.0.1:1/"\nbearer_token = hunter2\n}\n}\n'
+        self.start("")
+        planned, reloaded = self.plan(config)[1], self.alloy.reload(config)[1]
+        started = subprocess.run([ALLOY, "run", "next", "--server.http.listen-addr=127.0.0.1:0", "--disable-reporting"],
+                                 cwd=self.folder, capture_output=True, text=True, timeout=300).stderr
+        shown = json.loads(http(self.alloy.url("/api/v1/configuration"))[1])
+        for text in planned, reloaded, started, shown["last_load"]["error"], shown["mistakes"]["diagnostics"][0]["message"]:
+            self.assertIn('component "*******" does not exist', text)
+        self.assertNotIn("hunter", planned + started + self.alloy.log())
+
     def test_texts_are_refused_for_a_structure_that_a_load_refuses(self):
         self.start("")
         config = 'declare "m" {\n' + relabel("r", "argument.missing.value") + '}\nm "a" { }\n'

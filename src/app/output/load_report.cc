@@ -10,12 +10,23 @@ namespace alloy::app {
 
 using runtime::LoadFailure;
 
-void print_diagnostics(const syntax::Diagnostics& diagnostics,
-                       std::span<const syntax::SourcePointer> sources, Console& console) {
-  const auto colour = console.colour ? syntax::Colour::on : syntax::Colour::off;
-  console.err(syntax::render(diagnostics, sources, colour));
+namespace {
+
+syntax::Colour colour_of(const Console& console) {
+  return console.colour ? syntax::Colour::on : syntax::Colour::off;
+}
+
+void print_rendered(const std::string& diagnostics, Console& console) {
+  console.err(diagnostics);
   // Grafana Alloy ends the list on standard output.
   console.out("\n");
+}
+
+}  // namespace
+
+void print_diagnostics(const syntax::Diagnostics& diagnostics,
+                       std::span<const syntax::SourcePointer> sources, Console& console) {
+  print_rendered(syntax::render(diagnostics, sources, colour_of(console)), console);
 }
 
 std::string describe_load_failure(const LoadFailure& failure, std::string_view path) {
@@ -31,11 +42,9 @@ std::unexpected<Error> report_first_load(const LoadFailure& failure, std::string
                                          Console& console) {
   if (failure.diagnostics.empty()) return fail(describe_load_failure(failure, path));
   // What a service prints ends up in logs that many can read.
-  std::vector<syntax::SourcePointer> shown;
-  for (const syntax::SourcePointer& source : failure.sources)
-    shown.push_back(
-        syntax::make_source(source->name, mask_for_excerpts(source->text, schema_of_block)));
-  print_diagnostics(failure.diagnostics, shown, console);
+  print_rendered(
+      render_masked(failure.diagnostics, failure.sources, schema_of_block, colour_of(console)),
+      console);
   return fail("could not perform the initial load successfully", ErrorKind::invalid);
 }
 

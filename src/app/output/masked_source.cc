@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/ascii.h"
+#include "base/contains.h"
 #include "base/formats/url_credentials.h"
 #include "runtime/graph/model.h"
 #include "schema/hidden.h"
@@ -240,11 +241,15 @@ class ExcerptMasker {
       } else if (is_part_of_name(c)) {
         at = take_name(at);
       } else {
+        is_in_comment_ = c != '\n' && (is_in_comment_ || text_.compare(at, 2, "//") == 0);
         take_sign(c);
         ++at;
       }
     }
   }
+
+  // Returns the names in secrets that lack their quotation marks, which messages may quote.
+  std::set<std::string> take_unquoted_names() { return std::move(unquoted_names_); }
 
  private:
   static bool is_part_of_name(char c) {
@@ -255,9 +260,40 @@ class ExcerptMasker {
     return secret_names_.contains(name_) || carries_credentials(name_) || names_credentials(name_);
   }
 
+  // A token hardly ever looks like a keyword, a small number or the path of an export.
+  static bool reads_as_code(std::string_view name) {
+    constexpr std::string_view keywords[] = {"else", "false", "for",  "if",
+                                             "in",   "null",  "then", "true"};
+    if (contains(keywords, name) || name.starts_with("locals.") || name.starts_with("argument."))
+      return true;
+    if (ascii::is_digit(name.front())) return name.size() < 4;
+    const std::string_view kind = name.substr(0, name.find('.', name.find('.') + 1));
+    return kind.contains('.') && ascii::lower(kind) == kind;
+  }
+
+  size_t take_unquoted_secret(size_t begin) {
+    const size_t end = std::min(text_.find_first_of(" \t\r\n,)]}\"`", begin), text_.size());
+    for (size_t at = begin, name = begin; at <= end; ++at) {
+      if (at < end && is_part_of_name(text_[at])) continue;
+      unquoted_names_.emplace(text_, name, at - name);
+      name = at + 1;
+    }
+    text_.replace(begin, end - begin, end - begin, '*');
+    name_.clear();
+    last_sign_ = ' ';
+    return end;
+  }
+
   size_t take_name(size_t begin) {
     size_t end = begin;
     while (end < text_.size() && is_part_of_name(text_[end])) ++end;
+    // A word behind a name is a value whose `=` is missing.
+    is_in_secret_ |=
+        !is_in_comment_ && last_sign_ == ' ' && !name_.contains('.') && is_secret_name();
+    const bool is_code = text_[end] == '(' || text_[end] == '[' ||
+                         (begin > 0 && text_[begin] == '.') ||
+                         reads_as_code(std::string_view(text_).substr(begin, end - begin));
+    if (is_in_secret_ && !is_in_comment_ && !is_code) return take_unquoted_secret(begin);
     name_ = text_.substr(begin, end - begin);
     last_sign_ = ' ';
     is_in_secret_ |= name_ == "to_secret";
@@ -314,7 +350,9 @@ class ExcerptMasker {
   std::set<const Schema*> learned_;
   std::set<std::string_view> secret_names_;  // The schemas own them.
   std::string name_;                         // The last name or string.
+  std::set<std::string> unquoted_names_;
   bool is_in_secret_ = false;
+  bool is_in_comment_ = false;
   size_t depth_ = 0;  // The number of open brackets in the secret.
   char last_sign_ = ' ';
 };
@@ -322,6 +360,37 @@ class ExcerptMasker {
 constexpr std::string_view unreadable = "// This file can't be parsed.\n";
 
 }  // namespace
+
+std::function<void(std::string&)> masking_unquoted_secrets(
+    std::span<const syntax::SourcePointer> sources, const FindSchema& find_schema) {
+  std::set<std::string> names;
+  for (const syntax::SourcePointer& source : sources) {
+    std::string text = source->text;
+    ExcerptMasker masker(text, find_schema);
+    masker.run();
+    names.merge(masker.take_unquoted_names());
+  }
+  return [names = std::move(names)](std::string& message) {
+    for (size_t begin = message.find('"'); begin != std::string::npos;) {
+      const size_t end = message.find('"', ++begin);
+      if (end != std::string::npos && names.contains(message.substr(begin, end - begin)))
+        message.replace(begin, end - begin, end - begin, '*');
+      begin = end;
+    }
+  };
+}
+
+std::string render_masked(const syntax::Diagnostics& diagnostics,
+                          std::span<const syntax::SourcePointer> sources,
+                          const FindSchema& find_schema, syntax::Colour colour) {
+  std::vector<syntax::SourcePointer> shown;
+  for (const syntax::SourcePointer& source : sources)
+    shown.push_back(
+        syntax::make_source(source->name, mask_for_excerpts(source->text, find_schema)));
+  std::string text = syntax::render(diagnostics, shown, colour);
+  masking_unquoted_secrets(sources, find_schema)(text);
+  return text;
+}
 
 std::string mask_for_excerpts(std::string text, const FindSchema& find_schema) {
   const auto file = syntax::parse_file("", text);

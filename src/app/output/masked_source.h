@@ -2,12 +2,14 @@
 #pragma once
 
 #include <functional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "schema/fields.h"
+#include "syntax/diagnostics.h"
 #include "syntax/source.h"
 
 namespace alloy::app {
@@ -26,8 +28,18 @@ std::string mask_secrets_in_place(const syntax::SourcePointer& source,
                                   const FindSchema& find_schema);
 
 // The text for the lines around a mistake, which must stay readable even if it can't be parsed. The
-// strings of arguments whose names are those of secrets have stars for their characters.
+// strings and stray words of arguments with the names of secrets have stars for their characters.
 std::string mask_for_excerpts(std::string text, const FindSchema& find_schema);
+
+// Returns a function that puts stars where a message about the sources quotes such a word, which it
+// has taken for a name.
+std::function<void(std::string&)> masking_unquoted_secrets(
+    std::span<const syntax::SourcePointer> sources, const FindSchema& find_schema);
+
+// Works like syntax::render(), with both of these masks.
+std::string render_masked(const syntax::Diagnostics& diagnostics,
+                          std::span<const syntax::SourcePointer> sources,
+                          const FindSchema& find_schema, syntax::Colour colour);
 
 // Returns the names and the masked texts of a program's files, for its support bundle.
 using NamedTexts = std::vector<std::pair<std::string, std::string>>;

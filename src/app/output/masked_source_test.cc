@@ -91,6 +91,20 @@ TEST_CASE("excerpts hide the strings of arguments that may be secrets under any 
   }
 }
 
+TEST_CASE("excerpts hide a secret that lacks its quotation marks, but no reference or call") {
+  const auto masked = [](std::string text) {
+    return mask_for_excerpts(std::move(text), [](auto) { return nullptr; });
+  };
+  CHECK(masked("token = glsa_1a/b+c== // the old one") == "token = ************* // the old one");
+  CHECK(masked("token: hvs.CAESIJ\nurl: a") == "token: **********\nurl: a");
+  CHECK(masked("password 12345678") == "password ********");
+  CHECK(masked(R"({Authorization = Bearer abc, a = b})") == "{Authorization = ****** ***, a = b}");
+  for (const std::string text : {"token = local.file.apiKey.content", "token = locals.apiKey",
+                                 "token = coalesce(argument.a.value, null)", "is_secret = true",
+                                 "max_tokens = 100", "// the password is in a file"})
+    CHECK(masked(text) == text);
+}
+
 TEST_CASE("what is masked in place leaves everything on its line") {
   const auto source = syntax::make_source("c.alloy", R"(/* a
 comment */ local.file "a" {

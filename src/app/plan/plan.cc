@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include <fmt/format.h>
+
 #include "base/text.h"
 #include "component/registry.h"
 #include "component/role.h"
@@ -233,6 +235,49 @@ Changes changes_of_effects(const runtime::ReloadEffects& effects, const Changes&
   return changes;
 }
 
+// The child of a foreach is named after its item. It gets a number instead if that may come from
+// the environment, and so do the children within it.
+class ShownIds {
+ public:
+  // Both settings outlive this object.
+  ShownIds(const Settings& before, const Settings& after) : before_(before), after_(after) {}
+
+  std::string of(std::string_view global_id) {
+    std::string shown;
+    bool hides_names = false;
+    std::string_view last = global_id.substr(0, 0);
+    for (const std::string_view part : split(global_id, '/')) {
+      const std::string_view above(global_id.data(), last.data() + last.size());
+      const bool is_child = last.starts_with("foreach.") && part != "*";
+      hides_names |= is_child && may_use_environment(above);
+      if (!shown.empty()) shown += '/';
+      if (is_child && hides_names) {
+        auto& numbers = numbers_[std::string(above)];
+        shown += fmt::format("#{}", numbers.emplace(part, numbers.size() + 1).first->second);
+      } else {
+        shown += part;
+      }
+      last = part;
+    }
+    return shown;
+  }
+
+ private:
+  // The sketches don't have the blocks of imported modules.
+  bool may_use_environment(std::string_view global_id) const {
+    const std::string block = blocks_above(global_id).back();
+    const auto does_in = [&](const Settings& settings) {
+      return settings.contains(block) && settings.at(block).has_items_from_environment;
+    };
+    return does_in(before_) || does_in(after_) ||
+           !(before_.contains(block) || after_.contains(block));
+  }
+
+  const Settings& before_;
+  const Settings& after_;
+  std::map<std::string, std::map<std::string, size_t>> numbers_;  // By foreach and child.
+};
+
 }  // namespace
 
 Plan make_plan(const Settings& before, const Settings& after, const Running& running,
@@ -263,6 +308,9 @@ Plan make_plan(const Settings& before, const Settings& after, const Running& run
     }
   }
   for (auto& [id, change] : changes) plan.changes.push_back(std::move(change));
+  ShownIds shown(before, after);
+  for (Change& change : plan.changes) change.id = shown.of(change.id);
+  for (DataAtRisk& data : plan.data_at_risk) data.id = shown.of(data.id);
   return plan;
 }
 

@@ -95,11 +95,8 @@ Result<net::ServerResponse> plan_for(pages::ClientEvaluations::Text text, Asker 
     if (found.severity == syntax::Severity::error) errors.add(found);
   if (budget.is_spent()) return too_much_work(budget.refusal());
   if (!errors.empty()) {
-    for (syntax::SourcePointer& file : next.files)
-      file = syntax::make_source(file->name,
-                                 mask_for_excerpts(std::string(file->text), context.find_schema));
     return fail("the configuration has mistakes:\n" +
-                syntax::render(errors, next.files, syntax::Colour::off));
+                render_masked(errors, next.files, context.find_schema, syntax::Colour::off));
   }
   runtime::Controller& controller = *context.controller;
   const auto in_force = masked(context.references, controller.sources());

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/formats/url_credentials.h"
+#include "runtime/graph/blocks.h"
 #include "runtime/sketch/unknown.h"
 #include "runtime/sketch/value_text.h"
 #include "schema/decode.h"
@@ -25,14 +26,6 @@ using syntax::BlockStatement;
 constexpr uint64_t steps_per_statement = 50;
 constexpr size_t shown_bytes_max = 300;
 
-// Tells whether strings that are given for the type may be secrets.
-bool may_hold_secret(const MemberType& type) {
-  if (type.element != nullptr && type.kind != MemberKind::custom)
-    return may_hold_secret(*type.element);
-  return type.kind == MemberKind::secret || type.kind == MemberKind::optional_secret ||
-         type.kind == MemberKind::any || type.kind == MemberKind::structure;
-}
-
 // Returns nothing if the attribute has its default. `schema` is null where none is known.
 std::optional<Setting> setting_of(const Schema* schema, std::string_view name, const Value& value) {
   Setting setting{text_of(value, Strings::meaning), text_of(value, Strings::masked)};
@@ -45,7 +38,7 @@ std::optional<Setting> setting_of(const Schema* schema, std::string_view name, c
   if (!decode_value(type, value, found.member())) return setting;
   const Value decoded = encode_value(type, found.member());
   if (found.field->presence == Presence::optional && equal(decoded, standard)) return std::nullopt;
-  if (may_hold_secret(type)) return setting;
+  if (may_be_secret(*found.field)) return setting;
   // "60s" and "1m" are the same.
   if (type.kind == MemberKind::duration) setting.meaning = text_of(decoded, Strings::shown);
   setting.shown = hide_url_secrets(text_of(shown_value(*found.field, value), Strings::shown));
@@ -172,6 +165,9 @@ void add_settings(const runtime::SketchedBlock& block, const FindSchema& find_sc
   Flattener flattener(own, *context.budget);
   if (as_unknown(block.enabled))
     flattener.add("lifecycle.enabled", setting_of(nullptr, "", block.enabled));
+  if (const auto* items = runtime::find_attribute(context.block->body, "collection"))
+    own.has_items_from_environment =
+        runtime::uses_environment(runtime::value_or_unknown(*items, context));
   const bool is_imported =
       block.has_hidden_components && runtime::kind_of(name) != runtime::BlockKind::foreach;
   if (is_imported)

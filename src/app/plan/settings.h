@@ -19,6 +19,7 @@ struct BlockSettings {
   std::string name;                         // "loki.write"
   std::map<std::string, Setting> settings;  // The key is a path: "endpoint[0].url".
   bool has_hidden_components = false;       // See SketchedBlock.
+  bool has_items_from_environment = false;  // It is about the collection of a foreach.
 };
 
 // The key is the global id, such as "foreach.a/*/loki.write.b".

@@ -7,6 +7,7 @@
 #include "app/output/load_report.h"
 #include "app/program/program.h"
 #include "app/seed.h"
+#include "app/service_blocks.h"
 #include "app/storage_lock.h"
 #include "app/version.h"
 #include "base/linux/program_code.h"
@@ -25,6 +26,9 @@ Task<LoadResult> Program::load(Program* self) {
     LoadFailure& failure = loaded.error();
     runtime::add_notes(failure.diagnostics, {.files = failure.sources}, self->validation_);
     if (self->options_.source.restate) self->options_.source.restate(failure);
+    const auto mask = masking_unquoted_secrets(failure.sources, schema_of_block);
+    mask(failure.message);
+    for (syntax::Diagnostic& each : failure.diagnostics) mask(each.message);
   }
   self->configuration_api_.loaded(loaded, masked(self->references_, self->controller_->sources()));
   const bool may_pass =

@@ -29,15 +29,20 @@ struct WatchedScope final : Scope {
 
 }  // namespace
 
-Value unknown_value(std::string meaning, std::string spelling) {
-  auto unknown = std::make_shared<Unknown>();
-  unknown->meaning = std::move(meaning);
-  unknown->spelling = std::move(spelling);
-  return Value::function(std::move(unknown));
-}
+Value unknown_value() { return Value::function(std::make_shared<Unknown>()); }
 
 const Unknown* as_unknown(const Value& value) {
   return value.is_function() ? dynamic_cast<const Unknown*>(value.as_function().get()) : nullptr;
+}
+
+bool uses_environment(const Value& value) {
+  if (const Unknown* const unknown = as_unknown(value)) return unknown->uses_environment;
+  for (size_t i = 0; value.is_array() && i < value.as_array()->size(); ++i)
+    if (uses_environment(value.as_array()->at(i))) return true;
+  if (const ObjectPointer object = value.to_object())
+    for (const auto& [key, member] : object->members())
+      if (uses_environment(member)) return true;
+  return false;
 }
 
 Value value_or_unknown(const syntax::Expression& expression, const BlockContext& context) {
@@ -53,6 +58,7 @@ Value value_or_unknown(const syntax::Expression& expression, const BlockContext&
   // Each use of a block's text costs its length, however often a module repeats it.
   if (!budget.take_steps(expression.end.offset - expression.start.offset + 1))
     return unknown_value();
+  auto unknown = std::make_shared<Unknown>();
   std::string meaning = spelling_of(expression, *context.file, Strings::shown);
   for (const Reference& reference : references(expression)) {
     std::vector<std::string_view> path;
@@ -60,9 +66,12 @@ Value value_or_unknown(const syntax::Expression& expression, const BlockContext&
     const Value used = context.scope->resolve(path).value;
     if (!budget.take_steps(1 + unshared_size(used).bytes / 64)) break;
     meaning += sha256_hex(text_of(used, Strings::meaning));
+    unknown->uses_environment |=
+        path.front() == "sys" || path.front() == "env" || uses_environment(used);
   }
-  return unknown_value(sha256_hex(meaning),
-                       spelling_of(expression, *context.file, Strings::masked));
+  unknown->meaning = sha256_hex(meaning);
+  unknown->spelling = spelling_of(expression, *context.file, Strings::masked);
+  return Value::function(std::move(unknown));
 }
 
 }  // namespace alloy::runtime

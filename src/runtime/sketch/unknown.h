@@ -12,15 +12,18 @@ namespace alloy::runtime {
 struct Unknown final : Function {
   std::string meaning;   // Equal meanings stand for equal values.
   std::string spelling;  // The expression without its strings.
+  bool uses_environment = false;
 
   CallResult call(std::span<const Value>, EvaluationBudget&) const override {
     return std::unexpected(CallError::plain("the value is unknown"));
   }
 };
 
-Value unknown_value(std::string meaning = {}, std::string spelling = {});
+Value unknown_value();
 // Returns null for a value that is known.
 const Unknown* as_unknown(const Value& value);
+// Tells whether the value or a part of it is computed from a variable of the environment.
+bool uses_environment(const Value& value);
 // An expression that fails is unknown too.
 Value value_or_unknown(const syntax::Expression& expression, const BlockContext& context);
 
