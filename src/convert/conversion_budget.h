@@ -2,6 +2,7 @@
 #pragma once
 
 #include "text/evaluation_budget.h"
+#include "text/patterns/compile_pattern.h"
 
 namespace alloy::convert {
 
@@ -9,6 +10,7 @@ namespace alloy::convert {
 struct ConversionBudget {
   EvaluationBudget budget{{.steps = 200'000'000, .bytes = uint64_t{1} << 30}};
   ThreadBudget charged{&budget};
+  KeptPatterns patterns;
 };
 
 }  // namespace alloy::convert

@@ -3,10 +3,13 @@
 
 #include <doctest/doctest.h>
 
+#include "convert/conversion_budget.h"
 #include "convert/environment_text.h"
 #include "convert/source_fields.h"
 #include "convert/source_file.h"
 #include "schema/fields.h"
+#include "text/patterns/regular_expression.h"
+#include "text/patterns/search_expression.h"
 #include "text/yaml.h"
 
 namespace alloy::convert {
@@ -55,6 +58,18 @@ std::string converted(const std::string& yaml, std::span<const Rename> renames =
   if (auto right = reader.result(); !right) return right.error().message();
   auto text = write({component}, types);
   return text ? *text : text.error().message();
+}
+
+TEST_CASE("a conversion compiles a pattern once, however often it decodes its setting") {
+  const ConversionBudget limits;
+  const auto decode = [&] {
+    REQUIRE(RegularExpression::create(R"(\pL{3})"));
+    REQUIRE(SearchExpression::create(R"(\pL{3})"));
+    return limits.budget.bytes();
+  };
+  const uint64_t charged = decode();
+  CHECK(charged > 0);
+  CHECK(decode() == charged);
 }
 
 TEST_CASE("variables of the environment are put into a text") {

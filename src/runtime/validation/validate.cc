@@ -23,6 +23,7 @@
 #include "schema/check_expression.h"
 #include "schema/describe.h"
 #include "syntax/parser.h"
+#include "text/patterns/compile_pattern.h"
 #include "values/references.h"
 #include "values/stdlib.h"
 
@@ -354,6 +355,7 @@ Diagnostics validate(const ConfigSource& source, const ValidateOptions& options,
 Diagnostics validate(const ConfigSource& source, const ValidateOptions& options) {
   EvaluationBudget budget(
       {.steps = 10 * EvaluationLimits().steps, .bytes = 2 * EvaluationLimits().bytes});
+  const KeptPatterns patterns;  // Blocks are checked one by one, and may all have the same ones.
   return validate(source, options, budget);
 }
 

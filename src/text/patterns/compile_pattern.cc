@@ -15,6 +15,7 @@ constexpr uint64_t steps_per_compilation = 100;
 constexpr uint64_t steps_per_instruction = 2;
 constexpr uint64_t bytes_per_instruction = 16;
 constexpr size_t recent_patterns_max = 8;
+constexpr uint64_t kept_pattern_bytes_max = uint64_t{256} << 20;
 
 struct ParsingCost {
   uint64_t bytes = 0;
@@ -81,6 +82,22 @@ void CompilationStop::throw_if_reached() {
   if (now - noticed > 1s) throw std::runtime_error("the program is stopping");
 }
 
+KeptPatterns::KeptPatterns() : outer_(std::exchange(current_, this)) {}
+
+KeptPatterns::~KeptPatterns() { current_ = outer_; }
+
+std::shared_ptr<const re2::RE2> KeptPatterns::find(const Key& key) {
+  if (current_ == nullptr) return nullptr;
+  const auto found = current_->patterns_.find(key);
+  return found != current_->patterns_.end() ? found->second : nullptr;
+}
+
+void KeptPatterns::keep(Key key, std::shared_ptr<const re2::RE2> pattern, uint64_t bytes) {
+  if (current_ == nullptr || current_->bytes_ + bytes > kept_pattern_bytes_max) return;
+  current_->bytes_ += bytes;
+  current_->patterns_.emplace(std::move(key), std::move(pattern));
+}
+
 Result<std::shared_ptr<const re2::RE2>> compile_pattern(const std::string& source,
                                                         int64_t bytes_max) {
   CompilationStop::throw_if_reached();
@@ -90,6 +107,7 @@ Result<std::shared_ptr<const re2::RE2>> compile_pattern(const std::string& sourc
   EvaluationBudget* const budget = ThreadBudget::current();
   if (budget == nullptr) return std::make_shared<const re2::RE2>(source, options);
 
+  if (auto kept = KeptPatterns::find({source, bytes_max})) return kept;
   const auto refuse = [&] { return fail(budget->refusal(), ErrorKind::invalid); };
   const ParsingCost cost = parsing_cost(source);
   if (!budget->require_bytes(cost.bytes) || !budget->take_steps(cost.steps)) return refuse();
@@ -104,6 +122,8 @@ Result<std::shared_ptr<const re2::RE2>> compile_pattern(const std::string& sourc
   if (!budget->take_steps(instructions * steps_per_instruction) ||
       !budget->take_bytes(instructions * bytes_per_instruction))
     return refuse();
+  KeptPatterns::keep({source, bytes_max}, pattern,
+                     cost.bytes + (is_too_large ? 0 : instructions * bytes_per_instruction));
   return pattern;
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -32,6 +33,28 @@ class CompilationStop {
   const std::stop_token stop_;
   CompilationStop* const outer_;
   std::optional<std::chrono::steady_clock::time_point> noticed_at_;
+};
+
+// While it exists, the thread compiles each pattern only once under its budget. It is for work that
+// decodes the same settings again and again, and must not live across a co_await.
+class KeptPatterns {
+ public:
+  KeptPatterns();
+  ~KeptPatterns();
+  KeptPatterns(const KeptPatterns&) = delete;
+  KeptPatterns& operator=(const KeptPatterns&) = delete;
+
+  using Key = std::pair<std::string, int64_t>;  // These are the arguments of compile_pattern().
+  // Returns null if the thread hasn't kept the pattern.
+  static std::shared_ptr<const re2::RE2> find(const Key& key);
+  static void keep(Key key, std::shared_ptr<const re2::RE2> pattern, uint64_t bytes);
+
+ private:
+  static inline constinit thread_local KeptPatterns* current_ = nullptr;
+
+  KeptPatterns* const outer_;
+  std::map<Key, std::shared_ptr<const re2::RE2>> patterns_;
+  uint64_t bytes_ = 0;
 };
 
 // Only fails if the budget is spent. The result says with ok() whether the pattern is valid.
