@@ -18,6 +18,10 @@ constexpr size_t out_max = size_t{16} << 20;
 // below a second.
 constexpr size_t work_max = 500'000;
 constexpr size_t bytes_of_a_step = 256;
+// Copying is far cheaper than what most functions do, and a loop that builds a text copies all of
+// it in each round. A long text costs the full price, since the steps also bound the memory.
+constexpr size_t copied_bytes_of_a_step = 4096;
+constexpr size_t cheap_copy_bytes_max = 256 << 10;
 constexpr size_t elements_of_a_step = 16;
 constexpr size_t bytes_max = work_max * bytes_of_a_step;
 
@@ -92,10 +96,11 @@ bool only_looks_up(const Function& function) {
 
 bool Executor::spend_on_copies(std::span<const Value> values) {
   if (allowance_ != nullptr) return spend_on(values);
-  size_t work = 1;
+  size_t bytes = 0;
   for (const Value& value : values)
-    if (value.is_text()) work += value.as_text().size() / bytes_of_a_step;
-  return spend(work);
+    if (value.is_text()) bytes += value.as_text().size();
+  return spend(1 +
+               bytes / (bytes <= cheap_copy_bytes_max ? copied_bytes_of_a_step : bytes_of_a_step));
 }
 
 bool Executor::refuse(std::string why) {
@@ -429,14 +434,16 @@ bool Executor::function(const Function& function, Operands rest, const Value& do
   } else {
     std::vector<Value> values;
     std::vector<const Operand*> operands;
-    const auto pay = [&, is_lookup = only_looks_up(function)](std::span<const Value> read) {
-      return is_lookup ? spend_on_copies(read) : spend_on(read);
+    is_fine = arguments(rest, dot, final, values, operands) && convert(function, values, operands);
+    const bool joins = allowance_ == nullptr && only_joins(function, values);
+    const auto pay = [&,
+                      only_copies = joins || only_looks_up(function)](std::span<const Value> read) {
+      return only_copies ? spend_on_copies(read) : spend_on(read);
     };
     // `set` searches its value for the map.
-    is_fine = arguments(rest, dot, final, values, operands) &&
-              convert(function, values, operands) && pay(values) &&
-              (function.name != "set" || spend_on({&values.back(), 1})) &&
-              allows(function, values) && function.call(values, out, failure_) && pay({&out, 1});
+    is_fine = is_fine && pay(values) && (function.name != "set" || spend_on({&values.back(), 1})) &&
+              (joins || allows(function, values)) && function.call(values, out, failure_) &&
+              pay({&out, 1});
     if (const size_t steps = take_compiling_steps(); steps > 0) is_fine = is_fine && spend(steps);
   }
   --depth_;

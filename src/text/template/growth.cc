@@ -64,6 +64,19 @@ size_t bytes_within(Arguments values, size_t enough) {
   return extent.depth > nesting_max ? enough + 1 : extent.bytes + extent.levels;
 }
 
+bool only_joins(const Function& function, Arguments values) {
+  if (function.name != "print" && function.name != "cat" && function.name != "printf") return false;
+  const auto is_plain = [](const Value& value) { return value.is_text() || value.is_integer(); };
+  if (!std::ranges::all_of(values, is_plain)) return false;
+  if (function.name != "printf" || values.empty() || !values[0].is_text()) return true;
+  std::string_view format = values[0].as_text();
+  for (size_t at = 0; (at = format.find('%')) != std::string_view::npos;) {
+    if (format.find_first_of("sdv", at) != at + 1) return false;
+    format.remove_prefix(at + 2);
+  }
+  return true;
+}
+
 size_t growth_of(const Function& function, Arguments in, size_t enough) {
   const std::string_view name = function.name;
   const auto text = [&](size_t index) -> std::string_view { return in[index].as_text(); };

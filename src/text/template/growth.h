@@ -17,6 +17,9 @@ Extent extent_of(Arguments values, size_t enough);
 // Returns about as many bytes as the values have when they are written out with indentation.
 size_t bytes_within(Arguments values, size_t enough);
 
+// Tells whether the call only copies each of its texts and numbers into the result once.
+bool only_joins(const Function& function, Arguments values);
+
 // Returns an upper bound for the bytes of a result that can be far larger than the arguments, or 0.
 size_t growth_of(const Function& function, Arguments in, size_t enough);
 // The same for regexReplaceAll, whose matches are counted if they could make much.

@@ -153,6 +153,13 @@ TEST_CASE("a template can't keep the program busy") {
     CHECK(made(text) == "failed: the template takes too long");
 }
 
+TEST_CASE("a loop can join thousands of elements to one text") {
+  for (const std::string join : {R"(printf "%s,%s" $all)", R"(print $all ",")", "cat $all"}) {
+    CHECK(made(R"({{ $all := "" }}{{ range 4000 }}{{ $all = )" + join +
+               R"( (sha1sum "a") }}{{ end }}{{ len $all }})") == "164000");
+  }
+}
+
 TEST_CASE("a template pays for a large result before it is made") {
   for (const std::string text :
        {"regexReplaceAll `a` $a $a", "join $a (splitList `` $a)", "wrapWith 1 $a $a",
