@@ -25,7 +25,8 @@ struct LabelledPoints {
       points += metric.histogram.read().points.size();
       if (!arguments.convert_classic_histograms_to_nhcb)
         for (const auto& point : metric.histogram.read().points)
-          series += point.read().bucket_counts.size();
+          series +=
+              1 + std::min(point.read().bucket_counts.size(), point.read().explicit_bounds.size());
     } else if (is_cumulative(metric.exponential_histogram)) {
       points += metric.exponential_histogram.read().points.size();
     } else if (metric.summary.exists()) {
@@ -43,7 +44,7 @@ struct LabelledPoints {
 // are sent with each series, so what is beyond the size of real ones counts in full.
 size_t cost_of_series(size_t label_bytes) {
   constexpr size_t reads_per_copy = 16;
-  constexpr size_t usual_bytes_max = 16 << 10;  // A Java class path alone has several KiB.
+  constexpr size_t usual_bytes_max = 32 << 10;  // A Java class path alone can have tens of KiB.
   const size_t usual = std::min(label_bytes, usual_bytes_max);
   return sizeof(OfferedSample) + usual / reads_per_copy + label_bytes - usual;
 }

@@ -329,6 +329,12 @@ TEST_CASE("a resource that is too much as labels of its series is refused before
       is_refused_at_once(R"("sum":{"aggregationTemporality":1,"dataPoints":[)" + points + "]}"));
 }
 
+TEST_CASE("a long class path may be a label of all buckets of a large request") {
+  RunningBridge bridge("");
+  CHECK(send_encoded(bridge.exporter.harness(), otlp::Signal::metrics,
+                     histogram_with_long_label(40'000, 6000)));
+}
+
 TEST_CASE("a long label counts once for each bucket") {
   const auto with_label = [](size_t bytes) {
     RunningBridge bridge("");
