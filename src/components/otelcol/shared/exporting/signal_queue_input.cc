@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/contains.h"
+#include "base/memory/memory_share.h"
 #include "base/protobuf.h"
 #include "components/otelcol/shared/batches/batcher.h"
 #include "components/otelcol/shared/exporting/queue_bypass.h"
@@ -11,6 +12,7 @@
 #include "components/otelcol/shared/exporting/resource_groups.h"
 #include "components/otelcol/shared/exporting/signal_queue.h"
 #include "components/shared/outgoing/write_behind.h"
+#include "signals/otlp/batch_cost.h"
 #include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol {
@@ -52,6 +54,20 @@ std::string with_place(std::string client, const std::vector<std::string>& value
     protobuf::append_varint_field(place, place_field, queue::checksum(value));
   protobuf::append_bytes_field(client, place_field, place);
   return client;
+}
+
+// Each sender may have one record under way whatever memory says, and reads the next one ahead. So
+// records have to be small enough for many senders. Returns no parts if the batch is.
+std::vector<otlp::Part> cut_for_memory(const otlp::Batch& batch, const MemoryBudget* memory) {
+  constexpr uint64_t whole_bytes_min = 2 << 20;
+  const uint64_t bytes_max = std::max(bytes_of_share(memory, {.parts = 64}), whole_bytes_min);
+  if (batch.encoded.size() <= bytes_max || batch.items < 2) return {};
+  // Each part repeats its resource, which must not become most of it.
+  const uint64_t part_bytes =
+      std::max(bytes_max / 2, 4 * otlp::repeated_bytes(batch) / batch.items);
+  const size_t count = batch.encoded.size() / part_bytes;
+  if (count < 2) return {};
+  return otlp::split(batch.signal, batch.encoded, (batch.items + count - 1) / count);
 }
 
 // The two are measured one after the other, so the part may be the larger one.
@@ -221,40 +237,50 @@ std::shared_ptr<queue::Log> SignalQueue::parking_log() {
   return queue_.store()->park(outlets_.front().key);
 }
 
-void SignalQueue::add(const otlp::Batch& batch, std::string_view client, Share share) {
-  const QueueRecord content{client, batch.encoded};
-  const bool is_awaited = waits_for_result(batch);
+void SignalQueue::add(const otlp::Batch& whole, std::string_view client, Share share) {
+  const bool is_awaited = waits_for_result(whole);
   const auto parking = parking_log();
+  std::vector<otlp::Part> parts = cut_for_memory(whole, context_.memory);
   if (settings_.queue.batch && !parking) {
     // Such data joins no other of its sender, and must keep its place in the order.
     const bool is_withheld = otlp::without_withheld(client) != client;
     if (is_withheld) batcher_->close_all();
     const bool had_open = batcher_->has_open();
-    batcher_->add(content, batch.items, batch.delivery,
-                  is_awaited ? Batcher::Waits::until_sent : Batcher::Waits::until_safe);
+    const auto waits = is_awaited ? Batcher::Waits::until_sent : Batcher::Waits::until_safe;
+    if (parts.empty()) batcher_->add({client, whole.encoded}, whole.items, whole.delivery, waits);
+    for (otlp::Part& part : parts)
+      batcher_->add({client, std::exchange(part.encoded, {})}, part.items, whole.delivery, waits);
     if (is_stopping_ || is_withheld) batcher_->close_all();
     if (!had_open && batcher_->has_open()) batch_opened_.notify();
     return;
   }
   using enum outgoing::WriteBehind::Wait;
-  const DeliveryPointer delivery = is_awaited ? nullptr : batch.delivery;
+  const DeliveryPointer delivery = is_awaited ? nullptr : whole.delivery;
   const bool may_stay_in_memory =
-      !is_awaited && (delivery || (batch.is_stored && !queue_.is_synced()));
-  queue::RecordInfo info = queue_record_info(batch.items, batch.encoded.size());
-  info.counts[record_further_count] = share == Share::further ? 1 : 0;
+      parts.empty() && !is_awaited && (delivery || (whole.is_stored && !queue_.is_synced()));
   const auto writer =
       parking ? std::make_shared<outgoing::WriteBehind>(parking, context_.clock) : write_behind_;
-  const uint64_t sequence = writer->add({.info = info,
-                                         .head = queue_record_head(content),
-                                         .body = {&batch.encoded, 1},
-                                         .memory = has_own_memory(batch) ? batch.memory : nullptr,
-                                         .delivery = delivery,
-                                         .wait = !may_stay_in_memory ? not_at_all
-                                                 : batch.is_stored   ? longer
-                                                                     : briefly});
-  otlp::Batch noted = batch;
-  if (!is_awaited) noted.delivery = nullptr;
-  note_record(sequence, noted);
+  const auto add_record = [&](otlp::Batch batch) {
+    mutex_.assume_held();
+    queue::RecordInfo info = queue_record_info(batch.items, batch.encoded.size());
+    info.counts[record_further_count] = std::exchange(share, Share::further) == Share::further;
+    const uint64_t sequence = writer->add({.info = info,
+                                           .head = queue_record_head({client, batch.encoded}),
+                                           .body = {&batch.encoded, 1},
+                                           .memory = has_own_memory(batch) ? batch.memory : nullptr,
+                                           .delivery = delivery,
+                                           .wait = !may_stay_in_memory ? not_at_all
+                                                   : batch.is_stored   ? longer
+                                                                       : briefly});
+    if (!is_awaited) batch.delivery = nullptr;
+    note_record(sequence, batch);
+  };
+  if (parts.empty()) add_record(whole);
+  for (otlp::Part& part : parts) {
+    const auto memory = std::make_shared<std::string>(std::move(part.encoded));
+    add_record(
+        {whole.signal, *memory, part.items, whole.delivery, whole.client, whole.is_stored, memory});
+  }
 }
 
 // The delivery of the batch waits for the backend's answer. The record can't be settled before the

@@ -1,8 +1,11 @@
 #include "components/otelcol/shared/processing/batch_parts.h"
 
 #include <array>
+#include <bit>
 
 #include <fmt/format.h>
+
+#include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol {
 namespace {
@@ -20,9 +23,20 @@ bool is_too_large(const Result<>& taken) {
 }
 
 struct Halving {
+  size_t parts_max = halved_parts_max;
   int further_left = further_halvings_max;
   size_t refused_items = 0;
 };
+
+// A client's batch is only halved as far as a small memory limit has lowered its budget. So that
+// limit refuses no more than the usual one, and a client can't ask for more work through halves.
+Halving halving_for(const otlp::Batch& batch) {
+  if (!batch.delivery || batch.delivery->is_stored()) return {};
+  using otlp::RequestBudget;
+  return {.parts_max =
+              std::bit_ceil((RequestBudget::bytes_base - 1) / RequestBudget::memory_base() + 1),
+          .further_left = 0};
+}
 
 // The halves of the part n have the numbers 2n and 2n + 1.
 Result<> receive_halves(Receiver<otlp::Batch>& next, const otlp::Batch& batch, size_t number,
@@ -33,14 +47,14 @@ Result<> receive_halves(Receiver<otlp::Batch>& next, const otlp::Batch& batch, s
     const otlp::Batch part{batch.signal,   half.encoded, half.items,
                            batch.delivery, batch.client, batch.is_stored};
     const bool may_halve = half.items > 1 && 2 * number < part_numbers_max &&
-                           (number < halved_parts_max || halving.further_left > 0);
+                           (number < halving.parts_max || halving.further_left > 0);
     Result<> taken = pass_part(batch.delivery, {&next, number}, [&] {
       const Offer offer(
           {.batch_bytes = half.encoded.size(), .is_half = true, .may_be_halved = may_halve});
       return next.receive(part);
     });
     if (may_halve && is_too_large(taken)) {
-      if (number >= halved_parts_max) --halving.further_left;
+      if (number >= halving.parts_max) --halving.further_left;
       taken = receive_halves(next, part, number, halving);
     } else if (!taken) {
       halving.refused_items += taken.error().refused_items().value_or(half.items);
@@ -72,14 +86,15 @@ Result<> pass_part(const DeliveryPointer& whole, PartName name,
 
 Offer::Terms terms_of_whole(const otlp::Batch& batch) {
   return {.batch_bytes = batch.encoded.size(),
-          .may_be_halved = batch.items > 1 && !batch.encoded.empty() &&
-                           (!batch.delivery || batch.delivery->is_stored())};
+          .may_be_halved =
+              batch.items > 1 && !batch.encoded.empty() && halving_for(batch).parts_max > 1};
 }
 
 Result<> halve_if_too_large(Result<> taken, Receiver<otlp::Batch>& next, const otlp::Batch& batch) {
   if (!is_too_large(taken)) return taken;
   const bool may_halve = terms_of_whole(batch).may_be_halved;
-  Halving halving{.refused_items = may_halve ? 0 : batch.items};
+  Halving halving = halving_for(batch);
+  if (!may_halve) halving.refused_items = batch.items;
   if (may_halve) taken = receive_halves(next, batch, 1, halving);
   if (taken || taken.error().kind() != ErrorKind::invalid) return taken;
   // The number of a half gives way to that of the whole.
