@@ -4,19 +4,31 @@ import gzip
 import json
 import re
 import tempfile
+import threading
 import unittest
 import urllib.request
 
 from entrance_test import post
+from http_targets import Quiet, Server
 from peers import Alloy, Story, eventually, free_port, http
 from products_test import MIB, field, peak_bytes
 from sender_shapes_test import is_listening
 
 LIMIT = 128 * MIB
+COPY_RESOURCE = 'statements { log = [`set(log.body, resource.attributes["k"])`] }'
 
 
 def attribute(key, value):
     return field(6, field(1, key) + field(2, field(1, value)))
+
+
+class SlowBackend(Quiet):
+    """It reads no request before the test lets it."""
+
+    def do_POST(self):
+        self.server.is_reading.wait()
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.answer(200, b"", "application/x-protobuf")
 
 
 class OrdinarySizes(Story):
@@ -147,6 +159,42 @@ class OrdinarySizes(Story):
                 metrics = "".join(f'logs {{\nname = "m{i}"\nattributes {{ key = "k" }}\n{kind}\n}}\n' for i in range(25))
                 self.push_records(40_000, f"otelcol.connector.{name}", metrics, "metrics")
                 self.assertEqual(self.alloy.metric_sum("otelcol_exporter_nop_discarded_metric_points_total"), 25 * 100)
+
+    def push_records_that_grow(self, outputs, count, through_batch, editing=COPY_RESOURCE):
+        """Each output copies a resource of 10 KB to every record."""
+        port, sink = free_port(), self.enter(Server(SlowBackend))
+        sink.httpd.is_reading = threading.Event()
+        self.addCleanup(sink.httpd.is_reading.set)
+        inputs = ", ".join(f"otelcol.processor.transform.t{i}.input" for i in range(outputs))
+        self.start(f'''otelcol.receiver.otlp "a" {{
+            http {{ endpoint = "127.0.0.1:{port}" }}
+            output {{ logs = [{"otelcol.processor.batch.a.input" if through_batch else inputs}] }}
+        }}
+        otelcol.processor.batch "a" {{\nsend_batch_max_size = 0\noutput {{ logs = [{inputs}] }}\n}}
+        ''' + "".join(f'''otelcol.processor.transform "t{i}" {{
+            {editing}
+            output {{ logs = [otelcol.exporter.otlphttp.e{i}.input] }}
+        }}
+        otelcol.exporter.otlphttp "e{i}" {{\nclient {{\nendpoint = "http://{sink.address}/{i}"\ncompression = "none"\n}}\n}}
+        ''' for i in range(outputs)))
+        eventually(lambda: is_listening("tcp", port))
+        resource = field(1, field(1, field(1, b"k") + field(2, field(1, b"x" * 10_000))))
+        records = b"".join(field(2, attribute(b"n", b"%d" % i)) for i in range(count))
+        self.assertEqual(post(port, "/v1/logs", field(1, resource + field(2, records))), 200)
+        eventually(lambda: self.alloy.metric_sum("otelcol_processor_outgoing_items_total") >= outputs * count)
+        sink.httpd.is_reading.set()
+        eventually(lambda: self.alloy.metric_sum("otelcol_exporter_sent_log_records_total") == outputs * count)
+        self.check_peak()
+
+    def test_outputs_whose_data_grows_do_not_add_up(self):
+        self.push_records_that_grow(6, 2500, through_batch=True)
+
+    def test_flattened_records_may_each_get_their_own_resource(self):
+        editing = 'flatten_data = true\nstatements { log = [`set(resource.attributes["n"], log.attributes["n"])`] }'
+        self.push_records_that_grow(4, 3300, through_batch=True, editing=editing)
+
+    def test_a_push_that_only_the_memory_limit_makes_too_large_is_taken_in_halves(self):
+        self.push_records_that_grow(1, 4000, through_batch=False)
 
 
 if __name__ == "__main__":

@@ -22,6 +22,7 @@
 #include "component/testing/component_harness.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/exporting/output_budget.h"
+#include "components/otelcol/shared/processing/offer.h"
 #include "net/http/client/http_client.h"
 #include "services/identity.h"
 #include "signals/series.h"
@@ -106,7 +107,13 @@ Task<> scrape_page(AnyExecutor executor, std::string url) {
 
 class DiscardingConsumer final : public otelcol::Consumer {
  public:
-  Result<> receive(const otlp::Batch&) override { return {}; }
+  Result<> receive(const otlp::Batch& batch) override {
+    if (look != nullptr) (*look)(batch);
+    return {};
+  }
+
+  // It is thread-local, so it only sees what is handed on within a call of the test.
+  static inline thread_local const std::function<void(const otlp::Batch&)>* look = nullptr;
 };
 
 class ShapedComponent {
@@ -153,6 +160,29 @@ class ShapedComponent {
     harness_.wait_until([] { return true; });
     stop();  // On a busy machine, it may still be writing.
     return heap.peak();
+  }
+
+  // Offers a large batch that nobody else needs. Tells whether a copy of it would stay in memory
+  // beside the one that the next processor makes.
+  bool keeps_copy(otlp::Signal signal) {
+    otlp::Batch batch{.signal = signal};
+    batch.memory = std::make_shared<std::string>();
+    for (size_t number = 1; number <= 20; ++number)
+      *batch.memory += request_with_new_items(signal, number, 50'000);
+    batch.encoded = *batch.memory;
+    batch.items = otlp::count_items(signal, batch.encoded);
+    bool is_kept = false;
+    const std::function<void(const otlp::Batch&)> look = [&](const otlp::Batch& passed) {
+      const bool is_only_copy = batch.memory->empty() || passed.memory == batch.memory;
+      const otlp::Batch* const spare = otelcol::Offer::terms().spare;
+      const bool may_be_freed = spare != nullptr && spare->memory == passed.memory;
+      is_kept |= passed.signal == signal && !(is_only_copy && may_be_freed);
+    };
+    DiscardingConsumer::look = &look;
+    const otelcol::Offer offer({.batch_bytes = batch.encoded.size(), .spare = &batch});
+    (void)harness_.exports<otelcol::ConsumerExports>()->input->receive(batch);
+    DiscardingConsumer::look = nullptr;
+    return is_kept;
   }
 
   // Sends requests whose long texts are all new, and returns the level at which memory ends up. At
@@ -284,6 +314,23 @@ TEST_CASE("Shapes: no component keeps new items until memory is high" *
   for_each_row(std::not_fn(is_otlp_exporter), processor_arguments(), check);
   for_each_row(is_otlp_exporter, exporter_arguments(), check);
   otlp::RequestBudget::set_memory_limit(0);
+}
+
+TEST_CASE("Shapes: no processor keeps a copy of a batch while the next one works") {
+  // These still need the batch for further routes, or make small metrics of it.
+  constexpr std::string_view exempt[] = {"count", "failover", "routing", "signaltometrics"};
+  ShapedArguments arguments = processor_arguments();
+  const std::string output = "output {\n traces = [next]\n logs = [next]\n}";
+  arguments.emplace(
+      "transform", "flatten_data = true\n statements {\n log = [`set(log.body, 1)`]\n}\n" + output);
+  const auto check = [&](const ComponentType& type, const std::string& row) {
+    if (contains(exempt, type.name.substr(type.name.rfind('.') + 1))) return;
+    for (const auto signal : {otlp::Signal::traces, otlp::Signal::metrics, otlp::Signal::logs}) {
+      CHECK_MESSAGE(!ShapedComponent(type, row, small_limits).keeps_copy(signal), type.name, ": ",
+                    otlp::name_of(signal));
+    }
+  };
+  for_each_row(std::not_fn(is_otlp_exporter), arguments, check);
 }
 
 TEST_CASE("Shapes: the watch notices an exporter whose budget is too large") {

@@ -21,7 +21,9 @@ class Forward final : public Processor<Arguments> {
   Result<> configure(const Arguments& /*arguments*/) override { return {}; }
 
  private:
-  Result<> take(const otlp::Batch& batch) override { return pass(batch); }
+  Result<> take(const otlp::Batch& batch) override {
+    return pass(EditedBatch(batch, options().clock));
+  }
 };
 
 }  // namespace

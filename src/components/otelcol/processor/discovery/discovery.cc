@@ -77,9 +77,9 @@ class TargetLabels final : public Processor<Arguments> {
  private:
   Result<> take(const otlp::Batch& batch) override {
     const std::shared_ptr<const Settings> settings = settings_.get();
-    if (settings->targets.empty()) return pass(batch);
-    const std::string peer = peer_host(batch);
     EditedBatch edited(batch, options().clock);
+    if (settings->targets.empty()) return pass(std::move(edited));
+    const std::string peer = peer_host(batch);
     TRY(edited.visit(ottl::Level::resource, [&](ottl::Context& context) -> Result<ottl::Verdict> {
       const std::string host =
           host_of_resource(*settings, context.resource->read().attributes, peer);

@@ -235,8 +235,8 @@ class Filter final : public StatementProcessor<Arguments> {
     const auto program = std::static_pointer_cast<const FilterProgram>(this->program());
     const std::span parts = program->parts(batch.signal);
     const bool has_expressions = batch.signal == Signal::metrics && program->has_expressions();
-    if (parts.empty() && !has_expressions) return pass(batch);
     EditedBatch edited(batch, options().clock);
+    if (parts.empty() && !has_expressions) return pass(std::move(edited));
     ottl::Tally tally(options().logger);
     for (const auto& [group, mode] : parts) {
       const auto judge = [&](ottl::Context& context) -> Result<Verdict> {

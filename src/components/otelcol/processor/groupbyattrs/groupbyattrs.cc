@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/mutex.h"
+#include "components/otelcol/shared/batches/replaced_batch.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/processor.h"
 #include "components/otelcol/shared/processing/regroup.h"
@@ -93,10 +94,9 @@ class GroupByAttributes final : public Processor<Arguments> {
  private:
   Result<> take(const otlp::Batch& batch) override {
     // The decoded items are gone before the next components take their memory.
-    TRY(const std::string encoded, regroup_batch(batch));
-    otlp::Batch changed = batch;
-    changed.encoded = encoded;
-    return pass(changed);
+    TRY(std::string encoded, regroup_batch(batch));
+    const ReplacedBatch replaced(batch, std::move(encoded));
+    return pass(EditedBatch(replaced.batch(), options().clock));
   }
 
   Result<std::string> regroup_batch(const otlp::Batch& batch) {

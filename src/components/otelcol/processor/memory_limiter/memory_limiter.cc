@@ -118,7 +118,7 @@ class Limiter final : public Processor<Arguments> {
     if (!is_refusing_) {
       count("memory_limiter_accepted",
             "successfully pushed into the next component in the pipeline", batch);
-      return pass(batch);
+      return pass(EditedBatch(batch, options().clock));
     }
     constexpr std::string_view help = "that were rejected by the next component in the pipeline";
     count("memory_limiter_refused", help, batch);

@@ -82,8 +82,8 @@ class ResourceDetection final : public Processor<Arguments> {
       return fail("the detectors have not answered yet");
     }
     lock.unlock();
-    if (detected->facts.empty()) return pass(batch);
     EditedBatch edited(batch, options().clock);
+    if (detected->facts.empty()) return pass(std::move(edited));
     TRY(edited.visit(ottl::Level::resource, [&](ottl::Context& context) -> Result<ottl::Verdict> {
       const otlp::Resource& resource = context.resource->read();
       for (const auto& [name, fact] : detected->facts) {

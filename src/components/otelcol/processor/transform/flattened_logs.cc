@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/protobuf.h"
+#include "components/otelcol/shared/batches/replaced_batch.h"
 #include "components/otelcol/shared/processing/offer.h"
 #include "signals/otlp/batch_cost.h"
 #include "signals/otlp/digest.h"
@@ -35,7 +36,7 @@ void append_flattened(const ottl::Context& record, Scratch& scratch, std::string
 class JoinedLogs {
  public:
   // The budget is that of the request, because the copies must not enlarge it.
-  explicit JoinedLogs(size_t request_bytes) : budget_(request_bytes) {}
+  explicit JoinedLogs(size_t request_bytes) : budget_(request_bytes) { prefer_halves(budget_); }
 
   Result<> add(const ottl::Context& record) {
     otlp::Digest key = otlp::Digest()

@@ -1,5 +1,6 @@
 // otelcol.processor.transform changes telemetry with statements of OTTL.
 #include "components/otelcol/processor/transform/flattened_logs.h"
+#include "components/otelcol/shared/batches/replaced_batch.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/statement_errors.h"
 #include "components/otelcol/shared/processing/statement_processor.h"
@@ -135,15 +136,12 @@ class Transform final : public StatementProcessor<Arguments> {
   Result<> take(const otlp::Batch& batch) override {
     const auto program = std::static_pointer_cast<const TransformProgram>(this->program());
     const std::span parts = program->parts(batch.signal);
-    if (parts.empty()) return pass(batch);
     ottl::Tally tally(options().logger);
-    if (batch.signal == Signal::logs && program->flattens_logs) {
+    if (batch.signal == Signal::logs && program->flattens_logs && !parts.empty()) {
       const auto edit = [&](EditedBatch& records) { return run_statements(parts, records, tally); };
       TRY(std::string joined, edit_flattened(batch, options().clock, edit));
-      otlp::Batch changed = batch;
-      changed.memory = std::make_shared<std::string>(std::move(joined));
-      changed.encoded = *changed.memory;
-      return pass(changed);
+      const ReplacedBatch replaced(batch, std::move(joined));
+      return pass(EditedBatch(replaced.batch(), options().clock));
     }
     EditedBatch edited(batch, options().clock);
     TRY(run_statements(parts, edited, tally));

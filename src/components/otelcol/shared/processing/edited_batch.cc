@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/memory/memory_ceiling.h"
+#include "components/otelcol/shared/batches/replaced_batch.h"
 #include "components/otelcol/shared/processing/data_error.h"
 #include "components/otelcol/shared/processing/offer.h"
 
@@ -13,7 +14,24 @@ namespace {
 // Larger batches are rare, and their memory is worth more than the time.
 constexpr size_t reused_batch_bytes_max = 1 << 20;
 
+// A processor may work on a copy of the batch that only has another delivery.
+otlp::Batch* spare_with_bytes_of(const otlp::Batch& batch) {
+  otlp::Batch* const spare = Offer::terms().spare;
+  return spare != nullptr && spare->encoded.data() == batch.encoded.data() ? spare : nullptr;
+}
+
 }  // namespace
+
+void prefer_halves(otlp::RequestBudget& budget) {
+  if (Offer::terms().may_be_halved) budget.add_written(otlp::RequestBudget::memory_base() / 2);
+}
+
+void free_if_spare(const otlp::Batch& batch) {
+  otlp::Batch* const spare = spare_with_bytes_of(batch);
+  if (spare == nullptr || spare->encoded.size() <= reused_batch_bytes_max) return;
+  spare->encoded = {};
+  std::string().swap(*spare->memory);
+}
 
 std::vector<std::unique_ptr<EditedBatch::Room>>& EditedBatch::idle_rooms() {
   thread_local std::vector<std::unique_ptr<Room>> rooms;
@@ -84,8 +102,11 @@ Result<> EditedBatch::walk(ottl::Level level, const ottl::Telemetry::Visit& visi
   // Decoded items are several times as large as encoded ones, and what a statement replaces stays
   // in the scratch memory, so it may take more than the result.
   constexpr size_t growth_max = 4 * otlp::RequestBudget::growth_max;
+  const size_t base = otlp::RequestBudget::memory_base();
+  // A rewrite has no other effects, so it costs little to give it up early and work on halves.
+  const bool prefers_halves = progress != nullptr && Offer::terms().may_be_halved;
   const size_t scratch_max =
-      2 * otlp::RequestBudget::memory_base() + growth_max * batch_.encoded.size();
+      (prefers_halves ? base / 2 : 2 * base) + growth_max * batch_.encoded.size();
   // Scratch memory that an earlier batch has left was taken already.
   const size_t scratch_before = scratch().bytes();
   const size_t bytes_without_turn = Offer::bytes_without_turn();
@@ -114,7 +135,8 @@ Result<> EditedBatch::walk(ottl::Level level, const ottl::Telemetry::Visit& visi
 
 // The next components work while this object lives, so a row of them would add up their memory.
 void EditedBatch::free_if_large() {
-  if (batch_.encoded.size() <= reused_batch_bytes_max) return;
+  const bool has_grown = changed_ && changed_->size() > 2 * reused_batch_bytes_max;
+  if (batch_.encoded.size() <= reused_batch_bytes_max && !has_grown) return;
   room_ = std::make_unique<Room>();
   telemetry_ = {batch_.signal, {}, scratch()};
   rewritten_.reset();
@@ -130,6 +152,7 @@ Result<otlp::Batch> EditedBatch::result() && {
   std::string& encoded = *changed_;
   encoded.clear();
   encoded.reserve(batch_.encoded.size() + batch_.encoded.size() / 8);
+  prefer_halves(budget_);
   encode_in_turn(telemetry_, encoded, budget_.bytes_left());
   budget_.add_written(encoded.size());
   TRY(budget_.check());
@@ -143,16 +166,8 @@ Result<otlp::Batch> EditedBatch::result() && {
 
 Result<size_t> EditedBatch::pass_to(const Next& next) && {
   TRY(otlp::Batch made, std::move(*this).result());
-  otlp::Batch* const spare = Offer::terms().spare == &batch_ ? Offer::terms().spare : nullptr;
-  if (!changed_) {
-    TRY(next(batch_, spare));
-    return made.items;
-  }
-  if (spare != nullptr && spare->encoded.size() > reused_batch_bytes_max) {
-    spare->encoded = {};
-    std::string().swap(*spare->memory);
-  }
-  TRY(next(made, &made));
+  if (changed_) free_if_spare(batch_);
+  TRY(changed_ ? next(made, &made) : next(batch_, spare_with_bytes_of(batch_)));
   return made.items;
 }
 
