@@ -94,20 +94,45 @@ std::string behind_links(const std::string& path) {
 }
 
 // Returns null if the generation can't be kept. Its files are then read as usual.
-std::shared_ptr<const FileSnapshot::Generation> FileSnapshot::generation_of(
-    const std::string& mount) const {
-  const MutexLock lock(mutex_);
-  const auto [entry, is_new] = generations_.try_emplace(mount);
-  for (int attempt = 0; is_new && attempt < generation_attempts_max; ++attempt) {
+std::shared_ptr<const FileSnapshot::Generation> FileSnapshot::read_present(
+    const std::string& mount) {
+  for (int attempt = 0; attempt < generation_attempts_max; ++attempt) {
     const fs::path name = present_generation(mount);
     auto files = name.empty() ? std::nullopt : read_generation(mount / name);
     if (!files) break;
     // A generation is whole for as long as the link leads to it.
-    if (present_generation(mount) != name) continue;
-    entry->second = std::make_shared<const Generation>(name, *std::move(files));
-    break;
+    if (present_generation(mount) == name)
+      return std::make_shared<const Generation>(name, *std::move(files));
   }
+  return nullptr;
+}
+
+std::shared_ptr<const FileSnapshot::Generation> FileSnapshot::generation_of(
+    const std::string& mount) const {
+  const MutexLock lock(mutex_);
+  const auto [entry, is_new] = generations_.try_emplace(mount);
+  if (is_new) entry->second = read_present(mount);
   return entry->second;
+}
+
+void FileSnapshot::catch_up(const std::string& config_path) const {
+  const auto config = place_in_mount(config_path);
+  const auto config_in = [&](const Generation& generation) {
+    Files files = generation.files;
+    std::erase_if(files, [&](const auto& file) {
+      const fs::path name(file.first);
+      return name != config->inside &&
+             (name.parent_path() != config->inside || name.extension() != ".alloy");
+    });
+    return files;
+  };
+  const MutexLock lock(mutex_);
+  for (auto& [mount, kept] : generations_) {
+    if (kept == nullptr || kept->name == present_generation(mount)) continue;
+    const auto next = read_present(mount);
+    if (next && (!config || config->mount != mount || config_in(*kept) == config_in(*next)))
+      kept = next;
+  }
 }
 
 void FileSnapshot::include(const std::string& path) const {

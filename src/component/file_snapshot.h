@@ -30,9 +30,12 @@ class FileSnapshot {
   std::optional<Files> replaced_files(const std::string& path) const;
   // Must be called before a path is read in another way than by read().
   void include(const std::string& path) const;
+  // Moves on to the present generations, except for one in which the configuration has changed.
+  void catch_up(const std::string& config_path) const;
 
  private:
   struct Generation;
+  static std::shared_ptr<const Generation> read_present(const std::string& mount);
   std::shared_ptr<const Generation> generation_of(const std::string& mount) const;
 
   mutable Mutex mutex_;

@@ -51,6 +51,23 @@ TEST_CASE("a snapshot shows the generation of a mount that it has met first") {
   CHECK(FileSnapshot().read(mount.folder / "token") == "1");
 }
 
+TEST_CASE("a snapshot catches up with all swaps but one that changes the configuration") {
+  for (const std::string path : {"main.alloy", ""}) {
+    TestMount config;
+    TestMount secret;
+    const FileSnapshot files;
+    const auto swap_to = [&](const std::string& text, const std::string& account) {
+      config.publish({{"main.alloy", text}, {"url", account}});
+      secret.publish({{"token", account}});
+      files.catch_up(config.folder / path);
+      return *files.read(config.folder / "url") + *files.read(secret.folder / "token");
+    };
+    CHECK(swap_to("first", "0") == "00");
+    CHECK(swap_to("first", "1") == "11");
+    CHECK(swap_to("second", "2") == "12");
+  }
+}
+
 TEST_CASE("a file belongs to a mount if any link on its way leads there") {
   TestMount mount;
   const TestMount plain;

@@ -64,8 +64,17 @@ Task<Result<ConfigSource>> PendingChanges::read_config(std::string path) {
 
 Task<TextOffers> PendingChanges::for_load(std::shared_ptr<Module> root, StopToken stop) {
   auto readers = readers_in_mounts(nodes_of(root), [](const std::string&) { return true; });
-  return settled_offers_of(std::move(root), environment_.files.get(), std::move(readers),
-                           std::move(stop));
+  return settle(std::move(root), std::move(readers), std::move(stop));
+}
+
+Task<TextOffers> PendingChanges::settle(std::shared_ptr<Module> root, std::set<std::string> readers,
+                                        StopToken stop) {
+  const FileSnapshotPointer files = environment_.files.get();
+  const auto catch_up = [this, files] {
+    return run_blocking(environment_.options.executor.blocking(),
+                        [this, files] { files->catch_up(config_path_); });
+  };
+  return settled_offers_of(std::move(root), files, catch_up, std::move(readers), std::move(stop));
 }
 
 std::set<std::string> PendingChanges::mounts_with_blocks(const RunningNodes& all) const {
@@ -98,7 +107,7 @@ Task<TextChange> PendingChanges::take(std::shared_ptr<Module> root, StopToken st
   const RunningNodes all = nodes_of(root);
   const std::set<std::string> mounts = mounts_with_blocks(all);
   auto readers = readers_in_mounts(all, [&](const auto& mount) { return mounts.contains(mount); });
-  TextChange change{co_await settled_offers_of(root, files, std::move(readers), stop)};
+  TextChange change{co_await settle(root, std::move(readers), stop)};
   if (stop.stop_requested()) co_return change;
   std::map<std::string, std::string> mount_by_import;
   for (const auto& [id, running] : all) {
@@ -116,6 +125,9 @@ Task<TextChange> PendingChanges::take(std::shared_ptr<Module> root, StopToken st
     for (const auto& [id, own] : mount_by_import)
       if (own == *mount) waiting.insert(id);
     if (!waiting.empty() && !co_await awaits_reload()) waiting.clear();
+    // A new reader in any module would get the generation that the other texts are waiting for.
+    if (!waiting.empty())
+      for (const std::string& id : mount_by_import | std::views::keys) waiting.insert(id);
   }
   // While an evaluation in order waited for its module, no other could begin there.
   const OrderedTexts ordered = find_ordered_texts(root, change);

@@ -34,6 +34,8 @@ class PendingChanges {
 
  private:
   std::set<std::string> mounts_with_blocks(const RunningNodes& all) const;
+  Task<TextOffers> settle(std::shared_ptr<Module> root, std::set<std::string> readers,
+                          StopToken stop);
   Task<bool> awaits_reload();
   bool may_wait(std::optional<SteadyTime>& since, Duration limit) const;
 

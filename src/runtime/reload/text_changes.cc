@@ -117,9 +117,10 @@ void group_into_changes(TextOffers& offers, const RunningNodes& all) {
 }
 
 // If no reader finds anything new, all files have had these contents at the same time. Files in
-// mounts are read from one snapshot, so they stop changing however often their links are swapped.
+// mounts are read from one snapshot in each round, so they agree however often links are swapped.
 Task<TextOffers> settled_offers_of(std::shared_ptr<Module> root, FileSnapshotPointer files,
-                                   std::set<std::string> readers, StopToken stop) {
+                                   std::function<Task<>()> catch_up, std::set<std::string> readers,
+                                   StopToken stop) {
   TextOffers offers = text_offers_of(root);
   std::set<std::shared_ptr<ComponentNode>> asked;
   for (int round = 0; round < settle_rounds_limit; ++round) {
@@ -128,6 +129,8 @@ Task<TextOffers> settled_offers_of(std::shared_ptr<Module> root, FileSnapshotPoi
     std::set<std::string> companions = with_companions(new_ids_in(offers), all);
     if (companions.empty() && (readers.empty() || round > 0)) break;
     if (!companions.empty() && co_await sleep_for(offers_settle_time, stop) == Wake::stopped) break;
+    // A companion may lie in another mount, which has been swapped during the pause.
+    if (round > 0) co_await catch_up();
     readers.merge(companions);
     const auto all_have_read = std::make_shared<Event>();
     std::shared_ptr<const void> hold(all_have_read.get(),

@@ -20,9 +20,10 @@ inline constexpr Duration offers_settle_time = std::chrono::milliseconds(100);
 void group_into_changes(TextOffers& offers, const RunningNodes& all);
 
 // Returns the open offers, once the `readers` and the companions of the new texts have been read
-// again and have stopped changing. Returns none after a stop.
+// again and have stopped changing. Returns none after a stop. `catch_up` renews the snapshot.
 Task<TextOffers> settled_offers_of(std::shared_ptr<Module> root, FileSnapshotPointer files,
-                                   std::set<std::string> readers, StopToken stop);
+                                   std::function<Task<>()> catch_up, std::set<std::string> readers,
+                                   StopToken stop);
 
 struct TextChange {
   TextOffers texts;
