@@ -5,22 +5,28 @@ from known_files_test import WithLogs
 from log_sink import LogSink
 from peers import Alloy, eventually
 
-SOURCE = """
-local.file_match "{name}" {{
-  path_targets = [{{__path__ = "{pattern}", __path_exclude__ = "{excluded}"}}]
-  sync_period  = "100ms"
-}}
-loki.source.file "{name}" {{
-  targets    = local.file_match.{name}.targets
-  forward_to = [loki.write.{tenant}.receiver]
-}}
-loki.write "{tenant}" {{
-  endpoint {{
-    url        = "{url}"
-    batch_wait = "20ms"
-  }}
-}}
+# The neighbour's components come first, so that they can claim a log before its owner does.
+SOURCES = """
+loki.source.file "a_NAME" {
+  targets    = %s
+  forward_to = [loki.write.neighbour.receiver]
+}
+loki.source.file "b_NAME" {
+  targets    = %s
+  forward_to = [loki.write.owner.receiver]
+}
 """
+MATCH = 'local.file_match "%s_NAME" {\npath_targets = [{__path__ = "LOGS/%s", __path_exclude__ = "%s"}]\nsync_period = "100ms"\n}\n'
+RULE = ('discovery.relabel "%s_NAME" {\ntargets = local.file_match.all_NAME.targets\n'
+        'rule {\nsource_labels = ["__path__"]\nregex = ".*-5433.log"\naction = "%s"\n}\n}\n')
+WRITER = 'loki.write "%s" {\nendpoint {\nurl = "%s"\nbatch_wait = "20ms"\n}\n}\n'
+
+TWO_PATTERNS = (SOURCES % ("local.file_match.a_NAME.targets", "local.file_match.b_NAME.targets") +
+                MATCH % ("a", "db-[0-9]*.log", "") + MATCH % ("b", "*.log", "LOGS/db-[0-9]*.log"))
+THE_REST = MATCH % ("all", "*.log", "") + RULE % ("b", "drop")
+FIXED = SOURCES % ('[{__path__ = "LOGS/db-5433.log"}]', "discovery.relabel.b_NAME.output") + THE_REST
+DIVIDED = SOURCES % ("discovery.relabel.a_NAME.output", "discovery.relabel.b_NAME.output") + THE_REST + RULE % ("a", "keep")
+ROTATION = "for name in db.log db-?.log; do mv $name $name.1; done"
 
 
 class NeighbourTenants(WithLogs):
@@ -29,32 +35,34 @@ class NeighbourTenants(WithLogs):
         self.restart_renamed("true")
 
     def test_a_log_that_is_rotated_away_during_the_stop(self):
-        self.restart_renamed("for name in db*[a-z].log db.log; do mv $name $name.1; done")
+        self.restart_renamed(ROTATION)
 
-    def restart_renamed(self, rotation):
+    def test_a_fixed_path_that_the_pattern_of_another_source_finds_too(self):
+        self.restart_renamed(ROTATION, FIXED)
+
+    def test_rules_that_divide_the_files_of_one_pattern(self):
+        self.restart_renamed(ROTATION, DIVIDED)
+
+    def restart_renamed(self, rotation, sources=TWO_PATTERNS):
         neighbour = self.enter(LogSink())
-        names = ("db.log", "db-a.log", "db-b.log", "db-c.log")
 
-        def config(suffix):
-            # The neighbour's components come first, so that they can claim a log before its owner does.
-            return (SOURCE.format(name="a" + suffix, tenant="neighbour", url=neighbour.url, excluded="",
-                                  pattern=self.logs / "db-[0-9]*.log") +
-                    SOURCE.format(name="b" + suffix, tenant="owner", url=self.sink.url, pattern=self.logs / "*.log",
-                                  excluded=self.logs / "db-[0-9]*.log"))
+        def config(name):
+            return (sources.replace("NAME", name).replace("LOGS", str(self.logs)) +
+                    WRITER % ("neighbour", neighbour.url) + WRITER % ("owner", self.sink.url))
 
         def write_all(text):
-            for name in *names, "other.log":
+            for name in "db.log", "db-a.log", "db-b.log", "db-c.log":
                 self.write(name)
             self.shell(f"echo {text} >> db-5433.log")
 
         write_all("one")
-        with Alloy(self.folder, config("")) as self.alloy:
+        with Alloy(self.folder, config("first")) as self.alloy:
             self.check()
             eventually(lambda: neighbour.lines, what="the neighbour's line")
             self.stop()
             write_all("two")
             self.shell(rotation)
-            self.alloy.config_path.write_text(config("_renamed"))
+            self.alloy.config_path.write_text(config("renamed"))
             self.alloy.start()
             eventually(lambda: neighbour.lines["two"], what="the neighbour's line")
             write_all("three")

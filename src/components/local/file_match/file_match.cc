@@ -118,6 +118,8 @@ Task<> FileMatch::run(StopToken stop) {
       for (const auto& [pattern, error] : found.errors)
         logger().error("error getting paths", {{"path", pattern}, {"err", error}});
     health_.report(std::move(found.unreadable));
+    if (auto* table = options().services.find<file_tail::FileTable>())
+      table->note_export(former, *announced_);
     set_exports({.targets = former});
     exported_patterns_ = announced_;
     searched_->notify();

@@ -18,9 +18,9 @@ constexpr std::string_view filename_label = "filename";
 // Tells whether the search may have missed this file by running between a rotation and its
 // creation.
 bool is_missed_by(const FileSearch& search, const PositionKey& key, const FileInfo& file,
-                  const Feeders& feeders) {
+                  std::span<const TargetList> searches) {
   if (file_time_now() - std::min(file.born_ns, file.modified_ns) > 5 * second_ns) return false;
-  return search.find_pattern(key, feeders.possible) && !search.has_lost_pattern_for(key);
+  return search.find_pattern(key, searches) && !search.has_lost_pattern_for(key);
 }
 
 }  // namespace
@@ -101,7 +101,7 @@ bool TailedTargets::reconcile(const FileSearch& search) {
   const HangingMounts hanging = mounts_.look();
   if (previous_ == nullptr && options_.quiet != nullptr)
     options_.quiet->import(options_.data_folder);
-  feeders_ = search.find_feeders(options_.table, *options_.marks);
+  if (options_.table != nullptr) searches_ = options_.table->patterns();
   std::optional<Labels> found = find_wanted(search, hanging);
   const bool is_first = previous_ == nullptr;
   const bool is_same_search = std::exchange(previous_, &search) == &search;
@@ -205,7 +205,7 @@ const std::shared_ptr<const TailSettings>& TailedTargets::settings_of(
 
 // A target whose compression changes has to begin again.
 void TailedTargets::retire_others(const Labels& wanted, const HangingMounts& hanging) {
-  // A feeder's patterns may be those of another source, which has taken a file with its tenant.
+  // The table's patterns may be those of another source, which has taken a file with its tenant.
   const bool may_miss = previous_->searches_itself() || !options_.route.awaits_targets();
   const MutexLock lock(mutex_);
   // A reload may bring back a target that is ending, or remove the pattern of a deleted file.
@@ -230,7 +230,7 @@ void TailedTargets::retire_others(const Labels& wanted, const HangingMounts& han
     const auto there = inspect(path);
     if (there && !is_wanted &&
         (ending_pods_.contains(entry->first) ||
-         (may_miss && is_missed_by(*previous_, entry->first, *there, feeders_)))) {
+         (may_miss && is_missed_by(*previous_, entry->first, *there, searches_)))) {
       is_complete_ = false;
       ++entry;
       continue;
@@ -299,7 +299,7 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_vanished(
         continue;
       // If the file exists and wasn't just missed, it is no target any more or has other labels.
       if (const auto there = inspect(path);
-          there && !is_missed_by(*previous_, key, *there, feeders_))
+          there && !is_missed_by(*previous_, key, *there, searches_))
         continue;
       vanished.push_back(std::make_shared<Tail>(
           environment_, key, series_of(key, wanted.at(rotated)), settings_of(key.path)));
@@ -338,7 +338,7 @@ void TailedTargets::begin_rotated_away(std::span<const PositionKey> keys,
     if (hanging.concern(key.path) || find_target(key) || inspect(key.path)) continue;
     const std::vector<ReadMark> marks = options_.marks->find(key);
     if (!marks.empty() && marks.back().handed_on_ns() != 0) continue;
-    const auto pattern = search.find_pattern(key, feeders_.possible);
+    const auto pattern = search.find_pattern(key, searches_);
     const bool is_gone = !pattern || count_rotated(directories_, key.path) == 0;
     int64_t lost = 0;
     for (const ReadMark mark : marks) lost += options_.marks->undelivered_bytes(mark);

@@ -27,17 +27,6 @@ LabelSet public_labels(const Target& target);
 // Tells whether the target's pattern names the path, and doesn't exclude it.
 bool has_pattern_for(const Target& target, const std::string& path);
 
-// Holds the patterns of each local.file_match that a component's targets may come from. Nothing
-// links the two, and equal labels are common among tenants, so the files that they find decide.
-struct Feeders {
-  // These find no file that only other components read, or they also find a target. That is enough
-  // to go on with the component's own logs.
-  std::vector<TargetList> possible;
-  // These find a target, and no file that only other components read. A log of another component
-  // is only taken over for them.
-  std::vector<TargetList> certain;
-};
-
 // The files to read, and how to find them.
 struct FileSearch {
   TargetList targets;         // Each target names a file in the label __path__.
@@ -50,21 +39,23 @@ struct FileSearch {
   // All local.file_match had these patterns when the targets came, and may have others by now.
   std::vector<TargetList> found_by = {};
   std::vector<TargetList> found_by_before = {};  // The same for the targets before these.
+  // The targets are known to come from these patterns. Only for them may the component take over a
+  // log that is no target, since that would send it to this component's tenant.
+  std::vector<TargetList> feeders = {};
 
   bool searches_itself() const { return has_patterns || would_find; }
   // Tells whether a target names the path.
   bool asks_for(const std::string& path) const;
   // Tells whether the component's own search or one of `patterns` would find a missing file.
   bool may_find(const std::string& path, const TargetList& patterns) const;
-  Feeders find_feeders(const FileTable* table, const ReadMarks& own) const;
   // Tells whether a pattern that found the file before these targets is gone or has been changed.
   bool has_lost_pattern_for(const PositionKey& key) const;
   std::multimap<std::string, Glob> exclusions_by_labels() const;
-  // Returns the pattern that would find a missing file, here or in one of the feeders.
+  // Returns the pattern that would find a missing file, here or in one of the searches.
   std::optional<Target> find_pattern(const PositionKey& key,
-                                     std::span<const TargetList> feeders) const;
-  // Returns the own patterns, or those of the feeders whose labels a target has.
-  std::vector<Target> serving_patterns(std::span<const TargetList> feeders) const;
+                                     std::span<const TargetList> searches) const;
+  // Returns the own patterns, or those of the searches whose labels a target has.
+  std::vector<Target> serving_patterns(std::span<const TargetList> searches) const;
   // Returns the keys under which those would read a former target's log, or only its former key.
   std::vector<PositionKey> keys_under(
       std::span<const Target> patterns, const PositionKey& former,
@@ -107,8 +98,7 @@ class TailedTargets {
 
   // Enters the wanted paths into the program's table. A component calls it in update(), so that
   // the others know of them before any file is read.
-  void announce(const FileSearch& search);
-  void announce(std::function<bool(const std::string& path)> asks_for, TargetList given = {});
+  void announce(std::function<bool(const std::string& path)> asks_for);
   // Starts, keeps and ends targets to match the search. It blocks, and must not run concurrently.
   // Returns false if it should be called again soon, because a target waits for its predecessor or
   // its mount. Patterns skip hanging mounts until a later search.
@@ -208,7 +198,9 @@ class TailedTargets {
   const TailEnvironment environment_;
   // The search of the current or last reconcile(). After that call, it may only be compared.
   const FileSearch* previous_ = nullptr;
-  Feeders feeders_;            // Only reconcile() uses them.
+  // Only reconcile() uses the patterns of every local.file_match. They may be another source's, so
+  // they only count for logs that this component has read.
+  std::vector<TargetList> searches_;
   bool is_complete_ = true;    // The result of reconcile().
   bool awaits_mount_ = false;  // Some targets are on a mount that doesn't answer.
   // Only reconcile() uses these invalid patterns, to log each once.

@@ -42,7 +42,7 @@ void TailedTargets::relabel_missing(const Labels& wanted) {
   if (search.has_patterns) {
     patterns.assign(search.targets.begin(), search.targets.end());
   } else if (!new_labels.empty()) {
-    for (const TargetList& list : feeders_.possible)
+    for (const TargetList& list : searches_)
       for (const Target& each : list)
         if (new_labels.contains(public_labels(each).describe())) patterns.push_back(each);
   }
@@ -52,7 +52,7 @@ void TailedTargets::relabel_missing(const Labels& wanted) {
              !find_target({key.path, public_labels(each).describe()});
     };
     const auto pattern = std::ranges::find_if(patterns, finds_it);
-    if (pattern != patterns.end() && !search.find_pattern(key, feeders_.possible))
+    if (pattern != patterns.end() && !search.find_pattern(key, searches_))
       move_reader(key, public_labels(*pattern));
   }
 }
@@ -64,8 +64,7 @@ void TailedTargets::note_unmatched(std::span<const PositionKey> former,
     if (hanging.concern(key.path) || inspect(key.path)) continue;
     const std::vector<ReadMark> marks = options_.marks->find(key);
     if (!marks.empty() && marks.back().handed_on_ns() == 0 &&
-        !previous_->find_pattern(key, feeders_.possible) &&
-        count_rotated(directories_, key.path) > 0)
+        !previous_->find_pattern(key, searches_) && count_rotated(directories_, key.path) > 0)
       unmatched_.push_back(key);
   }
   if (unmatched_.empty()) return;
@@ -78,7 +77,7 @@ void TailedTargets::relabel_unmatched(std::vector<PositionKey>& inherited) {
   std::set<PositionKey> keys(inherited.begin(), inherited.end());
   for (const PositionKey& former : unmatched_) keys.erase(former);
   if (!awaits_targets()) {
-    const std::vector<Target> patterns = previous_->serving_patterns(feeders_.possible);
+    const std::vector<Target> patterns = previous_->serving_patterns(searches_);
     const auto were_there = [&](const std::string& text) { return former_labels_.contains(text); };
     for (const PositionKey& former : std::exchange(unmatched_, {})) {
       const std::vector<PositionKey> next = previous_->keys_under(patterns, former, were_there);

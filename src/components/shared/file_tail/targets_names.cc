@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "base/contains.h"
 #include "components/shared/cursors/position_labels.h"
 #include "components/shared/file_tail/targets.h"
 #include "signals/long_targets.h"
@@ -24,12 +23,6 @@ std::string_view fixed_start(std::string_view pattern) {
 }
 
 using Paths = std::set<std::string, std::less<>>;
-
-Paths paths_of(const TargetList& targets) {
-  Paths paths;
-  for (const Target& target : targets) paths.emplace(target.get(path_label));
-  return paths;
-}
 
 bool finds_any(const TargetList& patterns, const Paths& paths) {
   return std::ranges::any_of(patterns, [&](const Target& pattern) {
@@ -96,33 +89,13 @@ std::vector<PositionKey> FileSearch::keys_under(
   return keys;
 }
 
-Feeders FileSearch::find_feeders(const FileTable* table, const ReadMarks& own) const {
-  if (searches_itself() || table == nullptr) return {};
-  const Paths paths = paths_of(targets);
-  Paths foreign;
-  for (const TargetList& given : table->given_to_others(own)) foreign.merge(paths_of(given));
-  for (const std::string& path : paths) foreign.erase(path);
-  Feeders feeders;
-  for (const TargetList& patterns : table->patterns()) {
-    const bool finds_own = finds_any(patterns, paths);
-    const bool finds_foreign = finds_any(patterns, foreign);
-    if (finds_own || !finds_foreign) feeders.possible.push_back(patterns);
-    if (finds_own && !finds_foreign) feeders.certain.push_back(patterns);
-  }
-  for (const TargetList& patterns : found_by) {
-    if (finds_any(patterns, paths) && !contains(feeders.certain, patterns) &&
-        !finds_any(patterns, foreign))
-      feeders.certain.push_back(patterns);
-  }
-  return feeders;
-}
-
-std::vector<Target> FileSearch::serving_patterns(std::span<const TargetList> feeders) const {
+std::vector<Target> FileSearch::serving_patterns(std::span<const TargetList> searches) const {
   if (has_patterns) return {targets.begin(), targets.end()};
+  if (would_find) return {};
   std::set<std::string> labels;
   for (const Target& target : targets) labels.insert(public_labels(target).describe());
   std::vector<Target> patterns;
-  for (const TargetList& list : feeders)
+  for (const TargetList& list : searches)
     for (const Target& each : list)
       if (labels.contains(public_labels(each).describe())) patterns.push_back(each);
   return patterns;
@@ -168,9 +141,9 @@ bool FileSearch::has_lost_pattern_for(const PositionKey& key) const {
 }
 
 std::optional<Target> FileSearch::find_pattern(const PositionKey& key,
-                                               std::span<const TargetList> feeders) const {
+                                               std::span<const TargetList> searches) const {
   if (would_find) return would_find(key.path) ? std::optional(Target()) : std::nullopt;
-  return find_in(has_patterns ? std::span(&targets, 1) : feeders, key);
+  return find_in(has_patterns ? std::span(&targets, 1) : searches, key);
 }
 
 // Returns the wanted targets, or nothing if they can't be determined at the moment.
@@ -228,11 +201,12 @@ std::optional<TailedTargets::Labels> TailedTargets::find_wanted(const FileSearch
 // changed on the way, so these are only good for counting.
 TargetList TailedTargets::patterns_of(const FileSearch& search) const {
   if (search.has_patterns) return search.targets;
-  if (feeders_.possible.empty()) return {};
-  Paths paths = paths_of(search.targets);
+  if (search.would_find || searches_.empty()) return {};
+  Paths paths;
+  for (const Target& target : search.targets) paths.emplace(target.get(path_label));
   for (const auto& [key, position] : options_.positions->all()) paths.insert(key.path);
   std::vector<Target> patterns;
-  for (const TargetList& list : feeders_.possible)
+  for (const TargetList& list : searches_)
     if (finds_any(list, paths)) patterns.insert(patterns.end(), list.begin(), list.end());
   return TargetList(std::move(patterns));
 }
@@ -372,7 +346,7 @@ bool TailedTargets::leave_out_second_names(Labels& wanted, const HangingMounts& 
     const PositionKey behind{rank == Rank::link ? behind_link(key.path) : "", key.labels};
     const bool may_be_missed = !file || file_time_now() - file->born_ns < 5 * second_ns;
     if (wanted.contains(behind) ||
-        (may_be_missed && rank == Rank::link && previous_->find_pattern(behind, feeders_.possible)))
+        (may_be_missed && rank == Rank::link && previous_->find_pattern(behind, searches_)))
       first = &behind.path;
     if (first == nullptr || first == &key.path) continue;
     second_names_.insert(key);

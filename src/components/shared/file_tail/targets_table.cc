@@ -41,13 +41,7 @@ bool is_of_running_container(const std::string& path) {
 
 TailedTargets::~TailedTargets() { leave_table(); }
 
-void TailedTargets::announce(const FileSearch& search) {
-  announce([search](const std::string& path) { return search.asks_for(path); },
-           search.has_patterns ? TargetList() : search.targets);
-}
-
-void TailedTargets::announce(std::function<bool(const std::string& path)> asks_for,
-                             TargetList given) {
+void TailedTargets::announce(std::function<bool(const std::string& path)> asks_for) {
   if (options_.table == nullptr) return;
   const auto reads = [this](const std::string& path) {
     const auto has_path = [&](const auto& tails) {
@@ -86,8 +80,7 @@ void TailedTargets::announce(std::function<bool(const std::string& path)> asks_f
                                       .paths = paths,
                                       .gives_up = gives_up,
                                       .begun_ns = begun_ns_,
-                                      .announced_ns = announced_ns,
-                                      .given = std::move(given)});
+                                      .announced_ns = announced_ns});
   lock.lock();
   section_ = std::move(section);
 }
@@ -257,9 +250,9 @@ outgoing::ReaderRoute::Cause TailedTargets::cause_of_removal(const std::string& 
              : may_be_unwanted;
 }
 
-// A search misses a file during its rotation. The feeders may include those of other sources.
+// A search misses a file during its rotation. The table also has the patterns of other sources.
 bool TailedTargets::is_removed(const PositionKey& key) const {
-  return !previous_->find_pattern(key, feeders_.possible) ||
+  return !previous_->find_pattern(key, searches_) ||
          (!previous_->searches_itself() && inspect(key.path));
 }
 
@@ -366,7 +359,7 @@ std::set<PositionKey> TailedTargets::find_left(const FileTable::Section& section
     left_ = options_.table->find_left(section, hanging);
   }
   if (left_.empty()) return {};
-  const std::vector<Target> patterns = previous_->serving_patterns(feeders_.certain);
+  const std::vector<Target> patterns = previous_->serving_patterns(previous_->feeders);
   const auto were_there = std::bind_front(&FileTable::have_left_labels, options_.table);
   std::set<PositionKey> found;
   std::erase_if(left_, [&](const PositionKey& former) {
@@ -411,7 +404,7 @@ std::vector<PositionKey> TailedTargets::take_over_marks(Labels& wanted,
     if (wanted.contains(log)) continue;
     // begin_vanished() would otherwise go on from marks that have been handed on since.
     const bool has_vanished = !options_.marks->find(log).empty() && !inspect(log.path);
-    if (has_vanished || previous_->find_pattern(log, feeders_.certain)) claim(log);
+    if (has_vanished || previous_->find_pattern(log, previous_->feeders)) claim(log);
   }
   const std::set<PositionKey> left = find_left(*section, hanging);
   std::set<PositionKey> unclaimed = left;
@@ -421,7 +414,7 @@ std::vector<PositionKey> TailedTargets::take_over_marks(Labels& wanted,
   if (claims.empty()) return {};
   FileTable::Heir heir{*section, directories_, {}, [this](const PositionKey& key) {
                          return previous_->asks_for(key.path) ||
-                                previous_->find_pattern(key, feeders_.possible);
+                                previous_->find_pattern(key, searches_);
                        }};
   for (const auto& [key, labels] : wanted) heir.wanted.insert(heir.wanted.end(), key.path);
   for (const FileTable::Claim& each : claims) heir.wanted.insert(each.key.path);

@@ -60,7 +60,7 @@ class Source {
   void ask_for(const std::string& pattern, std::string_view job = "j") {
     const std::vector<Label> labels = {{"__path__", pattern}, {"job", job}};
     search_ = {.targets = TargetList({LabelSet::from_sorted(labels)}), .has_patterns = true};
-    targets.announce(search_);
+    targets.announce([search = search_](const std::string& path) { return search.asks_for(path); });
     targets.reconcile(search_);
   }
   // Names a single file, as local.file_match does.
@@ -68,8 +68,8 @@ class Source {
     const std::vector<Label> labels = {{"__path__", path}, {"job", "j"}};
     search_ = {.targets = TargetList({LabelSet::from_sorted(labels)})};
     const std::vector<Label> former = {{"__path__", pattern}, {"job", "j"}};
-    if (!pattern.empty()) search_.found_by = {TargetList({LabelSet::from_sorted(former)})};
-    targets.announce(search_);
+    if (!pattern.empty()) search_.feeders = {TargetList({LabelSet::from_sorted(former)})};
+    targets.announce([search = search_](const std::string& each) { return search.asks_for(each); });
     targets.reconcile(search_);
   }
   // Searches and lets time pass until the condition holds.

@@ -85,13 +85,15 @@ class SourceFile final : public AwaitingComponentWith<Arguments> {
 
 Task<Result<>> SourceFile::update(Arguments arguments) {
   auto search = arguments.search();
-  if (const auto* table = options().services.find<file_tail::FileTable>())
+  if (const auto* table = options().services.find<file_tail::FileTable>()) {
     search.found_by = table->patterns();
+    search.feeders = table->feeders_of(search.targets);
+  }
   if (given_ != nullptr) search.found_by_before = given_->search.found_by;
   if (targets_ == nullptr) CO_TRY(co_await start(arguments.legacy_positions_file));
   if (given_ == nullptr) report_healthy("");
   route_.set_receivers(arguments.forward_to, &pending_);
-  targets_->announce(search);
+  targets_->announce([search](const std::string& path) { return search.asks_for(path); });
   given_ = std::make_shared<const Given>(std::move(arguments), std::move(search));
   report_health();
   pause_.request_stop();

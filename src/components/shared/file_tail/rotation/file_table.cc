@@ -1,6 +1,7 @@
 #include "components/shared/file_tail/rotation/file_table.h"
 
 #include <algorithm>
+#include <unordered_set>
 
 #include "components/shared/file_tail/rotation/archives.h"
 
@@ -68,11 +69,29 @@ std::vector<TargetList> FileTable::patterns() const {
   return alive;
 }
 
-std::vector<TargetList> FileTable::given_to_others(const ReadMarks& own) const {
-  std::vector<TargetList> given;
-  for (const auto& section : sections())
-    if (section->marks.get() != &own) given.push_back(section->given);
-  return given;
+void FileTable::note_export(const TargetList& found, TargetList patterns) {
+  const MutexLock lock(mutex_);
+  std::erase_if(exports_, [](const Export& each) { return each.found.expired(); });
+  exports_.push_back({found.pointer(), std::move(patterns)});
+}
+
+std::vector<TargetList> FileTable::feeders_of(const TargetList& targets) const {
+  // The copies of a target share its text, so the address of the path shows where it was found.
+  const auto origin_of = [](const Target& target) { return target.get("__path__").data(); };
+  std::unordered_set<const char*> origins;
+  for (const Target& target : targets) origins.insert(origin_of(target));
+  const auto is_target = [&](const Target& each) { return origins.contains(origin_of(each)); };
+  std::vector<TargetList> feeders;
+  const MutexLock lock(mutex_);
+  for (const Export& each : exports_) {
+    const TargetsPointer found = each.found.lock();
+    if (found == nullptr) continue;
+    // Another list of the same size has passed rules, which may give the next file to others.
+    const bool is_part = found->size() > 0 && found->size() < targets.size() &&
+                         std::ranges::all_of(found->targets(), is_target);
+    if (found == targets.pointer() || is_part) feeders.push_back(each.patterns);
+  }
+  return feeders;
 }
 
 bool FileTable::is_awaited(const std::string& path) const {

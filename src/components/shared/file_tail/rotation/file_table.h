@@ -50,7 +50,6 @@ class FileTable {
     std::function<bool(const std::string& path)> gives_up = {};
     int64_t begun_ns = 0;      // The time when the component was created.
     int64_t announced_ns = 0;  // The time when the component got its current targets.
-    TargetList given = {};     // These targets name files, and may come from a local.file_match.
   };
   // The section stays in the table as long as the result lives.
   [[nodiscard]] std::shared_ptr<const Section> add(Section section);
@@ -92,8 +91,11 @@ class FileTable {
   // name files that exist.
   [[nodiscard]] std::shared_ptr<const TargetList> add_patterns(TargetList patterns);
   std::vector<TargetList> patterns() const;
-  // Returns the given targets of all components but the one with these marks.
-  std::vector<TargetList> given_to_others(const ReadMarks& own) const;
+  // Notes which patterns an export of a local.file_match comes from, for as long as that lives.
+  void note_export(const TargetList& found, TargetList patterns);
+  // Returns the patterns of the exports that have become these targets unchanged, alone or joined
+  // to others. Equal paths and labels aren't enough: tenants share them, and rules divide files.
+  std::vector<TargetList> feeders_of(const TargetList& targets) const;
   QuietFiles& quiet_files() { return quiet_files_; }
 
   // Describes the log of the target that calls is_of_other_log().
@@ -151,6 +153,11 @@ class FileTable {
   std::map<std::string, std::weak_ptr<ReadMarks>> ending_ GUARDED_BY(mutex_);  // By their folders.
   std::vector<std::weak_ptr<const Section>> sections_ GUARDED_BY(mutex_);
   std::vector<std::weak_ptr<const TargetList>> patterns_ GUARDED_BY(mutex_);
+  struct Export {
+    std::weak_ptr<const Targets> found;
+    TargetList patterns;
+  };
+  std::vector<Export> exports_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::file_tail
