@@ -43,6 +43,22 @@ class NeighbourTenants(WithLogs):
     def test_rules_that_divide_the_files_of_one_pattern(self):
         self.restart_renamed(ROTATION, DIVIDED)
 
+    def test_a_rule_that_changes_while_the_log_has_no_file(self):
+        neighbour = self.enter(LogSink())
+        config = (DIVIDED.replace("NAME", "same").replace("LOGS", str(self.logs)) +
+                  WRITER % ("neighbour", neighbour.url) + WRITER % ("owner", self.sink.url))
+        self.shell("echo one > db-5433.log")
+        with Alloy(self.folder, config) as self.alloy:
+            eventually(lambda: neighbour.lines, what="the neighbour's line")
+            self.shell("mv db-5433.log db-5433.log.1")
+            self.write("first.log")
+            self.check()
+            self.assertEqual(self.alloy.reload(config.replace(".*-5433.log", "none"))[0], 200)
+            self.write("db-5433.log")
+            eventually(lambda: self.sink.lines.total() + neighbour.lines.total() > 2, what="the line")
+            self.stop()
+        self.assertEqual(neighbour.lines, {"one": 1})
+
     def restart_renamed(self, rotation, sources=TWO_PATTERNS):
         neighbour = self.enter(LogSink())
 

@@ -230,12 +230,13 @@ TEST_CASE("a target whose file has vanished goes on for a while, and with what c
     run.clock.advance(60s);
     CHECK(run.read() == "one two three ");
   }
-  SUBCASE("and when it has begun the new file meanwhile") {
+  SUBCASE("and with a new file, once a search has found that") {
     folder.let_time_pass();
     folder.write("two\n");
     run.clock.advance(2s);
-    CHECK(run.read() == "one two ");
+    CHECK(run.read() == "one ");
     CHECK(run.tail->revive());
+    CHECK(run.read() == "one two ");
   }
   SUBCASE("but not with the file that it had read") {
     std::filesystem::rename(folder.log + ".1", folder.log);

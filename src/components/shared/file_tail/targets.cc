@@ -17,10 +17,9 @@ constexpr std::string_view filename_label = "filename";
 
 // Tells whether the search may have missed this file by running between a rotation and its
 // creation.
-bool is_missed_by(const FileSearch& search, const PositionKey& key, const FileInfo& file,
-                  std::span<const TargetList> searches) {
+bool is_missed_by(const FileSearch& search, const PositionKey& key, const FileInfo& file) {
   if (file_time_now() - std::min(file.born_ns, file.modified_ns) > 5 * second_ns) return false;
-  return search.find_pattern(key, searches) && !search.has_lost_pattern_for(key);
+  return search.find_pattern(key, search.feeders) && !search.has_lost_pattern_for(key);
 }
 
 }  // namespace
@@ -205,7 +204,7 @@ const std::shared_ptr<const TailSettings>& TailedTargets::settings_of(
 
 // A target whose compression changes has to begin again.
 void TailedTargets::retire_others(const Labels& wanted, const HangingMounts& hanging) {
-  // The table's patterns may be those of another source, which has taken a file with its tenant.
+  // During a load, a file may have gone to another source together with its tenant.
   const bool may_miss = previous_->searches_itself() || !options_.route.awaits_targets();
   const MutexLock lock(mutex_);
   // A reload may bring back a target that is ending, or remove the pattern of a deleted file.
@@ -230,7 +229,7 @@ void TailedTargets::retire_others(const Labels& wanted, const HangingMounts& han
     const auto there = inspect(path);
     if (there && !is_wanted &&
         (ending_pods_.contains(entry->first) ||
-         (may_miss && is_missed_by(*previous_, entry->first, *there, searches_)))) {
+         (may_miss && is_missed_by(*previous_, entry->first, *there)))) {
       is_complete_ = false;
       ++entry;
       continue;
@@ -298,8 +297,7 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_vanished(
           options_.marks->find(key).empty())
         continue;
       // If the file exists and wasn't just missed, it is no target any more or has other labels.
-      if (const auto there = inspect(path);
-          there && !is_missed_by(*previous_, key, *there, searches_))
+      if (const auto there = inspect(path); there && !is_missed_by(*previous_, key, *there))
         continue;
       vanished.push_back(std::make_shared<Tail>(
           environment_, key, series_of(key, wanted.at(rotated)), settings_of(key.path)));

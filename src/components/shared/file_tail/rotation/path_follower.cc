@@ -6,6 +6,7 @@
 
 #include "components/shared/file_tail/descriptor_limits.h"
 #include "components/shared/file_tail/rotation/archives.h"
+#include "components/shared/file_tail/rotation/file_table.h"
 #include "components/shared/file_tail/rotation/inherited_position.h"
 #include "components/shared/file_tail/rotation/rotation_evidence.h"
 #include "components/shared/file_tail/start_position.h"
@@ -93,6 +94,13 @@ void PathFollower::follow_path() {
   }
   // The log may have been rotated just before its target was removed.
   if (turn_.state.is_retired() && turn_.state.size_at_retirement(info->inode) < 0) return;
+  // Only a search can tell whether the path is still a target. Rules may have changed meanwhile.
+  if (turn_.state.is_lingering()) {
+    const FileTable* table = turn_.environment.table;
+    if (table != nullptr && table->is_awaited(turn_.key.path)) turn_.state.retire();
+    is_waiting_ = true;
+    return;
+  }
   auto found = open_at_path();
   if (!found) return;
   // A target that has files checks this before its search, and a removed one would end unread.
@@ -449,26 +457,6 @@ void PathFollower::go_on_in_successor(FoundFile found) {
   was_missing_ = false;
   const int64_t born = found.info.born_ns;
   files_.add(std::move(found), position, born, content);
-}
-
-void PathFollower::move_to_copy(LogFile& file, FoundFile copy) {
-  const FileInfo info = copy.info;
-  files_.continue_in(file, std::move(copy));
-  files_.set_inode(file, info);
-}
-
-// The copy of a deleted file may come a while after the file that replaces it.
-void PathFollower::find_continuations() {
-  std::vector<LogFile*> deleted;
-  for (size_t i = 0; i + 1 < files_.size(); ++i)
-    if (files_[i].is_let_go() && files_[i].links() == 0) deleted.push_back(&files_[i]);
-  if (deleted.empty()) return;
-  const auto changed = folder_.changed_ns();
-  if (!changed || std::exchange(folder_changed_ns_, *changed) == *changed) return;
-  for (LogFile* file : deleted) {
-    auto copy = find_continuation(files_.history(), file->known(), files_.last().inode(), folder_);
-    if (copy) move_to_copy(*file, *std::move(copy));
-  }
 }
 
 // Advances the mark's seen time while the last file is intact and under the path. Any file created

@@ -1,4 +1,4 @@
-// This part of PathFollower keeps track of the copies of a log that is rotated by truncation.
+// This part of PathFollower keeps track of the copies of a log that is truncated or deleted.
 #include <algorithm>
 
 #include "components/shared/file_tail/rotation/path_follower.h"
@@ -33,6 +33,26 @@ void PathFollower::add_unseen() {
   // The first read would end these searches.
   files_.last().revoke_check();
   files_.last().doubt();
+}
+
+void PathFollower::move_to_copy(LogFile& file, FoundFile copy) {
+  const FileInfo info = copy.info;
+  files_.continue_in(file, std::move(copy));
+  files_.set_inode(file, info);
+}
+
+// The copy of a deleted file may come a while after the file that replaces it.
+void PathFollower::find_continuations() {
+  std::vector<LogFile*> deleted;
+  for (size_t i = 0; i + 1 < files_.size(); ++i)
+    if (files_[i].is_let_go() && files_[i].links() == 0) deleted.push_back(&files_[i]);
+  if (deleted.empty()) return;
+  const auto changed = folder_.changed_ns();
+  if (!changed || std::exchange(folder_changed_ns_, *changed) == *changed) return;
+  for (LogFile* file : deleted) {
+    auto copy = find_continuation(files_.history(), file->known(), files_.last().inode(), folder_);
+    if (copy) move_to_copy(*file, *std::move(copy));
+  }
 }
 
 // Data without a copy is lost, but there may be copies of later data.
