@@ -31,6 +31,16 @@ bool has_no_blocks(const syntax::SourcePointer& source) {
   });
 }
 
+// A text that is cut between two blocks is still valid. Other guards are within the components
+// that they guard, or are referred to, so only the server's can get lost that way.
+bool configures_server(const syntax::SourcePointer& source) {
+  const auto file = syntax::parse_file(source);
+  return file && std::ranges::any_of((*file)->body(), [](const syntax::Statement* statement) {
+           const auto* block = syntax::as<syntax::BlockStatement>(*statement);
+           return block != nullptr && block->name == "http" && !block->body.empty();
+         });
+}
+
 }  // namespace
 
 Task<ConfigWatcher::Contents> ConfigWatcher::read() const {
@@ -39,10 +49,12 @@ Task<ConfigWatcher::Contents> ConfigWatcher::read() const {
     if (!source) return Contents{.hash = source.error().message()};
     Contents contents{.hash = source->sha256()};
     for (const syntax::SourcePointer& file : source->files) {
-      if (has_no_blocks(file)) contents.files_without_blocks.push_back(file->name);
+      (has_no_blocks(file) ? contents.files_without_blocks : contents.files_with_blocks)
+          .push_back(file->name);
       contents.has_writer |= runtime::is_open_for_writing(file);
+      contents.configures_server |= configures_server(file);
     }
-    contents.is_empty = contents.files_without_blocks.size() == source->files.size();
+    contents.is_empty = contents.files_with_blocks.empty();
     if (!options_.lock_file.empty()) contents.hash += read_file(options_.lock_file).value_or("");
     return contents;
   });
@@ -71,7 +83,7 @@ Task<> ConfigWatcher::run(StopToken stop) {
     }
     if (co_await options_.clock.sleep(content_rest_time, stop) != Wake::elapsed) break;
     Contents again = co_await read();
-    if (again == found && again.has_writer) again = co_await wait_for_writer(found, stop);
+    if (again == found && may_be_unfinished(found)) again = co_await wait_for_writer(found, stop);
     if (again != found) {
       changed->notify();
       continue;
@@ -84,9 +96,24 @@ Task<> ConfigWatcher::run(StopToken stop) {
   if (lock_file) co_await lock_file->end();
 }
 
+// Nothing shows a writer that belongs to another user, or that closes the file between two blocks.
+bool ConfigWatcher::may_be_unfinished(const Contents& contents) const {
+  if (contents.has_writer) {
+    options_.logger.info("the changed configuration is still open for writing");
+    return true;
+  }
+  const auto had_server = [&](const syntax::SourcePointer& file) {
+    return contains(contents.files_with_blocks, file->name) && configures_server(file);
+  };
+  if (contents.configures_server || std::ranges::none_of(options_.files_in_force(), had_server))
+    return false;
+  options_.logger.warn(
+      "the block http is gone, so the change waits a minute unless it is requested");
+  return true;
+}
+
 // Returns the contents when they have changed or the file is closed, or else after a while.
 Task<ConfigWatcher::Contents> ConfigWatcher::wait_for_writer(Contents written, StopToken stop) {
-  options_.logger.info("the changed configuration is still open for writing");
   for (Duration waited{}; waited < writer_wait_max; waited += content_rest_time) {
     if (co_await options_.clock.sleep(content_rest_time, stop) != Wake::elapsed)
       co_return Contents();

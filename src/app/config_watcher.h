@@ -42,13 +42,16 @@ class ConfigWatcher {
   struct Contents {
     std::string hash;  // Of the texts, or of the error that prevents reading them.
     std::vector<std::string> files_without_blocks = {};
+    std::vector<std::string> files_with_blocks = {};
     bool is_empty = false;
+    bool configures_server = false;
     bool has_writer = false;
 
     bool operator==(const Contents&) const = default;
   };
 
   Task<Contents> read() const;
+  bool may_be_unfinished(const Contents& contents) const;
   Task<Contents> wait_for_writer(Contents written, StopToken stop);
   bool is_retry_due();
   void request_reload(const Contents& contents, std::string_view why);

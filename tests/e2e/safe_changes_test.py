@@ -3,6 +3,7 @@ import concurrent.futures
 import contextlib
 import json
 import os
+import re
 import socket
 import subprocess
 import threading
@@ -340,6 +341,17 @@ class Watch(Story):
         self.assertEqual(self.alloy.stop(), 0)
         self.alloy.start()
         eventually(lambda: "any guard that it had is gone" in self.alloy.log(), what="the warning at a start")
+
+    def test_a_file_that_is_written_in_two_steps_keeps_its_guard(self):
+        guard = 'http {\n auth {\n basic {\n username = "me"\n password = "pw"\n }\n filter {\n paths = ["/metrics"]\n }\n }\n}\n'
+        self.alloy = self.enter(Alloy(self.folder, note("first") + guard, args=["--config.watch"]))
+        self.alloy.config_path.write_text(note("second"))
+        eventually(lambda: re.search("the block http is gone|config reloaded", self.alloy.log()), what="the watch")
+        self.assertEqual(http(self.alloy.url("/metrics"))[0], 401)
+        with open(self.alloy.config_path, "a") as file:
+            file.write(guard)
+        self.shows("second")
+        self.assertNotIn("has been removed", self.alloy.log())
 
     def test_it_notices_that_an_emptied_file_is_deleted(self):
         self.alloy = Alloy(self.folder, "", args=["--config.watch"])
