@@ -134,6 +134,13 @@ class OrdinarySizes(Story):
             self.assertIn(b"32 MiB", answer.read())
         self.check_peak()
 
+    def test_a_check_pays_once_for_a_pattern_that_many_blocks_have(self):
+        self.start("")
+        text = "".join(f'loki.process "p{i}" {{\nforward_to = []\nstage.regex {{ expression = `^(?P<u>[\\p{{L}}\\p{{N}}_]{{1,64}})` }}\n}}\n'
+                       for i in range(40))
+        with urllib.request.urlopen(self.alloy.url("/api/v1/configuration/check"), text.encode(), 100) as answer:
+            self.assertNotIn(b'"error"', answer.read())
+
     def push_records(self, count, name, arguments, made):
         """The records have twelve attributes, of which the first has a hundred values."""
         port = free_port()

@@ -341,6 +341,7 @@ Diagnostics validate(const ConfigSource& source, const ValidateOptions& options,
   budget.allow_for_input(source.size());
   const ThreadBudget charged(&budget);
   const HiddenMachine machine(options.hides_machine);
+  const KeptPatterns patterns;  // Blocks are checked one by one, and may all have the same ones.
   const auto files = parse(source, options, budget);
   if (!files) return files.error();
   Diagnostics found = Validator(options, budget).run(*files);
@@ -355,7 +356,6 @@ Diagnostics validate(const ConfigSource& source, const ValidateOptions& options,
 Diagnostics validate(const ConfigSource& source, const ValidateOptions& options) {
   EvaluationBudget budget(
       {.steps = 10 * EvaluationLimits().steps, .bytes = 2 * EvaluationLimits().bytes});
-  const KeptPatterns patterns;  // Blocks are checked one by one, and may all have the same ones.
   return validate(source, options, budget);
 }
 

@@ -93,7 +93,12 @@ std::shared_ptr<const re2::RE2> KeptPatterns::find(const Key& key) {
 }
 
 void KeptPatterns::keep(Key key, std::shared_ptr<const re2::RE2> pattern, uint64_t bytes) {
-  if (current_ == nullptr || current_->bytes_ + bytes > kept_pattern_bytes_max) return;
+  const EvaluationBudget* const budget = ThreadBudget::current();
+  if (current_ == nullptr || budget == nullptr) return;
+  // The budget forgets a block's bytes after it, but these stay.
+  if (current_->bytes_ + bytes >
+      std::min<uint64_t>(kept_pattern_bytes_max, budget->bytes_left() / 2))
+    return;
   current_->bytes_ += bytes;
   current_->patterns_.emplace(std::move(key), std::move(pattern));
 }
