@@ -18,8 +18,10 @@ struct Signs {
   std::string_view slash = "/";
   std::string_view question_mark = "?";
   std::string_view after_scheme = "://";
+  std::string_view equals = "=";
+  std::string_view ampersand = "&";
 };
-constexpr Signs escaped_signs = {"%3A", "%40", "%2F", "%3F", "%3A%2F%2F"};
+constexpr Signs escaped_signs = {"%3A", "%40", "%2F", "%3F", "%3A%2F%2F", "%3D", "%26"};
 
 void append_authority(std::string& out, std::string_view authority, const Signs& signs = {}) {
   const size_t separator = authority.rfind(signs.at);
@@ -34,6 +36,22 @@ void append_authority(std::string& out, std::string_view authority, const Signs&
   out.append(authority.substr(0, begin)).append(hidden_part).append(authority.substr(separator));
 }
 
+// Appends what follows the host of a URL within a parameter.
+void append_inner_path(std::string& out, std::string_view rest, const Signs& signs) {
+  for (std::string_view sign = signs.question_mark; rest.contains(sign); sign = signs.ampersand) {
+    const size_t begin = rest.find(sign) + sign.size();
+    out += rest.substr(0, begin);
+    rest.remove_prefix(begin);
+    const std::string_view parameter = rest.substr(0, rest.find(signs.ampersand));
+    const size_t equals = parameter.find(signs.equals);
+    if (equals == std::string_view::npos || !names_credentials(parameter.substr(0, equals)))
+      continue;
+    out.append(parameter.substr(0, equals + signs.equals.size())).append(hidden_part);
+    rest.remove_prefix(parameter.size());
+  }
+  out += rest;
+}
+
 // A value may be a URL itself, such as the target of a probe.
 void append_parameter(std::string& out, std::string_view parameter) {
   const Signs signs = parameter.contains(Signs().after_scheme) ? Signs() : escaped_signs;
@@ -44,7 +62,7 @@ void append_parameter(std::string& out, std::string_view parameter) {
                                parameter.find(signs.question_mark, begin)});
   out += parameter.substr(0, begin);
   append_authority(out, parameter.substr(begin, end - begin), signs);
-  out += parameter.substr(end);
+  append_inner_path(out, parameter.substr(end), signs);
 }
 
 // Removes the query from the front of `rest`. In JSON, "&" may be written as an escape.

@@ -37,6 +37,10 @@ TEST_CASE("keys in the query of a URL are hidden") {
         "http://h/probe?target=http://a:xxxxx@c/");
   CHECK(hide_url_credentials("http://h/probe?target=http%3A%2F%2Fa%3Ab%40c%2Fd%40e") ==
         "http://h/probe?target=http%3A%2F%2Fa%3Axxxxx%40c%2Fd%40e");
+  CHECK(hide_url_credentials("http://h/?target=http%3A%2F%2Fc%3Fa%3D1%26key%3Dk%26b%3D2&c=3") ==
+        "http://h/?target=http%3A%2F%2Fc%3Fa%3D1%26key%3Dxxxxx%26b%3D2&c=3");
+  CHECK(hide_url_credentials("http://h/?target=http://c/p?token=t") ==
+        "http://h/?target=http://c/p?token=xxxxx");
   CHECK(hide_url_secrets("http://u:***@h/p?k=v&empty=&flag x=1") ==
         "http://u:***@h/p?k=xxxxx&empty=&flag x=1");
 }
