@@ -138,9 +138,11 @@ Value Targets::at(size_t index) const { return to_value(targets_[index]); }
 
 ArrayPointer Targets::concatenate(std::span<const ArrayPointer> parts) const {
   std::vector<Target> all;
+  Origins origins;
   for (const ArrayPointer& part : parts) {
     if (const auto* targets = dynamic_cast<const Targets*>(part.get())) {
       all.insert(all.end(), targets->targets_.begin(), targets->targets_.end());
+      origins.insert(origins.end(), targets->origins_.begin(), targets->origins_.end());
       continue;
     }
     // A list that is written out, say: joined as targets only if everything in it is one.
@@ -148,7 +150,7 @@ ArrayPointer Targets::concatenate(std::span<const ArrayPointer> parts) const {
     if (!converted) return nullptr;
     all.insert(all.end(), (*converted)->targets_.begin(), (*converted)->targets_.end());
   }
-  return std::make_shared<const Targets>(std::move(all));
+  return std::make_shared<const Targets>(std::move(all), std::move(origins));
 }
 
 std::optional<bool> Targets::equals(const Array& other) const {

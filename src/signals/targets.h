@@ -24,9 +24,15 @@ using Target = LabelSet;
 // An immutable list of targets and, at the same time, an array of the configuration language.
 class Targets final : public Array {
  public:
-  explicit Targets(std::vector<Target> targets) : targets_(std::move(targets)) {}
+  using Origins = std::vector<std::shared_ptr<const Targets>>;
+
+  explicit Targets(std::vector<Target> targets, Origins origins = {})
+      : targets_(std::move(targets)), origins_(std::move(origins)) {}
 
   const std::vector<Target>& targets() const { return targets_; }
+  // Returns the patterns whose matches are here in full. Joining lists keeps them. A list that is
+  // made in any other way has none, since its maker may leave out the next match.
+  const Origins& origins() const { return origins_; }
 
   size_t size() const override { return targets_.size(); }
   Value at(size_t index) const override;
@@ -35,6 +41,7 @@ class Targets final : public Array {
 
  private:
   std::vector<Target> targets_;
+  Origins origins_;
 };
 
 using TargetsPointer = std::shared_ptr<const Targets>;

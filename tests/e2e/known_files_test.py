@@ -565,5 +565,41 @@ class KnownFiles(WithLogs):
         self.stop()
 
 
+class OldTimes(WithLogs):
+
+    def test_tail_from_end_skips_an_old_log_that_is_restored(self):
+        self.start(self.source("f", "*.log", "tail_from_end = true"))
+        self.check_after_search_of_logs("first")
+        self.shell("echo old > draft; touch -d '30 days ago' draft; mv draft old.log")
+        self.check_after_search_of_logs("second")
+        self.stop()
+
+    def test_the_rotated_file_is_read_while_its_empty_successor_is_left_out_for_its_age(self):
+        with open(self.logs / "app.log", "a", buffering=1) as writer:
+            self.start(f"""local.file_match "m" {{
+                path_targets      = [{{__path__ = "{self.logs}/*.log"}}]
+                sync_period       = "100ms"
+                ignore_older_than = "1h"
+            }}
+            loki.source.file "f" {{
+                targets    = local.file_match.m.targets
+                forward_to = [loki.write.sink.receiver]
+            }}""")
+            self.write()
+            self.check()
+            self.shell("mv app.log app.log.1; touch app.log")
+            self.check_after_search_of_logs("first")
+            self.shell("touch -d '2 hours ago' app.log")
+            self.check_after_search_of_logs("second")
+            writer.write("late\n")
+            self.expected["late"] += 1
+            self.check()
+
+    def check_after_search_of_logs(self, name):
+        for suffix in "ab":
+            self.write(f"{name}-{suffix}.log")
+            self.check()
+
+
 if __name__ == "__main__":
     unittest.main()

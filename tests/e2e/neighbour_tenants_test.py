@@ -26,6 +26,10 @@ TWO_PATTERNS = (SOURCES % ("local.file_match.a_NAME.targets", "local.file_match.
 THE_REST = MATCH % ("all", "*.log", "") + RULE % ("b", "drop")
 FIXED = SOURCES % ('[{__path__ = "LOGS/db-5433.log"}]', "discovery.relabel.b_NAME.output") + THE_REST
 DIVIDED = SOURCES % ("discovery.relabel.a_NAME.output", "discovery.relabel.b_NAME.output") + THE_REST + RULE % ("a", "keep")
+# While db.log has no file, the neighbour gets all that the first of two joined patterns finds.
+JOINED = (SOURCES % ("discovery.relabel.a_NAME.output", "discovery.relabel.b_NAME.output") + RULE % ("a", "keep") + RULE % ("b", "drop")).replace(
+    "local.file_match.all_NAME.targets", "array.concat(local.file_match.db_NAME.targets, local.file_match.web_NAME.targets)").replace(
+    ".*-5433.log", ".*(-5433|web).log") + MATCH % ("db", "db*.log", "") + MATCH % ("web", "web.log", "")
 ROTATION = "for name in db.log db-?.log; do mv $name $name.1; done"
 
 
@@ -43,6 +47,10 @@ class NeighbourTenants(WithLogs):
     def test_rules_that_divide_the_files_of_one_pattern(self):
         self.restart_renamed(ROTATION, DIVIDED)
 
+    def test_rules_that_leave_one_of_two_joined_patterns_whole(self):
+        self.shell("touch web.log")
+        self.restart_renamed(ROTATION, JOINED)
+
     def test_a_rule_that_changes_while_the_log_has_no_file(self):
         neighbour = self.enter(LogSink())
         config = (DIVIDED.replace("NAME", "same").replace("LOGS", str(self.logs)) +
@@ -58,6 +66,21 @@ class NeighbourTenants(WithLogs):
             eventually(lambda: self.sink.lines.total() + neighbour.lines.total() > 2, what="the line")
             self.stop()
         self.assertEqual(neighbour.lines, {"one": 1})
+
+    def test_logs_of_one_name_that_are_rotated_into_one_linked_folder(self):
+        neighbour = self.enter(LogSink())
+        config = (SOURCES % ('[{__path__ = "LOGS/a/db.log"}]', '[{__path__ = "LOGS/b/db.log"}]')).replace("LOGS", str(self.logs))
+        self.shell("mkdir a b old; for x in a b; do ln -s ../old $x/old; echo $x first > $x/db.log; done")
+        with Alloy(self.folder, config + WRITER % ("neighbour", neighbour.url) + WRITER % ("owner", self.sink.url)) as self.alloy:
+            eventually(lambda: neighbour.lines and self.sink.lines, what="the first lines")
+            self.assertEqual(self.alloy.stop(), 0)
+            for day in 1, 2, 3:
+                for hour, x in enumerate("ab"):
+                    self.shell(f"mv {x}/db.log old/db.log-2024010{day}0{hour}; echo {x} {day} > {x}/db.log")
+            self.alloy.start()
+            eventually(lambda: neighbour.lines["a 3"] and self.sink.lines["b 3"], what="the last lines")
+            self.assertGreater(self.alloy.metric_sum("loki_source_file_lost_bytes_total"), 0)
+        self.assertEqual([{line[0] for line in sink.lines} for sink in (neighbour, self.sink)], [{"a"}, {"b"}])
 
     def restart_renamed(self, rotation, sources=TWO_PATTERNS):
         neighbour = self.enter(LogSink())

@@ -112,14 +112,13 @@ Task<> FileMatch::run(StopToken stop) {
       co_await pause({}, shortage_pause, stop);
       continue;
     }
-    former = TargetList(std::move(found.targets));
+    former = TargetList(std::make_shared<const Targets>(
+        std::move(found.targets), Targets::Origins{patterns_with_age(*arguments).pointer()}));
     // Once for each set of arguments: it would be the same each time.
     if (arguments != std::exchange(seen, arguments))
       for (const auto& [pattern, error] : found.errors)
         logger().error("error getting paths", {{"path", pattern}, {"err", error}});
     health_.report(std::move(found.unreadable));
-    if (auto* table = options().services.find<file_tail::FileTable>())
-      table->note_export(former, *announced_);
     set_exports({.targets = former});
     exported_patterns_ = announced_;
     searched_->notify();

@@ -158,7 +158,9 @@ std::optional<StartPosition> find_start_position(Turn& turn, const FoundFile& fo
   const TailSettings& settings = *turn.settings;
   const PositionsFile& positions = turn.environment.positions;
   int64_t offset = stored_position(turn);
-  const bool is_young = file.is_birth_known && file.born_ns > turn.marks().new_since_ns();
+  // An old log that is restored is a new file, but keeps the time of its text.
+  const bool is_young =
+      file.is_birth_known && std::min(file.born_ns, file.modified_ns) > turn.marks().new_since_ns();
   const bool is_new =
       (is_young || !settings.tail_from_end) && positions.all_of(turn.key.path).empty();
   bool is_from_end = settings.tail_from_end && !is_new;

@@ -1,6 +1,7 @@
 #include "components/shared/file_tail/tail.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include <fmt/format.h>
@@ -127,6 +128,9 @@ bool Tail::awaits_held_lines() {
 }
 
 void Tail::begin_turn() {
+  // A log that was rotated without a successor has only lost its name, and is still wanted.
+  if (is_lingering() && !route().last_owner() && files_.is_written() && !has_lost_link())
+    linger_on();
   News news = take_news();
   turn_.is_hindered = turn_.has_lost_folder = false;
   turn_.settings = std::move(news.settings);
@@ -173,7 +177,13 @@ bool Tail::read_files(ReadBuffers& buffers) {
     if (joining == LogFile::Joining::awaits_end) return false;
     if (joining == LogFile::Joining::none) read_rest(file, successor, buffers);
     if (is_refused_) return false;
-    if (is_last_read && !is_interrupted(file)) file.end_here();
+    if (!is_last_read || is_interrupted(file)) continue;
+    if (!file.has_ended() && file.links() > 0 && !is_at_path(file.open_inode()) &&
+        has_writer(file.descriptor()) == true && !has_lost_link()) {
+      ++turn_.counters.vanished;
+      turn_.report_once("a rotated file may get more lines", "its target has ended");
+    }
+    file.end_here();
   }
   return false;
 }
@@ -207,6 +217,12 @@ void Tail::announce_end(SteadyTime looked_at) {
     if (is_all_read && !turn_.has_news && !last.awaits_check())
       files_[i].ledger()->set_caught_up(looked_at);
   }
+}
+
+// Removing a link is a way to end a target, and no rotation.
+bool Tail::has_lost_link() const {
+  std::error_code ignored;
+  return path_.is_link() && !std::filesystem::is_symlink(turn_.key.path, ignored);
 }
 
 bool Tail::is_deleted() const {
@@ -358,7 +374,10 @@ bool Tail::is_over(LogFile& file) const {
            (!file.awaits_text() || file.modified_ns() == modified_before);
   }
   if (files_.size() > rotated_many) return quiet >= rotated_timeout_short;
-  if (is_written == true) return false;
+  // A writer that hasn't used the next log yet may not know of the rotation at all.
+  const bool may_be_unaware =
+      !is_last && file.links() > 0 && file.size() > 0 && files_.last().size() == 0;
+  if (is_written == true || may_be_unaware) return false;
   return quiet >= (file.links() == 0 ? deleted_timeout : rotated_timeout);
 }
 

@@ -47,6 +47,7 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
  private:
   void begin_turn();
   bool awaits_held_lines();
+  bool has_lost_link() const;
   bool is_deleted() const;
   void await_descriptor();
   enum class Opening : unsigned char { waits, was_tried };

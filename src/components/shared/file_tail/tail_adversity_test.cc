@@ -68,6 +68,47 @@ TEST_CASE("rotated files are found in an olddir that is a link") {
   CHECK(Run(folder).read() == "two 1 2 ");
 }
 
+TEST_CASE("a rotated file of another user is watched while the next log is empty") {
+  namespace fs = std::filesystem;
+  const TestFolder folder;
+  fs::permissions(folder.path, fs::perms::all);
+  folder.write("one\n");
+  Run run(folder);
+  CHECK(run.read() == "one ");
+  std::ofstream writer(folder.log, std::ios::app);
+  fs::rename(folder.log, folder.log + ".1");
+  folder.write("");
+  // Root can tell whether any file has a writer.
+  const uid_t user = ::geteuid();
+  std::ignore = ::seteuid(65534);
+  for (int minute = 0; minute < 4; ++minute) {
+    run.read();
+    run.clock.advance(1min);
+  }
+  REQUIRE(::seteuid(user) == 0);
+  writer << "two\n" << std::flush;
+  CHECK(run.read() == "one two ");
+}
+
+TEST_CASE("files that a link into another folder has passed unseen are counted") {
+  namespace fs = std::filesystem;
+  const TestFolder folder;
+  const TestFolder elsewhere;
+  const auto turn_to = [&](std::string_view number) {
+    folder.let_time_pass();
+    fs::remove(folder.log);
+    fs::create_symlink(fmt::format("{}/run-{}.log", elsewhere.path, number), folder.log);
+    folder.write(fmt::format("{}\n", number));
+  };
+  turn_to("101");
+  CHECK(Run(folder).read() == "101 ");
+  turn_to("102");
+  turn_to("103");
+  Run run(folder);
+  CHECK(run.read() == "103 ");
+  CHECK(run.tail->counters().lost_bytes == 4);
+}
+
 TEST_CASE("a rotated file that can't be opened is counted, and read once it can") {
   namespace fs = std::filesystem;
   const TestFolder folder;

@@ -1,5 +1,6 @@
 #include "components/shared/file_tail/target_state.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace alloy::file_tail {
@@ -84,6 +85,11 @@ void TargetState::linger() {
   vanished_ = has_vanished ? current_->inode() : Inode();
   vanished_begun_ns_ = current_ ? current_->begun_ns() : 0;
   lingers_until_ = environment_.read.clock.steady() + linger_time;
+}
+
+void TargetState::linger_on() {
+  const MutexLock lock(mutex_);
+  lingers_until_ = std::max(lingers_until(), environment_.read.clock.steady() + 5s);
 }
 
 bool TargetState::revive() {

@@ -33,6 +33,8 @@ class TargetState {
   int64_t size_at_retirement(Inode inode) const;
   // Retires the target after linger_time unless it is revived, since its missing file may return.
   void linger();
+  // Puts off the end of a lingering target that is about to be due.
+  void linger_on();
   // Returns whether the target continues as if it had never been removed; otherwise it is ending. A
   // target whose file disappeared and returned is a new target, which is read from the start.
   bool revive();
@@ -55,6 +57,8 @@ class TargetState {
   bool is_running() const { return is_running_; }
   // Tells whether the target waits for notifications about its open file, which is local then.
   bool is_notified() const { return is_notified_; }
+  // Tells whether files that have left the path are still read.
+  bool has_earlier_files() const { return has_earlier_files_; }
   // Tells whether there has been a file yet.
   bool has_begun() const { return has_begun_; }
   int64_t position() const { return position_; }
@@ -99,6 +103,7 @@ class TargetState {
   enum class Position : unsigned char { stays, goes };
   void forget(Position position);
   void set_notified(bool is_notified) { is_notified_ = is_notified; }
+  void set_has_earlier_files(bool has_them) { has_earlier_files_ = has_them; }
   void begin_look() { ++last_look_; }
   void complete_look() { last_complete_look_ = last_look(); }
 
@@ -111,6 +116,7 @@ class TargetState {
   std::atomic<SteadyTime> lingers_until_ = SteadyTime::max();
   std::atomic<bool> is_running_ = false;
   std::atomic<bool> is_notified_ = false;
+  std::atomic<bool> has_earlier_files_ = false;
   std::atomic<bool> has_begun_ = false;
   std::atomic<uint64_t> last_look_ = 0;
   std::atomic<uint64_t> last_complete_look_ = 0;

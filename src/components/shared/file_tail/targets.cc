@@ -19,7 +19,7 @@ constexpr std::string_view filename_label = "filename";
 // creation.
 bool is_missed_by(const FileSearch& search, const PositionKey& key, const FileInfo& file) {
   if (file_time_now() - std::min(file.born_ns, file.modified_ns) > 5 * second_ns) return false;
-  return search.find_pattern(key, search.feeders) && !search.has_lost_pattern_for(key);
+  return search.is_fed_with(key) && !search.has_lost_pattern_for(key);
 }
 
 }  // namespace
@@ -229,7 +229,8 @@ void TailedTargets::retire_others(const Labels& wanted, const HangingMounts& han
     const auto there = inspect(path);
     if (there && !is_wanted &&
         (ending_pods_.contains(entry->first) ||
-         (may_miss && is_missed_by(*previous_, entry->first, *there)))) {
+         (may_miss && (is_missed_by(*previous_, entry->first, *there) ||
+                       is_only_quiet(*entry->second, *there))))) {
       is_complete_ = false;
       ++entry;
       continue;

@@ -39,11 +39,13 @@ struct FileSearch {
   // All local.file_match had these patterns when the targets came, and may have others by now.
   std::vector<TargetList> found_by = {};
   std::vector<TargetList> found_by_before = {};  // The same for the targets before these.
-  // The targets are known to come from these patterns. Only for them may the component take over a
-  // log that is no target, since that would send it to this component's tenant.
-  std::vector<TargetList> feeders = {};
 
   bool searches_itself() const { return has_patterns || would_find; }
+  // Returns the patterns that the targets are known to come from. Only for them may the component
+  // take over a log that is no target, since that would send it to this component's tenant.
+  std::vector<TargetList> feeders() const;
+  // Tells whether the own search or a feeder would find the missing file.
+  bool is_fed_with(const PositionKey& key) const;
   // Tells whether a target names the path.
   bool asks_for(const std::string& path) const;
   // Tells whether the component's own search or one of `patterns` would find a missing file.
@@ -154,6 +156,7 @@ class TailedTargets {
   bool has_lost_rule() const;
   void leave_rest(Tail& tail);
   bool is_removed(const PositionKey& key) const;
+  bool is_only_quiet(const Tail& tail, const FileInfo& at_path) const;
   void finish_removed(const HangingMounts& hanging);
   void count_gone(std::vector<PositionKey> logs);
   void count_earlier_runs(const std::string& path);

@@ -101,6 +101,16 @@ std::vector<Target> FileSearch::serving_patterns(std::span<const TargetList> sea
   return patterns;
 }
 
+std::vector<TargetList> FileSearch::feeders() const {
+  std::vector<TargetList> patterns;
+  for (const TargetsPointer& origin : targets.pointer()->origins()) patterns.emplace_back(origin);
+  return patterns;
+}
+
+bool FileSearch::is_fed_with(const PositionKey& key) const {
+  return find_pattern(key, feeders()).has_value();
+}
+
 bool FileSearch::asks_for(const std::string& path) const {
   return std::ranges::any_of(targets, [&](const Target& target) {
     return has_patterns ? has_pattern_for(target, path) : target.get(path_label) == path;

@@ -256,6 +256,13 @@ bool TailedTargets::is_removed(const PositionKey& key) const {
          (!previous_->searches_itself() && inspect(key.path));
 }
 
+// A search leaves out an empty log for its age, while the writer goes on in the rotated file.
+bool TailedTargets::is_only_quiet(const Tail& tail, const FileInfo& at_path) const {
+  if (at_path.size > 0 || !tail.has_earlier_files()) return false;
+  const PositionKey key = tail.key();
+  return previous_->is_fed_with(key) && previous_->find_pattern(key, searches_);
+}
+
 // The positions stay, so a target that returns goes on where it was.
 void TailedTargets::leave_rest(Tail& tail) {
   MutexLock lock(mutex_);  // The target can't be revived meanwhile.
@@ -359,7 +366,7 @@ std::set<PositionKey> TailedTargets::find_left(const FileTable::Section& section
     left_ = options_.table->find_left(section, hanging);
   }
   if (left_.empty()) return {};
-  const std::vector<Target> patterns = previous_->serving_patterns(previous_->feeders);
+  const std::vector<Target> patterns = previous_->serving_patterns(previous_->feeders());
   const auto were_there = std::bind_front(&FileTable::have_left_labels, options_.table);
   std::set<PositionKey> found;
   std::erase_if(left_, [&](const PositionKey& former) {
@@ -404,7 +411,7 @@ std::vector<PositionKey> TailedTargets::take_over_marks(Labels& wanted,
     if (wanted.contains(log)) continue;
     // begin_vanished() would otherwise go on from marks that have been handed on since.
     const bool has_vanished = !options_.marks->find(log).empty() && !inspect(log.path);
-    if (has_vanished || previous_->find_pattern(log, previous_->feeders)) claim(log);
+    if (has_vanished || previous_->is_fed_with(log)) claim(log);
   }
   const std::set<PositionKey> left = find_left(*section, hanging);
   std::set<PositionKey> unclaimed = left;

@@ -40,6 +40,40 @@ TEST_CASE("a reader whose receivers stay full gives its file up to the next one"
   CHECK(former.read_until("other") == "one other ");
 }
 
+TEST_CASE("a rotated file is read while it is written, although no search finds its log") {
+  const TestFolder folder;
+  FileTable table(folder.path);
+  std::optional<Source> source(std::in_place, folder, table, "a");
+  std::ofstream writer(folder.log, std::ios::app);
+  writer << "one\n" << std::flush;
+  source->ask_for(folder.path + "/*.log");
+  CHECK(source->read_until("one") == "one ");
+  std::filesystem::rename(folder.log, folder.log + ".1");
+  const SteadyTime late = source->clock.steady() + 3 * TargetState::linger_time;
+  source->work_until([&] { return source->clock.steady() > late; });
+  writer << "two\n" << std::flush;
+  CHECK(source->read_until("two") == "one two ");
+  source.reset();
+  writer << "three\n" << std::flush;
+  source.emplace(folder, table, "a");
+  source->ask_for(folder.path + "/*.log");
+  CHECK(source->read_until("three") == "three ");
+  CHECK(source->targets.losses().vanished == 0);
+}
+
+TEST_CASE("a rotated file that is still written counts when its target is removed") {
+  const TestFolder folder;
+  FileTable table(folder.path);
+  Source source(folder, table, "a");
+  std::ofstream writer(folder.log, std::ios::app);
+  writer << "one\n" << std::flush;
+  source.ask_for(folder.log);
+  CHECK(source.read_until("one") == "one ");
+  std::filesystem::rename(folder.log, folder.log + ".1");
+  source.ask_for(folder.path + "/none");
+  CHECK(source.work_until([&] { return source.targets.losses().vanished == 1; }));
+}
+
 TEST_CASE("two components that get a file together both go on, also if one is updated meanwhile") {
   const TestFolder folder;
   folder.write("one\n");

@@ -66,9 +66,11 @@ class Source {
   // Names a single file, as local.file_match does.
   void ask_for_file(const std::string& path, const std::string& pattern = {}) {
     const std::vector<Label> labels = {{"__path__", path}, {"job", "j"}};
-    search_ = {.targets = TargetList({LabelSet::from_sorted(labels)})};
     const std::vector<Label> former = {{"__path__", pattern}, {"job", "j"}};
-    if (!pattern.empty()) search_.feeders = {TargetList({LabelSet::from_sorted(former)})};
+    Targets::Origins origins;
+    if (!pattern.empty()) origins = {TargetList({LabelSet::from_sorted(former)}).pointer()};
+    search_ = {.targets = TargetList(std::make_shared<const Targets>(
+                   std::vector{LabelSet::from_sorted(labels)}, std::move(origins)))};
     targets.announce([search = search_](const std::string& each) { return search.asks_for(each); });
     targets.reconcile(search_);
   }

@@ -85,10 +85,8 @@ class SourceFile final : public AwaitingComponentWith<Arguments> {
 
 Task<Result<>> SourceFile::update(Arguments arguments) {
   auto search = arguments.search();
-  if (const auto* table = options().services.find<file_tail::FileTable>()) {
+  if (const auto* table = options().services.find<file_tail::FileTable>())
     search.found_by = table->patterns();
-    search.feeders = table->feeders_of(search.targets);
-  }
   if (given_ != nullptr) search.found_by_before = given_->search.found_by;
   if (targets_ == nullptr) CO_TRY(co_await start(arguments.legacy_positions_file));
   if (given_ == nullptr) report_healthy("");

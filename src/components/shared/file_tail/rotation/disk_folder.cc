@@ -417,7 +417,8 @@ void DiskFolder::count_unattributed(const KnownFile& last, const Window& window,
   for (const std::string& path : paths_) {
     const std::string_view own = name_in(path);
     const auto is_hinted = [&](std::string_view name) {
-      return has_hint && name != own && !have_same_scheme(hint, own) &&
+      // Behind a link, the last file has kept its name, and the present one has a similar name.
+      return has_hint && name != own && (path != turn_.key.path || !have_same_scheme(hint, own)) &&
              (have_same_scheme(name, hint) || (name.starts_with(own) && hint.starts_with(own)));
     };
     const auto is_doubtful = [&](std::string_view other) {

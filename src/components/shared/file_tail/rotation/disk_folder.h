@@ -93,6 +93,7 @@ class DiskFolder final : public Folder {
   bool is_in_foreign_folder(const std::string& path) const;
   bool leaves_folder_open(const FoundFile& found) const;
   bool is_named_unlike_rotation(const FoundFile& found) const;
+  bool is_linked_by_namesake(const std::string& path) const;
   bool is_in_shared_folder(const std::string& path) const;
   std::vector<FoundFile> list_rotated() const;
   void note_unreadable(const Window& window);

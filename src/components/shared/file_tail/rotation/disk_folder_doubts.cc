@@ -2,9 +2,11 @@
 // which may belong to another log, parts of older archives, and files that can't be opened.
 #include <algorithm>
 #include <charconv>
+#include <filesystem>
 
 #include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/rotation/disk_folder.h"
+#include "components/shared/file_tail/rotation/file_table.h"
 #include "components/shared/file_tail/rotation/rotation_detector.h"
 #include "components/shared/file_tail/rotation/rotation_evidence.h"
 
@@ -214,10 +216,22 @@ bool DiskFolder::leaves_folder_open(const FoundFile& found) const {
          std::ranges::none_of(list_rotated(), is_beside);
 }
 
+// Tells whether the file's folder is a link, and another log of the same name has such a link too.
+bool DiskFolder::is_linked_by_namesake(const std::string& path) const {
+  const std::filesystem::path inner = std::filesystem::path(path).parent_path();
+  const FileTable* table = turn_.environment.table;
+  std::error_code ignored;
+  if (table == nullptr || !std::filesystem::is_symlink(inner, ignored)) return false;
+  return std::ranges::any_of(table->namesakes_of(turn_.key.path), [&](const std::string& other) {
+    return std::filesystem::equivalent(inner, folder_of(other) / inner.filename(), ignored);
+  });
+}
+
 // A log of the same name in another subfolder may rotate into this folder too, if it was recreated
 // recently and has no rotated files. Only the content then tells the two logs apart.
 bool DiskFolder::is_in_shared_folder(const std::string& path) const {
   if (!is_in_inner_folder(path, around())) return false;
+  if (is_linked_by_namesake(path)) return true;
   Directories& directories = turn_.environment.directories;
   const std::string log = behind_links(turn_.key.path);
   const auto listing = directories.list(folder_of(log));

@@ -26,6 +26,14 @@ bool FileChain::has(ReadMark mark) const {
   return std::ranges::any_of(files_, [&](const auto& file) { return file->mark() == mark; });
 }
 
+bool FileChain::is_written() const {
+  return std::ranges::any_of(files_, [](const auto& file) {
+    if (!file->is_open() || file->has_ended()) return false;
+    // If the system doesn't tell, the file stays open for as long as it grows.
+    return has_writer(file->descriptor()).value_or(file->links() > 0);
+  });
+}
+
 ReadHistory FileChain::history() const {
   ReadHistory history{.is_compressed = turn_.is_compressed()};
   for (const auto& file : files_) {
@@ -361,11 +369,15 @@ void FileChain::leave() {
 
 void FileChain::show() {
   // A missing log keeps its position until all is delivered, so that the next run knows about it.
-  const bool is_gone = turn_.is_missing && std::ranges::none_of(files_, [](const auto& file) {
-                         const bool is_read = !file->is_open() || file->has_ended() ||
-                                              file->position() >= file->text_size();
-                         return !is_read || !file->is_settled();
-                       });
+  const auto has_rest = [](const auto& file) {
+    const bool is_read =
+        !file->is_open() || file->has_ended() || file->position() >= file->text_size();
+    return !is_read || !file->is_settled();
+  };
+  const auto has_name = [](const auto& file) { return file->is_open() && file->links() > 0; };
+  const bool is_gone = turn_.is_missing && std::ranges::none_of(files_, has_rest) &&
+                       !(std::ranges::any_of(files_, has_name) && is_written());
+  turn_.state.set_has_earlier_files(size() > 1);
   turn_.state.show(empty() ? nullptr : &last(), is_gone, turn_.is_compressed());
   if (is_gone) is_noted_ = false;
   if (is_gone || empty() || std::exchange(is_noted_, true)) return;

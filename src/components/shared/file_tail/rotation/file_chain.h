@@ -27,6 +27,8 @@ class FileChain {
   LogFile& last() const { return *files_.back(); }
   bool has_finished_files() const { return !finished_.empty(); }
   bool has(ReadMark mark) const;
+  // Tells whether a process may add lines to one of the files, wherever that is now.
+  bool is_written() const;
   ReadHistory history() const;
   // Returns a function that schedules the target for reading. It may be called from any thread.
   std::function<void()> waker() const;

@@ -1,7 +1,6 @@
 #include "components/shared/file_tail/rotation/file_table.h"
 
 #include <algorithm>
-#include <unordered_set>
 
 #include "components/shared/file_tail/rotation/archives.h"
 
@@ -69,36 +68,22 @@ std::vector<TargetList> FileTable::patterns() const {
   return alive;
 }
 
-void FileTable::note_export(const TargetList& found, TargetList patterns) {
-  const MutexLock lock(mutex_);
-  std::erase_if(exports_, [](const Export& each) { return each.found.expired(); });
-  exports_.push_back({found.pointer(), std::move(patterns)});
-}
-
-std::vector<TargetList> FileTable::feeders_of(const TargetList& targets) const {
-  // The copies of a target share its text, so the address of the path shows where it was found.
-  const auto origin_of = [](const Target& target) { return target.get("__path__").data(); };
-  std::unordered_set<const char*> origins;
-  for (const Target& target : targets) origins.insert(origin_of(target));
-  const auto is_target = [&](const Target& each) { return origins.contains(origin_of(each)); };
-  std::vector<TargetList> feeders;
-  const MutexLock lock(mutex_);
-  for (const Export& each : exports_) {
-    const TargetsPointer found = each.found.lock();
-    if (found == nullptr) continue;
-    // Another list of the same size has passed rules, which may give the next file to others.
-    const bool is_part = found->size() > 0 && found->size() < targets.size() &&
-                         std::ranges::all_of(found->targets(), is_target);
-    if (found == targets.pointer() || is_part) feeders.push_back(each.patterns);
-  }
-  return feeders;
-}
-
 bool FileTable::is_awaited(const std::string& path) const {
   return std::ranges::any_of(sections(), [&](const auto& section) {
     const std::vector<ReadMark> marks = section->marks->find_path(path);
     return (marks.empty() || marks.back().handed_on_ns() != 0) && section->asks_for(path);
   });
+}
+
+std::vector<std::string> FileTable::namesakes_of(const std::string& path) const {
+  std::vector<std::string> found;
+  for (const auto& section : sections()) {
+    if (section->positions == nullptr) continue;
+    for (const auto& [key, position] : section->positions->all())
+      if (name_in(key.path) == name_in(path) && behind_links(key.path) != behind_links(path))
+        found.push_back(key.path);
+  }
+  return found;
 }
 
 bool FileTable::knows(const std::string& path) const {

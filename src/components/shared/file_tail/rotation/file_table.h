@@ -91,11 +91,6 @@ class FileTable {
   // name files that exist.
   [[nodiscard]] std::shared_ptr<const TargetList> add_patterns(TargetList patterns);
   std::vector<TargetList> patterns() const;
-  // Notes which patterns an export of a local.file_match comes from, for as long as that lives.
-  void note_export(const TargetList& found, TargetList patterns);
-  // Returns the patterns of the exports that have become these targets unchanged, alone or joined
-  // to others. Equal paths and labels aren't enough: tenants share them, and rules divide files.
-  std::vector<TargetList> feeders_of(const TargetList& targets) const;
   QuietFiles& quiet_files() { return quiet_files_; }
 
   // Describes the log of the target that calls is_of_other_log().
@@ -108,6 +103,8 @@ class FileTable {
   bool is_of_other_log(const FoundFile& file, const Log& log) const;
   // Tells whether a component asks for the path, and is yet to get marks for it.
   bool is_awaited(const std::string& path) const;
+  // Returns the other logs with the same file name that running components have positions for.
+  std::vector<std::string> namesakes_of(const std::string& path) const;
   // Tells whether any running component has marks for the path.
   bool knows(const std::string& path) const;
 
@@ -153,11 +150,6 @@ class FileTable {
   std::map<std::string, std::weak_ptr<ReadMarks>> ending_ GUARDED_BY(mutex_);  // By their folders.
   std::vector<std::weak_ptr<const Section>> sections_ GUARDED_BY(mutex_);
   std::vector<std::weak_ptr<const TargetList>> patterns_ GUARDED_BY(mutex_);
-  struct Export {
-    std::weak_ptr<const Targets> found;
-    TargetList patterns;
-  };
-  std::vector<Export> exports_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::file_tail
