@@ -2,9 +2,12 @@
 #include "wire/loki_push.h"
 
 #include <cstring>
+#include <set>
 
+#include "base/ascii.h"
 #include "base/protobuf.h"
 #include "base/text.h"
+#include "signals/relabel.h"
 
 namespace alloy::wire {
 namespace {
@@ -81,15 +84,38 @@ size_t read_stream_size(const char* head) {
   return size;
 }
 
+// Loki refuses a stream with a name outside of [a-zA-Z_][a-zA-Z0-9_]*, or with a name twice.
+class ParsableNames {
+ public:
+  explicit ParsableNames(std::span<const Label> labels) : labels_(labels) {}
+
+  std::string replace(std::string_view name) {
+    if (taken_.empty())
+      for (const Label& label : labels_) taken_.emplace(label.name);
+    std::string plain;
+    for (const char c : name) plain += ascii::is_letter_or_digit(c) ? c : '_';
+    if (!is_legacy_label_name(plain) || plain.starts_with("__")) plain.insert(0, "key_");
+    std::string unique = plain;
+    while (!taken_.insert(unique).second) unique = plain + '_' + std::to_string(++number_);
+    return unique;
+  }
+
+ private:
+  const std::span<const Label> labels_;  // The caller owns them.
+  std::set<std::string> taken_;
+  size_t number_ = 1;
+};
+
 }  // namespace
 
 void append_loki_stream_labels(std::string& out, std::span<const Label> labels) {
   out += '{';
   const size_t begin = out.size();
+  ParsableNames names(labels);
   for (const Label& label : labels) {
     if (label.name.starts_with("__")) continue;
     if (out.size() > begin) out += ", ";
-    out += label.name;
+    out += is_legacy_label_name(label.name) ? label.name : names.replace(label.name);
     out += '=';
     append_quoted(out, label.value);
   }

@@ -114,6 +114,18 @@ TEST_CASE("labels of a stream are spelled as in the original, without internal o
   CHECK(text == R"({}{a="quote \" \n", empty=""})");
 }
 
+TEST_CASE("names of labels that Loki can't parse get underscores, and stay distinct") {
+  const auto spell = [](std::vector<Label> labels) {
+    std::string text;
+    append_loki_stream_labels(text, labels);
+    return text;
+  };
+  CHECK(spell({{"sd_a.b_1_x-y", "v"}}) == R"({sd_a_b_1_x_y="v"})");
+  CHECK(spell({{"-.x", "1"}, {"2xx", "2"}}) == R"({key___x="1", key_2xx="2"})");
+  CHECK(spell({{"a-b", "1"}, {"a.b", "2"}, {"a_b", "3"}, {"a_b_2", "4"}}) ==
+        R"({a_b_3="1", a_b_4="2", a_b="3", a_b_2="4"})");
+}
+
 TEST_CASE("labels of a stream are read in all spellings of Prometheus") {
   LogBatchBuilder texts;
   std::vector<Label> labels;
