@@ -1,13 +1,27 @@
 // Stops the sources that give up ports, before their pipelines change.
 #include "net/socket/served_ports.h"
 #include "runtime/module.h"
+#include "runtime/nodes/component_node.h"
 #include "runtime/reload/port_forecast.h"
 #include "runtime/reload/update_order.h"
 
 namespace alloy::runtime {
+namespace {
+
+bool is_module_node(const Node& node) {
+  return node.is_component() && dynamic_cast<const ComponentNode*>(&node) == nullptr;
+}
+
+}  // namespace
 
 Task<> Module::stop_moving_servers(StructurePointer next, const UpdateOrder* order) {
-  if (order->changing_servers.empty()) co_return;
+  const StructurePointer previous = structure();
+  std::vector<NodeForecast::Move> removed;
+  for (size_t i = 0; previous != nullptr && i < previous->members.size(); ++i)
+    if (const Member& member = previous->members[i]; next->find(*member.node) == nullptr)
+      std::ranges::move(moves_at_removal({shared_from_this(), member}),
+                        std::back_inserter(removed));
+  if (order->changing_servers.empty() && removed.empty()) co_return;
   PortForecast forecast(environment_.options);
   std::map<uint32_t, std::vector<NodeForecast::Move>> moves;
   for (const uint32_t index : order->changing_servers)
@@ -31,6 +45,17 @@ Task<> Module::stop_moving_servers(StructurePointer next, const UpdateOrder* ord
       closing.merge(ports);
       moving.push_back(source);
     }
+  }
+  // A new module only shows its sources once it is evaluated.
+  for (const uint32_t index : next->order)
+    if (const Node& node = *next->members[index].node;
+        !removed.empty() && !moves.contains(index) && is_module_node(node) && !previous->find(node))
+      co_await add_to(&forecast, next, index);
+  // A source that is renamed is a removed one whose port another one wants.
+  for (auto& [source, ports, given_up] : removed) {
+    if (std::ranges::none_of(given_up, is_wanted)) continue;
+    closing.merge(ports);
+    moving.push_back(source);
   }
   if (moving.empty()) co_return;
   // A port that nobody takes over closes at once, or its senders would write into the void.

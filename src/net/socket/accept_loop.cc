@@ -1,11 +1,14 @@
 #include "net/socket/accept_loop.h"
 
+#include <unistd.h>
+
 #include <boost/asio/post.hpp>
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/this_coro.hpp>
 
 #include "base/clock.h"
 #include "base/linux/socket_seal.h"
+#include "net/socket/kept_connections.h"
 #include "net/socket/listen.h"
 
 namespace alloy::net {
@@ -27,6 +30,18 @@ void take_backlog(tcp::acceptor& acceptor, const std::function<void(tcp::socket)
   if (is_kept_for_successor(acceptor.native_handle())) unseal_socket(acceptor.native_handle());
 }
 
+void take_kept(tcp::acceptor& acceptor, const std::function<void(tcp::socket)>& take) {
+  for (const int connection : take_connections(acceptor.native_handle())) {
+    tcp::socket socket(acceptor.get_executor());
+    error_code error;
+    socket.assign(acceptor.local_endpoint(error).protocol(), connection, error);
+    if (error)
+      ::close(connection);
+    else
+      take(std::move(socket));
+  }
+}
+
 }  // namespace
 
 Task<> accept_connections(std::shared_ptr<void> owner, tcp::acceptor* acceptor,
@@ -38,6 +53,7 @@ Task<> accept_connections(std::shared_ptr<void> owner, tcp::acceptor* acceptor,
       acceptor->cancel(ignored);
     });
   });
+  take_kept(*acceptor, take);
   while (!stop.stop_requested()) {
     tcp::socket socket(acceptor->get_executor());
     error_code error;

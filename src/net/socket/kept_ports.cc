@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "base/mutex.h"
+#include "net/socket/kept_connections.h"
 #include "net/socket/listen.h"
 #include "net/socket/served_ports.h"
 
@@ -23,6 +24,7 @@ struct KeptSocket {
   BoundPort where;
   int descriptor = -1;
   int original = -1;  // Nobody gets the socket while its server has this descriptor open.
+  bool is_connection = false;
 };
 
 struct KeptSockets {
@@ -43,6 +45,24 @@ int socket_option(int descriptor, int name) {
   return ::getsockopt(descriptor, SOL_SOCKET, name, &value, &size) == 0 ? value : 0;
 }
 
+// Returns a new descriptor of the socket, or -1 if its server has closed it.
+int duplicate_if_open(int descriptor, const BoundPort& where) {
+  if (listening_port_of(descriptor) != where) return -1;
+  return ::fcntl(descriptor, F_DUPFD_CLOEXEC, 0);
+}
+
+bool is_still_served(const KeptSocket& kept) {
+  return listening_port_of(kept.original) == kept.where;
+}
+
+const KeptPorts* find_keeper(const std::vector<KeptSocket>& all, const BoundPort& where) {
+  for (const KeptSocket& each : all)
+    if (each.where == where && each.original < 0 && !each.is_connection) return each.keeper;
+  return nullptr;
+}
+
+}  // namespace
+
 std::optional<BoundPort> listening_port_of(int descriptor) {
   const int protocol = socket_option(descriptor, SO_PROTOCOL);
   const bool is_tcp = protocol == IPPROTO_TCP && socket_option(descriptor, SO_ACCEPTCONN) != 0;
@@ -54,17 +74,34 @@ std::optional<BoundPort> listening_port_of(int descriptor) {
                    own.address().is_unspecified() ? "" : own.address().to_string()};
 }
 
-// Returns a new descriptor of the socket, or -1 if its server has closed it.
-int duplicate_if_open(int descriptor, const BoundPort& where) {
-  if (listening_port_of(descriptor) != where) return -1;
-  return ::fcntl(descriptor, F_DUPFD_CLOEXEC, 0);
+bool is_changing_hands(const BoundPort& where) {
+  KeptSockets& kept = kept_sockets();
+  const MutexLock lock(kept.mutex);
+  return find_keeper(kept.all, where) != nullptr;
 }
 
-bool is_still_served(const KeptSocket& kept) {
-  return listening_port_of(kept.original) == kept.where;
+void keep_connection(const BoundPort& where, int connection) {
+  KeptSockets& kept = kept_sockets();
+  const MutexLock lock(kept.mutex);
+  if (const KeptPorts* const keeper = find_keeper(kept.all, where))
+    kept.all.push_back(
+        {.keeper = keeper, .where = where, .descriptor = connection, .is_connection = true});
+  else
+    ::close(connection);
 }
 
-}  // namespace
+std::vector<int> take_connections(int listener) {
+  const std::optional<BoundPort> where = listening_port_of(listener);
+  std::vector<int> connections;
+  KeptSockets& kept = kept_sockets();
+  const MutexLock lock(kept.mutex);
+  std::erase_if(kept.all, [&](const KeptSocket& each) {
+    const bool is_taken = each.is_connection && each.where == where;
+    if (is_taken) connections.push_back(each.descriptor);
+    return is_taken;
+  });
+  return connections;
+}
 
 bool is_kept_for_successor(int socket) {
   const std::optional<BoundPort> where = listening_port_of(socket);
@@ -144,6 +181,7 @@ int KeptPorts::take(const BoundPort& wanted) {
   const MutexLock lock(kept.mutex);
   std::erase_if(kept.all, [&](const KeptSocket& each) {
     if (each.where.port != wanted.port || is_still_served(each)) return false;
+    if (each.where == wanted && each.is_connection) return false;
     if (each.where == wanted && found < 0) {
       found = each.descriptor;
       return true;

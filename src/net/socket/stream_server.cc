@@ -1,5 +1,6 @@
 #include "net/socket/stream_server.h"
 
+#include <mutex>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -9,6 +10,7 @@
 #include "base/linux/socket_seal.h"
 #include "net/http/server/http_server.h"
 #include "net/socket/accept_loop.h"
+#include "net/socket/kept_connections.h"
 #include "net/socket/listen.h"
 #include "net/socket/socket_stream.h"
 #include "net/tls/fresh_tls.h"
@@ -28,13 +30,13 @@ void close_connection(Transport& transport) {
   transport.close();
 }
 
+}  // namespace
+
 // Nothing that is sent after the stop gets in, since the next server may have stricter rules.
-void end_input(Transport& transport) {
+void StreamServer::end_input(Transport& transport) {
   const int socket = transport.stream()->socket().native_handle();
   if (!seal_socket(socket) || ::shutdown(socket, SHUT_RD) != 0) close_connection(transport);
 }
-
-}  // namespace
 
 struct StreamServer::State : std::enable_shared_from_this<State> {
   State(AnyExecutor e, StreamServerOptions o, Serve s, tcp::acceptor a)
@@ -50,6 +52,16 @@ struct StreamServer::State : std::enable_shared_from_this<State> {
   FreshTls tls;
   std::string address;
   StopSource closing;  // It ends the connections that a stop has left open.
+  std::optional<BoundPort> port = listening_port_of(acceptor.native_handle());
+  std::once_flag decided;
+  bool hands_over = false;
+
+  // The state of TLS can't be passed on. The first answer holds, so that all callers agree.
+  bool is_handing_over() {
+    std::call_once(decided,
+                   [this] { hands_over = !options.tls && port && is_changing_hands(*port); });
+    return hands_over;
+  }
 
   void refuse(Rejection reason, std::string_view remote, std::string_view detail) const {
     if (options.on_refused) options.on_refused(rejection_name(reason), remote, detail);
@@ -66,14 +78,16 @@ Task<> StreamServer::State::serve_one(std::shared_ptr<State> self, tcp::socket s
                                       StopToken stop) {
   const AnyExecutor strand = co_await asio::this_coro::executor;
   const auto transport = Transport::create(strand, std::move(socket), self->current_tls());
-  const auto on_strand = [weak = std::weak_ptr(transport), strand](void (*act)(Transport&)) {
+  const auto on_strand = [weak = std::weak_ptr(transport), strand](auto act) {
     return [weak, strand, act] {
       asio::post(strand, [weak, act] {
         if (const auto alive = weak.lock()) act(*alive);
       });
     };
   };
-  const std::stop_callback on_stop(stop, on_strand(end_input));
+  const std::stop_callback on_stop(stop, on_strand([self](Transport& open) {
+                                     self->is_handing_over() ? open.cancel() : end_input(open);
+                                   }));
   const std::stop_callback on_closing(self->closing.get_token(), on_strand(close_connection));
   const auto done = co_await transport->handshake(self->options.handshake_timeout);
   if (done)
@@ -114,6 +128,14 @@ Result<std::unique_ptr<StreamServer>> StreamServer::create(AnyExecutor executor,
 }
 
 std::string StreamServer::address() const { return state_->address; }
+
+bool StreamServer::is_handing_over() const { return state_->is_handing_over(); }
+
+void StreamServer::hand_over(Transport& transport) const {
+  error_code error;
+  const int connection = transport.stream()->socket().release(error);
+  if (!error) keep_connection(*state_->port, connection);
+}
 
 Task<> StreamServer::run(StopToken stop) {
   const auto state = state_;

@@ -30,7 +30,8 @@ struct StreamServerOptions {
 class StreamServer {
  public:
   // Runs for each connection, on a strand of its own, after the handshake; after a stop,
-  // reads give what had arrived by then, and then the end.
+  // reads give what had arrived by then, and then the end. But if is_handing_over(), the stop only
+  // interrupts a wait, and the function has to call hand_over() or end_input().
   using Serve = std::function<Task<>(std::shared_ptr<Transport>, StopToken)>;
 
   // Binds and listens; connections wait until run().
@@ -45,6 +46,13 @@ class StreamServer {
 
   // Serves until asked to stop; then waits for a few seconds until what has arrived is served.
   Task<> run(StopToken stop);
+
+  // Tells after a stop whether the next server on this port can go on with the connections.
+  bool is_handing_over() const;
+  // Leaves the connection and its unread data to that server.
+  void hand_over(Transport& transport) const;
+  // Lets reads give what has arrived, and then the end.
+  static void end_input(Transport& transport);
 
  private:
   struct State;

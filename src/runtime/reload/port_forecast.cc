@@ -68,6 +68,14 @@ Task<Outcome> evaluate_if_enabled(NodePointer node, BlockContext context) {
 
 }  // namespace
 
+std::vector<NodeForecast::Move> moves_at_removal(const RunningNode& node) {
+  std::vector<NodeForecast::Move> moves;
+  for (const auto& [id, each] : with_inner_nodes(node))
+    if (const auto ports = ports_of_source(each); !ports.empty())
+      moves.push_back({each, ports, ports});
+  return moves;
+}
+
 PortForecast::PortForecast(const ControllerOptions& running)
     : environment_(options_for_copies(running, running.executor, no_services_)) {
   environment_.load_budget.begin_load();

@@ -21,6 +21,9 @@ struct NodeForecast {
   bool may_redirect = false;  // The data that the node takes may reach another destination.
 };
 
+// Returns the sources that give up ports if this node, which may be a module, is removed.
+std::vector<NodeForecast::Move> moves_at_removal(const RunningNode& node);
+
 class PortForecast {
  public:
   using Values = std::map<const Node*, Value>;

@@ -25,6 +25,8 @@ constexpr Duration answer_timeout = 30s;
 constexpr Duration datagram_timeout = 5s;
 constexpr Duration pause_after_error = 100ms;
 constexpr Duration last_timeout = 1s;
+// A connection that is to change hands has this long to finish its record.
+constexpr Duration record_end_timeout = 500ms;
 
 Ends::End end_of(std::string_view address) {
   const size_t colon = address.rfind(':');
@@ -154,6 +156,10 @@ class StreamFeeder final : public SinkFeeder {
     OptionsPointer options;  // The sink was created with these options.
     bool has_reservation = false;
     std::unique_ptr<LineSink> sink = nullptr;
+    Ends ends{end_of(transport->remote_address()), end_of(transport->local_address())};
+    bool has_ended = false;
+
+    bool is_open() const { return !has_ended && !sink->is_broken(); }
   };
 
   Task<> receive(StopToken stop) override { return server_->run(std::move(stop)); }
@@ -167,7 +173,7 @@ class StreamFeeder final : public SinkFeeder {
                             .holding = StreamGate::Holding(gate_),
                             .options = options()};
       connection.sink = connection.options->make_sink(connection.ticket);
-      co_await feed(&connection, stop);
+      if (co_await feed(&connection, stop)) co_return server_->hand_over(*transport);
       if (stop.stop_requested() && !transport->stream()->is_open()) {
         admission_.count_closed("stopped");
         logger_.warn("a connection was closed before all its data was read",
@@ -178,47 +184,84 @@ class StreamFeeder final : public SinkFeeder {
     }
   }
 
-  Task<> feed(Connection* connection, StopToken stop) {
-    net::Transport& transport = *connection->transport;
-    Ends ends{end_of(transport.remote_address()), end_of(transport.local_address())};
-    StreamGate::Holding& holding = connection->holding;
-    transport.stream()->stop_reading_ahead();
-    for (bool is_open = true; is_open && !connection->sink->is_broken();) {
-      Result<> read = co_await wait_for_data(connection, stop);
-      if (const auto used = options(); used->names) co_await look_up_names(used, &ends, stop);
-      if (!connection->has_reservation) co_await holding.wait_for_room(stop);
-      const OptionsPointer used = options();
-      if (std::exchange(connection->options, used) != used) {
-        const auto former = std::exchange(connection->sink, used->make_sink(connection->ticket));
-        connection->sink->continue_from(*former, ends);
+  // Returns true if the next server is to go on with the connection.
+  Task<bool> feed(Connection* connection, StopToken stop) {
+    connection->transport->stream()->stop_reading_ahead();
+    for (bool may_hand_over = true; connection->is_open();) {
+      const auto hands_over = [&] {
+        return may_hand_over && stop.stop_requested() && server_->is_handing_over();
+      };
+      Result<> read;
+      if (!hands_over()) read = co_await wait_for_data(connection, stop);
+      if (!hands_over()) {
+        co_await take_piece(connection, std::move(read), stream_piece_bytes, stop);
+        continue;
       }
-      LineSink& sink = *connection->sink;
-      const size_t unfinished = sink.unfinished_bytes();
-      const net::Transferred got = read ? add_piece(transport, sink, ends) : net::Transferred();
-      if (got.state == net::Transfer::failed) read = fail(transport.stream()->problem());
-      is_open = read && got.state != net::Transfer::ended;
-      if (!is_open) sink.finish(ends, stop.stop_requested() ? Result<>() : read);
-      holding.set({.in_hand = connection->has_reservation ? 0 : unfinished + got.size});
-      co_await pass_on(&sink, Duration::max());
-      holding.set({.unfinished = sink.unfinished_bytes()});
-      const std::string answer = sink.take_answer();
-      if (!answer.empty() && !co_await transport.write(answer, {}, answer_timeout))
-        transport.close();
+      if (co_await reach_end_of_record(connection, stop)) co_return true;
+      may_hand_over = false;
+      net::StreamServer::end_input(*connection->transport);
     }
+    co_return false;
+  }
+
+  // What has arrived was sent to this server, and the next one couldn't use half a record.
+  Task<bool> reach_end_of_record(Connection* connection, StopToken stop) {
+    net::Transport& transport = *connection->transport;
+    boost::system::error_code ignored;
+    size_t arrived = transport.stream()->socket().available(ignored);
+    while (arrived > 0 && connection->is_open()) {
+      const size_t size = std::min(arrived, stream_piece_bytes);
+      co_await take_piece(connection, {}, size, stop);
+      arrived -= size;
+    }
+    const SteadyTime deadline = real_clock().steady() + record_end_timeout;
+    while (connection->is_open() && !connection->sink->is_between_records()) {
+      const Duration left = deadline - real_clock().steady();
+      if (left <= 0s) co_return false;
+      (void)co_await transport.wait_for_data(left);
+      co_await take_piece(connection, {}, 1, stop);
+    }
+    co_return connection->is_open() && transport.stream()->is_open();
+  }
+
+  // Reads and passes on what is there. `read` is the outcome of the wait for it.
+  Task<> take_piece(Connection* connection, Result<> read, size_t bytes_max, StopToken stop) {
+    net::Transport& transport = *connection->transport;
+    Ends& ends = connection->ends;
+    StreamGate::Holding& holding = connection->holding;
+    if (const auto used = options(); used->names) co_await look_up_names(used, &ends, stop);
+    if (!connection->has_reservation) co_await holding.wait_for_room(stop);
+    const OptionsPointer used = options();
+    if (std::exchange(connection->options, used) != used) {
+      const auto former = std::exchange(connection->sink, used->make_sink(connection->ticket));
+      connection->sink->continue_from(*former, ends);
+    }
+    LineSink& sink = *connection->sink;
+    const size_t unfinished = sink.unfinished_bytes();
+    const net::Transferred got = read ? add_piece(*connection, bytes_max) : net::Transferred();
+    if (got.state == net::Transfer::failed) read = fail(transport.stream()->problem());
+    connection->has_ended = !read || got.state == net::Transfer::ended;
+    if (connection->has_ended) sink.finish(ends, stop.stop_requested() ? Result<>() : read);
+    holding.set({.in_hand = connection->has_reservation ? 0 : unfinished + got.size});
+    co_await pass_on(&sink, Duration::max());
+    holding.set({.unfinished = sink.unfinished_bytes()});
+    const std::string answer = sink.take_answer();
+    if (!answer.empty() && !co_await transport.write(answer, {}, answer_timeout)) transport.close();
   }
 
   // Gives the sink what has arrived. The buffer only lives for the call, so a connection that waits
   // has none. Returns the state of the last read, and the size of all.
-  static net::Transferred add_piece(net::Transport& transport, LineSink& sink, const Ends& ends) {
-    const auto piece = std::make_unique_for_overwrite<char[]>(stream_piece_bytes);
+  static net::Transferred add_piece(Connection& connection, size_t bytes_max) {
+    net::Transport& transport = *connection.transport;
+    const auto piece = std::make_unique_for_overwrite<char[]>(bytes_max);
     net::Transferred all;
     do {
       const net::Transferred got =
-          transport.stream()->read(piece.get() + all.size, stream_piece_bytes - all.size);
+          transport.stream()->read(piece.get() + all.size, bytes_max - all.size);
       all = {got.state, all.size + got.size};
     } while (transport.is_secure() && all.state == net::Transfer::done &&
-             all.size + tls_record_bytes_max <= stream_piece_bytes);
-    if (all.size > 0) sink.add({piece.get(), all.size}, ends);
+             all.size + tls_record_bytes_max <= bytes_max);
+    if (all.size > 0) connection.sink->add({piece.get(), all.size}, connection.ends);
     return all;
   }
 

@@ -49,6 +49,8 @@ class LineSink {
 
   // Returns the size of the record that has begun and not ended.
   virtual size_t unfinished_bytes() const { return 0; }
+  // Tells whether a new sink could read the stream from here on.
+  virtual bool is_between_records() const { return false; }
   // Tells whether the gathered batch is so large that no further datagram should be added.
   virtual bool is_full() const { return false; }
   // Tells whether the connection is to be closed.

@@ -50,6 +50,7 @@ class MessageSink final : public incoming::LineSink {
   }
 
   size_t unfinished_bytes() const override { return stream_.unfinished_bytes(); }
+  bool is_between_records() const override { return stream_.is_between_messages(); }
 
  private:
   Splitter::Options splitting() const {

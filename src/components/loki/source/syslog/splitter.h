@@ -29,6 +29,7 @@ class Splitter {
   // Tells whether that was a later piece of a long message.
   bool is_later_piece() const { return is_later_piece_; }
   size_t unfinished_bytes() const { return rest().size(); }
+  bool is_between_messages() const { return rest().empty() && counted_left_ == 0; }
 
  private:
   enum class Framing : unsigned char { unknown, lines, counted };

@@ -112,6 +112,7 @@ class EventSink final : public incoming::LineSink {
   }
 
   size_t unfinished_bytes() const override { return buffer_.size(); }
+  bool is_between_records() const override { return buffer_.empty(); }
   bool is_broken() const override { return is_broken_; }
   std::string take_answer() override { return std::exchange(answer_, {}); }
 

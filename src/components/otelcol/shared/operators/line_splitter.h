@@ -90,6 +90,7 @@ class LineSplitter {
   void finish() { is_finished_ = true; }
   // The next record as UTF-8, valid until the next call.
   std::optional<std::string_view> next();
+  bool is_between_records() const { return begin_ == buffer_.size() && counted_left_ == 0; }
 
  private:
   LineSplitter(SplitterOptions options, std::optional<RecordPattern> pattern,

@@ -83,6 +83,7 @@ class RecordSink final : public incoming::LineSink {
   size_t unfinished_bytes() const override {
     return std::min(unfinished_bytes_, options_.splitting.record_bytes_max);
   }
+  bool is_between_records() const override { return stream_.is_between_records(); }
 
  private:
   // The options were checked when the server was opened.

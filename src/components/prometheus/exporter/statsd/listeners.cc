@@ -81,6 +81,7 @@ class StreamSink final : public QueueSink {
     if (!ending) current_.get()->counters.tcp_errors.add();
     if (!buffer_.empty()) take_line(*current_.get(), buffer_);
   }
+  bool is_between_records() const override { return buffer_.empty(); }
   bool is_broken() const override { return is_broken_; }
 
  private:

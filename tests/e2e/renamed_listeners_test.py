@@ -1,0 +1,78 @@
+"""Tests that a reload which renames a listener loses nothing that its senders write."""
+import re
+import socket
+import threading
+import unittest
+
+from entrance_test import TIMEOUT
+from log_sink import LogSink
+from peers import Alloy, Story, eventually, free_port
+from safe_changes_test import KEEP, writer
+from sender_shapes_test import is_listening
+
+LOKI = ('loki.source.syslog "NAME" {\nlistener { address = "127.0.0.1:PORT" }\n'
+        'listener {\naddress = "127.0.0.1:PORT"\nprotocol = "udp"\n}\nforward_to = [loki.write.out.receiver]\n}\n')
+OTEL = "".join(f'otelcol.receiver.syslog "NAME_{protocol}" {{\n{protocol} {{ listen_address = "127.0.0.1:PORT" }}\n'
+               "output { logs = [otelcol.exporter.loki.out.input] }\n}\n" for protocol in ("tcp", "udp"))
+OTEL += 'otelcol.exporter.loki "out" { forward_to = [loki.write.out.receiver] }\n'
+MODULE = ('declare "m" {\nargument "to" { }\n' + LOKI.replace("NAME", "in").replace("loki.write.out.receiver", "argument.to.value")
+          + '}\nm "NAME" { to = loki.write.out.receiver }\n')
+
+
+def arrived(sink):
+    with sink.lock:
+        return sorted(name for line in sink.lines.elements() for name in set(re.findall(r"\w+-\d+-end", line)))
+
+
+class Sender(threading.Thread):
+    """Never reconnects, and ends each write to its connection in the middle of a message."""
+
+    def __init__(self, port):
+        super().__init__(daemon=True)
+        self.address, self.sent, self.done = ("127.0.0.1", port), [], threading.Event()
+        self.connection = socket.create_connection(self.address, TIMEOUT)
+
+    def run(self):
+        head = b"<14>1 2027-01-01T00:00:00Z h a - - - "
+        with self.connection, socket.socket(type=socket.SOCK_DGRAM) as datagrams:
+            self.connection.sendall(head)
+            while not self.done.wait(0.002):
+                tcp, udp = (f"{protocol}-{len(self.sent)}-end" for protocol in ("tcp", "udp"))
+                self.sent += [tcp, udp]
+                datagrams.sendto(head + udp.encode(), self.address)
+                self.connection.sendall(tcp.encode() + b"\n" + head)
+
+
+class RenamedListeners(Story):
+    def rename(self, source, flags=()):
+        sink, port = self.enter(LogSink()), free_port()
+        config = writer([sink.url]) + source.replace("PORT", str(port))
+        alloy = self.enter(Alloy(self.folder, config.replace("NAME", "s0"), [*flags, "--stability.level=experimental"]))
+        eventually(lambda: is_listening("tcp", port) and is_listening("udp", port))
+        sender = Sender(port)
+        sender.start()
+        self.addCleanup(sender.done.set)
+        for number in range(1, 6):
+            self.assertEqual(alloy.reload(config.replace("NAME", f"s{number}"))[0], 200)
+            count = len(sender.sent)
+            eventually(lambda: len(sender.sent) > count + 20 or not sender.is_alive())
+        self.assertTrue(sender.is_alive())
+        sender.done.set()
+        sender.join()
+        eventually(lambda: arrived(sink) == sorted(sender.sent))
+
+    def test_a_source_of_loki(self):
+        self.rename(LOKI)
+
+    def test_a_source_of_loki_with_keep(self):
+        self.rename(LOKI, KEEP)
+
+    def test_receivers_of_the_collector(self):
+        self.rename(OTEL)
+
+    def test_a_module(self):
+        self.rename(MODULE)
+
+
+if __name__ == "__main__":
+    unittest.main()
