@@ -16,7 +16,6 @@ namespace {
 
 // A connection is renewed from time to time: some servers fall silent on old ones.
 constexpr Duration connection_lifetime = 1h;
-constexpr Duration pod_timeout = 30s;
 constexpr Duration backoff_min = 10ms;
 constexpr Duration backoff_max = 45s;
 constexpr double backoff_jitter = 0.3;
@@ -55,7 +54,8 @@ struct PodTailer::Answer {
   WallTime asked;
   bool is_next_file;  // The last answer was stuck, and no file can have come in between.
   bool has_begun = false;
-  std::string rest = {};  // This line is still open.
+  std::optional<bool> is_of_later_run = std::nullopt;  // Its first time decides that.
+  std::string rest = {};                               // This line is still open.
 };
 
 PodTailer::PodTailer(const PodTailEnvironment& environment, PodTailSettings settings,
@@ -120,9 +120,7 @@ void PodTailer::leave() {
 
 Task<> PodTailer::await_leaving(StopSource reading) {
   if (co_await left_.wait(reading.get_token()) == Wake::stopped) co_return;
-  const auto pod =
-      co_await settings_.client->get(kubernetes::core_path(target_.name_space, "pods", target_.pod),
-                                     pod_timeout, reading.get_token());
+  const auto pod = co_await fetch_pod(reading.get_token());
   // The kubelet still serves an open request after the pod has been removed.
   const bool has_stopped =
       pod ? is_another_pod(*pod, target_.uid) ||
@@ -207,8 +205,7 @@ Task<> PodTailer::catch_up(StopToken stop) {
 // Where the pod could never be read, its log is tried anyway. Otherwise the log may be that of
 // another pod with this name.
 Task<PodTailer::Name> PodTailer::look_up_name(StopToken stop) {
-  const auto pod = co_await settings_.client->get(
-      kubernetes::core_path(target_.name_space, "pods", target_.pod), pod_timeout, std::move(stop));
+  const auto pod = co_await fetch_pod(std::move(stop));
   if (!pod && runs_ && pod.error().kind() != ErrorKind::not_found &&
       pod.error().kind() != ErrorKind::invalid) {
     environment_.health.fail(this, pod.error().message());
@@ -281,6 +278,7 @@ Task<Result<>> PodTailer::tail(Run run, StopToken stop) {
   if (status == 200 && environment_.clock.steady() - began >= connection_lasts) has_worked_ = true;
   give_up.request_stop();
   co_await fetching.join();
+  if (answer.is_of_later_run == true) co_return result;
   is_answer_final_ = (status == 200 && !is_cut_) || status == 400 || status == 404;
   if (status == 200 && progress_ && runs_) {
     // An error text alone says nothing about the run, and one that has stopped gets no more lines.
@@ -310,6 +308,9 @@ Task<Result<>> PodTailer::read(net::AnswerStream* stream, Answer* answer, StopTo
     seat.begin_delivery();
     if (*next) rest += **next;
     const bool is_log = stream->status() == 200;
+    if (is_log && answer->run == Run::current && !answer->is_of_later_run && rest.contains(' '))
+      answer->is_of_later_run = co_await is_of_later_run(rest.substr(0, rest.find(' ')), stop);
+    if (answer->is_of_later_run == true) co_return Result<>();
     if (is_log) CO_TRY(co_await hand_on(answer, more_to_come, stop));
     if (is_log && !co_await seat.admit(stream, rest.size(), stop))
       CO_TRY(co_await hand_on(answer, overdue, stop));
@@ -470,8 +471,7 @@ void PodTailer::commit(const PodLogPosition& position) {
 }
 
 Task<bool> PodTailer::has_ended(StopToken stop) {
-  const auto pod = co_await settings_.client->get(
-      kubernetes::core_path(target_.name_space, "pods", target_.pod), pod_timeout, std::move(stop));
+  const auto pod = co_await fetch_pod(std::move(stop));
   if (!pod) {
     logger_.warn("could not get pod info; will retry tailing", {{"err", pod.error()}});
     co_return false;

@@ -117,6 +117,8 @@ class PodTailer {
   void check_early_line();
   void count_unseen_start();
   Task<bool> has_ended(StopToken stop);
+  Task<bool> is_of_later_run(std::string first_time, StopToken stop);
+  Task<Result<std::string>> fetch_pod(StopToken stop) const;
   Task<Name> look_up_name(StopToken stop);
   std::string log_path() const;
   std::string log_url(Run run) const;

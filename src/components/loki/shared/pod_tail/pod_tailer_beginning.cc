@@ -1,6 +1,8 @@
-// Decides where a tailer begins with a container that has no position, and checks that beginning.
+// Decides where a tailer begins with a container that has no position, and checks where answers
+// begin.
 #include "components/loki/shared/pod_tail/answer_gap.h"
 #include "components/loki/shared/pod_tail/pod_tailer.h"
+#include "components/shared/kubernetes/times.h"
 
 namespace alloy::loki {
 namespace {
@@ -10,6 +12,7 @@ constexpr Duration crash_age_max = 60s;
 // A new mirror has no status until the kubelet's next report.
 constexpr Duration status_wait = 30s;
 constexpr Duration status_pause = 300ms;
+constexpr Duration pod_timeout = 30s;
 
 }  // namespace
 
@@ -56,6 +59,26 @@ Task<PodTailer::Name> PodTailer::continue_static_pod(StopToken stop) {
     save();
   }
   co_return Name::ours;
+}
+
+// A log is asked for by the container's name, so a restart since the last look at the pod brings
+// the next run. Its lines would move the position past the rest of the run that was meant.
+Task<bool> PodTailer::is_of_later_run(std::string first_time, StopToken stop) {
+  const auto first_ns = kubernetes::parse_time(first_time);
+  if (!runs_ || !first_ns || (position_ && *first_ns <= position_->last_ns)) co_return false;
+  const auto pod = co_await fetch_pod(std::move(stop));
+  // No request follows the last one.
+  if (!pod || is_another_pod(*pod, target_.uid) || finishing_.stop_requested()) co_return false;
+  const auto runs = read_container_runs(*pod, target_.container);
+  const bool is_later =
+      runs && runs->restart_count > runs_->restart_count && first_ns >= runs->started_ns;
+  has_worked_ |= is_later;
+  co_return is_later;
+}
+
+Task<Result<std::string>> PodTailer::fetch_pod(StopToken stop) const {
+  co_return co_await settings_.client->get(
+      kubernetes::core_path(target_.name_space, "pods", target_.pod), pod_timeout, std::move(stop));
 }
 
 void PodTailer::check_early_line() {

@@ -57,9 +57,9 @@ struct RotatedPod {
       return false;
     }));
   }
-  // The pod is looked up before and after each connection.
+  // The pod is looked up before and after each connection, and at its first new line.
   void reconnect(Duration step) {
-    pass_until(step, [&] { return lookups() >= 3; });
+    pass_until(step, [&] { return lookups() >= 4; });
   }
   void await_probe() {
     pass_until(200ms, [&] { return probes() > 0; });
@@ -138,7 +138,7 @@ TEST_CASE_FIXTURE(RotatedPod, "a pod's log that has ended in a rotated file is r
   server.answer_with(log_path, line(second) + "\n");
   set_state(R"("terminated":{"finishedAt":"2024-01-01T00:00:20Z",)");
   server.disconnect();
-  REQUIRE(source.wait_until([&] { return lookups() == 2; }));
+  REQUIRE(source.wait_until([&] { return lookups() == 3; }));
   reconnect(20ms);
   await_lines(2);
   CHECK(gaps() == 0);
@@ -219,7 +219,7 @@ TEST_CASE_FIXTURE(RotatedPod, "a pod's log that is served before its status is c
   set_state(R"("running":{)");
   server.answer_with(log_path, line(second) + "\n");
   server.disconnect();
-  REQUIRE(source.wait_until([&] { return lookups() == 2; }));
+  REQUIRE(source.wait_until([&] { return lookups() == 3; }));
   pass_until(20ms, [&] { return server.count("&follow=true") >= 3; });
   CHECK(unseen_starts() == (second == 0 ? 0 : 1));
   CHECK(gaps() == 0);
@@ -235,9 +235,9 @@ TEST_CASE_FIXTURE(RotatedPod, "a pod's log that ends with an empty file is count
   server.answer_with(log_path, last_file);
   set_state(fmt::format(R"("terminated":{{"finishedAt":"2024-01-01T00:00:{:02}Z",)", end));
   server.disconnect();
-  REQUIRE(source.wait_until([&] { return lookups() == 2; }));
+  REQUIRE(source.wait_until([&] { return lookups() == 3; }));
   reconnect(20ms);
-  REQUIRE(source.wait_until([&] { return lookups() == 4; }));
+  REQUIRE(source.wait_until([&] { return lookups() == 5; }));
   CHECK(unseen_starts() == (end == 20 && last_file.empty() ? 1 : 0));
   CHECK(gaps() == 0);
 }

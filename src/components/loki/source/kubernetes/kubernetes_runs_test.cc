@@ -112,6 +112,27 @@ TEST_CASE("loki.source.kubernetes counts once each run that was deleted during a
   }
 }
 
+TEST_CASE("a crash between the look at a pod and the request for its log loses no line") {
+  Start first(nullptr, 0, running);
+  first.gaps_with(std::string(first_line) + "\n");
+  for (Start* former : {&first, static_cast<Start*>(nullptr)}) {
+    Start next(former, 0, running);
+    // The answer stays silent until the container has restarted, and then is the next run's.
+    next.server.rotate_log(log_path);
+    next.source.start();
+    REQUIRE(next.source.wait_until([&] { return next.server.count("&follow=true") == 1; }));
+    next.set_pod(1, R"("state":{"running":{"startedAt":"2024-01-01T00:00:08Z"}})", "");
+    next.server.answer_with(log_path, std::string(first_line) + "\n2024-01-01T00:00:02Z last\n");
+    next.server.add_log_line(log_path, "2024-01-01T00:00:08Z later");
+    REQUIRE(next.source.wait_until([&] {
+      next.source.clock().advance(100ms);
+      return next.collector->lines().size() >= (former != nullptr ? 1U : 2U);
+    }));
+    CHECK(next.collector->lines().back().ends_with("last\n"));
+    CHECK(next.server.count("&previous=true") == 1);
+  }
+}
+
 TEST_CASE("loki.source.kubernetes counts the lost runs of a pod that was created during a stop") {
   constexpr std::string_view young = R"("creationTimestamp":"2200-01-01T00:00:00Z")";
   constexpr std::string_view old = R"("creationTimestamp":"2001-01-01T00:00:00Z")";
