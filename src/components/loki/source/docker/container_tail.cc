@@ -309,7 +309,8 @@ Task<Result<>> ContainerTail::follow(StopToken stop) {
   if (is_alive && is_leaving_) co_return Result<>();
   end_read_.clear();
   set_running(true);
-  const int64_t since_ns = from_ == From::beginning ? 0 : place_.since_ns;
+  int64_t since_ns = has_terminal ? place_.since_ns : place_.since_for_both_ns();
+  if (from_ == From::beginning) since_ns = 0;
   CO_TRY(std::string url, co_await engine_->url_of(logs_path(since_ns, std::nullopt), stop));
   TaskGroup filling(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
   const auto stream = std::make_shared<net::AnswerStream>(StreamRoom::unread_bytes_min);

@@ -143,6 +143,7 @@ class Docker final : public AwaitingComponentWith<Arguments> {
   void begin(const std::string& id, const LabelSet& labels);
   Task<> follow(Followed* followed);
   Task<> save_places(StopToken stop);
+  Task<> save_new_targets(StopToken stop);
   Task<> forget_removed(StopToken stop);
   Task<> finish_ended(std::set<std::string> ids, StopToken stop);
   void note_route();
@@ -170,6 +171,7 @@ class Docker final : public AwaitingComponentWith<Arguments> {
   std::shared_ptr<DockerEngine> engine_;
   outgoing::PendingTargets pending_;
   Event changed_;
+  Event has_new_target_;
   mutable Mutex mutex_;
   std::map<std::string, std::unique_ptr<Followed>> followed_ GUARDED_BY(mutex_);
 };
@@ -281,6 +283,7 @@ void Docker::begin(const std::string& id, const LabelSet& labels) {
   for (const Label& label : labels.labels())
     targets_->put({id, std::string(label.name)}, std::string(label.value));
   targets_->put({id, route_entry}, forwarder_->route().key());
+  has_new_target_.notify();
   auto followed = std::make_unique<Followed>(options().strand);
   followed->arguments = arguments_;
   followed->tail = std::make_shared<ContainerTail>(
@@ -321,6 +324,7 @@ Task<> Docker::run(StopToken stop) {
   TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
   tasks.spawn(Forwarder::run(forwarder_, stop));
   tasks.spawn(save_places(stop));
+  tasks.spawn(save_new_targets(stop));
   tasks.spawn(forget_removed(stop));
   std::set<std::string> former;
   for (const auto& [key, value] : targets_->all()) former.insert(key.path);
@@ -418,6 +422,12 @@ Task<> Docker::save_places(StopToken stop) {
         co_await run_blocking(options().executor.blocking(), [this] { return save(); });
     if (!saved) logger().error("error writing positions file", {{"error", saved.error()}});
   }
+}
+
+// After a kill, nothing else names a job that has ended. save_places() reports any failure.
+Task<> Docker::save_new_targets(StopToken stop) {
+  while (co_await has_new_target_.wait(stop) != Wake::stopped)
+    (void)co_await run_blocking(options().executor.blocking(), [this] { return targets_->save(); });
 }
 
 // A container that is no target now may be started again, and then has its old logs too. Thus only

@@ -83,5 +83,31 @@ TEST_CASE("an empty line is counted once, although the engine sends it again") {
   CHECK(next.docker.metric(counter) == 1);
 }
 
+TEST_CASE("a line is asked for although its time is behind that of the other output") {
+  constexpr std::string_view targets = R"([{__meta_docker_container_id = "a", job = "j"}])";
+  const std::string log = frame_of(2, 1, "old\n") + frame_of(1, 4, "a\n") + frame_of(1, 5, "b\n");
+  FakeEngine engine;
+  engine.set_framed();
+  engine.set_logs("a", log);
+  DockerRun first(engine, targets, nullptr);
+  REQUIRE(first.wait_for(3));
+  first.docker.stop();
+  const size_t asked = engine.sinces().size();
+  engine.set_logs("a", log + frame_of(2, 4, "late\n") + frame_of(1, 6, "c\n"));
+  DockerRun next(engine, targets, &first);
+  REQUIRE(next.wait_for(2));
+  next.docker.stop();
+  CHECK(engine.sinces()[asked] == "4");
+  CHECK(next.collector->lines() == std::vector<std::string>{R"({job="j"} late)", R"({job="j"} c)"});
+}
+
+TEST_CASE("a new target is stored at once, so that a kill leaves no ended container unread") {
+  FakeEngine engine;
+  engine.set_logs("a", "1970-01-01T00:00:01Z one\n");
+  DockerRun run(engine, R"([{__meta_docker_container_id = "a", job = "j"}])", nullptr);
+  const std::string path = run.docker.make_options().data_path + "/targets.yml";
+  CHECK(run.docker.wait_until([&] { return std::filesystem::exists(path); }));
+}
+
 }  // namespace loki
 }  // namespace alloy

@@ -155,7 +155,7 @@ TEST_CASE_FIXTURE(PolledLog, "a long line stays whole if its beginning moves int
   const std::string whole = fmt::format("{{job=\"{}\"}} {}{}end", job, head, middle);
   CHECK((collector->lines() == Texts{received(1), received(3), whole}));
   CHECK(docker.metric("loki_source_docker_log_gaps_total") == 0);
-  CHECK(engine.sinces().back() == "3");
+  CHECK(engine.sinces().back() == "2");
 }
 
 TEST_CASE_FIXTURE(PolledLog, "the middle of a long line isn't taken for its beginning") {
@@ -175,7 +175,7 @@ TEST_CASE_FIXTURE(PolledLog, "the middle of a long line isn't taken for its begi
   poll();
   CHECK((collector->lines() == Texts{received(1), expected}));
   CHECK(docker.metric("loki_source_docker_log_gaps_total") == 0);
-  CHECK(engine.sinces().back() == "2");
+  CHECK(engine.sinces().back() == "1");
 }
 
 TEST_CASE_FIXTURE(PolledLog, "long lines of both outputs stay whole across a rotation") {

@@ -133,9 +133,10 @@ TEST_CASE_FIXTURE(Fixture, "a long line neither moves the position back nor is p
   engine.set_logs("a", begun + frame_of(1, 4, "three\n") + frame_of(2, 2, "#\n"));
   REQUIRE(wait_for(4));
   CHECK(engine.sinces()[1] == "2");
+  // The next line of stderr may be a second older than the latest one of stdout.
   CHECK(docker.wait_until([&] {
     docker.clock().advance(5s);
-    return std::ranges::count(engine.sinces(), "4") >= 2;
+    return std::ranges::count(engine.sinces(), "3") >= 2;
   }));
   const std::string out = R"({job="j", stream="stdout"} )";
   CHECK(collector->lines() ==

@@ -40,6 +40,12 @@ struct Place {
   OutputPlace latest() const { return std::max(outputs[0], outputs[1]); }
   // `open_since` is the time of the oldest line that is still open after the delivered ones.
   void set_since(const std::vector<LogLine>& delivered, std::optional<int64_t> open_since);
+  // The engine stamps each output by itself, so a line may follow a later one of the other output.
+  // This is the earliest time that such a line can have.
+  int64_t since_for_both_ns() const {
+    const int64_t behind_ns = std::min(outputs[0], outputs[1]).timestamp_ns;
+    return std::min(since_ns, std::max(behind_ns, latest().timestamp_ns - second_ns));
+  }
   // Grafana Alloy stores no more than the second, and a kill may leave the exact time out of step.
   bool has_only_second() const {
     return since_ns > 0 && latest() == OutputPlace{.timestamp_ns = since_ns};
