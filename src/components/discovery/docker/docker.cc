@@ -1,4 +1,6 @@
 // discovery.docker makes targets of the containers of a Docker engine.
+#include <ranges>
+
 #include <boost/asio/this_coro.hpp>
 
 #include "base/backoff.h"
@@ -175,6 +177,8 @@ Task<Result<std::vector<TargetGroup>>> Docker::refresh(StopToken stop) {
         found.emplace(id, each).second)
       targets.insert(targets.end(), each.targets.begin(), each.targets.end());
   known_ = std::move(found);
+  const auto ids = std::views::keys(known_);
+  missed_.note_targets({ids.begin(), ids.end()});
   co_return single_group("Docker", std::move(targets));
 }
 
@@ -225,8 +229,7 @@ Task<Result<>> Docker::refresh_at_events(std::shared_ptr<net::AnswerStream> even
     sink->publish_promptly();
     if (auto groups = co_await refresh(stop)) sink->replace(*std::move(groups));
     for (MissedJobs::Start& start : missed_.read(news.value_or("")))
-      if (!known_.contains(start.id))
-        co_await missed_.count_if_ended(&client_.engine(), std::move(start), stop);
+      co_await missed_.count_if_ended(&client_.engine(), std::move(start), stop);
     again = news ? std::optional(clock.steady() + target_life_min) : std::nullopt;
     co_await clock.sleep(event_pause, stop);
   }

@@ -23,10 +23,11 @@ std::string start_event(std::string_view id, int second) {
 // A discovery beside a source of logs. Only events make it refresh.
 struct EventWatcher {
   // `former` is null for the first run.
-  explicit EventWatcher(FakeServer& server, EventWatcher* former = nullptr) : server(server) {
+  explicit EventWatcher(FakeServer& server, EventWatcher* former = nullptr, std::string id = "web")
+      : server(server) {
     answer_ping(server);
     server.set("/v1.44/networks", "[]");
-    server.set("/v1.44/containers/json", R"([{"Id":"web","Names":["/web"],
+    server.set("/v1.44/containers/json", R"([{"Id":")" + id + R"(","Names":["/web"],
         "NetworkSettings":{"Networks":{"bridge":{}}}}])");
     readers.docker_sources = 1;
     harness.services().add(readers);
@@ -161,6 +162,20 @@ TEST_CASE("discovery.docker counts the jobs that have come and gone during a sto
   CHECK(next.event_requests().back().ends_with("&since=9.000000001"));
   CHECK(next.harness.metric("discovery_docker_missed_containers_total") == 2);
   CHECK_FALSE(targets_of(next.harness).contains("ended"));
+}
+
+TEST_CASE("discovery.docker doesn't count a start of a container that was a target then") {
+  FakeServer server;
+  server.set("/v1.44/events", start_event("known", 5));
+  server.then("/v1.44/events", "");
+  EventWatcher first(server);
+  while (first.event_requests().size() < 2) first.await_request();
+  first.harness.stop();
+  server.set("/v1.44/events", start_event("web", 6) + start_event("job", 7));
+  server.then("/v1.44/events", "");
+  EventWatcher next(server, &first, "another");
+  while (!next.event_requests().back().ends_with("&since=7.000000001")) next.await_request();
+  CHECK(next.harness.metric("discovery_docker_missed_containers_total") == 1);
 }
 
 TEST_CASE("discovery.docker asks an engine that is away every second, unlike one that refuses") {

@@ -11,8 +11,14 @@ namespace alloy::discovery::docker {
 namespace {
 
 constexpr size_t event_bytes_max = 1 << 20;
+// The source gets this head start for storing a new target.
+constexpr Duration save_pause = 250ms;
+constexpr int64_t still_target_ns = INT64_MAX;
+// Former targets are forgotten after this time even if the engine sends no events.
+constexpr Duration former_target_age_max = 1h;
 
 PositionKey events_key() { return {"cursor-events", "{}"}; }
+PositionKey targets_key() { return {"cursor-targets", "{}"}; }
 
 }  // namespace
 
@@ -30,17 +36,38 @@ Task<> MissedJobs::open() {
   stored_ = *std::move(stored);
   if (const auto text = stored_->get(events_key()))
     std::from_chars(text->data(), text->data() + text->size(), latest_ns_);
+  const std::string targets = stored_->get(targets_key()).value_or("");
+  for (const std::string_view entry : split(targets, ' '))
+    if (const size_t equals = entry.find('='); equals != entry.npos)
+      std::from_chars(entry.data() + equals + 1, entry.data() + entry.size(),
+                      target_until_ns_[std::string(entry.substr(0, equals))]);
 }
 
 Task<> MissedJobs::run(StopToken stop) {
-  for (int64_t saved_ns = 0; stored_ && !stop.stop_requested();) {
-    co_await context_.clock.sleep(1s, stop);
-    if (std::exchange(saved_ns, latest_ns_) == latest_ns_) continue;
+  for (bool is_last = false; stored_;) {
+    std::string targets;
+    for (const auto& [id, until_ns] : target_until_ns_)
+      targets += fmt::format("{}={} ", id, until_ns);
     stored_->put(events_key(), std::to_string(latest_ns_));
+    stored_->put(targets_key(), std::move(targets));
     const auto saved =
         co_await run_blocking(context_.executor.blocking(), [this] { return stored_->save(); });
     if (!saved) context_.logger.error("error writing positions file", {{"error", saved.error()}});
+    if (is_last) break;
+    co_await changed_.wait(stop);
+    co_await context_.clock.sleep(save_pause, stop);
+    is_last = stop.stop_requested();
   }
+}
+
+void MissedJobs::note_targets(const std::set<std::string>& ids) {
+  const int64_t now_ns = context_.clock.wall().time_since_epoch().count();
+  const int64_t settled_ns = std::max(latest_ns_, now_ns - former_target_age_max.count());
+  std::erase_if(target_until_ns_, [&](const auto& each) { return each.second < settled_ns; });
+  for (auto& [id, until_ns] : target_until_ns_)
+    if (!ids.contains(id)) until_ns = std::min(until_ns, now_ns);
+  for (const std::string& id : ids) target_until_ns_[id] = still_target_ns;
+  changed_.notify();
 }
 
 std::string MissedJobs::begin_answer() {
@@ -60,9 +87,13 @@ std::vector<MissedJobs::Start> MissedJobs::read(std::string_view bytes) {
     const int64_t time_ns = event["timeNano"].integer();
     // An answer begins with the last known event.
     if (time_ns <= 0 || std::exchange(latest_ns_, time_ns) == time_ns) continue;
+    changed_.notify();
     if (event["Action"].text() != "start") continue;
-    starts.push_back({.id = std::string(event["Actor"]["ID"].text()),
-                      .name = std::string(event["Actor"]["Attributes"]["name"].text())});
+    Start start{.id = std::string(event["Actor"]["ID"].text()),
+                .name = std::string(event["Actor"]["Attributes"]["name"].text())};
+    const auto target = target_until_ns_.find(start.id);
+    if (target == target_until_ns_.end() || target->second < time_ns)
+      starts.push_back(std::move(start));
   }
   unfinished_.erase(0, unfinished_.size() - end > event_bytes_max ? unfinished_.npos : end);
   return starts;

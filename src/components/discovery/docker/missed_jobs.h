@@ -4,7 +4,9 @@
 // that drop it or choose its tenant could judge it wrongly.
 #pragma once
 
+#include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,12 +27,15 @@ class MissedJobs {
 
   // Reads how far the last run has followed the events.
   Task<> open();
-  // Stores that every second, and at the end.
+  // Stores that and the targets soon after each change, and at the end.
   Task<> run(StopToken stop);
   // Returns the parameter `since` for a new request. With it, the engine first sends the events
   // that have happened meanwhile.
   std::string begin_answer();
-  // Returns the containers that have started, according to these further bytes of the answer.
+  // Takes the ids of all present targets.
+  void note_targets(const std::set<std::string>& ids);
+  // Returns the containers that have started, according to these further bytes of the answer. It
+  // leaves out those that were targets then or later, since their logs are read to the end.
   std::vector<Start> read(std::string_view bytes);
   // A container that wasn't listed after its start has either ended, or doesn't pass the filters.
   Task<> count_if_ended(DockerEngine* engine, Start start, StopToken stop);
@@ -39,6 +44,8 @@ class MissedJobs {
   const DiscoveryContext& context_;
   std::unique_ptr<PositionsFile> stored_;  // It is null if the folder can't be used.
   int64_t latest_ns_ = 0;
+  std::map<std::string, int64_t> target_until_ns_;  // The key is the id of a container.
+  Event changed_;
   std::string unfinished_;
 };
 
