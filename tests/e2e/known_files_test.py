@@ -565,6 +565,24 @@ class KnownFiles(WithLogs):
         self.stop()
 
 
+class NumberedParts(WithLogs):
+
+    def test_parts_that_are_written_under_rotated_names_and_then_compressed(self):
+        self.start(self.source("f", "app.log*"))
+        parts = ["app.log", "app.log.1", "app.log.2", "app.log.3"]
+        self.write_many(parts[0])
+        for finished, part in zip(parts, parts[1:]):
+            self.check()
+            self.write_many(part)
+            self.check()
+            self.shell(f"gzip < {finished} > {finished}.gz; rm {finished}")
+        self.check_after_search("app.log.x")
+        self.stop()
+        self.alloy.start()
+        self.check_after_search("app.log.y")
+        self.stop()
+
+
 class OldTimes(WithLogs):
 
     def test_tail_from_end_skips_an_old_log_that_is_restored(self):

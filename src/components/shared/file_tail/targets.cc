@@ -294,9 +294,7 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_vanished(
     const PositionKey rotated = tail->key();
     for (const std::string& path : original_paths(rotated.path)) {
       const PositionKey key{path, rotated.labels};
-      if (wanted.contains(key) || tails_.contains(key) || retired_.contains(key) ||
-          options_.marks->find(key).empty())
-        continue;
+      if (wanted.contains(key) || !may_be_recreated(key)) continue;
       // If the file exists and wasn't just missed, it is no target any more or has other labels.
       if (const auto there = inspect(path); there && !is_missed_by(*previous_, key, *there))
         continue;

@@ -177,6 +177,7 @@ class TailedTargets {
       REQUIRES(mutex_);
   void await_last_words(const Labels& wanted);
   void retire_others(const Labels& wanted, const HangingMounts& hanging);
+  bool may_be_recreated(const PositionKey& key) const REQUIRES(mutex_);
   bool is_leaving(const std::string& path) const REQUIRES(mutex_);
   std::vector<std::shared_ptr<Tail>> begin_new(const Labels& wanted);
   std::vector<std::shared_ptr<Tail>> begin_vanished(const Labels& wanted,

@@ -256,6 +256,13 @@ bool TailedTargets::is_removed(const PositionKey& key) const {
          (!previous_->searches_itself() && inspect(key.path));
 }
 
+// A log that this run has seen go for good stays gone, or each new part would bring it back.
+bool TailedTargets::may_be_recreated(const PositionKey& key) const {
+  if (tails_.contains(key) || retired_.contains(key)) return false;
+  const std::vector<ReadMark> marks = options_.marks->find(key);
+  return !marks.empty() && !(departed_.contains(key) && marks.back().is_finished());
+}
+
 // A search leaves out an empty log for its age, while the writer goes on in the rotated file.
 bool TailedTargets::is_only_quiet(const Tail& tail, const FileInfo& at_path) const {
   if (at_path.size > 0 || !tail.has_earlier_files()) return false;

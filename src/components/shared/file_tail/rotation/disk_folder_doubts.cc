@@ -302,19 +302,29 @@ bool DiskFolder::narrow_to_appended(Archive& archive, const KnownFile& file) {
   return archive.packed.begin > 0;
 }
 
-// logrotate's `renamecopy` makes a rotated file after the next log, so the target of its name may
-// have been the first to find it. Moves the offset in an archive behind what that one has
-// delivered.
+// logrotate's `renamecopy` makes a rotated file after the next log, and some programs write their
+// next part under such a name. So the target of that name may have been the first to find it. Moves
+// the offset in an archive behind what that one has delivered, or is still reading.
 std::optional<int64_t> DiskFolder::unread_by_others(const FoundFile& text,
                                                     std::optional<int64_t> offset) {
-  if (!offset || text.kept_time_ns == 0) return offset;
+  if (!offset) return offset;
+  const auto was_never_the_log = [&](ReadMark mark) {
+    const auto is_it = [&](ReadMark own) {
+      return !own.is_only_known() && own.inode() == mark.inode() && own.born_ns() == mark.born_ns();
+    };
+    return std::ranges::none_of(turn_.marks().find(turn_.key), is_it);
+  };
   for (const FoundFile& file : list_rotated()) {
     const std::string plain = folder_of(file.path) += name_before_compression(file.path);
     for (const ReadMark mark : turn_.marks().find({plain, turn_.key.labels})) {
       // A job may write the same text again, but not at the same time.
-      if (mark.modified_ns() / 1000 == text.kept_time_ns / 1000 &&
-          has_content_of(text, mark.identity()))
-        offset = std::max(*offset, mark.offset());
+      const bool has_its_time =
+          text.kept_time_ns != 0 && mark.modified_ns() / 1000 == text.kept_time_ns / 1000;
+      const bool is_its_part = file.path == text.path && !mark.is_only_known() &&
+                               mark.head().size() == Head::size_max && was_never_the_log(mark);
+      if ((!has_its_time && !is_its_part) || !has_content_of(text, mark.identity())) continue;
+      if (is_its_part && turn_.environment.open_files.has(mark)) return std::nullopt;
+      offset = std::max(*offset, mark.offset());
     }
   }
   return *offset < text.info.size ? offset : std::nullopt;
