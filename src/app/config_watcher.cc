@@ -43,18 +43,26 @@ bool configures_server(const syntax::SourcePointer& source) {
 
 }  // namespace
 
+Result<> check_server_block(const runtime::ConfigSource& next,
+                            std::span<const syntax::SourcePointer> in_force) {
+  const auto open = std::ranges::find_if(next.files, runtime::is_open_for_writing);
+  if (open == next.files.end() || std::ranges::any_of(next.files, configures_server) ||
+      std::ranges::none_of(in_force, configures_server))
+    return {};
+  return fail((*open)->name + " is still open for writing, and the block http is gone");
+}
+
 Task<ConfigWatcher::Contents> ConfigWatcher::read() const {
   return run_blocking(options_.executor.blocking(), [this] {
     const auto source = runtime::read_config(options_.path);
     if (!source) return Contents{.hash = source.error().message()};
     Contents contents{.hash = source->sha256()};
     for (const syntax::SourcePointer& file : source->files) {
-      (has_no_blocks(file) ? contents.files_without_blocks : contents.files_with_blocks)
-          .push_back(file->name);
+      if (has_no_blocks(file)) contents.files_without_blocks.push_back(file->name);
       contents.has_writer |= runtime::is_open_for_writing(file);
       contents.configures_server |= configures_server(file);
     }
-    contents.is_empty = contents.files_with_blocks.empty();
+    contents.is_empty = contents.files_without_blocks.size() == source->files.size();
     if (!options_.lock_file.empty()) contents.hash += read_file(options_.lock_file).value_or("");
     return contents;
   });
@@ -102,8 +110,9 @@ bool ConfigWatcher::may_be_unfinished(const Contents& contents) const {
     options_.logger.info("the changed configuration is still open for writing");
     return true;
   }
+  // An emptied file isn't loaded at all; see request_reload().
   const auto had_server = [&](const syntax::SourcePointer& file) {
-    return contains(contents.files_with_blocks, file->name) && configures_server(file);
+    return !contains(contents.files_without_blocks, file->name) && configures_server(file);
   };
   if (contents.configures_server || std::ranges::none_of(options_.files_in_force(), had_server))
     return false;

@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <functional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,11 @@
 #include "syntax/source.h"
 
 namespace alloy::app {
+
+// Refuses files that would take the server's guards away while one of them is being written.
+// Blocks.
+Result<> check_server_block(const runtime::ConfigSource& next,
+                            std::span<const syntax::SourcePointer> in_force);
 
 class ConfigWatcher {
  public:
@@ -42,7 +48,6 @@ class ConfigWatcher {
   struct Contents {
     std::string hash;  // Of the texts, or of the error that prevents reading them.
     std::vector<std::string> files_without_blocks = {};
-    std::vector<std::string> files_with_blocks = {};
     bool is_empty = false;
     bool configures_server = false;
     bool has_writer = false;

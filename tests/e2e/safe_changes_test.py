@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import re
+import signal
 import socket
 import subprocess
 import threading
@@ -349,6 +350,9 @@ class Watch(Story):
         eventually(lambda: re.search("the block http is gone|config reloaded", self.alloy.log()), what="the watch")
         self.assertEqual(http(self.alloy.url("/metrics"))[0], 401)
         with open(self.alloy.config_path, "a") as file:
+            self.alloy.child.send_signal(signal.SIGHUP)
+            eventually(lambda: re.search("and the block http is gone|config reloaded", self.alloy.log()), what="the reload")
+            self.assertEqual(http(self.alloy.url("/metrics"))[0], 401)
             file.write(guard)
         self.shows("second")
         self.assertNotIn("has been removed", self.alloy.log())

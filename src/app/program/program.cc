@@ -99,9 +99,12 @@ runtime::ControllerOptions Program::controller_options() {
           .lock_file = options_.lock_file,
           .read = [this](const std::string& path) -> Result<runtime::ConfigSource> {
             if (one_shot_run_ != nullptr) return one_shot_run_->source;
-            return read_any_config(options_.source, path, [this](const std::string& text) {
+            const auto warn = [this](const std::string& text) {
               logger_.warn(options_.source.warning_prefix() + text);
-            });
+            };
+            TRY(runtime::ConfigSource source, read_any_config(options_.source, path, warn));
+            TRY(check_server_block(source, controller_->sources()));
+            return source;
           },
           .stop = stop_.get_token()};
 }
