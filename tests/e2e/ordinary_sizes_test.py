@@ -69,6 +69,17 @@ class OrdinarySizes(Story):
         eventually(lambda: self.alloy.metric_sum("otelcol_receiver_accepted_log_records_total") == 400 * 1200)
         self.check_peak()
 
+    def test_rules_that_match_nothing_take_no_copy_of_a_long_line(self):
+        (self.folder / "a.log").write_text("x" * 4_000_000 + "\n")
+        rules = "".join(f'stage.replace {{ expression = "(secret{i}=.+)" }}\n' for i in range(60))
+        self.start(f'''loki.source.file "a" {{
+            targets    = [{{__path__ = "{self.folder}/a.log"}}]
+            forward_to = [loki.process.a.receiver]
+        }}
+        loki.process "a" {{\nforward_to = []\n{rules}}}''')
+        eventually(lambda: self.alloy.metric_sum("loki_source_file_read_lines_total"))
+        self.check_peak()
+
     def test_relabelled_targets_share_their_discovered_labels(self):
         labels = {f"__meta_kubernetes_pod_label_name_{i}": f"the-value-{i}" for i in range(25)}
         (self.folder / "targets.json").write_text(json.dumps([{"targets": [f"pod-{i}:80" for i in range(12_000)], "labels": labels}]))

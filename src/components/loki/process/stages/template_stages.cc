@@ -114,7 +114,13 @@ class ReplaceStage final : public Stage {
   // Maps the texts of groups to their replacements.
   using Replaced = std::map<std::string_view, std::string_view>;
 
+  // The later stages run within pass(), so no copy of the line may be alive then.
   void process(Line& line, Run& run) override {
+    change(line, run);
+    pass(line, run);
+  }
+
+  void change(Line& line, Run& run) {
     const auto text = source_.text(line, run);
     Replaced replaced;
     std::vector<std::string_view> first;
@@ -132,7 +138,6 @@ class ReplaceStage final : public Stage {
     } else if (!text || !first.empty()) {
       note_unmatched(line, text);  // The source is missing, or the template has failed.
     }
-    pass(line, run);
   }
 
   // False if nothing matched, or the template failed.
@@ -162,8 +167,9 @@ class ReplaceStage final : public Stage {
         replaced[group] = run.scratch.keep(made);
       }
     });
+    if (!is_fine || first.empty()) return false;
     result.append(copied, text.data() + text.size());
-    return is_fine && !first.empty();
+    return true;
   }
 
   const Source source_;

@@ -77,6 +77,7 @@ class LogItem {
   std::string own_tags;
 
   std::string json() const {
+    if (budget_.is_exceeded()) return {};  // The item is refused, and its text would take far more.
     std::string text = "{";
     for (const auto& [name, value] : members_) {
       if (text.size() > 1) text += ',';

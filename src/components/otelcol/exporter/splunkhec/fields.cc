@@ -110,6 +110,7 @@ void Origin::take(const otlp::Attributes& attributes, Values values, Fields& fie
 
 std::string Origin::event(uint64_t time_unix_nano, std::string_view event,
                           const Fields& fields) const {
+  if (budget_.is_exceeded()) return {};  // The item is refused, and its text would take far more.
   std::string json = R"({"event":)";
   json += event;
   if (!fields.empty()) {
