@@ -6,7 +6,7 @@
 #include <map>
 
 #include "base/mutex.h"
-#include "cluster/singletons.h"
+#include "cluster/offers.h"
 #include "runtime/graph/structure.h"
 #include "services/cluster/cluster.h"
 

@@ -105,6 +105,21 @@ class ClusterStory(Story):
         assert status == 200, (status, body)
         return sorted(p["name"] for p in json.loads(body) if p["state"] == "participant")
 
+    def test_targets_only_go_to_members_that_have_their_scrape(self):
+        def counts():
+            return [sum(value for name, value in node.metrics().items() if name.startswith("prometheus_scrape_targets_gauge"))
+                    for node in nodes]
+
+        nodes = [self.node("a", config=CLUSTERED)]
+        eventually(lambda: counts() == [20], 60, "the targets")
+        nodes += [self.node(name, config=config, join=f"127.0.0.1:{nodes[0].port}") for name, config in (("b", CLUSTERED), ("c", ""))]
+        eventually(lambda: all(self.participants(node) == ["a", "b", "c"] for node in nodes), 60, "the members")
+        eventually(lambda: sum(counts()) == 20 and all(counts()[:2]), 60, "two nodes to share all targets")
+        self.assertEqual(nodes[2].reload(CLUSTERED)[0], 200)
+        eventually(lambda: sum(counts()) == 20 and all(counts()), 60, "three nodes to share them")
+        self.assertEqual(nodes[0].reload("")[0], 200)
+        eventually(lambda: sum(counts()[1:]) == 20, 60, "the others to take over")
+
     def test_nodes_talk_through_tls(self):
         self.scheme = "https"
         own = Certificate(self.folder, "own")

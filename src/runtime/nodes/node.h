@@ -41,7 +41,7 @@ class NodeOwner {
 // The singleton settings that a block passes down to the blocks inside it.
 struct SingletonContext {
   bool is_inside = false;  // The block is a singleton, or is inside one.
-  // The components that the singletons must run together with (cluster/singletons.h), or null.
+  // The components that the singletons must run together with (cluster/offers.h), or null.
   std::shared_ptr<const std::vector<uint64_t>> group = nullptr;
   // The block runs on all cluster nodes, but only gets data from `group`.
   bool is_follower = false;

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -20,7 +21,7 @@ namespace alloy {
 class ClusterLoad;
 namespace cluster {
 class Placement;
-struct SingletonOffers;
+struct Offers;
 }  // namespace cluster
 
 // A part of time in which a piece of work is ours: `from` counts, `until` doesn't any more.
@@ -52,7 +53,11 @@ struct ClusterView {
   std::string zone_label = {};  // The label that names the zone of a target; empty: none.
   bool has_had_peers = false;   // This process has seen another node take part.
   bool is_cut_off = false;      // Other nodes may be going on without these (cluster/losses.h).
-  std::shared_ptr<const cluster::SingletonOffers> singletons = nullptr;
+  std::shared_ptr<const cluster::Offers> offers = nullptr;
+  // Only a view for one component has these (shared_work.h). The work of the nodes that lack the
+  // component goes to those that are known to have it, which are listed with their keys.
+  std::set<std::string, std::less<>> lacking = {};
+  std::map<std::string, uint64_t, std::less<>> heirs = {};
 
   template <class Labels>
   std::string_view zone_of(const Labels& target) const {
@@ -71,11 +76,11 @@ struct ClusterView {
   // Tells whether this node is the one that does what only one of them may do. That doesn't wait
   // for enough nodes, but until this one knows of any that takes part.
   bool leads(uint64_t key) const {
-    const std::string* leader = ring.owner(key);
+    const std::string* leader = able_owner(key, ring, ring.owner(key));
     return leader != nullptr ? *leader == self : is_ready;
   }
 
-  // Tells whether this node runs a group of singletons that it has (cluster/singletons.h).
+  // Tells whether this node runs a group of singletons that it has (cluster/offers.h).
   bool runs_singletons(const std::vector<uint64_t>& group) const;
 
   // From when until when the key is ours; nothing while that is not in sight. For work at
@@ -83,6 +88,8 @@ struct ClusterView {
   std::optional<ClusterTerm> term(uint64_t key, std::string_view zone = {}) const;
 
  private:
+  const std::string* able_owner(uint64_t key, const cluster::Ring& among,
+                                const std::string* usual) const;
   bool is_self(const std::string* node) const { return node == nullptr || *node == self; }
 };
 
@@ -116,6 +123,11 @@ class Cluster {
   [[nodiscard]] virtual Subscription subscribe(std::function<void()> changed) = 0;
   // Tells the other nodes that this one has the group, while the result lives. From any thread.
   [[nodiscard]] virtual Subscription offer_singletons(const std::vector<uint64_t>&) { return {}; }
+  // The same for a component that shares work. The newest description of a key counts.
+  [[nodiscard]] virtual Subscription offer_component(uint64_t /*key*/,
+                                                     std::string_view /*description*/) {
+    return {};
+  }
   // Null unless this node was started to share the work by load.
   virtual ClusterLoad* load() const { return nullptr; }
 };

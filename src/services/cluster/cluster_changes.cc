@@ -7,7 +7,7 @@
 #include "cluster/placement.h"
 #include "services/cluster/cluster_service.h"
 #include "services/cluster/load_sharing.h"
-#include "services/cluster/singleton_exchange.h"
+#include "services/cluster/offer_exchange.h"
 
 namespace alloy {
 namespace {
@@ -82,7 +82,7 @@ std::shared_ptr<const ClusterView> ClusterService::make_view(
   // The addresses that don't answer may belong to a cluster that this node has never seen.
   view->is_cut_off = losses_.is_cut_off() ||
                      (options_.is_enabled && has_begun_ && !has_had_peers_ && !has_reached_all_);
-  if (singletons_) add_singletons(*view);
+  if (offers_) add_offers(*view);
   for (size_t i = 1; i < timeline.size(); ++i)
     view->steps.push_back({timeline[i].from, ring_of(timeline[i].participants)});
   // In a large cluster each takes a megabyte.
@@ -95,10 +95,10 @@ std::shared_ptr<const ClusterView> ClusterService::make_view(
   return view;
 }
 
-void ClusterService::add_singletons(ClusterView& view) {
-  view.singletons = singletons_->offers();
-  if (view.singletons->of_others.empty()) return;
-  const std::string claimant = view.singletons->claimant(view.ring);
+void ClusterService::add_offers(ClusterView& view) {
+  view.offers = offers_->offers();
+  if (view.offers->of_others.empty()) return;
+  const std::string claimant = view.offers->claimant(view.ring);
   if (std::exchange(singleton_claimant_, claimant) == claimant || claimant.empty()) return;
   logger_.warn(
       "the singletons belong to a node of an older release, and don't run if it lacks them",

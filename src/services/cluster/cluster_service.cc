@@ -4,7 +4,7 @@
 
 #include "cluster/addresses.h"
 #include "services/cluster/load_sharing.h"
-#include "services/cluster/singleton_exchange.h"
+#include "services/cluster/offer_exchange.h"
 
 namespace alloy {
 namespace {
@@ -47,7 +47,7 @@ ClusterService::ClusterService(ClusterServiceOptions options, Executor& executor
   snapshot_.view = std::make_shared<const ClusterView>(
       ClusterView{.ring = {}, .self = options_.node_name, .is_ready = !options_.is_enabled});
   if (!options_.is_enabled) return;
-  singletons_ = std::make_unique<SingletonExchange>(SingletonExchange::Options{
+  offers_ = std::make_unique<OfferExchange>(OfferExchange::Options{
       .name = options_.node_name,
       .process = random_() | 1U,
       .strand = strand_,
@@ -83,7 +83,11 @@ ClusterService::ClusterService(ClusterServiceOptions options, Executor& executor
 ClusterLoad* ClusterService::load() const { return load_.get(); }
 
 Cluster::Subscription ClusterService::offer_singletons(const cluster::SingletonGroup& group) {
-  return singletons_ ? singletons_->offer(group) : Subscription();
+  return offers_ ? offers_->offer(group) : Subscription();
+}
+
+Cluster::Subscription ClusterService::offer_component(uint64_t key, std::string_view description) {
+  return offers_ ? offers_->offer(key, description) : Subscription();
 }
 
 // Grafana Alloy doesn't know this notice.
@@ -172,7 +176,7 @@ Task<> ClusterService::run(StopToken stop) {
     loops.spawn(tick_loop(loops_stop.get_token()));
     loops.spawn(join_loop(stop));
     loops.spawn(compare_loop(stop));
-    loops.spawn(singletons_->run(goodbye.get_token()));
+    loops.spawn(offers_->run(goodbye.get_token()));
   }
   TaskGroup sharing(load_strand_, TaskGroup::Strands::shared);
   if (load_) sharing.spawn(load_->run(loops_stop.get_token()));

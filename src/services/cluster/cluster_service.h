@@ -27,7 +27,7 @@
 namespace alloy {
 
 class LoadSharing;
-class SingletonExchange;
+class OfferExchange;
 
 struct ClusterServiceOptions {
   bool is_enabled = false;  // Otherwise, this is a cluster of one node that no other node can join.
@@ -73,6 +73,7 @@ class ClusterService final : public Cluster {
   std::shared_ptr<const ClusterView> view() const override;
   Subscription subscribe(std::function<void()> changed) override;
   Subscription offer_singletons(const std::vector<uint64_t>& group) override;
+  Subscription offer_component(uint64_t key, std::string_view description) override;
   ClusterLoad* load() const override;
   // Returns the nodes that take part or are about to leave, sorted by name. Thread-safe.
   std::vector<cluster::Peer> peers() const;
@@ -124,7 +125,7 @@ class ClusterService final : public Cluster {
   void refresh();
   void update_view();
   std::shared_ptr<const ClusterView> make_view(const std::vector<cluster::Peer>& peers);
-  void add_singletons(ClusterView& view);
+  void add_offers(ClusterView& view);
   void add_placements(ClusterView& view, WallTime now);
   std::shared_ptr<const cluster::Placement> placement_of(
       const std::shared_ptr<const cluster::Plan>& plan, const cluster::Ring& ring);
@@ -165,7 +166,7 @@ class ClusterService final : public Cluster {
   bool has_had_peers_ = false;
   bool has_reached_all_ = false;  // In some attempt to join, no address has failed.
   cluster::Losses losses_;
-  std::unique_ptr<SingletonExchange> singletons_;  // Null without clustering.
+  std::unique_ptr<OfferExchange> offers_;  // Null without clustering.
   std::string singleton_claimant_;
   std::vector<cluster::Ring> recent_rings_;
   std::vector<std::shared_ptr<const cluster::Placement>> recent_placements_;

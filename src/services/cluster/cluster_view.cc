@@ -1,18 +1,37 @@
 // From when until when a key is ours, as far as a view of the cluster knows.
+#include <algorithm>
+
+#include "cluster/offers.h"
 #include "cluster/placement.h"
-#include "cluster/singletons.h"
 #include "services/cluster/cluster.h"
 
 namespace alloy {
 
 const std::string* ClusterView::owner(uint64_t key, std::string_view zone) const {
-  return placement ? placement->owner(key, zone) : ring.owner(key);
+  return able_owner(key, ring, placement ? placement->owner(key, zone) : ring.owner(key));
+}
+
+// A ring without the lacking nodes would give some of their keys to Grafana Alloy or an older
+// release, which know nothing of that. So each heir draws a lot for the key.
+const std::string* ClusterView::able_owner(uint64_t key, const cluster::Ring& among,
+                                           const std::string* usual) const {
+  if (usual == nullptr || !lacking.contains(*usual)) return usual;
+  const std::string* winner = usual;
+  uint64_t highest = 0;
+  for (const auto& [name, node_key] : heirs) {
+    uint64_t lot = (key ^ node_key) * 0x9e3779b97f4a7c15;
+    lot = (lot ^ lot >> 32) * 0xbf58476d1ce4e5b9;
+    if (lot < highest || !std::ranges::binary_search(among.names(), name)) continue;
+    highest = lot;
+    winner = &name;
+  }
+  return winner;
 }
 
 // A node waits for --cluster.wait-for-size, which keeps the smaller side of a split from running
 // its own singletons.
 bool ClusterView::runs_singletons(const cluster::SingletonGroup& group) const {
-  return is_ready && (singletons ? singletons->is_runner(self, group, ring) : leads(group.front()));
+  return is_ready && (offers ? offers->is_runner(self, group, ring) : leads(group.front()));
 }
 
 std::optional<ClusterTerm> ClusterView::term(uint64_t key, std::string_view zone) const {
@@ -21,8 +40,8 @@ std::optional<ClusterTerm> ClusterView::term(uint64_t key, std::string_view zone
   bool is_own = is_self(last);
   ClusterTerm term;
   for (const Step& step : steps) {
-    const std::string* next =
-        step.placement ? step.placement->owner(key, zone) : step.ring.owner(key);
+    const std::string* next = able_owner(
+        key, step.ring, step.placement ? step.placement->owner(key, zone) : step.ring.owner(key));
     if (is_self(next) == is_own) {
       last = next;
       continue;

@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
-#include "services/cluster/cluster.h"
+#include "cluster/offers.h"
+#include "services/cluster/shared_work.h"
 
 namespace alloy {
 namespace {
@@ -21,6 +22,44 @@ uint64_t moving_key() {
   while (*Ring({"a", "b"}).owner(key) != "a" || *Ring({"a", "b", "c"}).owner(key) != "c")
     key = cluster::string_key(std::to_string(key));
   return key;
+}
+
+// The node "stranger" announces nothing, and neither does it hear of the others' components.
+std::map<std::string, int> shares_beside(const cluster::ComponentOffers& of_c) {
+  using cluster::ComponentOffers;
+  const std::map<std::string, ComponentOffers> all = {
+      {"a", {{1, "logs"}}}, {"b", {{1, "logs"}}}, {"c", of_c}};
+  std::map<std::string, int> shares;
+  for (const std::string self : {"a", "b", "stranger"}) {
+    auto offers = std::make_shared<cluster::Offers>();
+    for (const auto& [name, components] : all) {
+      if (name == self) offers->own = components;
+      if (name != self && self != "stranger")
+        offers->of_others[name].components = std::make_shared<ComponentOffers>(components);
+    }
+    const auto own = view_for(
+        1, std::make_shared<ClusterView>(ClusterView{
+               .ring = Ring({"a", "b", "c", "stranger"}), .self = self, .offers = offers}));
+    for (int number = 0; number < 1000; ++number) {
+      const uint64_t key = cluster::string_key(std::to_string(number));
+      REQUIRE(own->owns(key) == own->term(key).has_value());
+      shares[self] += own->owns(key) ? 1 : 0;
+    }
+  }
+  return shares;
+}
+
+TEST_CASE("the work of a node that lacks the component goes to those that are known to have it") {
+  const auto usual = shares_beside({{1, "logs"}});
+  const auto shares = shares_beside({{2, "profiles"}});
+  CHECK(shares.at("a") + shares.at("b") + shares.at("stranger") == 1000);
+  CHECK(shares.at("a") > usual.at("a") + 80);
+  CHECK(shares.at("b") > usual.at("b") + 80);
+  CHECK(shares_beside({}) == shares);
+}
+
+TEST_CASE("a node keeps its work while a rollout renames the component") {
+  CHECK(shares_beside({{2, "logs"}}) == shares_beside({{1, "logs"}}));
 }
 
 TEST_CASE("the terms of the old owner and the new one meet at the announced moment") {

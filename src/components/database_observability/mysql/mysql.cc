@@ -6,7 +6,7 @@
 #include "components/database_observability/shared/observer.h"
 #include "components/shared/mysql/connection.h"
 #include "components/shared/mysql/source.h"
-#include "services/cluster/cluster.h"
+#include "services/cluster/shared_work.h"
 #include "services/identity.h"
 #include "text/digest.h"
 
@@ -37,6 +37,7 @@ class Mysql final : public ComponentWith<Arguments, ExporterExports> {
   Result<Watched> watch(const Arguments& arguments, const InstanceArguments& instance) const;
 
   Observer observer_;
+  Cluster::Subscription offer_;
 };
 
 std::vector<PlannedCollector> Mysql::plan(const Arguments& arguments) const {
@@ -87,7 +88,9 @@ Result<Watched> Mysql::watch(const Arguments& arguments, const InstanceArguments
   const auto* cluster = options().services.find<Cluster>();
   if (cluster != nullptr && arguments.clustering && arguments.clustering->enabled) {
     const uint64_t key = cluster::string_key(engine.instance);
-    engine.is_ours = [cluster, key] { return cluster->view()->owns(key); };
+    engine.is_ours = [cluster, key, id = cluster::string_key(options().global_id())] {
+      return view_for(id, cluster->view())->owns(key);
+    };
   }
   return Watched{
       .label = instance.label,
@@ -96,6 +99,9 @@ Result<Watched> Mysql::watch(const Arguments& arguments, const InstanceArguments
 }
 
 Result<> Mysql::update(Arguments arguments) {
+  offer_ = arguments.clustering && arguments.clustering->enabled
+               ? offer_work(options(), "database_observability.mysql")
+               : Cluster::Subscription();
   std::vector<InstanceArguments> instances = arguments.database_instance;
   if (instances.empty())
     instances.push_back({.label = "",

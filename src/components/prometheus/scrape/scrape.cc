@@ -11,7 +11,7 @@
 #include "components/shared/share_of_targets.h"
 #include "components/shared/shared_http_clients.h"
 #include "schema/encode.h"
-#include "services/cluster/cluster.h"
+#include "services/cluster/shared_work.h"
 
 namespace alloy::prometheus::scrape {
 namespace {
@@ -43,6 +43,16 @@ RelabelRulesPointer compiled(const std::vector<RelabelRule>& rules, RelabelRules
   return std::make_shared<const RelabelRules>(rules);
 }
 
+// Components with different ids only produce the same series if their targets have the same jobs.
+std::string first_job(const TargetList& targets, const std::string& default_job) {
+  std::string first;
+  for (const Target& target : targets) {
+    const std::string_view job = target.get("job").empty() ? default_job : target.get("job");
+    if (first.empty() || job < first) first = job;
+  }
+  return first.empty() ? default_job : first;
+}
+
 class Scrape final : public TakingArguments<Arguments, NoExports> {
  public:
   explicit Scrape(Options options);
@@ -72,6 +82,7 @@ class Scrape final : public TakingArguments<Arguments, NoExports> {
     uint64_t target_limit;
     TargetDefaults defaults;
     std::shared_ptr<const LoopSettings> settings;
+    Cluster::Subscription offer;
   };
   std::unique_ptr<const Shared> shared_;  // Null without clustering.
   TargetList own_targets_;                // The targets that belonged to this node.
@@ -160,15 +171,18 @@ Result<> Scrape::update(Arguments arguments) {
     targets_.update(arguments.targets, {}, defaults, settings, arguments.target_limit, {});
     return {};
   }
-  shared_ = std::make_unique<const Shared>(*cluster, std::move(arguments.targets),
-                                           arguments.target_limit, defaults, std::move(settings));
+  auto offer = offer_work(options(), "prometheus.scrape " + first_job(arguments.targets, job));
+  shared_ =
+      std::make_unique<const Shared>(*cluster, std::move(arguments.targets), arguments.target_limit,
+                                     defaults, std::move(settings), std::move(offer));
   distribute();
   return {};
 }
 
 void Scrape::distribute() {
   const Shared& all = *shared_;
-  const ShareOfTargets share = share_of_targets_with_terms(all.targets, *all.cluster.view());
+  const ShareOfTargets share =
+      share_of_targets_with_terms(all.targets, *view_for(options(), all.cluster));
   std::vector<Target> moved;
   for (const Target& target : own_targets_)
     if (share.others.contains(cluster_key(target))) moved.push_back(target);

@@ -8,7 +8,7 @@
 #include "components/pyroscope/shared/profiling_loops.h"
 #include "components/shared/measure_load.h"
 #include "components/shared/share_of_targets.h"
-#include "services/cluster/cluster.h"
+#include "services/cluster/shared_work.h"
 #include "services/http/component_http.h"
 #include "services/identity.h"
 
@@ -74,6 +74,7 @@ class Scrape final : public ComponentWith<Arguments> {
   std::atomic<bool> cluster_has_changed_ = false;
   ProfilingLoops<std::string, TargetLoop> loops_;  // The key is the key of the target.
   std::atomic<bool> is_clustered_ = false;
+  Cluster::Subscription offer_;
   // Both exist while it runs. They come last, so that they go before what they call.
   Cluster::Subscription subscription_;
   Cluster::Subscription measuring_;
@@ -107,6 +108,7 @@ Result<> Scrape::update(Arguments arguments) {
   fanout_.set_receivers(arguments.forward_to);
   arguments_ = std::move(arguments);
   is_clustered_ = arguments_.clustering.enabled;
+  offer_ = is_clustered_ ? offer_work(options(), "pyroscope.scrape") : Cluster::Subscription();
   distribute();
   return {};
 }
@@ -114,7 +116,8 @@ Result<> Scrape::update(Arguments arguments) {
 TargetList Scrape::own_targets() const {
   auto* cluster = options().services.find<Cluster>();
   if (!arguments_.clustering.enabled || cluster == nullptr) return arguments_.targets;
-  return targets_at(arguments_.targets, share_of_targets(arguments_.targets, *cluster->view()).own);
+  return targets_at(arguments_.targets,
+                    share_of_targets(arguments_.targets, *view_for(options(), *cluster)).own);
 }
 
 // Begins with what is new, ends what is gone, and leaves the others at work.

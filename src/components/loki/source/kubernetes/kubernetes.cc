@@ -6,7 +6,7 @@
 #include "components/shared/cursors/saved_positions.h"
 #include "components/shared/measure_load.h"
 #include "components/shared/share_of_targets.h"
-#include "services/cluster/cluster.h"
+#include "services/cluster/shared_work.h"
 
 namespace alloy::loki::source_kubernetes {
 namespace {
@@ -61,6 +61,7 @@ class SourceKubernetes final : public AwaitingComponentWith<Arguments> {
   outgoing::PendingTargets pending_;
   Event cluster_changed_;
   std::atomic<bool> is_clustered_ = false;
+  Cluster::Subscription offer_;
 };
 
 Task<Result<>> SourceKubernetes::update(Arguments arguments) {
@@ -75,6 +76,8 @@ Task<Result<>> SourceKubernetes::update(Arguments arguments) {
   }
   forwarder_->route().set_receivers(arguments.forward_to, &pending_);
   is_clustered_ = arguments.clustering.enabled;
+  offer_ =
+      is_clustered_ ? offer_work(options(), "loki.source.kubernetes") : Cluster::Subscription();
   arguments_ = std::move(arguments);
   distribute();
   co_return Result<>();
@@ -83,7 +86,7 @@ Task<Result<>> SourceKubernetes::update(Arguments arguments) {
 void SourceKubernetes::distribute() {
   const auto* cluster =
       arguments_->clustering.enabled ? options().services.find<Cluster>() : nullptr;
-  const auto view = cluster != nullptr ? cluster->view() : nullptr;
+  const auto view = cluster != nullptr ? view_for(options(), *cluster) : nullptr;
   WantedPods wanted;
   wanted.pending = std::exchange(pending_, nullptr);
   wanted.has_peers = view != nullptr && view->has_had_peers;

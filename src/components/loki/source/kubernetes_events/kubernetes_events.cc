@@ -6,7 +6,7 @@
 #include "components/loki/source/kubernetes_events/follower.h"
 #include "components/shared/clustering_arguments.h"
 #include "components/shared/cursors/saved_positions.h"
-#include "services/cluster/cluster.h"
+#include "services/cluster/shared_work.h"
 #include "services/http/component_json.h"
 
 namespace alloy::loki::source_kubernetes_events {
@@ -97,6 +97,7 @@ class Events final : public AwaitingComponentWith<Arguments> {
   std::shared_ptr<const Setup> running_setup_;  // The settings of the running followers.
   kubernetes::ApiHealth health_{options().host};
   TaskGroup tasks_;
+  Cluster::Subscription offer_;
   Event changed_;
   Event ended_;
 
@@ -122,6 +123,8 @@ Task<Result<>> Events::update(Arguments arguments) {
                                        "building Kubernetes client config"));
   }
   forwarder_->route().set_receivers(arguments.forward_to, outgoing::no_targets);
+  offer_ = arguments.clustering.enabled ? offer_work(options(), "loki.source.kubernetes_events")
+                                        : Cluster::Subscription();
   setup->arguments = std::move(arguments);
   setup_ = std::move(setup);
   changed_.notify();
@@ -135,7 +138,7 @@ std::set<std::string> Events::own_namespaces() const {
   if (names.empty()) names.emplace();
   const auto* cluster = arguments.clustering.enabled ? options().services.find<Cluster>() : nullptr;
   if (cluster == nullptr) return names;
-  const auto view = cluster->view();
+  const auto view = view_for(options(), *cluster);
   std::erase_if(names,
                 [&](const std::string& name) { return !view->owns(cluster::string_key(name)); });
   return names;

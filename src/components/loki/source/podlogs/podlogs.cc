@@ -9,7 +9,7 @@
 #include "components/shared/clustering_arguments.h"
 #include "components/shared/cursors/saved_positions.h"
 #include "components/shared/measure_load.h"
-#include "services/cluster/cluster.h"
+#include "services/cluster/shared_work.h"
 
 namespace alloy::loki::source_podlogs {
 namespace {
@@ -114,6 +114,7 @@ class SourcePodLogs final : public AwaitingComponentWith<Arguments> {
   std::shared_ptr<const Setup> setup_;
   outgoing::PendingTargets pending_;
   std::atomic<bool> is_clustered_ = false;
+  Cluster::Subscription offer_;
   std::shared_ptr<kubernetes::ObjectWatch> cluster_;  // While it is followed.
   Event changed_;                                     // The setup, or who shares the work.
 
@@ -143,6 +144,7 @@ Task<Result<>> SourcePodLogs::update(Arguments arguments) {
   setup->arguments = std::move(arguments);
   setup_ = std::move(setup);
   is_clustered_ = setup_->arguments.clustering.enabled;
+  offer_ = is_clustered_ ? offer_work(options(), "loki.source.podlogs") : Cluster::Subscription();
   changed_.notify();
   co_return Result<>();
 }
@@ -254,7 +256,7 @@ WantedPods SourcePodLogs::distribute(std::vector<PodTarget> targets) const {
   const auto* cluster =
       setup_->arguments.clustering.enabled ? options().services.find<Cluster>() : nullptr;
   if (cluster == nullptr) return {.own = std::move(targets), .elsewhere = {}};
-  const auto view = cluster->view();
+  const auto view = view_for(options(), *cluster);
   WantedPods wanted;
   wanted.has_peers = view->has_had_peers;
   for (PodTarget& target : targets) {

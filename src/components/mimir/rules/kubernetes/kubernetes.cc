@@ -3,7 +3,7 @@
 #include "base/text.h"
 #include "components/shared/rules/query_matchers.h"
 #include "components/shared/rules/rules_sync.h"
-#include "services/cluster/cluster.h"
+#include "services/cluster/shared_work.h"
 
 namespace alloy::mimir::rules_kubernetes {
 namespace {
@@ -174,7 +174,8 @@ void Rules::adapt(const std::vector<Matcher>& matchers, const RuleResource& reso
 // One of a cluster's nodes does the work: who owns the component's name. This does not wait until
 // the cluster is ready.
 void Rules::elect(const Cluster& cluster) {
-  sync_.set_leading(cluster.view()->leads(cluster::string_key(options().global_id())));
+  sync_.set_leading(
+      view_for(options(), cluster)->leads(cluster::string_key(options().global_id())));
 }
 
 Task<> Rules::follow_cluster(StopToken stop) {
@@ -191,6 +192,7 @@ Task<> Rules::follow_cluster(StopToken stop) {
 
 Task<> Rules::run(StopToken stop) {
   TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
+  const auto offer = offer_work(options(), "mimir.rules.kubernetes");
   Cluster::Subscription subscription;
   if (auto* cluster = options().services.find<Cluster>()) {
     elect(*cluster);

@@ -6,6 +6,7 @@
 #include "base/mutex.h"
 #include "base/text.h"
 #include "components/shared/measure_load.h"
+#include "services/cluster/shared_work.h"
 #include "services/http/component_json.h"
 
 namespace alloy::prometheus::operators {
@@ -91,6 +92,8 @@ Operator::Operator(const MonitorKind& kind, const Options& options)
 Result<> Operator::update(OperatorArguments arguments, bool allows_files) {
   TRY(arguments.check_stability(options_.stability_min));
   auto setup = std::make_shared<Setup>();
+  offer_ =
+      arguments.clustering.enabled ? offer_work(options_, kind_.name) : Cluster::Subscription();
   setup->arguments = std::move(arguments);
   setup->allows_files = allows_files;
   setup_ = std::move(setup);
@@ -300,7 +303,7 @@ void Operator::make_jobs(Session& session, Known& known) {
 void Operator::distribute(Session& session, TargetSources::Wanted wanted) {
   const auto* cluster =
       session.setup->arguments.clustering.enabled ? options_.services.find<Cluster>() : nullptr;
-  const auto view = cluster != nullptr ? cluster->view() : nullptr;
+  const auto view = cluster != nullptr ? view_for(options_, *cluster) : nullptr;
   discovery_metrics_.begin();
   for (const TargetSources::JobNews& news : session.sources->take_news(wanted)) {
     if (news.kept) pools_.set_targets(news.job, *news.kept, view.get());

@@ -102,6 +102,7 @@ class Operator {
   std::shared_ptr<const Setup> setup_;
   std::optional<kubernetes::Secrets> last_secrets_;  // They are those of the session before.
   Event changed_;
+  Cluster::Subscription offer_;
   const std::shared_ptr<Shown> shown_;
 };
 

@@ -1,4 +1,4 @@
-#include "cluster/singletons.h"
+#include "cluster/offers.h"
 
 #include <algorithm>
 
@@ -7,8 +7,13 @@
 namespace alloy::cluster {
 namespace {
 
-constexpr size_t singleton_notice_bytes_max = 1 << 20;
-enum SingletonNoticeField : uint8_t { sender_field = 1, process_field, singleton_group_field };
+constexpr size_t offer_notice_bytes_max = 1 << 20;
+enum OfferNoticeField : uint8_t {
+  sender_field = 1,
+  process_field,
+  singleton_group_field,
+  components_field,
+};
 
 // During a rollout, a singleton may be in different groups. Only the largest of them runs.
 bool supersedes(const SingletonGroup& other, const SingletonGroup& own) {
@@ -22,9 +27,43 @@ std::vector<std::string> nodes_in_order(const Ring& ring, uint64_t key) {
   return ring.owners(key, ring.names().size()).value();
 }
 
+// Each entry is a key, and a description behind its size.
+std::string encode_components(const ComponentOffers& components) {
+  std::string out;
+  for (const auto& [key, description] : components) {
+    protobuf::append_varint(out, key);
+    protobuf::append_varint(out, description.size());
+    out += description;
+  }
+  return out;
+}
+
+std::optional<ComponentOffers> decode_components(std::string_view bytes) {
+  ComponentOffers components;
+  ProtobufReader in(bytes);
+  while (!in.at_end()) {
+    const uint64_t key = in.varint();
+    components[key] = in.take(in.varint());
+  }
+  if (in.is_broken()) return std::nullopt;
+  return components;
+}
+
 }  // namespace
 
-std::string SingletonOffers::claimant(const Ring& ring) const {
+const ComponentOffers* Offers::components_of(const std::string& node) const {
+  const auto offer = of_others.find(node);
+  return offer != of_others.end() ? offer->second.components.get() : nullptr;
+}
+
+bool Offers::may_be_renamed(uint64_t component, const ComponentOffers& theirs) const {
+  const auto ours = own.find(component);
+  return ours != own.end() && std::ranges::any_of(theirs, [&](const auto& other) {
+           return other.second == ours->second && !own.contains(other.first);
+         });
+}
+
+std::string Offers::claimant(const Ring& ring) const {
   const std::vector<std::string> names = nodes_in_order(ring, string_key("singletons"));
   for (const std::string& name : names) {
     const auto offer = of_others.find(name);
@@ -36,8 +75,8 @@ std::string SingletonOffers::claimant(const Ring& ring) const {
   return "";
 }
 
-bool SingletonOffers::is_runner(const std::string& self, const SingletonGroup& group,
-                                const Ring& ring) const {
+bool Offers::is_runner(const std::string& self, const SingletonGroup& group,
+                       const Ring& ring) const {
   if (ring.names().empty()) return true;
   if (!claimant(ring).empty()) return false;
   std::set<const SingletonGroups*> compared;
@@ -57,22 +96,29 @@ bool SingletonOffers::is_runner(const std::string& self, const SingletonGroup& g
   return runner == self;
 }
 
-std::string SingletonNotice::encode() const {
+std::string OfferNotice::encode() const {
   ProtobufWriter out;
   out.text(sender_field, node);
   out.fixed64(process_field, process);
   for (const SingletonGroup& group : groups) out.packed(singleton_group_field, group);
-  return out.bytes();
+  if (!components) return out.bytes();
+  ProtobufWriter whole = out;
+  whole.text(components_field, encode_components(*components));
+  return (whole.bytes().size() <= offer_notice_bytes_max ? whole : out).bytes();
 }
 
-Result<SingletonNotice> SingletonNotice::decode(std::string_view message) {
-  if (message.size() > singleton_notice_bytes_max)
-    return fail("the list of singletons is too long", ErrorKind::invalid);
-  SingletonNotice notice;
+Result<OfferNotice> OfferNotice::decode(std::string_view message) {
+  if (message.size() > offer_notice_bytes_max)
+    return fail("the list of offers is too long", ErrorKind::invalid);
+  OfferNotice notice;
   ProtobufReader in(message);
   while (!in.is_broken() && in.next()) {
     if (in.field() == sender_field) notice.node = in.bytes();
     if (in.field() == process_field) notice.process = in.number();
+    if (in.field() == components_field) {
+      notice.components = decode_components(in.bytes());
+      if (!notice.components) in.fail();
+    }
     if (in.field() != singleton_group_field) continue;
     SingletonGroup group;
     ProtobufReader keys(in.bytes());
@@ -80,7 +126,7 @@ Result<SingletonNotice> SingletonNotice::decode(std::string_view message) {
     if (keys.is_broken() || group.empty() || !std::ranges::is_sorted(group)) in.fail();
     notice.groups.insert(std::move(group));
   }
-  if (in.is_broken()) return fail("the list of singletons is malformed", ErrorKind::invalid);
+  if (in.is_broken()) return fail("the list of offers is malformed", ErrorKind::invalid);
   return notice;
 }
 

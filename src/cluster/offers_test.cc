@@ -1,4 +1,4 @@
-#include "cluster/singletons.h"
+#include "cluster/offers.h"
 
 #include <algorithm>
 
@@ -14,7 +14,7 @@ TEST_CASE("a singleton runs on exactly one node that has it, whatever the others
         {"a", choices[mix % 5]}, {"b", choices[mix / 5 % 5]}, {"c", choices[mix / 25]}};
     std::map<uint64_t, int> runners;
     for (const auto& [self, own] : nodes) {
-      SingletonOffers offers;
+      Offers offers;
       for (const auto& [name, groups] : nodes)
         if (name != self) offers.of_others[name].groups = std::make_shared<SingletonGroups>(groups);
       for (const SingletonGroup& group : own)
@@ -28,9 +28,9 @@ TEST_CASE("a singleton runs on exactly one node that has it, whatever the others
 TEST_CASE("an older release keeps the singletons only if it runs them by its own rule") {
   const Ring ring(std::vector<std::string>{"a", "b", "c"});
   const auto order = ring.owners(string_key("singletons"), 3).value();
-  using enum SingletonOffers::Claim;
-  const auto last_runs = [&](SingletonOffers::Claim first, SingletonOffers::Claim second) {
-    const SingletonOffers offers{{{order[0], {.claim = first}}, {order[1], {.claim = second}}}};
+  using enum Offers::Claim;
+  const auto last_runs = [&](Offers::Claim first, Offers::Claim second) {
+    const Offers offers{{{order[0], {.claim = first}}, {order[1], {.claim = second}}}};
     return offers.is_runner(order[2], {1}, ring);
   };
   CHECK(last_runs(none, none));

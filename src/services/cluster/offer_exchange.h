@@ -1,17 +1,17 @@
-// Tells the other nodes which singletons this one has, and learns theirs. A node without any only
-// answers, so a cluster that has none sends nothing.
+// Tells the other nodes which singletons and which components with shared work this one has, and
+// learns theirs. A node without any only answers, so a cluster that has none sends nothing.
 #pragma once
 
 #include <map>
 #include <optional>
 
 #include "base/mutex.h"
-#include "cluster/singletons.h"
+#include "cluster/offers.h"
 #include "services/cluster/http_cluster_calls.h"
 
 namespace alloy {
 
-class SingletonExchange {
+class OfferExchange {
  public:
   // The functions are called on the strand.
   struct Options {
@@ -26,19 +26,24 @@ class SingletonExchange {
     std::function<void()> changed;
   };
 
-  explicit SingletonExchange(Options options);
+  explicit OfferExchange(Options options);
 
   // Thread-safe.
   Cluster::Subscription offer(cluster::SingletonGroup group);
+  Cluster::Subscription offer(uint64_t component, std::string_view description);
   // These are used on the strand.
   Task<> run(StopToken stop);
-  const std::shared_ptr<const cluster::SingletonOffers>& offers() const { return offers_; }
+  const std::shared_ptr<const cluster::Offers>& offers() const { return offers_; }
 
  private:
-  using Claim = cluster::SingletonOffers::Claim;
+  using Claim = cluster::Offers::Claim;
+  struct Answer {
+    bool is_older = true;             // It doesn't announce its components.
+    std::optional<Claim> claim = {};  // It doesn't announce its singletons either.
+  };
   struct Contact {
     cluster::Peer peer;
-    std::optional<cluster::SingletonOffers::Offer> offer;
+    std::optional<cluster::Offers::Offer> offer;
     uint64_t process = 0;
     std::optional<SteadyTime> due;  // When it is told next.
     bool is_busy = false;
@@ -47,24 +52,27 @@ class SingletonExchange {
   Result<> take(std::string_view message);
   void follow_peers() REQUIRES(mutex_);
   std::vector<cluster::Peer> take_due();
-  std::string own_notice();
+  bool has_offers() const REQUIRES(mutex_) { return !own_.empty() || !components_.empty(); }
+  cluster::ComponentOffers own_components() const REQUIRES(mutex_);
+  cluster::OfferNotice own_notice();
   Task<> tell(cluster::Peer peer);
-  Task<Result<std::optional<Claim>>> call(cluster::Address to);
-  void note_answer(const std::string& name, const Result<std::optional<Claim>>& answer);
+  Task<Result<Answer>> call(cluster::Address to);
+  void note_answer(const std::string& name, const Result<Answer>& answer);
   void publish();
 
   const Options options_;
   Event news_;
-  std::shared_ptr<const cluster::SingletonOffers> offers_ =
-      std::make_shared<cluster::SingletonOffers>();
+  std::shared_ptr<const cluster::Offers> offers_ = std::make_shared<cluster::Offers>();
 
   Mutex mutex_;
   std::map<cluster::SingletonGroup, size_t> own_ GUARDED_BY(mutex_);  // It counts the offers.
+  std::multimap<uint64_t, std::string> components_ GUARDED_BY(mutex_);
   bool has_own_changed_ GUARDED_BY(mutex_) = false;
   Cluster::Subscription answering_older_ GUARDED_BY(mutex_);
   std::map<std::string, Contact> contacts_ GUARDED_BY(mutex_);
   // They are served from the start, or another node would take this one for an older release.
   const Cluster::Subscription taking_;
+  const Cluster::Subscription taking_older_;
   const Cluster::Subscription knowing_;
 };
 

@@ -1,9 +1,10 @@
-// Says which node runs a group of singletons: a pure function of the ring and of the groups that
-// the nodes have announced to each other.
+// What the nodes announce to each other: their groups of singletons, and the components that share
+// work. Which node runs a group is a pure function of that and of the ring.
 #pragma once
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -15,23 +16,29 @@ namespace alloy::cluster {
 // The sorted keys of the ids of components that must run on the same node. It isn't empty.
 using SingletonGroup = std::vector<uint64_t>;
 using SingletonGroups = std::set<SingletonGroup>;
+// The key is that of the component's id, and the value is how the component describes itself.
+using ComponentOffers = std::map<uint64_t, std::string>;
 
-struct SingletonNotice {
-  static Result<SingletonNotice> decode(std::string_view message);
+struct OfferNotice {
+  static Result<OfferNotice> decode(std::string_view message);
   std::string encode() const;
 
   std::string node;
   uint64_t process = 0;  // A random number, which shows that a node has been restarted.
   SingletonGroups groups = {};
+  // Older releases don't list them. Nor does encode(), if the notice would be too long.
+  std::optional<ComponentOffers> components = {};
 };
 
-struct SingletonOffers {
+struct Offers {
   // Older releases run all their singletons on one node, whatever the others decide.
   enum class Claim : uint8_t { none, if_first_on_ring, if_first_with_singletons };
   struct Offer {
     // Nodes with equal groups share them. It is null if the node has announced none.
     std::shared_ptr<const SingletonGroups> groups = nullptr;
     Claim claim = Claim::none;
+    // Nodes with equal components share them. It is null if they aren't known.
+    std::shared_ptr<const ComponentOffers> components = nullptr;
 
     bool operator==(const Offer&) const = default;
   };
@@ -40,9 +47,16 @@ struct SingletonOffers {
   std::string claimant(const Ring& ring) const;
   // Tells whether `self`, which has the group, runs it.
   bool is_runner(const std::string& self, const SingletonGroup& group, const Ring& ring) const;
+  // Returns null unless the node has announced its components.
+  const ComponentOffers* components_of(const std::string& node) const;
+  // Tells whether a node that lacks the component has one that may be the same under another id.
+  bool may_be_renamed(uint64_t component, const ComponentOffers& theirs) const;
+
+  bool operator==(const Offers&) const = default;
 
   // A node that is missing here hasn't answered yet, and is taken to have the same groups.
   std::map<std::string, Offer> of_others;
+  ComponentOffers own = {};
 };
 
 }  // namespace alloy::cluster
