@@ -8,6 +8,7 @@
 #include "app/plan/plan_api.h"
 #include "app/version.h"
 #include "component/registry.h"
+#include "services/cluster/same_ways.h"
 #include "services/pages/page_files.h"
 
 namespace alloy::app {
@@ -77,6 +78,10 @@ Program::Program(const RunOptions& options, std::string config_path, Console& co
     add_controller_metrics(*controller, references_, metrics_);
   http_.set_components(*controller_, *remote_controller_);
   cost_meter_.set_components({controller_.get(), remote_controller_.get()});
+  confirming_ways_ = cluster_.calls().serve(
+      WaysQuestion::call, [this, started = real_clock().wall()](std::string_view question) {
+        return confirm_ways(question, cost_meter_.components(), started);
+      });
 }
 
 runtime::ControllerOptions Program::controller_options() {

@@ -144,6 +144,7 @@ class Program {
   std::unique_ptr<runtime::Controller> remote_controller_;  // Runs the remote configuration.
   std::unique_ptr<remotecfg::Service> remotecfg_;
   std::unique_ptr<runtime::Controller> controller_;
+  Cluster::Subscription confirming_ways_;
   UnownedFolders unowned_folders_{{.storage_path = options_.storage_path,
                                    .has_component =
                                        [this](const std::string& id) {

@@ -234,6 +234,8 @@ void Aggregator::count_new_counters(const MetricBatch& batch, const Scrape& scra
 void Aggregator::sort_out_samples(const MetricBatch& batch, const Scrape& scrape, Passed& passed) {
   size_t absorbed = 0;
   bool has_matched = false;
+  const bool may_arrive = scrape.facts.is_shared && scrape.step_ms != 0 &&
+                          (!other_rules_.empty() || !arrivals_.empty());
   for (const Sample& sample : batch.samples) {
     prefetch_after(batch.samples, sample);
     Place place = find(*sample.series);
@@ -250,6 +252,8 @@ void Aggregator::sort_out_samples(const MetricBatch& batch, const Scrape& scrape
     if (!former_places_.empty()) place = find(*sample.series);
     if (switch_ms != never) {
       absorbed += pass_at_switch(sample, switch_ms, passed) ? 0U : 1U;
+    } else if (may_arrive && place.is_passed) {
+      absorbed += pass_after_arrival(sample, scrape, passed) ? 0U : 1U;
     } else {
       place.is_passed ? passed.samples.push_back(sample) : static_cast<void>(++absorbed);
     }

@@ -1,6 +1,6 @@
 // The receiver of prometheus.aggregate. It counts the samples that a rule matches and passes on the
 // others. Closing intervals and sending their results is in aggregator_output.cc, and what follows
-// a change of the rules in former_places.cc and neighbours.cc.
+// a change of the rules in former_places.cc, neighbours.cc and cluster/arriving_gauges.cc.
 //
 // These hold through each change, and changes_test.cc checks them:
 // - A series counts in one place at each moment. A gauge changes places at the end of an interval.
@@ -15,6 +15,7 @@
 #include "base/memory/memory_budget.h"
 #include "base/mutex.h"
 #include "component/component.h"
+#include "components/prometheus/aggregate/cluster/other_rules.h"
 #include "components/prometheus/aggregate/guessed_types.h"
 #include "components/prometheus/aggregate/neighbours.h"
 #include "components/prometheus/aggregate/passed_series.h"
@@ -82,6 +83,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   // Rules that aren't known are taken to be the present ones.
   void restore_settled_rules(const std::optional<std::string>& saved);
   void set_mixed_cluster(bool is_mixed);
+  void set_other_rules(std::span<const MemberRules> others);
   // While a node is held, its samples reach no result.
   void set_held(bool is_held) { is_held_ = is_held; }
   // Another node doesn't answer, so the silence of a target doesn't show that it has gone.
@@ -151,6 +153,10 @@ class Aggregator final : public outgoing::SamplesRelay {
     bool only_awaits_marker = false;  // It has passed before, and no longer does.
     int64_t step_ms = 0;
   };
+  struct IndexedRules {
+    RuleIndex index;
+    bool have_sent_raw = false;  // See MemberRules.
+  };
   // Describes the scrape that the current batch is from, if there is one.
   struct Scrape {
     const BatchFacts& facts = current_batch_facts();
@@ -200,6 +206,13 @@ class Aggregator final : public outgoing::SamplesRelay {
   int64_t time_of_switch(const Sample& sample) REQUIRES(mutex_);
   bool pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed) REQUIRES(mutex_);
   int64_t end_raw_gauge(const Sample& sample, Place place, const Scrape& scrape) REQUIRES(mutex_);
+  // The next scrape may come a little early.
+  static bool is_last_before(int64_t switch_ms, int64_t scrape_ms, int64_t step_ms) {
+    return scrape_ms + step_ms * 9 / 10 > switch_ms;
+  }
+  bool was_raw_elsewhere(const Series& series, const Scrape& scrape) REQUIRES(mutex_);
+  void end_other_place(const Series& series, const Scrape& scrape) REQUIRES(mutex_);
+  bool pass_after_arrival(Sample sample, const Scrape& scrape, Passed& passed) REQUIRES(mutex_);
   bool is_said_to_be_raw(const Series& series, const Rule& rule) REQUIRES(mutex_);
   void add_markers(const Group& group, int64_t time_ms, Passed& markers) REQUIRES(mutex_);
   void send_markers(std::span<const Sample> markers, const BatchFacts& facts);
@@ -283,6 +296,9 @@ class Aggregator final : public outgoing::SamplesRelay {
   // The places by the former rules. Each is ended by a later sample of its series.
   std::vector<Place> former_places_ GUARDED_BY(mutex_);
   std::unordered_map<uint32_t, Switch> switches_ GUARDED_BY(mutex_);  // The key is the slot.
+  // These gauges have come from a result of another member, and pass from their switch on.
+  std::unordered_map<uint32_t, Switch> arrivals_ GUARDED_BY(mutex_);
+  std::vector<IndexedRules> other_rules_ GUARDED_BY(mutex_);
   PassedSeries passed_series_ GUARDED_BY(mutex_);
   std::atomic<bool> is_held_ = false;
   std::atomic<bool> has_peers_ = false;

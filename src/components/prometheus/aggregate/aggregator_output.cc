@@ -368,6 +368,7 @@ void Aggregator::shut_down() {
   places_.clear();
   muted_.clear();
   switches_.clear();
+  arrivals_.clear();
   next_.clear();
 }
 

@@ -165,8 +165,7 @@ int64_t Aggregator::time_of_switch(const Sample& sample) {
 bool Aggregator::pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed) {
   Place& former = former_places_[sample.series->slot()];
   const int64_t step_ms = current_batch_facts().scrape_interval / 1ms;
-  // The next scrape may come a little early.
-  const bool is_last = sample.timestamp_ms + step_ms * 9 / 10 > switch_ms;
+  const bool is_last = is_last_before(switch_ms, sample.timestamp_ms, step_ms);
   const bool is_marker = is_stale_marker(sample.value);
   const bool passes = former.is_passed ? !is_last || (is_marker && sample.timestamp_ms < switch_ms)
                                        : is_last && !is_marker;
@@ -213,7 +212,9 @@ int64_t Aggregator::end_raw_gauge(const Sample& sample, Place place, const Scrap
       (scrape.follows_success || is_pushed) && remote_write::is_active_in(next_, series);
   const bool is_on_disk =
       !is_in_writer && !scrape.follows_success && passed_series_.has_passed(series, now_ms_);
-  if (!is_in_writer && !is_on_disk && !is_said_to_be_raw(series, *group.rule)) return time_ms;
+  if (!is_in_writer && !is_on_disk && !is_said_to_be_raw(series, *group.rule) &&
+      !was_raw_elsewhere(series, scrape))
+    return time_ms;
 
   const int64_t step_ms = is_pushed ? timing.interval_ms : scrape.step_ms;
   const int64_t round_ms = std::max(rules_changed_ms_, table_.first_time());
@@ -238,6 +239,8 @@ void Aggregator::end_missed_switches(Closings::Occasion occasion) {
   std::map<std::pair<Replica, std::string_view>, std::vector<Sample>> markers;
   MutexLock lock(mutex_);
   begin_batch();
+  std::erase_if(arrivals_,
+                [now_ms = now_ms_](const auto& entry) { return now_ms > entry.second.due_ms; });
   for (auto& [slot, gauge] : switches_) {
     if (is_held_ && gauge.only_awaits_marker && now_ms_ >= gauge.due_ms)
       gauge.time_ms = gauge.due_ms = table_.timing().end_from(now_ms_ + gauge.step_ms + 1);

@@ -1,6 +1,10 @@
-// A node asks the other members whether they run the component, and whether they still answer.
+// A node asks the other members whether they run the component, what they do with samples, and
+// whether they still answer.
 #include "components/prometheus/aggregate/cluster/sharing.h"
 #include "services/cluster/cluster_service.h"
+#include "services/cluster/same_ways.h"
+#include "services/cluster/shared_work.h"
+#include "services/cost/meter.h"
 
 namespace alloy::prometheus::aggregate {
 
@@ -38,6 +42,34 @@ Task<> Sharing::ask_for_component(std::string node) {
     workers_.note_answer(node, twin ? runs_twin : lacks_component);
   }
   asked_nodes_.erase(node);
+}
+
+void Sharing::follow_rules(TaskGroup& calling) {
+  std::vector<MemberRules> others;
+  if (mode_ == Mode::clustered) {
+    const auto questions = other_rules_.follow(*cluster_.view(), now_ms());
+    const auto* const meter = component_.services.find<cost::Meter>();
+    WaysQuestion ways{.component = component_.global_id(), .ways = {}};
+    if (meter != nullptr && !questions.empty())
+      ways.ways = ways_past(ways.component, meter->components());
+    for (const auto& [node, since_ms] : questions) {
+      ways.since_ms = since_ms;
+      calling.spawn(ask_for_ways(node, ways.encode()));
+    }
+    others = other_rules_.list(now_ms());
+    announce_rules();
+  }
+  if (others == applied_rules_) return;
+  applied_rules_ = std::move(others);
+  aggregator_.set_other_rules(applied_rules_);
+}
+
+// Without clustering too, or other members would believe that this one sends everything raw.
+void Sharing::announce_rules() { offer_ = offer_work(component_, other_rules_.describe()); }
+
+Task<> Sharing::ask_for_ways(std::string node, std::string question) {
+  if (co_await calls_.send(node, WaysQuestion::call, std::move(question)))
+    other_rules_.confirm_ways(node);
 }
 
 // A release that doesn't know the request is given the time of a handover.

@@ -77,6 +77,8 @@ void Sharing::configure(const Arguments& arguments, uint64_t rules_key) {
   watch_interval_ = std::max(arguments.max_delay / 4, round_interval);
   copy_lifetime_ = arguments.interval + silence_time;
   twin_id_ = "prometheus.aggregate/" + std::to_string(rules_key);
+  other_rules_.set_own(arguments.rules, now_ms());
+  announce_rules();
 }
 
 void Sharing::set_mode(Mode mode) {
@@ -114,6 +116,7 @@ Task<> Sharing::run(StopToken stop) {
     if (co_await component_.clock.sleep(round_interval, stop) == Wake::stopped) break;
     notice_pause();
     follow_cluster();
+    follow_rules(calling);
     if (mode_ == Mode::clustered) ask_members(calling);
     if (mode_ == Mode::clustered) watch_workers(calling);
     distribute(calling);

@@ -89,6 +89,9 @@ class Sharing {
   void set_owners(Owners owners);
   void ask_members(TaskGroup& calling);
   Task<> ask_for_component(std::string node);
+  void follow_rules(TaskGroup& calling);
+  void announce_rules();
+  Task<> ask_for_ways(std::string node, std::string question);
   Task<> ask_for_handover(std::string node);
   void watch_workers(TaskGroup& calling);
   Task<> ask_for_answer(std::string node);
@@ -112,6 +115,9 @@ class Sharing {
   // For each node that hasn't taken its last copy, this says when those that it may have expire.
   std::map<std::string, int64_t> unsure_until_ms_;
   Workers workers_;
+  OtherRules other_rules_{cluster::string_key(component_.global_id())};
+  std::vector<MemberRules> applied_rules_;  // The aggregator has these.
+  Cluster::Subscription offer_;
   Owners owners_;
   std::optional<Owners> heirs_;  // The owners without this node.
   WallTime awake_;               // When the program was last seen to run.

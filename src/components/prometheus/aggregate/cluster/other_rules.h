@@ -1,0 +1,70 @@
+// Knows the rules that other members have or have lately had. A target that comes from such a
+// member has gauges in a result that this node would send raw, or the other way round.
+//
+// The last member of a rollout may be back before anybody has scraped its targets. So each node
+// also announces the rules of the members that have gone.
+#pragma once
+
+#include <map>
+
+#include "components/prometheus/aggregate/rule.h"
+#include "services/cluster/cluster.h"
+
+namespace alloy::prometheus::aggregate {
+
+struct MemberRules {
+  std::vector<RulePointer> rules;  // A member that lacks the component has none.
+  // The backends have got the series that these rules pass, since before ours came.
+  bool have_sent_raw = false;
+
+  bool operator==(const MemberRules&) const = default;
+};
+
+class OtherRules {
+ public:
+  // It asks whether a member has the same ways, and has run since before this time.
+  struct Question {
+    std::string member;
+    int64_t since_ms = 0;
+  };
+
+  explicit OtherRules(uint64_t component) : component_(component) {}
+
+  void set_own(std::span<const RuleArguments> rules, int64_t now_ms);
+  // Reads what the members announce. Returns the questions that are open.
+  std::vector<Question> follow(const ClusterView& view, int64_t now_ms);
+  void confirm_ways(const std::string& member);
+
+  std::vector<MemberRules> list(int64_t now_ms) const;
+  // Returns what this node announces.
+  std::string describe() const;
+
+ private:
+  struct Known {
+    std::vector<RulePointer> rules;
+    int64_t seen_ms = 0;
+    bool is_present = false;
+    bool have_sent_raw = false;
+  };
+  struct Member {
+    std::string rules;
+    int64_t next_question_ms = 0;
+    int questions = 0;
+    bool has_same_ways = false;
+  };
+
+  // Returns true if the member's ways would tell something new.
+  bool read(std::string_view description, Member& member, int64_t now_ms);
+  Known* note(std::string_view rules, int64_t seen_ms);
+
+  const uint64_t component_;
+  // Rules are known by their encoded arguments.
+  std::string own_;
+  int64_t since_ms_ = 0;  // When the first node has got these rules.
+  std::map<std::string, Known, std::less<>> known_;
+  std::map<std::string, Member> members_;
+  std::vector<std::string> names_;
+  int64_t names_changed_ms_ = 0;
+};
+
+}  // namespace alloy::prometheus::aggregate

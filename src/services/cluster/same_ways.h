@@ -1,0 +1,32 @@
+// Lets a node ask another whether data takes the same ways there, apart from one component. If so,
+// the backends have got from that node whatever this one would send without the component.
+//
+// A way is a hash of two components, of which one passes targets or data to the other, and of their
+// arguments. It leaves out secrets, and the targets that a discovery finds.
+#pragma once
+
+#include <span>
+
+#include "component/directory.h"
+#include "services/cluster/cluster_calls.h"
+
+namespace alloy {
+
+using Directories = std::span<const ComponentDirectory* const>;
+
+// Returns the ways that lead to the component or away from it, as they would be without it.
+std::vector<uint64_t> ways_past(std::string_view component, Directories directories);
+
+struct WaysQuestion {
+  static constexpr const char* call = "ways/same";
+  std::string encode() const;
+
+  std::string component;
+  std::vector<uint64_t> ways;
+  int64_t since_ms = INT64_MAX;  // The other node must have started before this time.
+};
+
+// Succeeds if this node has all the ways of the encoded question.
+Result<> confirm_ways(std::string_view question, Directories directories, WallTime started);
+
+}  // namespace alloy
