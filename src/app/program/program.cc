@@ -79,8 +79,8 @@ Program::Program(const RunOptions& options, std::string config_path, Console& co
   http_.set_components(*controller_, *remote_controller_);
   cost_meter_.set_components({controller_.get(), remote_controller_.get()});
   confirming_ways_ = cluster_.calls().serve(
-      WaysQuestion::call, [this, started = real_clock().wall()](std::string_view question) {
-        return confirm_ways(question, cost_meter_.components(), started);
+      WaysQuery::call, [this, started = real_clock().wall()](std::string_view query) {
+        return confirm_ways(query, cost_meter_.components(), started);
       });
 }
 

@@ -12,7 +12,7 @@
 namespace alloy {
 namespace {
 
-enum WaysQuestionField : uint8_t { passed_component_field = 1, way_field, ways_since_field };
+enum WaysQueryField : uint8_t { passed_component_field = 1, way_field, ways_since_field };
 
 uint64_t hash_of_pair(uint64_t first, uint64_t second) {
   const uint64_t both[] = {first, second};
@@ -141,7 +141,7 @@ std::vector<uint64_t> ways_past(std::string_view component, Directories director
   return {ways.begin(), ways.end()};
 }
 
-std::string WaysQuestion::encode() const {
+std::string WaysQuery::encode() const {
   ProtobufWriter out;
   out.text(passed_component_field, component);
   for (const uint64_t way : ways) out.fixed64(way_field, way);
@@ -149,9 +149,9 @@ std::string WaysQuestion::encode() const {
   return out.bytes();
 }
 
-Result<> confirm_ways(std::string_view question, Directories directories, WallTime started) {
-  WaysQuestion asked;
-  ProtobufReader in(question);
+Result<> confirm_ways(std::string_view query, Directories directories, WallTime started) {
+  WaysQuery asked;
+  ProtobufReader in(query);
   while (in.next()) {
     if (in.field() == passed_component_field) asked.component = in.bytes();
     if (in.field() == way_field) asked.ways.push_back(in.number());

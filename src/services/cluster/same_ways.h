@@ -17,7 +17,7 @@ using Directories = std::span<const ComponentDirectory* const>;
 // Returns the ways that lead to the component or away from it, as they would be without it.
 std::vector<uint64_t> ways_past(std::string_view component, Directories directories);
 
-struct WaysQuestion {
+struct WaysQuery {
   static constexpr const char* call = "ways/same";
   std::string encode() const;
 
@@ -26,7 +26,7 @@ struct WaysQuestion {
   int64_t since_ms = INT64_MAX;  // The other node must have started before this time.
 };
 
-// Succeeds if this node has all the ways of the encoded question.
-Result<> confirm_ways(std::string_view question, Directories directories, WallTime started);
+// Succeeds if this node has all the ways of the encoded query.
+Result<> confirm_ways(std::string_view query, Directories directories, WallTime started);
 
 }  // namespace alloy

@@ -1,6 +1,5 @@
 // Records of prometheus.aggregate from a damaged file or another node: whatever is accepted can be
 // counted, sent and written again.
-#include "cluster/offers.h"
 #include "components/prometheus/aggregate/cluster/copies.h"
 #include "components/prometheus/aggregate/cluster/other_rules.h"
 #include "components/prometheus/aggregate/results.h"
@@ -14,10 +13,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (const auto part = CopyPart::decode(text))
     ASSERT(CopyPart::decode(part->encode()).has_value());
   (void)confirm_ways(text, {}, {});
-  const auto offers = std::make_shared<cluster::Offers>();
-  offers->of_others["a"].components =
-      std::make_shared<cluster::ComponentOffers>(cluster::ComponentOffers{{1, std::string(text)}});
-  OtherRules(1).follow({.ring = cluster::Ring({"a"}), .self = "b", .offers = offers}, 1000);
+  OtherRules().follow({{"a", text}}, 1000);
 
   SeriesStore store;
   constexpr int64_t now_ms = 1'000'000;

@@ -1,9 +1,9 @@
 #include "components/prometheus/aggregate/cluster/other_rules.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/protobuf.h"
-#include "cluster/offers.h"
 #include "components/prometheus/aggregate/progress.h"
 
 namespace alloy::prometheus::aggregate {
@@ -11,8 +11,8 @@ namespace {
 
 constexpr size_t other_rule_sets_max = 8;
 // A member may not have loaded all its modules yet, so it is asked a few times.
-constexpr int ways_questions_max = 10;
-constexpr int64_t ways_question_interval_ms = 2000;
+constexpr int ways_queries_max = 10;
+constexpr int64_t ways_query_interval_ms = 2000;
 
 // The first field of a description or of a gone member has its rules, and the second a time.
 enum class Announced : uint8_t { rules = 1, time, gone, have_sent_raw };
@@ -101,31 +101,30 @@ void OtherRules::set_own(std::span<const RuleArguments> rules, int64_t now_ms) {
   members_.clear();
 }
 
-auto OtherRules::follow(const ClusterView& view, int64_t now_ms) -> std::vector<Question> {
-  if (std::exchange(names_, view.ring.names()) != names_) names_changed_ms_ = now_ms;
-  std::erase_if(members_, [&](const auto& entry) {
-    return !std::ranges::binary_search(names_, entry.first);
-  });
+auto OtherRules::follow(const MemberDescriptions& members, int64_t now_ms) -> std::vector<Query> {
+  if (const auto names = std::views::keys(members); !std::ranges::equal(names, names_)) {
+    names_.assign(names.begin(), names.end());
+    names_changed_ms_ = now_ms;
+  }
+  std::erase_if(members_, [&](const auto& entry) { return !members.contains(entry.first); });
   for (auto& [rules, known] : known_) known.is_present = false;
-  std::vector<Question> questions;
-  for (const std::string& name : names_) {
-    const auto* const components = view.offers ? view.offers->components_of(name) : nullptr;
-    if (components == nullptr) continue;
-    const auto found = components->find(component_);
+  std::vector<Query> queries;
+  for (const auto& [name, description] : members) {
+    if (!description) continue;
     Member& member = members_[name];
-    if (!read(found != components->end() ? found->second : std::string_view(), member, now_ms) ||
-        now_ms < member.next_question_ms || member.questions == ways_questions_max)
+    if (!read(*description, member, now_ms) || now_ms < member.next_query_ms ||
+        member.queries == ways_queries_max)
       continue;
-    ++member.questions;
-    member.next_question_ms = now_ms + ways_question_interval_ms;
-    questions.push_back({name});
+    ++member.queries;
+    member.next_query_ms = now_ms + ways_query_interval_ms;
+    queries.push_back({name});
   }
   // A member that is younger than our rules removes them, and most series have never been raw.
-  for (Question& question : questions)
-    question.since_ms = members_[question.member].rules == own_ ? INT64_MAX : since_ms_;
+  for (Query& query : queries)
+    query.since_ms = members_[query.member].rules == own_ ? INT64_MAX : since_ms_;
   std::erase_if(known_,
                 [&](const auto& entry) { return now_ms - entry.second.seen_ms > lookback_ms; });
-  return questions;
+  return queries;
 }
 
 bool OtherRules::read(std::string_view description, Member& member, int64_t now_ms) {

@@ -8,7 +8,7 @@
 #include <map>
 
 #include "components/prometheus/aggregate/rule.h"
-#include "services/cluster/cluster.h"
+#include "services/cluster/member_descriptions.h"
 
 namespace alloy::prometheus::aggregate {
 
@@ -23,16 +23,14 @@ struct MemberRules {
 class OtherRules {
  public:
   // It asks whether a member has the same ways, and has run since before this time.
-  struct Question {
+  struct Query {
     std::string member;
     int64_t since_ms = 0;
   };
 
-  explicit OtherRules(uint64_t component) : component_(component) {}
-
   void set_own(std::span<const RuleArguments> rules, int64_t now_ms);
-  // Reads what the members announce. Returns the questions that are open.
-  std::vector<Question> follow(const ClusterView& view, int64_t now_ms);
+  // Reads what the members announce. Returns the queries that are open.
+  std::vector<Query> follow(const MemberDescriptions& members, int64_t now_ms);
   void confirm_ways(const std::string& member);
 
   std::vector<MemberRules> list(int64_t now_ms) const;
@@ -48,8 +46,8 @@ class OtherRules {
   };
   struct Member {
     std::string rules;
-    int64_t next_question_ms = 0;
-    int questions = 0;
+    int64_t next_query_ms = 0;
+    int queries = 0;
     bool has_same_ways = false;
   };
 
@@ -57,7 +55,6 @@ class OtherRules {
   bool read(std::string_view description, Member& member, int64_t now_ms);
   Known* note(std::string_view rules, int64_t seen_ms);
 
-  const uint64_t component_;
   // Rules are known by their encoded arguments.
   std::string own_;
   int64_t since_ms_ = 0;  // When the first node has got these rules.

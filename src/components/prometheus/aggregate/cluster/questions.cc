@@ -47,12 +47,14 @@ Task<> Sharing::ask_for_component(std::string node) {
 void Sharing::follow_rules(TaskGroup& calling) {
   std::vector<MemberRules> others;
   if (mode_ == Mode::clustered) {
-    const auto questions = other_rules_.follow(*cluster_.view(), now_ms());
+    const auto view = cluster_.view();
+    const auto queries =
+        other_rules_.follow(descriptions_of(component_.global_id(), *view), now_ms());
     const auto* const meter = component_.services.find<cost::Meter>();
-    WaysQuestion ways{.component = component_.global_id(), .ways = {}};
-    if (meter != nullptr && !questions.empty())
+    WaysQuery ways{.component = component_.global_id(), .ways = {}};
+    if (meter != nullptr && !queries.empty())
       ways.ways = ways_past(ways.component, meter->components());
-    for (const auto& [node, since_ms] : questions) {
+    for (const auto& [node, since_ms] : queries) {
       ways.since_ms = since_ms;
       calling.spawn(ask_for_ways(node, ways.encode()));
     }
@@ -67,8 +69,8 @@ void Sharing::follow_rules(TaskGroup& calling) {
 // Without clustering too, or other members would believe that this one sends everything raw.
 void Sharing::announce_rules() { offer_ = offer_work(component_, other_rules_.describe()); }
 
-Task<> Sharing::ask_for_ways(std::string node, std::string question) {
-  if (co_await calls_.send(node, WaysQuestion::call, std::move(question)))
+Task<> Sharing::ask_for_ways(std::string node, std::string query) {
+  if (co_await calls_.send(node, WaysQuery::call, std::move(query)))
     other_rules_.confirm_ways(node);
 }
 

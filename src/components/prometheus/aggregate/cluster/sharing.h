@@ -91,7 +91,7 @@ class Sharing {
   Task<> ask_for_component(std::string node);
   void follow_rules(TaskGroup& calling);
   void announce_rules();
-  Task<> ask_for_ways(std::string node, std::string question);
+  Task<> ask_for_ways(std::string node, std::string query);
   Task<> ask_for_handover(std::string node);
   void watch_workers(TaskGroup& calling);
   Task<> ask_for_answer(std::string node);
@@ -115,7 +115,7 @@ class Sharing {
   // For each node that hasn't taken its last copy, this says when those that it may have expire.
   std::map<std::string, int64_t> unsure_until_ms_;
   Workers workers_;
-  OtherRules other_rules_{cluster::string_key(component_.global_id())};
+  OtherRules other_rules_;
   std::vector<MemberRules> applied_rules_;  // The aggregator has these.
   Cluster::Subscription offer_;
   Owners owners_;

@@ -1,0 +1,25 @@
+// Tells a component how it has described itself on the other members (shared_work.h).
+#pragma once
+
+#include "cluster/offers.h"
+#include "services/cluster/cluster.h"
+
+namespace alloy {
+
+// It has each member that takes part. The text is empty for one that lacks the component, and
+// missing for this node and those that announce nothing. The view owns the texts.
+using MemberDescriptions = std::map<std::string, std::optional<std::string_view>>;
+
+inline MemberDescriptions descriptions_of(std::string_view component, const ClusterView& view) {
+  MemberDescriptions all;
+  for (const std::string& name : view.ring.names()) {
+    std::optional<std::string_view>& description = all[name];
+    const auto* const components = view.offers ? view.offers->components_of(name) : nullptr;
+    if (components == nullptr) continue;
+    const auto found = components->find(cluster::string_key(component));
+    description = found != components->end() ? found->second : std::string_view();
+  }
+  return all;
+}
+
+}  // namespace alloy
