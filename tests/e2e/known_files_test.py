@@ -565,6 +565,23 @@ class KnownFiles(WithLogs):
         self.stop()
 
 
+class ChangedItem(WithLogs):
+
+    def test_the_first_child_of_a_foreach_leaves_its_log_to_its_successor(self):
+        def config(item):
+            return f'foreach "e" {{\ncollection = ["{item}"]\nvar = "item"\ntemplate {{\n{self.source("f")}}}\n}}\n' + OUTPUTS % self.sink.url
+
+        self.write()
+        self.alloy = self.enter(Alloy(self.folder, config("first"), ["--stability.level=experimental"]))
+        self.check()
+        self.assertEqual(self.alloy.reload(config("second"))[0], 200)
+        self.write()
+        self.check()
+        listing = subprocess.run(["ls", "-l", f"/proc/{self.alloy.child.pid}/fd"], capture_output=True, text=True).stdout
+        self.assertIn("foreach_second", listing)
+        self.assertNotIn("foreach_first", listing)
+
+
 class NumberedParts(WithLogs):
 
     def test_parts_that_are_written_under_rotated_names_and_then_compressed(self):

@@ -264,6 +264,7 @@ Task<> ForeachNode::run(StopToken stop) {
     for (const auto& [name, module] : children_) children.push_back(module);
   }
   for (const auto& module : children) co_await module->start();
+  children.clear();  // A child that is removed later must give up its files and folders.
   Event never;
   while (co_await never.wait(stop) != Wake::stopped) continue;
   co_await close();
