@@ -80,6 +80,17 @@ class OrdinarySizes(Story):
         eventually(lambda: self.alloy.metric_sum("loki_source_file_read_lines_total"))
         self.check_peak()
 
+    def test_templates_keep_no_room_for_a_long_line(self):
+        (self.folder / "a.log").write_text("x" * 4_000_000 + "\n")
+        pipelines = range(40)
+        self.start("".join(f'''loki.source.file "a{i}" {{
+            targets    = [{{__path__ = "{self.folder}/a.log"}}]
+            forward_to = [loki.process.a{i}.receiver]
+        }}
+        loki.process "a{i}" {{\nforward_to = []\nstage.template {{\nsource = "a"\ntemplate = "{{{{ .Entry }}}}"\n}}\n}}\n''' for i in pipelines))
+        eventually(lambda: self.alloy.metric_sum("loki_source_file_read_lines_total") == len(pipelines))
+        eventually(lambda: self.alloy.metric_sum("process_resident_memory_bytes") < LIMIT, what="the memory to be freed")
+
     def test_relabelled_targets_share_their_discovered_labels(self):
         labels = {f"__meta_kubernetes_pod_label_name_{i}": f"the-value-{i}" for i in range(25)}
         (self.folder / "targets.json").write_text(json.dumps([{"targets": [f"pod-{i}:80" for i in range(12_000)], "labels": labels}]))

@@ -10,6 +10,9 @@
 namespace alloy::loki::process {
 namespace {
 
+// A stage reuses the room of a text up to this size. Nothing would ever free a larger one.
+constexpr size_t kept_text_bytes_max = 16 << 10;
+
 // Gives a template access to a line.
 class LineData final : public go_template::Data {
  public:
@@ -83,6 +86,7 @@ class TemplateStage final : public Stage {
     } else {
       line.extracted.set(source_, ExtractedValue::text(run.scratch.keep(text_)));
     }
+    if (text_.capacity() > kept_text_bytes_max) std::string().swap(text_);
     pass(line, run);
   }
 
