@@ -602,6 +602,13 @@ class NumberedParts(WithLogs):
 
 class OldTimes(WithLogs):
 
+    def test_tail_from_end_keeps_what_a_log_gets_while_it_may_be_a_copy_of_its_neighbour(self):
+        self.shell("touch app.log app-2.log")
+        self.start(self.source("f", "*.log", "tail_from_end = true"))
+        self.check_after_search_of_logs("first")
+        self.write("app-2.log")
+        self.check()
+
     def test_tail_from_end_skips_an_old_log_that_is_restored(self):
         self.start(self.source("f", "*.log", "tail_from_end = true"))
         self.check_after_search_of_logs("first")

@@ -265,7 +265,9 @@ bool DiskFolder::is_named_unlike_rotation(const FoundFile& found) const {
     if (!mark.is_only_known() || mark == marks.back())
       known_since = std::min(known_since, mark.begun_ns());
   return std::ranges::any_of(list_rotated(), [&](const FoundFile& file) {
-    return has_whole_name(name_in(file.path), *this) && file.info.changed_ns > known_since;
+    // The dated file that a link leads to is the log itself.
+    return has_whole_name(name_in(file.path), *this) && file.info.changed_ns > known_since &&
+           std::ranges::count(own_names(), name_in(file.path)) == 0;
   });
 }
 

@@ -166,8 +166,11 @@ bool PathFollower::take_inherited(const std::optional<FoundFile>& found) {
 
 void PathFollower::begin_first(FoundFile found) {
   auto taking = turn_.environment.open_files.lock_taking(turn_.settings->read.compression);
+  // The lines that come while the target waits for another one aren't old.
+  if (first_seen_.inode != found.info.inode) first_seen_ = found.info;
   if (is_taken_over(found)) return;
-  const auto start = find_start_position(turn_, found);
+  auto start = find_start_position(turn_, found);
+  if (start) start->skipped_bytes = std::min(start->skipped_bytes, first_seen_.size);
   is_skipped_ = !start && !turn_.is_hindered;
   if (!start) return;
   if (!turn_.is_compressed()) folder_.find_paths();

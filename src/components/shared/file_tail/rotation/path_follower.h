@@ -96,6 +96,7 @@ class PathFollower {
   const int64_t created_ns_ = std::chrono::system_clock::now().time_since_epoch() / 1ns;
   GrowthWatch growth_;
   EarlyCopies early_;
+  FileInfo first_seen_;               // This is the first file as it was when the target found it.
   std::optional<FoundFile> awaited_;  // This file may still be growing into a copy of the last.
   int64_t folder_changed_ns_ = 0;     // The folder's time at the last find_continuations().
   int64_t passed_until_ns_ = 0;       // The folder had this time at the last add_passed().

@@ -347,7 +347,13 @@ TEST_CASE("a link that has passed a dated file unseen leads to its lines too") {
     folder.write(fmt::format("{}\n", day));
   };
   turn_to("27");
-  CHECK(Run(folder).read() == "27 ");
+  std::string first = "27 ";
+  SUBCASE("after a file with lines") {}
+  SUBCASE("after an empty file") {
+    folder.write("", std::ios::trunc);
+    first.clear();
+  }
+  CHECK(Run(folder).read() == first);
   turn_to("28");
   turn_to("29");
   CHECK(Run(folder).read() == "28 29 ");
