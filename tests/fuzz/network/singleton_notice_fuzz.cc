@@ -1,4 +1,4 @@
-// What another node announces: whatever is accepted can be placed and sent again.
+// Checks that each accepted notice of another node can be used for placement and encoded again.
 #include "cluster/offers.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

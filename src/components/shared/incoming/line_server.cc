@@ -204,7 +204,8 @@ class StreamFeeder final : public SinkFeeder {
     co_return false;
   }
 
-  // What has arrived was sent to this server, and the next one couldn't use half a record.
+  // Reads the waiting bytes, since they were sent to this server, and then the rest of their last
+  // record, since the next server couldn't use half of it. Returns false if that doesn't come.
   Task<bool> reach_end_of_record(Connection* connection, StopToken stop) {
     net::Transport& transport = *connection->transport;
     boost::system::error_code ignored;
