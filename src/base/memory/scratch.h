@@ -22,7 +22,7 @@ class Scratch {
 
   // Everything handed out so far becomes invalid. Unusually much memory goes back to the system.
   void reset() {
-    if (blocks_.size() > 1) {
+    if (blocks_.size() > 1 || bytes_ > kept_max) {
       const size_t total = bytes_;
       blocks_.clear();
       bytes_ = 0;
