@@ -247,13 +247,18 @@ size_t count_json_values(std::string_view text) {
 constexpr uint64_t value_bytes = 128;
 
 Result<> check_memory_for(std::string_view text) {
+  // Large documents of real programs have names, so their values are far apart.
+  constexpr uint64_t values_base = 4'000'000;
+  constexpr uint64_t text_bytes_per_value = 16;
   constexpr uint64_t bytes_min = 256 << 20;
+  const uint64_t for_size = values_base + text.size() / text_bytes_per_value;
   const uint64_t limit = program_memory_limit();
-  const uint64_t values_max = std::max(limit, bytes_min) / value_bytes;
-  if (limit == 0 || text.size() <= values_max || count_json_values(text) <= values_max) return {};
-  return fail(fmt::format("the JSON text has more than {} values, which the memory limit has no "
-                          "room for",
-                          values_max),
+  const uint64_t values_max =
+      limit == 0 ? for_size : std::min(for_size, std::max(limit, bytes_min) / value_bytes);
+  if (text.size() <= values_max || count_json_values(text) <= values_max) return {};
+  return fail(fmt::format("the JSON text has more than {} values, which {}", values_max,
+                          values_max == for_size ? "is the limit for its size"
+                                                 : "the memory limit has no room for"),
               ErrorKind::invalid);
 }
 

@@ -81,6 +81,14 @@ TEST_CASE("the first value of a text ends where its brackets close") {
   CHECK(first_json_value("[1") == "[1");
 }
 
+TEST_CASE("a long text of nothing but tiny values is refused, also without a memory limit") {
+  std::string text = "[0";
+  while (text.size() < 12'000'000) text += ",0";
+  const auto document = JsonDocument::parse(text + "]");
+  REQUIRE(!document);
+  CHECK(document.error().message().starts_with("the JSON text has more than"));
+}
+
 TEST_CASE("what is no JSON is refused") {
   CHECK_FALSE(JsonDocument::parse("[1"));
   CHECK_FALSE(JsonDocument::parse(""));
