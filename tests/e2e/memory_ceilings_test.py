@@ -58,6 +58,19 @@ class Ceilings(Story):
             self.assertEqual(eventually(lambda: post(port, "/v1/logs", body, {"Content-Type": "application/json"})), status)
         self.assertLess(peak_bytes(alloy.child.pid), 700 * MIB)
 
+    def test_a_search_in_xml_that_finds_each_node_many_times_fails(self):
+        port = free_port()
+        alloy = self.enter(Alloy(self.folder, (
+            f'otelcol.receiver.otlp "in" {{\nhttp {{ endpoint = "127.0.0.1:{port}" }}\noutput {{ logs = [otelcol.processor.transform.t.input] }}\n}}\n'
+            'otelcol.exporter.nop "end" { }\notelcol.processor.transform "t" {\nerror_mode = "ignore"\n'
+            'statements { log = [`set(log.body, GetXML(log.body, "//a//b"))`] }\noutput { logs = [otelcol.exporter.nop.end.input] }\n}\n'),
+            EXPERIMENTAL, wrap=["env", "GOMEMLIMIT=200MiB"]))
+        text = "<a>" * 190 + "<b/>" * 100_000 + "</a>" * 190
+        body = json.dumps({"resourceLogs": [{"scopeLogs": [{"logRecords": [{"body": {"stringValue": text}}]}]}]}).encode()
+        self.assertEqual(eventually(lambda: post(port, "/v1/logs", body, {"Content-Type": "application/json"})), 200)
+        eventually(lambda: "xpath: the work takes more than 100 MiB" in alloy.log())
+        self.assertLess(peak_bytes(alloy.child.pid), 200 * MIB)
+
     def test_the_neighbours_of_a_record_that_operators_multiply_arrive(self):
         sink = self.enter(LogSink())
         (self.folder / "a.log").write_text(f"before\nbad\n{'x' * 500_000}\nafter\n")

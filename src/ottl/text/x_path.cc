@@ -5,7 +5,9 @@
 
 #include <fmt/format.h>
 
+#include "base/memory/memory_ceiling.h"
 #include "base/text.h"
+#include "signals/otlp/request_budget.h"
 
 namespace alloy::ottl {
 namespace {
@@ -154,9 +156,14 @@ Result<std::vector<pugi::xpath_node>> XPath::find(const pugi::xml_document& docu
     if (others > 1 && others * static_cast<double>(shape.nodes) > x_path_steps_max) {
       return fail(fmt::format("{} nodes of XML are too many for this xpath", shape.nodes));
     }
-    pugi::xpath_node_set matches = query.evaluate_node_set(document);
-    matches.sort();
-    for (const pugi::xpath_node& match : matches) {
+    // The estimate is far too high for most documents, so only the real memory can be limited.
+    const auto matches = under_ceiling(2 * otlp::RequestBudget::memory_base(), [&] {
+      pugi::xpath_node_set nodes = query.evaluate_node_set(document);
+      nodes.sort();
+      return nodes;
+    });
+    if (!matches) return fail(fmt::format("xpath: {}", matches.error().message()));
+    for (const pugi::xpath_node& match : *matches) {
       // pugixml takes the version and the encoding in a declaration for attributes.
       if (match.parent().type() == pugi::node_declaration) continue;
       const void* part = match.attribute().internal_object();

@@ -14,6 +14,14 @@ namespace {
 // The functions that walk the tree are recursive.
 constexpr size_t xml_depth_max = 200;
 
+// By itself pugixml calls malloc(), which no ceiling of memory sees. It lets an allocation throw,
+// and this is set before any document exists.
+[[maybe_unused]] const bool uses_operator_new = [] noexcept {
+  pugi::set_memory_management_functions([](size_t bytes) { return ::operator new(bytes); },
+                                        [](void* memory) { ::operator delete(memory); });
+  return true;
+}();
+
 // pugixml would leave unknown entities in the text, where they look like escaped ones.
 template <class NodeOrAttribute>
 Result<> resolve_entities(NodeOrAttribute holder) {
