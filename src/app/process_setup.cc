@@ -7,7 +7,6 @@
 #include <sys/stat.h>
 #include <thread>
 
-#include "components/otelcol/shared/processing/offer.h"
 #include "signals/otlp/request_budget.h"
 
 namespace alloy::app {
@@ -24,7 +23,6 @@ void set_soft_limit(decltype(RLIMIT_NOFILE) resource, auto change) {
 
 void set_up_process(uint64_t memory_limit) {
   otlp::RequestBudget::set_memory_limit(memory_limit);
-  otelcol::Offer::set_memory_limit(memory_limit);
 
   // Each file that is read and each connection needs a descriptor. The lower limit is only there
   // for programs that use select().

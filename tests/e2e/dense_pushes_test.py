@@ -62,6 +62,7 @@ class DensePushes(Story):
         arguments = arguments.replace(TO, NOP + "".join(f"\n{signal} = {NOP}" for signal in signals.split()))
         if behind:
             arguments = arguments.replace(NOP, f"[{behind.split()[0]}.a.input]")
+            arguments = arguments.replace("forward_to = []", f"forward_to = [{behind.split()[0]}.a.receiver]")
         config = PIPELINES + behind + f'{name} "a" {{\n{arguments.replace("PORT", str(port))}\n}}\n'
         self.alloy = self.enter(Alloy(tempfile.mkdtemp(dir=self.folder), config, ["--stability.level=experimental"],
                                       wrap=["env", f"GOMEMLIMIT={limit}"]))
@@ -119,6 +120,28 @@ class DensePushes(Story):
                 self.assertEqual(send(body), 200)
                 self.assertEqual(self.alloy.metric_sum("otelcol_exporter_nop_discarded_metric_points_total"), 15 * 20_000)
                 self.assertLess(peak_bytes(self.alloy.child.pid), LIMIT)
+
+    def assert_taken_whole_within_the_limit(self, send, body, headers, records):
+        self.assertIn(send(body, headers), TAKEN)
+        self.assertEqual(self.alloy.metric_sum("otelcol_exporter_nop_discarded_log_records_total"), records)
+        self.assertLess(peak_bytes(self.alloy.child.pid), PEAK_MAX)
+
+    def test_lines_that_each_become_a_record_with_long_labels_go_on_in_parts(self):
+        behind = f'otelcol.receiver.loki "a" {{\noutput {{ logs = {NOP} }}\n}}\n'
+        body = push(b'"a":"%s"' % (b"x" * 2000), times(b'["1","x"]', 70_000))
+        self.assert_taken_whole_within_the_limit(self.start(("loki.source.api", "http"), behind=behind), body, JSON, 70_000)
+
+    def test_lines_that_stages_make_much_longer_go_on_in_parts(self):
+        behind = ('loki.process "a" {\nstage.template {\nsource = "t"\ntemplate = "{{ repeat 20 .Entry }}"\n}\n'
+                  'stage.output { source = "t" }\nforward_to = [otelcol.receiver.loki.end.receiver]\n}\n')
+        body = push(b'"a":"b"', times(b'["1","%s"]' % (b"x" * 200), 30_000))
+        self.assert_taken_whole_within_the_limit(self.start(("loki.source.api", "http"), behind=behind), body, JSON, 30_000)
+
+    def test_records_that_statements_make_much_longer_go_on_in_parts(self):
+        statements = ", ".join(f'`set(log.attributes["k{i}"], log.body)`' for i in range(7))
+        behind = f'otelcol.processor.transform "a" {{\nstatements {{ log = [{statements}] }}\noutput {{ logs = {NOP} }}\n}}\n'
+        body = field(1, field(2, field(2, field(5, field(1, b"x" * 1000))) * 16_000))
+        self.assert_taken_whole_within_the_limit(self.start(("otelcol.receiver.otlp", "http"), behind=behind), body, None, 16_000)
 
     def test_a_request_that_can_never_fit_is_refused_for_good(self):
         self.assertEqual(self.start(HEC)(events(150_000), JSON), 413)

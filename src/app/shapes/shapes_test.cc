@@ -288,7 +288,7 @@ TEST_CASE("Shapes: no processor or connector takes a small memory limit for one 
           doctest::skip(is_sanitized)) {
   otlp::RequestBudget::set_memory_limit(small_memory_limit);
   // These still follow the usual budget, since the small one would refuse requests that fit.
-  constexpr std::string_view exempt[] = {"batch", "spanlogs", "spanmetrics"};
+  constexpr std::string_view exempt[] = {"batch", "spanmetrics"};
   ShapedArguments arguments = processor_arguments();
   for (const std::string_view name : exempt) arguments.erase(name);
   const auto is_wanted = [&](const ComponentType& type) {

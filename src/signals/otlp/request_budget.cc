@@ -1,5 +1,7 @@
 #include "signals/otlp/request_budget.h"
 
+#include <atomic>
+
 #include <fmt/format.h>
 
 #include "base/memory/memory_claim.h"
@@ -9,12 +11,25 @@ namespace {
 
 constexpr std::string_view too_large = "the request is too large to process";
 
+constinit std::atomic<uint64_t> limit_of_process = 0;
+
 }  // namespace
 
+void RequestBudget::set_memory_limit(uint64_t bytes) { limit_of_process = bytes; }
+
+uint64_t RequestBudget::memory_limit() { return limit_of_process.load(std::memory_order_relaxed); }
+
 // The work on a request holds about two copies of what it becomes, and requests come side by side.
-void RequestBudget::set_memory_limit(uint64_t bytes) {
-  memory_base_ =
-      bytes == 0 ? bytes_base : std::clamp<size_t>(bytes / 4, memory_base_min, bytes_base);
+size_t RequestBudget::memory_base() {
+  const uint64_t limit = memory_limit();
+  return limit == 0 ? bytes_base : std::clamp<size_t>(limit / 4, memory_base_min, bytes_base);
+}
+
+// An input that is large beside the limit must still be able to pass unchanged.
+size_t RequestBudget::memory_for_size(size_t input_bytes, size_t growth) {
+  const uint64_t limit = memory_limit();
+  const size_t usual = input_bytes * growth;
+  return limit == 0 ? usual : std::min<size_t>(usual, std::max<size_t>(limit / 4, 2 * input_bytes));
 }
 
 bool RequestBudget::lacks_memory() { return MemoryClaim::must_give_up(); }

@@ -10,7 +10,6 @@
 #pragma once
 
 #include <algorithm>
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 
@@ -34,13 +33,17 @@ class RequestBudget {
   // Fits later budgets to the limit of the process; 0 means none. It isn't passed to each of them,
   // so that no parser or processor can leave it out.
   static void set_memory_limit(uint64_t bytes);
-  static size_t memory_base() { return memory_base_.load(std::memory_order_relaxed); }
+  static uint64_t memory_limit();
+  static size_t memory_base();
+  // Returns what work may take besides its base: `growth` times the size of its input, as far as
+  // the memory limit allows. Whoever can should offer a larger input in parts.
+  static size_t memory_for_size(size_t input_bytes, size_t growth);
 
   // `request_bytes` is the size of the request without compression.
   explicit RequestBudget(size_t request_bytes = 0)
       : items_max_(items_base + request_bytes / item_bytes_min),
         bytes_max_(bytes_base + request_bytes * growth_max),
-        memory_max_(memory_base() + request_bytes * growth_max) {}
+        memory_max_(memory_base() + memory_for_size(request_bytes, growth_max)) {}
 
   // These return false once the budget is exceeded, and from then on. Nothing is to be made then.
   // Items are spans, data points, log records and whatever else a request is a list of.
@@ -73,8 +76,6 @@ class RequestBudget {
 
  private:
   static bool lacks_memory();
-
-  static inline constinit std::atomic<size_t> memory_base_ = bytes_base;
 
   size_t items_max_;
   size_t bytes_max_;

@@ -10,6 +10,7 @@
 #include "components/shared/line_holds.h"
 #include "components/shared/outgoing/storage/served_by.h"
 #include "components/shared/outgoing/storage/withholding.h"
+#include "signals/log_parts.h"
 #include "text/json/json_value.h"
 
 namespace alloy::loki::process {
@@ -123,6 +124,16 @@ std::unique_ptr<Run> Processor::take_run(Installed& installed) {
   auto run = std::move(installed.free.back());
   installed.free.pop_back();
   return run;
+}
+
+Result<> Processor::take(const LogBatch& batch) {
+  const Suspects suspects = Suspects::of_this_thread();
+  const auto take_part = [&](const LogBatch& part) {
+    Result<> result;
+    deferred_.run([&] { result = process(part, suspects); });
+    return result;
+  };
+  return take_in_parts(this, batch, bytes_of_entry, std::cref(take_part));
 }
 
 Result<> Processor::process(const LogBatch& batch, const Suspects& suspects) {

@@ -64,12 +64,7 @@ class Processor final : public LinesRelay {
     std::string owner;  // The key of the route on which they were refused.
   };
 
-  Result<> take(const LogBatch& batch) override {
-    Result<> result;
-    const Suspects suspects = Suspects::of_this_thread();
-    deferred_.run([&] { result = process(batch, suspects); });
-    return result;
-  }
+  Result<> take(const LogBatch& batch) override;
   bool send_held() override;
   Result<> process(const LogBatch& batch, const Suspects& suspects);
   bool keeps_too_much();

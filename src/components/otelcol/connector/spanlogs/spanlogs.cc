@@ -5,6 +5,7 @@
 #include "base/current.h"
 #include "base/formats/float_text.h"
 #include "base/protobuf.h"
+#include "components/otelcol/shared/batches/replaced_batch.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/offer.h"
 #include "components/otelcol/shared/processing/processor.h"
@@ -145,7 +146,7 @@ class SpanLogs final : public Processor<Arguments> {
       }
       record_.clear();
       record.append_to(record_);
-      if (!budget_.add_repeated(record_.size())) return;
+      if (!budget_.add_written(otlp::RequestBudget::part_bytes + record_.size())) return;
       if (scope_.size() > Offer::bytes_without_turn()) Offer::wait_for_turn();
       protobuf::append_bytes_field(scope_, 2, record_);
       ++size_;
@@ -200,6 +201,7 @@ class SpanLogs final : public Processor<Arguments> {
   Result<> take(const otlp::Batch& batch) override {
     const std::shared_ptr<const Arguments> arguments = arguments_.get();
     EditedBatch edited(batch, options().clock);
+    prefer_halves(edited.budget());
     Records records(*arguments, edited.budget());
     Scratch of_span;
     const void* last_scope = nullptr;

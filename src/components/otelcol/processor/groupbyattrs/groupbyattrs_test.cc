@@ -81,10 +81,10 @@ TEST_CASE("otelcol.processor.groupbyattrs waits for its turn before it makes man
     CHECK(send_encoded(groups.harness(), otlp::Signal::traces, encoded));
     return Offer::bytes_without_turn() == SIZE_MAX;
   };
-  Offer::set_memory_limit(128 << 20);
+  otlp::RequestBudget::set_memory_limit(128 << 20);
   CHECK(!has_waited(1000));
   CHECK(has_waited(15'000));
-  Offer::set_memory_limit(0);
+  otlp::RequestBudget::set_memory_limit(0);
   CHECK(groups.consumer().take().back().size() > 500 * 15'000);
 }
 

@@ -4,10 +4,12 @@
 #include "base/protobuf.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/processing/converter_component.h"
+#include "components/otelcol/shared/processing/item_counts.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "components/shared/outgoing/storage/line_route.h"
 #include "components/shared/outgoing/storage/line_rules.h"
 #include "components/shared/outgoing/storage/withholding.h"
+#include "signals/log_parts.h"
 #include "signals/otlp/messages.h"
 #include "signals/otlp/request_budget.h"
 
@@ -41,6 +43,7 @@ class Converter final : public ExportedReceiver<LogBatch>,
         LineRules(options.services),
         store_(options.services.get<SeriesStore>()),
         clock_(options.clock),
+        metrics_(options.metrics),
         outputs_(options) {}
   void configure(const Arguments& arguments) {
     announce_rules({}, arguments.output.logs);
@@ -51,22 +54,43 @@ class Converter final : public ExportedReceiver<LogBatch>,
   }
 
  private:
-  // Each record is encoded at once, because its tree takes many times the size of its line.
-  Result<std::string> encode(const LogBatch& batch) const {
-    constexpr uint32_t records_field = 2;
-    constexpr uint32_t scopes_field = 2;
-    constexpr uint32_t resources_field = 1;
+  // Each record has a copy of its labels, so a small request can stand for much.
+  Result<> take(const LogBatch& batch) override {
+    const Series* last = nullptr;
+    size_t bytes_of_last = 0;
+    const auto label_bytes = [&](const LogEntry& entry) {
+      if (std::exchange(last, entry.labels) == entry.labels) return bytes_of_last;
+      bytes_of_last = 0;
+      for (const Label& label : store_.labels_of(*last))
+        bytes_of_last += otlp::RequestBudget::part_bytes + label.name.size() + label.value.size();
+      return bytes_of_last;
+    };
     size_t batch_bytes = 0;
     for (const LogEntry& entry : batch.entries) batch_bytes += sizeof entry + entry.line.size();
     otlp::RequestBudget budget(batch_bytes);
+    for (const LogEntry& entry : batch.entries) {
+      if (budget.add_bytes(label_bytes(entry))) continue;
+      return count_rejection(metrics_, otlp::Signal::logs, batch.entries.size(),
+                             budget.check().error());
+    }
+    return take_in_parts(
+        this, batch,
+        [&](const LogEntry& entry) { return bytes_of_entry(entry) + label_bytes(entry); },
+        [&](const LogBatch& part) { return convert(part); });
+  }
+
+  // Each record is encoded at once, because its tree takes many times the size of its line.
+  std::string encode(const LogBatch& batch) const {
+    constexpr uint32_t records_field = 2;
+    constexpr uint32_t scopes_field = 2;
+    constexpr uint32_t resources_field = 1;
     Scratch scratch;
     std::string all;
     std::string one;
     for (const LogEntry& entry : batch.entries) {
       scratch.reset();
       const auto record = otlp::Lazy<otlp::LogRecord>::create(scratch);
-      fill(record.edit(), entry, batch.read_at_ns, scratch, budget);
-      TRY(budget.check());
+      fill(record.edit(), entry, batch.read_at_ns, scratch);
       one.clear();
       record.append_to(one);
       protobuf::append_bytes_field(all, records_field, one);
@@ -76,8 +100,8 @@ class Converter final : public ExportedReceiver<LogBatch>,
     return all;
   }
 
-  Result<> take(const LogBatch& batch) override {
-    TRY(std::string encoded, encode(batch));
+  Result<> convert(const LogBatch& batch) {
+    std::string encoded = encode(batch);
     if (auto repaired = otlp::repair_texts(otlp::Signal::logs, encoded))
       encoded = *std::move(repaired);
     return outputs_.receive({.signal = otlp::Signal::logs,
@@ -89,8 +113,8 @@ class Converter final : public ExportedReceiver<LogBatch>,
 
   // Labels are attributes with a hint that lists them, so that otelcol.exporter.loki makes them
   // labels again.
-  void fill(otlp::LogRecord& record, const LogEntry& entry, int64_t read_at_ns, Scratch& scratch,
-            otlp::RequestBudget& budget) const {
+  void fill(otlp::LogRecord& record, const LogEntry& entry, int64_t read_at_ns,
+            Scratch& scratch) const {
     record.time_unix_nano = static_cast<uint64_t>(entry.timestamp_ns);
     // Lines that a source keeps in memory then come again as the same bytes, which routing needs.
     record.observed_time_unix_nano = static_cast<uint64_t>(
@@ -98,7 +122,6 @@ class Converter final : public ExportedReceiver<LogBatch>,
     record.body = otlp::AnyValue::text(entry.line);
     std::string hint;
     for (const Label& label : store_.labels_of(*entry.labels)) {
-      if (!budget.add_repeated(label.name.size() + label.value.size())) return;
       const std::string_view value = scratch.keep(label.value);
       if (label.name == "filename") {
         const size_t slash = value.rfind('/');
@@ -120,6 +143,7 @@ class Converter final : public ExportedReceiver<LogBatch>,
 
   SeriesStore& store_;
   Clock& clock_;
+  MetricRegistry& metrics_;
   Outputs outputs_;
 };
 

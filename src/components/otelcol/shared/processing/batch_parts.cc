@@ -1,6 +1,6 @@
 #include "components/otelcol/shared/processing/batch_parts.h"
 
-#include <array>
+#include <algorithm>
 #include <bit>
 
 #include <fmt/format.h>
@@ -14,7 +14,6 @@ namespace {
 // often enough to find one or two items that are too large among thousands.
 constexpr size_t halved_parts_max = 16;
 constexpr int further_halvings_max = 16;
-constexpr size_t part_numbers_max = 32 << 10;
 
 // Only the edge in front of the component that refuses may halve. Behind an earlier one, other
 // components may have taken the whole.
@@ -33,9 +32,13 @@ struct Halving {
 Halving halving_for(const otlp::Batch& batch) {
   if (!batch.delivery || batch.delivery->is_stored()) return {};
   using otlp::RequestBudget;
-  return {.parts_max =
-              std::bit_ceil((RequestBudget::bytes_base - 1) / RequestBudget::memory_base() + 1),
-          .further_left = 0};
+  const size_t size = std::max<size_t>(batch.encoded.size(), 1);
+  const auto parts_for = [](size_t usual, size_t allowed) { return (usual - 1) / allowed + 1; };
+  const size_t for_base = parts_for(RequestBudget::bytes_base, RequestBudget::memory_base());
+  const size_t for_size =
+      parts_for(size * Offer::working_growth_max,
+                RequestBudget::memory_for_size(size, Offer::working_growth_max));
+  return {.parts_max = std::bit_ceil(std::max(for_base, for_size)), .further_left = 0};
 }
 
 // The halves of the part n have the numbers 2n and 2n + 1.
@@ -46,7 +49,7 @@ Result<> receive_halves(Receiver<otlp::Batch>& next, const otlp::Batch& batch, s
   for (const otlp::Part& half : otlp::split(batch.signal, batch.encoded, (batch.items + 1) / 2)) {
     const otlp::Batch part{batch.signal,   half.encoded, half.items,
                            batch.delivery, batch.client, batch.is_stored};
-    const bool may_halve = half.items > 1 && 2 * number < part_numbers_max &&
+    const bool may_halve = half.items > 1 && 2 * number < PartName::numbers_max &&
                            (number < halving.parts_max || halving.further_left > 0);
     Result<> taken = pass_part(batch.delivery, {&next, number}, [&] {
       const Offer offer(
@@ -67,22 +70,6 @@ Result<> receive_halves(Receiver<otlp::Batch>& next, const otlp::Batch& batch, s
 }
 
 }  // namespace
-
-Result<> pass_part(const DeliveryPointer& whole, PartName name,
-                   const std::function<Result<>()>& send) {
-  if (whole == nullptr) return send();
-  // Their addresses stand for the numbers.
-  static constexpr std::array<char, part_numbers_max> marks = {};
-  const void* const mark = name.number < marks.size() ? &marks[name.number] : nullptr;
-  if (mark != nullptr && whole->is_taken_by(name.receiver, mark)) return {};
-  {
-    // The receiver may be a fan-out, which numbers its outputs from the other end.
-    const Delivery::Fork fork(whole.get(), name.receiver, SIZE_MAX - name.number);
-    TRY(send());
-  }
-  if (mark != nullptr) whole->mark_taken_by(name.receiver, {std::shared_ptr<void>(), mark});
-  return {};
-}
 
 Offer::Terms terms_of_whole(const otlp::Batch& batch) {
   return {.batch_bytes = batch.encoded.size(),

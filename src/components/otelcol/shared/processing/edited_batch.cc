@@ -99,14 +99,15 @@ Result<> EditedBatch::walk(ottl::Level level, const ottl::Telemetry::Visit& visi
                            ottl::Hollow hollow, const otlp::UsedFields* used,
                            ottl::Progress* progress) {
   ottl::Context context{.scratch = scratch(), .clock = clock_, .client = batch_.client.get()};
-  // Decoded items are several times as large as encoded ones, and what a statement replaces stays
-  // in the scratch memory, so it may take more than the result.
-  constexpr size_t growth_max = 4 * otlp::RequestBudget::growth_max;
   const size_t base = otlp::RequestBudget::memory_base();
   // A rewrite has no other effects, so it costs little to give it up early and work on halves.
-  const bool prefers_halves = progress != nullptr && Offer::terms().may_be_halved;
+  // Other visits may have changed a component's state, and mustn't fail for their size alone.
+  const bool is_rewrite = progress != nullptr;
+  const size_t size = batch_.encoded.size();
   const size_t scratch_max =
-      (prefers_halves ? base / 2 : 2 * base) + growth_max * batch_.encoded.size();
+      (is_rewrite && Offer::terms().may_be_halved ? base / 2 : 2 * base) +
+      (is_rewrite ? otlp::RequestBudget::memory_for_size(size, Offer::working_growth_max)
+                  : size * Offer::working_growth_max);
   // Scratch memory that an earlier batch has left was taken already.
   const size_t scratch_before = scratch().bytes();
   const size_t bytes_without_turn = Offer::bytes_without_turn();

@@ -1,6 +1,5 @@
 #include "components/otelcol/shared/processing/offer.h"
 
-#include <atomic>
 #include <utility>
 
 #include "signals/otlp/request_budget.h"
@@ -8,7 +7,6 @@
 namespace alloy::otelcol {
 namespace {
 
-constinit std::atomic<uint64_t> limit_of_process = 0;
 constinit thread_local Offer* innermost_offer = nullptr;
 
 }  // namespace
@@ -23,10 +21,8 @@ Offer::Terms Offer::terms() {
   return innermost_offer == nullptr ? Terms() : innermost_offer->terms_;
 }
 
-void Offer::set_memory_limit(uint64_t bytes) { limit_of_process = bytes; }
-
 size_t Offer::bytes_without_turn() {
-  const uint64_t limit = limit_of_process.load(std::memory_order_relaxed);
+  const uint64_t limit = otlp::RequestBudget::memory_limit();
   if (limit == 0 || innermost_offer == nullptr || innermost_offer->has_waited_) return SIZE_MAX;
   return limit / MemoryTurn::limit_fraction + terms().batch_bytes * otlp::RequestBudget::growth_max;
 }

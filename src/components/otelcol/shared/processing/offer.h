@@ -18,6 +18,10 @@ namespace alloy::otelcol {
 // An offer is thread-local, so it must not live across a co_await. The innermost one counts.
 class Offer {
  public:
+  // Decoded items are several times as large as encoded ones, and what a statement replaces stays
+  // in the scratch memory. So the work on a batch may take more than its result.
+  static constexpr size_t working_growth_max = 32;
+
   struct Terms {
     size_t batch_bytes = 0;
     bool is_half = false;        // The component has been offered the whole batch before.
@@ -34,9 +38,8 @@ class Offer {
   // Returns the default terms outside of an offer.
   static Terms terms();
 
-  // Without a limit, which is 0, no work takes turns.
-  static void set_memory_limit(uint64_t bytes);
   // Returns the memory that the work on the batch may take before it has to wait_for_turn().
+  // Without a memory limit, no work takes turns.
   static size_t bytes_without_turn();
   // The turn lasts until the offer ends, so it also covers the work of the next components.
   static void wait_for_turn();

@@ -8,6 +8,8 @@
 
 #include <doctest/doctest.h>
 
+#include "signals/otlp/request_budget.h"
+
 namespace alloy::otelcol {
 
 using namespace std::chrono_literals;
@@ -46,12 +48,12 @@ TEST_CASE("work goes on without a turn if the thread that has the turn waits for
 TEST_CASE("only work under a memory limit takes turns, and the next components share the turn") {
   const Offer offer({.batch_bytes = 1000});
   CHECK(Offer::bytes_without_turn() == SIZE_MAX);
-  Offer::set_memory_limit(128 << 20);
+  otlp::RequestBudget::set_memory_limit(128 << 20);
   CHECK(Offer::bytes_without_turn() == (4 << 20) + 8000);
   Offer::wait_for_turn();
   const Offer next({});
   CHECK(Offer::bytes_without_turn() == SIZE_MAX);
-  Offer::set_memory_limit(0);
+  otlp::RequestBudget::set_memory_limit(0);
 }
 
 }  // namespace alloy::otelcol
