@@ -1,12 +1,14 @@
 """Tests that a reload which renames a listener loses nothing that its senders write."""
 import re
+import signal
 import socket
+import ssl
 import threading
 import unittest
 
 from entrance_test import TIMEOUT
 from log_sink import LogSink
-from peers import Alloy, Story, eventually, free_port
+from peers import Alloy, Certificate, Story, eventually, free_port
 from safe_changes_test import KEEP, writer
 from sender_shapes_test import is_listening
 
@@ -27,10 +29,12 @@ def arrived(sink):
 class Sender(threading.Thread):
     """Never reconnects, and ends each write to its connection in the middle of a message."""
 
-    def __init__(self, port):
+    def __init__(self, port, has_tls):
         super().__init__(daemon=True)
         self.address, self.sent, self.done = ("127.0.0.1", port), [], threading.Event()
         self.connection = socket.create_connection(self.address, TIMEOUT)
+        if has_tls:
+            self.connection = ssl._create_unverified_context().wrap_socket(self.connection)
 
     def run(self):
         head = b"<14>1 2027-01-01T00:00:00Z h a - - - "
@@ -49,7 +53,7 @@ class RenamedListeners(Story):
         config = writer([sink.url]) + source.replace("PORT", str(port))
         alloy = self.enter(Alloy(self.folder, config.replace("NAME", "s0"), [*flags, "--stability.level=experimental"]))
         eventually(lambda: is_listening("tcp", port) and is_listening("udp", port))
-        sender = Sender(port)
+        sender = Sender(port, "tls" in source)
         sender.start()
         self.addCleanup(sender.done.set)
         for number in range(1, 6):
@@ -66,6 +70,46 @@ class RenamedListeners(Story):
 
     def test_a_source_of_loki_with_keep(self):
         self.rename(LOKI, KEEP)
+
+    def with_tls(self):
+        own = Certificate(self.folder)
+        return LOKI.replace('PORT" }', f'PORT"\ntls_config {{\ncert_file = "{own.cert}"\nkey_file = "{own.key}"\n}}\n}}', 1)
+
+    def test_a_source_with_tls(self):
+        self.rename(self.with_tls())
+
+    def test_a_source_with_tls_and_keep(self):
+        self.rename(self.with_tls(), KEEP)
+
+    def test_a_connection_does_not_outlive_the_rules_that_let_it_in(self):
+        sink, port = self.enter(LogSink()), free_port()
+        config = writer([sink.url]) + self.with_tls().replace("PORT", str(port))
+        alloy = self.enter(Alloy(self.folder, config.replace("NAME", "open")))
+        eventually(lambda: is_listening("tcp", port))
+        client = self.enter(Sender(port, True).connection)
+        client.sendall(b"<14>1 - h a - - - tcp-0-end\n")
+        eventually(lambda: arrived(sink))
+        authority = f'ca_file = "{self.folder}/server.crt"\ncert_file'
+        self.assertEqual(alloy.reload(config.replace("NAME", "guarded").replace("cert_file", authority))[0], 200)
+        self.assertEqual(client.recv(1), b"")
+
+    def test_datagrams_that_wait_for_a_listener_which_is_dropped(self):
+        sink, port = self.enter(LogSink()), free_port()
+        # The stage is slow, so most datagrams still wait when the source stops.
+        slow = ('loki.process "slow" {\nstage.template {\nsource = "a"\ntemplate = "{{ range until 5000 }}{{ end }}"\n}\n'
+                "forward_to = [loki.write.out.receiver]\n}\n")
+        config = writer([sink.url]) + slow + LOKI.replace("PORT", str(port)).replace("write.out", "process.slow")
+        alloy = self.enter(Alloy(self.folder, config.replace("NAME", "both").replace('"udp"', '"udp"\nudp_queue_size = 1')))
+        eventually(lambda: is_listening("udp", port))
+        alloy.config_path.write_text(re.sub(r"listener \{\n.*?\}\n", "", config.replace("NAME", "tcp"), flags=re.S))
+        sent = sorted(f"udp-{number}-end" for number in range(150))
+        alloy.child.send_signal(signal.SIGSTOP)
+        with socket.socket(type=socket.SOCK_DGRAM) as datagrams:
+            for name in sent:
+                datagrams.sendto(b"<14>1 - h a - - - " + name.encode(), ("127.0.0.1", port))
+        alloy.child.send_signal(signal.SIGHUP)
+        alloy.child.send_signal(signal.SIGCONT)
+        eventually(lambda: alloy.component("loki.source.syslog.tcp") and arrived(sink) == sent)
 
     def test_receivers_of_the_collector(self):
         self.rename(OTEL)

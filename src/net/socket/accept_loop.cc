@@ -1,7 +1,5 @@
 #include "net/socket/accept_loop.h"
 
-#include <unistd.h>
-
 #include <boost/asio/post.hpp>
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/this_coro.hpp>
@@ -30,18 +28,6 @@ void take_backlog(tcp::acceptor& acceptor, const std::function<void(tcp::socket)
   if (is_kept_for_successor(acceptor.native_handle())) unseal_socket(acceptor.native_handle());
 }
 
-void take_kept(tcp::acceptor& acceptor, const std::function<void(tcp::socket)>& take) {
-  for (const int connection : take_connections(acceptor.native_handle())) {
-    tcp::socket socket(acceptor.get_executor());
-    error_code error;
-    socket.assign(acceptor.local_endpoint(error).protocol(), connection, error);
-    if (error)
-      ::close(connection);
-    else
-      take(std::move(socket));
-  }
-}
-
 }  // namespace
 
 Task<> accept_connections(std::shared_ptr<void> owner, tcp::acceptor* acceptor,
@@ -53,7 +39,7 @@ Task<> accept_connections(std::shared_ptr<void> owner, tcp::acceptor* acceptor,
       acceptor->cancel(ignored);
     });
   });
-  take_kept(*acceptor, take);
+  take_connections(acceptor->native_handle());  // Those that the server hasn't taken are closed.
   while (!stop.stop_requested()) {
     tcp::socket socket(acceptor->get_executor());
     error_code error;

@@ -2,12 +2,21 @@
 // without acknowledgements would lose what it writes until it notices a close.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <vector>
 
 #include "net/socket/kept_ports.h"
+#include "net/tls/tls_server_options.h"
 
 namespace alloy::net {
+
+class SocketStream;
+
+struct KeptConnection {
+  std::shared_ptr<SocketStream> stream;
+  std::optional<TlsServerOptions> tls;  // Its server has let it in with these.
+};
 
 // These functions are defined in kept_ports.cc, since connections are kept together with their
 // port.
@@ -15,9 +24,9 @@ namespace alloy::net {
 std::optional<BoundPort> listening_port_of(int descriptor);
 // Tells whether KeptPorts::keep() holds the port for another source.
 bool is_changing_hands(const BoundPort& where);
-// Takes over the descriptor, and closes it unless the port is changing hands.
-void keep_connection(const BoundPort& where, int connection);
-// Returns the descriptors of the connections that were kept for this listening socket.
-std::vector<int> take_connections(int listener);
+// Closes the connection unless the port is changing hands.
+void keep_connection(const BoundPort& where, KeptConnection connection);
+// Returns the connections that were kept for this listening socket.
+std::vector<KeptConnection> take_connections(int listener);
 
 }  // namespace alloy::net

@@ -24,7 +24,11 @@ struct KeptSocket {
   BoundPort where;
   int descriptor = -1;
   int original = -1;  // Nobody gets the socket while its server has this descriptor open.
-  bool is_connection = false;
+  std::optional<KeptConnection> connection = {};  // It stands in place of the descriptors.
+
+  void close() const {
+    if (!connection) ::close(descriptor);
+  }
 };
 
 struct KeptSockets {
@@ -57,7 +61,7 @@ bool is_still_served(const KeptSocket& kept) {
 
 const KeptPorts* find_keeper(const std::vector<KeptSocket>& all, const BoundPort& where) {
   for (const KeptSocket& each : all)
-    if (each.where == where && each.original < 0 && !each.is_connection) return each.keeper;
+    if (each.where == where && each.original < 0 && !each.connection) return each.keeper;
   return nullptr;
 }
 
@@ -80,24 +84,21 @@ bool is_changing_hands(const BoundPort& where) {
   return find_keeper(kept.all, where) != nullptr;
 }
 
-void keep_connection(const BoundPort& where, int connection) {
+void keep_connection(const BoundPort& where, KeptConnection connection) {
   KeptSockets& kept = kept_sockets();
   const MutexLock lock(kept.mutex);
   if (const KeptPorts* const keeper = find_keeper(kept.all, where))
-    kept.all.push_back(
-        {.keeper = keeper, .where = where, .descriptor = connection, .is_connection = true});
-  else
-    ::close(connection);
+    kept.all.push_back({.keeper = keeper, .where = where, .connection = std::move(connection)});
 }
 
-std::vector<int> take_connections(int listener) {
+std::vector<KeptConnection> take_connections(int listener) {
   const std::optional<BoundPort> where = listening_port_of(listener);
-  std::vector<int> connections;
+  std::vector<KeptConnection> connections;
   KeptSockets& kept = kept_sockets();
   const MutexLock lock(kept.mutex);
   std::erase_if(kept.all, [&](const KeptSocket& each) {
-    const bool is_taken = each.is_connection && each.where == where;
-    if (is_taken) connections.push_back(each.descriptor);
+    const bool is_taken = each.connection && each.where == where;
+    if (is_taken) connections.push_back(*each.connection);
     return is_taken;
   });
   return connections;
@@ -123,7 +124,7 @@ KeptPorts::~KeptPorts() {
   KeptSockets& kept = kept_sockets();
   const MutexLock lock(kept.mutex);
   std::erase_if(kept.all, [this](const KeptSocket& each) {
-    if (each.keeper == this) ::close(each.descriptor);
+    if (each.keeper == this) each.close();
     return each.keeper == this;
   });
 }
@@ -159,7 +160,7 @@ Task<> KeptPorts::keep_closed_by(Task<> closing) {
   const MutexLock lock(kept.mutex);
   std::erase_if(kept.all, [this](const KeptSocket& each) {
     const bool is_needless = each.keeper == this && is_still_served(each);
-    if (is_needless) ::close(each.descriptor);
+    if (is_needless) each.close();
     return is_needless;
   });
 }
@@ -181,13 +182,13 @@ int KeptPorts::take(const BoundPort& wanted) {
   const MutexLock lock(kept.mutex);
   std::erase_if(kept.all, [&](const KeptSocket& each) {
     if (each.where.port != wanted.port || is_still_served(each)) return false;
-    if (each.where == wanted && each.is_connection) return false;
+    if (each.where == wanted && each.connection) return false;
     if (each.where == wanted && found < 0) {
       found = each.descriptor;
       return true;
     }
     const bool is_in_the_way = each.where.host.empty() || wanted.host.empty();
-    if (is_in_the_way) ::close(each.descriptor);
+    if (is_in_the_way) each.close();
     return is_in_the_way;
   });
   return found;

@@ -7,6 +7,7 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
+#include <unistd.h>
 
 #include <boost/asio/bind_executor.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -142,6 +143,17 @@ Task<error_code> SocketStream::connect(Socket::endpoint_type endpoint) {
   prepare();
   keep_alive(socket_.native_handle());
   co_return error;
+}
+
+void SocketStream::take_over(SocketStream& former) {
+  error_code error;
+  const auto protocol = former.socket_.local_endpoint(error).protocol();
+  const int connection = former.socket_.release(error);
+  if (error) return;
+  socket_.assign(protocol, connection, error);
+  if (error) return void(::close(connection));
+  tls_ = std::move(former.tls_);
+  prepare();
 }
 
 void SocketStream::prepare() {

@@ -60,6 +60,9 @@ class SocketStream {
   Task<Result<>> start_tls(std::shared_ptr<const TlsClientContext> context, std::string host,
                            std::string protocols);
 
+  // Goes on with the connection of a stream on which nobody waits, including its TLS.
+  void take_over(SocketStream& former);
+
   Transferred read(char* data, size_t size);
   Transferred write(std::span<const iovec> pieces);
   // Makes TLS take one record at a time from the socket, so that it keeps no data between reads

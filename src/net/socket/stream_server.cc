@@ -2,6 +2,7 @@
 
 #include <mutex>
 #include <sys/socket.h>
+#include <tuple>
 #include <unistd.h>
 
 #include <boost/asio/post.hpp>
@@ -30,7 +31,18 @@ void close_connection(Transport& transport) {
   transport.close();
 }
 
+// The binding fails to compile if a field is added.
+auto fields_of(const TlsServerOptions& tls) {
+  const auto& [a, b, c, d, e, f, g, h, i, j, k] = tls;
+  return std::tie(a, b, c, d, e, f, g, h, i, j, k);
+}
+
 }  // namespace
+
+bool is_same_tls(const std::optional<TlsServerOptions>& left,
+                 const std::optional<TlsServerOptions>& right) {
+  return left && right ? fields_of(*left) == fields_of(*right) : !left && !right;
+}
 
 // Nothing that is sent after the stop gets in, since the next server may have stricter rules.
 void StreamServer::end_input(Transport& transport) {
@@ -56,10 +68,9 @@ struct StreamServer::State : std::enable_shared_from_this<State> {
   std::once_flag decided;
   bool hands_over = false;
 
-  // The state of TLS can't be passed on. The first answer holds, so that all callers agree.
+  // The first answer holds, so that all callers agree.
   bool is_handing_over() {
-    std::call_once(decided,
-                   [this] { hands_over = !options.tls && port && is_changing_hands(*port); });
+    std::call_once(decided, [this] { hands_over = port && is_changing_hands(*port); });
     return hands_over;
   }
 
@@ -71,13 +82,18 @@ struct StreamServer::State : std::enable_shared_from_this<State> {
         [this](const Error& problem) { refuse(Rejection::tls_handshake, "", problem.message()); });
   }
   void take(tcp::socket socket, TaskGroup& group, const StopToken& stop);
-  static Task<> serve_one(std::shared_ptr<State> self, tcp::socket socket, StopToken stop);
+  // A connection that is `kept` takes the place of the socket.
+  static Task<> serve_one(std::shared_ptr<State> self, tcp::socket socket, StopToken stop,
+                          std::shared_ptr<SocketStream> kept = nullptr);
 };
 
 Task<> StreamServer::State::serve_one(std::shared_ptr<State> self, tcp::socket socket,
-                                      StopToken stop) {
+                                      StopToken stop, std::shared_ptr<SocketStream> kept) {
   const AnyExecutor strand = co_await asio::this_coro::executor;
   const auto transport = Transport::create(strand, std::move(socket), self->current_tls());
+  if (kept != nullptr) transport->stream()->take_over(*kept);
+  // A handshake can't be passed on, but may end with what has arrived.
+  const auto is_served = std::make_shared<bool>(false);
   const auto on_strand = [weak = std::weak_ptr(transport), strand](auto act) {
     return [weak, strand, act] {
       asio::post(strand, [weak, act] {
@@ -85,11 +101,14 @@ Task<> StreamServer::State::serve_one(std::shared_ptr<State> self, tcp::socket s
       });
     };
   };
-  const std::stop_callback on_stop(stop, on_strand([self](Transport& open) {
-                                     self->is_handing_over() ? open.cancel() : end_input(open);
+  const std::stop_callback on_stop(stop, on_strand([self, is_served](Transport& open) {
+                                     *is_served && self->is_handing_over() ? open.cancel()
+                                                                           : end_input(open);
                                    }));
   const std::stop_callback on_closing(self->closing.get_token(), on_strand(close_connection));
-  const auto done = co_await transport->handshake(self->options.handshake_timeout);
+  Result<> done;
+  if (kept == nullptr) done = co_await transport->handshake(self->options.handshake_timeout);
+  *is_served = true;
   if (done)
     co_await self->serve(transport, stop);
   else if (!stop.stop_requested())
@@ -132,9 +151,9 @@ std::string StreamServer::address() const { return state_->address; }
 bool StreamServer::is_handing_over() const { return state_->is_handing_over(); }
 
 void StreamServer::hand_over(Transport& transport) const {
-  error_code error;
-  const int connection = transport.stream()->socket().release(error);
-  if (!error) keep_connection(*state_->port, connection);
+  const auto kept = std::make_shared<SocketStream>(state_->executor);
+  kept->take_over(*transport.stream());
+  keep_connection(*state_->port, {kept, state_->options.tls});
 }
 
 Task<> StreamServer::run(StopToken stop) {
@@ -144,6 +163,9 @@ Task<> StreamServer::run(StopToken stop) {
   const std::stop_callback on_stop(stop, [state] {
     if (!state->options.unix_socket.empty()) ::unlink(state->options.unix_socket.c_str());
   });
+  for (const KeptConnection& kept : take_connections(state->acceptor.native_handle()))
+    if (is_same_tls(kept.tls, state->options.tls))
+      group.spawn(State::serve_one(state, tcp::socket(state->executor), stop, kept.stream));
   co_await accept_connections(
       state, &state->acceptor,
       [&](tcp::socket socket) { state->take(std::move(socket), group, stop); }, stop,

@@ -15,6 +15,10 @@
 
 namespace alloy::net {
 
+// No connection may outlive a change of these options.
+bool is_same_tls(const std::optional<TlsServerOptions>& left,
+                 const std::optional<TlsServerOptions>& right);
+
 struct StreamServerOptions {
   std::string listen_address = "127.0.0.1:0";  // host:port; host may be empty (every address).
   std::string unix_socket;                     // A path to listen on in place of the above.
@@ -47,7 +51,7 @@ class StreamServer {
   // Serves until asked to stop; then waits for a few seconds until what has arrived is served.
   Task<> run(StopToken stop);
 
-  // Tells after a stop whether the next server on this port can go on with the connections.
+  // Tells after a stop whether the next server on this port may go on with the connections.
   bool is_handing_over() const;
   // Leaves the connection and its unread data to that server.
   void hand_over(Transport& transport) const;

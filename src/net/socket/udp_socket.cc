@@ -20,7 +20,10 @@ struct UdpSocket::State {
   std::string address;
   udp::endpoint sender;  // The sender of the last datagram.
   uint32_t dropped = 0;
+  bool is_stopped = false;
   bool is_sealed = false;
+  // A socket that is kept for another server isn't sealed, so senders could feed this one for ever.
+  int64_t bytes_left = INT64_MAX;
 };
 
 namespace {
@@ -76,19 +79,30 @@ Task<Result<UdpSocket::Datagram>> UdpSocket::receive(char* data, size_t size, St
       .size = got, .sender = sender_text(state->sender), .sender_port = state->sender.port()};
 }
 
+// What has arrived is read even if the socket is kept, since no other server may want it after all.
 Result<UdpSocket::Datagram> UdpSocket::receive_rest(char* data, size_t size) {
-  const int socket = state_->socket.native_handle();
-  if (!state_->is_sealed) state_->is_sealed = !is_kept_for_successor(socket) && seal_socket(socket);
-  Datagram datagram = state_->is_sealed ? receive_now(data, size) : Datagram();
+  if (!std::exchange(state_->is_stopped, true)) {
+    const int socket = state_->socket.native_handle();
+    state_->is_sealed = !is_kept_for_successor(socket) && seal_socket(socket);
+    asio::socket_base::receive_buffer_size buffer;
+    error_code ignored;
+    state_->socket.get_option(buffer, ignored);
+    // Asio reports half of what Linux holds.
+    if (!state_->is_sealed) state_->bytes_left = 2 * int64_t{buffer.value()};
+  }
+  Datagram datagram = receive_now(data, size);
   if (datagram.sender.empty()) return fail("stopped", ErrorKind::stopped);
   return datagram;
 }
 
 UdpSocket::Datagram UdpSocket::receive_now(char* data, size_t size) {
+  if (state_->bytes_left < 0) return {};
   error_code error;
   const size_t got =
       state_->socket.receive_from(asio::buffer(data, size), state_->sender, 0, error);
+  if (error && state_->is_stopped) state_->bytes_left = -1;
   if (error) return {};
+  state_->bytes_left -= static_cast<int64_t>(got) + 1;
   return {.size = got, .sender = sender_text(state_->sender), .sender_port = state_->sender.port()};
 }
 

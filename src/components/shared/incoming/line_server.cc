@@ -38,20 +38,12 @@ Ends::End end_of(std::string_view address) {
   return {.ip = std::string(ip), .port = std::string(port), .names = nullptr};
 }
 
-// Lists the TLS options for comparison, since connections must not outlive a change of them. The
-// binding fails to compile if a field is added.
-auto fields_of(const net::TlsServerOptions& tls) {
-  const auto& [a, b, c, d, e, f, g, h, i, j, k] = tls;
-  return std::tie(a, b, c, d, e, f, g, h, i, j, k);
-}
-
 bool is_same_socket(const LineServerOptions& a, const LineServerOptions& b) {
   const auto socket_of = [](const LineServerOptions& o) {
     return std::tie(o.protocol, o.listen_address, o.unix_socket, o.datagram_bytes_max,
                     o.socket_buffer_bytes);
   };
-  return socket_of(a) == socket_of(b) &&
-         (a.tls && b.tls ? fields_of(*a.tls) == fields_of(*b.tls) : !a.tls && !b.tls);
+  return socket_of(a) == socket_of(b) && net::is_same_tls(a.tls, b.tls);
 }
 
 // This base class has the logic that TCP and UDP servers share.
@@ -211,9 +203,9 @@ class StreamFeeder final : public SinkFeeder {
     boost::system::error_code ignored;
     size_t arrived = transport.stream()->socket().available(ignored);
     while (arrived > 0 && connection->is_open()) {
-      const size_t size = std::min(arrived, stream_piece_bytes);
-      co_await take_piece(connection, {}, size, stop);
-      arrived -= size;
+      const size_t size =
+          co_await take_piece(connection, {}, std::min(arrived, stream_piece_bytes), stop);
+      arrived = size > 0 ? arrived - size : 0;  // TLS gives less than has arrived.
     }
     const SteadyTime deadline = real_clock().steady() + record_end_timeout;
     while (connection->is_open() && !connection->sink->is_between_records()) {
@@ -225,8 +217,8 @@ class StreamFeeder final : public SinkFeeder {
     co_return connection->is_open() && transport.stream()->is_open();
   }
 
-  // Reads and passes on what is there. `read` is the outcome of the wait for it.
-  Task<> take_piece(Connection* connection, Result<> read, size_t bytes_max, StopToken stop) {
+  // Reads and passes on what is there. `read` is the outcome of the wait for it. Returns its size.
+  Task<size_t> take_piece(Connection* connection, Result<> read, size_t bytes_max, StopToken stop) {
     net::Transport& transport = *connection->transport;
     Ends& ends = connection->ends;
     StreamGate::Holding& holding = connection->holding;
@@ -248,6 +240,7 @@ class StreamFeeder final : public SinkFeeder {
     holding.set({.unfinished = sink.unfinished_bytes()});
     const std::string answer = sink.take_answer();
     if (!answer.empty() && !co_await transport.write(answer, {}, answer_timeout)) transport.close();
+    co_return got.size;
   }
 
   // Gives the sink what has arrived. The buffer only lives for the call, so a connection that waits
