@@ -44,6 +44,31 @@ class Changes(Writers):
         self.reload(client.receiver(f"{LOKI}.b") + self.writer("b"))
         self.check_arrivals({"hosted": client.acknowledged})
 
+    def loop(self, client, *items):
+        """Only the items named "a" have a source. The others have the same destination, unless their tenant differs."""
+        source = client.receiver(f"{LOKI}.out").replace("{\n", '{\nlifecycle { enabled = item.name == "a" }\n', 1)
+        collection = ", ".join(f'{{name = "{name}", note = "{note}", tenant = "{tenant}"}}' for name, note, tenant in items)
+        return block("foreach", "each", f'collection = [{collection}]\nvar = "item"\ntemplate {{\n{source}'
+                     + self.writer("out", "tenant_id = item.tenant") + "}")
+
+    def test_a_backlog_follows_an_item_that_changes(self):
+        client = Client("api")
+        self.start(self.loop(client, "a1x"))
+        for change, item in ((self.reload, "a2x"), (self.restart, "a3x")):
+            client.send(ITEMS)
+            change(self.loop(client, item))
+        self.assertEqual(self.check_arrivals({"hosted/x": client.acknowledged}), 0)
+
+    def test_a_backlog_waits_for_its_item_if_no_new_one_has_its_destination(self):
+        client = Client("api")
+        self.start(self.loop(client, "a1x", "b1x"))
+        client.send(ITEMS)
+        waiting = self.listed()
+        for change, item in ((self.reload, "a1y"), (self.restart, "a2y")):
+            change(self.loop(client, item, "b1x"))
+        self.check_arrivals({})
+        self.assertEqual(self.listed(), waiting)
+
     def test_a_held_line_stays_with_its_tenant(self):
         client = Client("api")
         stage = f'stage.multiline {{\nfirstline = "."\nmax_wait_time = "1h"\n}}\nforward_to = [{LOKI}.out.receiver]'
