@@ -1,4 +1,4 @@
-// Stops the sources that give up ports, before their pipelines change.
+// Stops the listeners that give up ports, before their pipelines change.
 #include "net/socket/served_ports.h"
 #include "runtime/module.h"
 #include "runtime/nodes/component_node.h"

@@ -79,7 +79,8 @@ std::string port_in(const MemberType& type, const void* address) {
   if (type.kind == MemberKind::integer) return read_number(type, address).to_string();
   if (type.kind != MemberKind::string) return "";
   const auto& text = as_member<std::string>(address);
-  return text.contains(':') ? text.substr(text.rfind(':') + 1) : "";
+  if (text.contains(':')) return text.substr(text.rfind(':') + 1);
+  return text.find_first_not_of("0123456789") == std::string::npos ? text : "";
 }
 
 // Returns NAME for the expression `argument.NAME.value`, and otherwise an empty text.

@@ -5,14 +5,13 @@ import json
 import select
 import signal
 import socket
-import subprocess
 import threading
 import unittest
 
 from entrance_test import TIMEOUT, post
 from http_targets import Quiet, Server
 from log_sink import LogSink
-from peers import ALLOY, Alloy, Certificate, Story, eventually, free_port, http
+from peers import Alloy, Certificate, Story, eventually, free_port, http
 from safe_changes_test import KEEP, QUICK, api, is_open, otlp, writer
 from sender_shapes_test import SYSLOG, is_listening
 
@@ -473,12 +472,6 @@ class ChangingHands(Story):
             self.assertEqual(self.alloy.reload(fetcher(stall) + f'local.file "f" {{ filename = "{path}" }}\n' + user)[0], 200)
             self.assertFalse(stall.reached.is_set())
             eventually(lambda: path.write_text(name) and name in str(self.alloy.component("discovery.relabel.r")["exports"]))
-
-    def test_a_plan_warns_that_only_keep_hands_a_port_over(self):
-        self.start(self.out + api(self.port), [])
-        (self.folder / "next").write_text(self.out + api(self.port, "next"))
-        plan = subprocess.check_output([ALLOY, "plan", f"--endpoint={self.alloy.url('')}", self.folder / "next"], text=True)
-        self.assertIn("add loki.source.api.next: another component has its port", plan)
 
     def test_a_listener_that_cannot_move_does_not_serve_without_its_key(self):
         config = 'loki.source.awsfirehose "a" {\nhttp {\nlisten_address = "127.0.0.1"\nlisten_port = %d\n}\nforward_to = []\n%s\n}'

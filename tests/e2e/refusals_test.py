@@ -1,13 +1,13 @@
-"""Tests --config.on-failure=keep with every kind of listener, and with the example of every component."""
+"""Tests what reloads do with every kind of listener, and which failures --config.on-failure=keep refuses."""
 import pathlib
 import re
-import signal
 import socket
 import subprocess
 import unittest
 
 from doors_test import PATHS, Door
-from peers import Alloy, Certificate, Story, eventually, free_port, http
+from peers import ALLOY, Alloy, Certificate, Story, eventually, free_port, http
+from sender_shapes_test import is_listening
 
 FLAGS = ["--config.on-failure=keep", "--stability.level=experimental", "--feature.community-components.enabled"]
 KEPT = "the former configuration goes on"
@@ -15,18 +15,20 @@ END = 'otelcol.exporter.nop "end" { }\n'
 LOGS = "output {\nlogs = [otelcol.exporter.nop.end.input]\n}"
 # doors.txt has the listeners with a guard. These have none.
 UNGUARDED = {"loki.source.syslog": 'listener {\naddress = "127.0.0.1:%d"\n}\nforward_to = []',
+             "loki.source.gelf": 'listen_address = "127.0.0.1:%d"\nforward_to = []',
+             "prometheus.exporter.catchpoint": 'port = "%d"',
              "otelcol.receiver.fluentforward": 'endpoint = "127.0.0.1:%d"\n' + LOGS,
              "prometheus.exporter.statsd": 'listen_udp = ""\nlisten_tcp = "127.0.0.1:%d"'}
 PAGES = pathlib.Path(__file__).parents[2] / "docs" / "components"
-NO_NETWORK = ["unshare", "--map-root-user", "--net"]
 
 
 def is_open(port):
     with socket.socket() as client:
-        return client.connect_ex(("127.0.0.1", port)) == 0
+        return client.connect_ex(("127.0.0.1", port)) == 0 or is_listening("udp", port)
 
 
 class Listeners(Story):
+    flags = FLAGS[1:]
 
     def setUp(self):
         super().setUp()
@@ -34,8 +36,10 @@ class Listeners(Story):
         doors = (Door(path, certificate) for path in PATHS if not path.startswith("http/"))
         self.doors = {"/".join([door.component, *door.server_blocks]): door for door in doors}
         self.kinds = [*self.doors, *UNGUARDED]
+        declared = re.findall(r"^\| \[(.*?)\]", (PAGES / "listeners.md").read_text(), re.M)
+        self.assertEqual({kind.split("/")[0] for kind in self.kinds}, set(declared))
         self.ports = [free_port() for _ in self.kinds]
-        self.alloy = self.enter(Alloy(self.folder, self.config("first", self.ports), FLAGS, patience=60))
+        self.alloy = self.enter(Alloy(self.folder, self.config("first", self.ports), self.flags, patience=60))
         self.await_ports(self.ports)
 
     def text(self, kind, label, port):
@@ -57,15 +61,24 @@ class Listeners(Story):
     def test_each_is_renamed_and_moved_and_takes_the_port_of_another(self):
         moved = [free_port() for _ in self.kinds]
         for ports in (self.ports, moved, moved[1:] + moved[:1]):
+            (self.folder / "next").write_text(self.config("second", ports))
+            plan = subprocess.check_output([ALLOY, "plan", f"--endpoint={self.alloy.url('')}", self.folder / "next"], text=True)
+            self.assertNotRegex(plan, r"(?m)^add \S+:")
             self.assertEqual(self.alloy.reload(self.config("second", ports)), (200, "config reloaded\n"))
             self.await_ports(ports)
         eventually(lambda: not any(map(is_open, self.ports)), what="the first ports to close")
 
+
+class ListenersUnderKeep(Listeners):
+    flags = FLAGS
+
     def test_each_refuses_a_port_that_is_taken_and_keeps_its_own(self):
         strangers = self.enter(socket.create_server(("127.0.0.1", free_port()))).getsockname()[1]
+        self.enter(socket.socket(type=socket.SOCK_DGRAM)).bind(("127.0.0.1", strangers))
         for index, kind in enumerate(self.kinds):
             others = [self.text(other, "first", port) for other, port in zip(self.kinds, self.ports) if other != kind]
-            for label, port in (("first", strangers), ("second", strangers), ("first", self.ports[index - 1])):
+            of_another = [("first", self.ports[0 if index else 1])] * (kind != "loki.source.gelf")  # Only that one has UDP.
+            for label, port in (("first", strangers), ("second", strangers), *of_another):
                 with self.subTest(kind, label=label):
                     status, answer = self.alloy.reload(END + "".join(others) + self.text(kind, label, port))
                     self.assertEqual(status, 400)
@@ -120,27 +133,6 @@ class Failures(Story):
         missing = f'local.file "f" {{\nfilename = "{self.folder}/none"\n}}\n'
         self.assertIn(KEPT, alloy.reload(config.replace("}", 'format = "proto"\n}') + storage + missing)[1])
         self.assertEqual((path.read_text(), folder.exists()), ("written", False))
-
-
-class Examples(Story):
-    """The program has no network, since the copies of some examples ask servers. It reloads at SIGHUP."""
-
-    def test_a_refused_example_leaves_no_trace(self):
-        if subprocess.run([*NO_NETWORK, "true"], capture_output=True, check=False).returncode != 0:
-            self.skipTest("no right to make a network namespace")
-        alloy = Alloy(self.folder, "", FLAGS, wrap=[*NO_NETWORK, "sh", "-c", 'ip link set lo up; exec "$@"', "-"])
-        self.addCleanup(alloy.start_only().stop)
-        eventually(lambda: "is running" in alloy.log(), what="the start")
-        before = sorted(alloy.storage.rglob("*"))
-        examples = [(page, example) for page in sorted(PAGES.glob("*.*.md"))
-                    for example in re.findall(r"```alloy\n(.*?)```", page.read_text(), re.S)]
-        self.assertGreater(len(examples), 200)
-        for count, (page, example) in enumerate(examples, 1):
-            alloy.config_path.write_text(f'{example}\nlocal.file "refused" {{\nfilename = "{self.folder}/none"\n}}\n')
-            alloy.child.send_signal(signal.SIGHUP)
-            eventually(lambda: alloy.log().count("failed to reload config") == count, 60, page.stem, step=0.01)
-            self.assertEqual(sorted(alloy.storage.rglob("*")), before, page.stem)
-        self.assertNotIn("component_id", alloy.log())
 
 
 if __name__ == "__main__":

@@ -20,9 +20,6 @@ constexpr std::string_view loses_owner =
     "it loses its owner, unless a new component has the same destination";
 constexpr std::string_view endpoint_loses_owner =
     "what waits for a removed endpoint loses its owner";
-constexpr std::string_view misses_port =
-    "another component has its port, so the reload may fail unless the program runs with "
-    "--config.on-failure=keep";
 
 std::vector<ChangedArgument> changed_arguments(const BlockSettings& before,
                                                const BlockSettings& after) {
@@ -230,7 +227,6 @@ Changes changes_of_effects(const runtime::ReloadEffects& effects, const Changes&
     } else if (effect.action == Action::unknown && written != nullptr) {
       changes[id] = {written->action, id, written->arguments, written->reason};
     }
-    if (effect.may_miss_port && changes.contains(id)) changes[id].reason = misses_port;
   }
   return changes;
 }

@@ -65,7 +65,6 @@ Task<Loaded> settle_ports(Environment* copies) {
     for (const Preparation::PortWish& holder : held)
       if (overlaps(holder) && holder.component != wish.component) {
         preparation.yielding.insert(holder.component);
-        preparation.effects[wish.component].may_miss_port = !preparation.excuses_old_failures;
       }
   }
   for (const Preparation::PortWish& holder : held) {

@@ -48,9 +48,9 @@ RunningNodes with_inner_nodes(const RunningNode& outer) {
   return nodes;
 }
 
-std::set<std::string> ports_of_source(const RunningNode& running) {
+std::set<std::string> ports_of_listener(const RunningNode& running) {
   const Node& node = *running.member.node;
-  if (!is_listening_source(node)) return {};
+  if (!is_listener(node)) return {};
   return static_cast<const ComponentNode&>(node).ports();
 }
 
@@ -71,7 +71,7 @@ Task<Outcome> evaluate_if_enabled(NodePointer node, BlockContext context) {
 std::vector<NodeForecast::Move> moves_at_removal(const RunningNode& node) {
   std::vector<NodeForecast::Move> moves;
   for (const auto& [id, each] : with_inner_nodes(node))
-    if (const auto ports = ports_of_source(each); !ports.empty())
+    if (const auto ports = ports_of_listener(each); !ports.empty())
       moves.push_back({each, ports, ports});
   return moves;
 }
@@ -94,7 +94,7 @@ Task<NodeForecast> PortForecast::add(RunningNode node, BlockContext context) {
   if (outcome) values_[node.member.node.get()] = copy->value().value_or(Value());
 
   const RunningNodes after = with_inner_nodes({node.module, {copy, nullptr}});
-  for (const auto& [id, each] : after) wanted_.merge(ports_of_source(each));
+  for (const auto& [id, each] : after) wanted_.merge(ports_of_listener(each));
   NodeForecast found{.moves = {}, .may_redirect = !outcome};
   for (const auto& [id, each] : before) {
     const auto next = after.find(id);
@@ -105,9 +105,9 @@ Task<NodeForecast> PortForecast::add(RunningNode node, BlockContext context) {
       found.may_redirect |= changed == nullptr || !running->differs_only_in_amounts(*changed);
     }
     if (stays ? next->second.member.node->failure.get() != nullptr : !outcome) continue;
-    NodeForecast::Move move{each, ports_of_source(each), ports_of_source(each)};
+    NodeForecast::Move move{each, ports_of_listener(each), ports_of_listener(each)};
     if (stays)
-      for (const std::string& port : ports_of_source(next->second)) move.given_up.erase(port);
+      for (const std::string& port : ports_of_listener(next->second)) move.given_up.erase(port);
     if (!move.given_up.empty()) found.moves.push_back(std::move(move));
   }
   co_return found;

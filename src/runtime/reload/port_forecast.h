@@ -1,5 +1,6 @@
-// Finds out which ports the sources will have after a load, before any pipeline has changed. Blocks
-// are evaluated on nodes that only decode their arguments, so nothing is built, bound or fetched.
+// Finds out which ports the listeners will have after a load, before any pipeline has changed.
+// Blocks are evaluated on nodes that only decode their arguments, so nothing is built, bound or
+// fetched.
 #pragma once
 
 #include <map>

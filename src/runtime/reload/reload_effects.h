@@ -26,9 +26,6 @@ struct ReloadEffect {
   std::vector<std::string> arguments = {};
   // These keys name the destinations of the queues of an added or changed component.
   std::set<std::string> reader_keys = {};
-  // Another component holds a port that this component needs, and ports are only handed over with
-  // --config.on-failure=keep.
-  bool may_miss_port = false;
 };
 
 using ReloadEffects = std::map<std::string, ReloadEffect>;  // The key is the global id.

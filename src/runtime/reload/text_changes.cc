@@ -50,7 +50,7 @@ Reach reach_of(const std::string& text_id, const RunningNodes& all) {
     reach.note_module(at.module);
     const auto add = [&, gets_value](const Node& each) {
       reach.nodes.insert(&each);
-      if (gets_value && is_listening_source(each)) reach.nodes.insert(nullptr);
+      if (gets_value && is_listener(each)) reach.nodes.insert(nullptr);
     };
     add(node);
     const auto modules = node.modules();

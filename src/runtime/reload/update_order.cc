@@ -70,7 +70,7 @@ std::vector<uint32_t> Comparison::find_changed_takers(std::vector<bool>& changes
     if (is_edited && moves_outputs(previous_.members[*before], member)) moving_.insert(index);
     if (before == nullptr || is_edited || is_other_argument(*member.node)) changes[index] = true;
     const bool takes = may_take_telemetry(*member.node);
-    if (takes || is_listening_source(*member.node)) turns_[index] = Turn::pipelines;
+    if (takes || is_listener(*member.node)) turns_[index] = Turn::pipelines;
     if (takes && changes[index] && before != nullptr) takers.push_back(index);
     for (const uint32_t user : next_.graph.dependants(index)) {
       turns_[user] = std::max(turns_[user], turns_[index]);
@@ -169,7 +169,7 @@ void Comparison::note_changing_servers(const std::vector<uint32_t>& takers,
     const bool is_late_value =
         is_used[index] && turns_[index] != Turn::values &&
         (node.kind() == Node::Kind::local || (node.is_component() && !is_built_in(node)));
-    if (!may_change || !(is_late_value || has_node(node, is_listening_source))) continue;
+    if (!may_change || !(is_late_value || has_node(node, is_listener))) continue;
     order.changing_servers.push_back(index);
     for (const uint32_t used : next_.graph.dependencies(index)) is_used[used] = true;
   }
@@ -353,10 +353,9 @@ bool may_take_telemetry(const Node& node) {
   return built_in != nullptr ? takes_telemetry(built_in->type()) : node.is_component();
 }
 
-bool is_listening_source(const Node& node) {
+bool is_listener(const Node& node) {
   const auto* const built_in = dynamic_cast<const ComponentNode*>(&node);
-  return built_in != nullptr && role_of(built_in->type()) == Role::source &&
-         listens(built_in->type());
+  return built_in != nullptr && listens(built_in->type());
 }
 
 bool has_source(const Node& node) {
@@ -400,7 +399,7 @@ bool needs_update_order(const Structure& structure, std::vector<uint32_t> nodes)
     const uint32_t at = nodes.back();
     nodes.pop_back();
     const Node& node = *structure.members[at].node;
-    if (is_listening_source(node)) ++servers;
+    if (is_listener(node)) ++servers;
     if (may_take_telemetry(node)) {
       takers.push_back(at);
       continue;
@@ -410,8 +409,7 @@ bool needs_update_order(const Structure& structure, std::vector<uint32_t> nodes)
   }
   if (servers + takers.size() < 2) return false;
   return servers > 0 || std::ranges::any_of(users_of(structure, takers), [&](uint32_t user) {
-           return reached.contains(user) &&
-                  has_node(*structure.members[user].node, is_listening_source);
+           return reached.contains(user) && has_node(*structure.members[user].node, is_listener);
          });
 }
 

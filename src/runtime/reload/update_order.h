@@ -22,7 +22,7 @@ struct UpdateOrder {
   size_t pipelines_at = 0;       // The nodes that provide values come before this element.
   size_t stop_at = 0;            // The sources stop before this element of `places`.
   std::vector<bool> changes;     // Tells for each node of the next structure whether it may change.
-  // These nodes of the next structure may change, and are listening sources, contain some, or give
+  // These nodes of the next structure may change, and are listeners, contain some, or give
   // them values after `pipelines_at`. A source that gives up a port must stop first if another
   // needs that port, or if it sends to a changing component: what still came to the port would take
   // neither route.
@@ -71,7 +71,7 @@ Senders find_senders(const Structure& previous, const Structure& next, const Nod
 
 // A custom component may contain any component, so it is assumed to take telemetry.
 bool may_take_telemetry(const Node& node);
-bool is_listening_source(const Node& node);
+bool is_listener(const Node& node);
 // Tells whether the node is a source, or has one in its modules.
 bool has_source(const Node& node);
 
