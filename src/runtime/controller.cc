@@ -247,10 +247,7 @@ Task<bool> Controller::State::load_offers() {
   }
   const auto snapshot = changes.take_snapshot();
   TextChange change = co_await changes.take(root, following_stop.get_token());
-  if (!keeps_former()) {
-    co_await PendingChanges::apply(root, std::move(change));
-    co_return false;
-  }
+  if (!keeps_former()) co_return co_await PendingChanges::apply(root, std::move(change));
   TextOffers with_modules = take_changes_of(change.texts, change.with_modules);
   bool may_text_pass =
       co_await load_or_keep.decide_texts(root, *parse(in_force), std::move(change.texts));
@@ -265,7 +262,7 @@ Task<bool> Controller::State::load_offers() {
     offers.renew(i);
     (void)co_await decide_offers(in_force);
   }
-  // A module that is refused must not keep a revoked password valid.
+  // A module that is refused must not keep a revoked password valid. Other texts stay with it.
   std::erase_if(with_modules, [](const auto& each) {
     const auto open = each.second.node->open_offer();
     return !open || open->exports != each.second.exports;

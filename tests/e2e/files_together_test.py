@@ -13,7 +13,7 @@ import unittest
 from changing_hands_test import Stall, fetcher, push
 from entrance_test import TIMEOUT
 from http_targets import Quiet, Server, sink
-from peers import ALLOY, Alloy, Story, eventually, free_port
+from peers import ALLOY, Alloy, Story, eventually, free_port, http
 from safe_changes_test import KEEP, api
 
 ROUNDS = 4
@@ -222,6 +222,109 @@ class OneGeneration(WithFiles):
         self.publish(**self.account("2"))
         stall.released.set()
         self.arrives_unmixed("2")
+
+
+class RefusedGeneration(WithFiles):
+    """The configuration and its module lie in the ConfigMap too."""
+    TOKEN = "local.file.token.content"
+
+    def start_from(self, **contents):
+        self.publish(**contents)
+        self.alloy = Alloy(self.folder, "", self.flags)
+        self.alloy.config_path.unlink()
+        self.alloy.config_path.symlink_to("files/config")
+        self.enter(self.alloy)
+
+    def reload(self):
+        return http(self.alloy.url("/-/reload"), method="POST")[0]
+
+    def next_route(self):
+        """Returns the URL and the token with which a new line leaves. A change may leave one line without an owner."""
+        prefix = f"{next(self.version)}-"
+        return eventually(lambda: push(self.port, prefix) and next(each[:2] for each in list(self.arrivals) if each[3] == prefix))
+
+    def is_held(self, reader="local.file.token"):
+        return "haven't been loaded" in self.alloy.component(reader)["health"]["message"]
+
+    def check_swaps(self, contents, mistakes, reader="local.file.token"):
+        """Each mistake comes with the next account, and is then mended."""
+        self.start_from(**contents("0", ""))
+        for number, mistake in enumerate(mistakes, 1):
+            former, name = str(number - 1), str(number)
+            self.publish(**contents(name, mistake))
+            self.reload()
+            eventually(lambda: self.is_held(reader) or self.next_route() != (former, former), what=f"the outcome of {mistake}")
+            self.reload()
+            self.assertEqual(self.next_route(), (former, former), mistake)
+            self.publish(**contents(name, ""))
+            self.assertEqual(self.reload(), 200)
+            eventually(lambda: self.next_route() == (name, name))
+        self.assertEqual([each for each in list(self.arrivals) if each[0] != each[1]], [])
+
+    def pipeline(self, name):
+        return (self.file("token") + api(self.port) + f'locals {{\n// url = "{self.backend}0"\nurl = "{self.backend}{name}"\n}}\n'
+                + writer(url="locals.url", bearer_token=self.TOKEN))
+
+    def test_a_token_stays_with_its_configuration(self):
+        self.check_swaps(lambda name, mistake: {"token": name, "config": self.pipeline(name) + mistake}, ["}", 'no.such "a" { }'])
+
+    def with_module(self, name, more=""):
+        return {"token": name, "module": self.account(name)["module"].replace("{\n", "{\n" + more, 1),
+                "config": f'import.file "m" {{ filename = "{self.folder}/files/module" }}\nm.sink "a" {{ token = {self.TOKEN} }}\n'
+                + self.file("token") + api(self.port).replace("loki.write.out.receiver", "m.sink.a.input")}
+
+    def test_a_token_stays_with_its_module(self):
+        self.check_swaps(self.with_module, ["}", '}\nloki.echo "stray" {\n'])
+
+    def test_a_token_that_a_module_reads_stays_with_it(self):
+        def contents(name, mistake):
+            files = self.with_module(name, mistake + "\n" + self.file("token"))
+            return files | {"module": files["module"].replace("argument.token.value", self.TOKEN)}
+        self.check_swaps(contents, ['no.such "a" { }'], "m.sink.a/local.file.token")
+
+    def test_a_module_waits_with_its_token_for_the_configuration(self):
+        def contents(name, mistake):
+            files = self.with_module(name)
+            return files | {"config": files["config"].replace("forward_to", f'labels = {{account = "{name}"}}\nforward_to') + mistake}
+        self.check_swaps(contents, ["}"])
+
+    def test_a_mistake_elsewhere_holds_no_token_back(self):
+        self.start_from(token="former", config=self.pipeline("0") + 'loki.echo "e" { }\n')
+        for token, mistake in (("next", 'loki.echo "e" {'), ("last", 'no.such "e" { }')):
+            self.publish(token=token, config=self.pipeline("0") + mistake)
+            self.assertEqual(self.reload(), 400)
+            eventually(lambda: self.next_route() == ("0", token))
+
+    def test_a_key_is_revoked_although_its_configuration_is_refused(self):
+        config = (self.file("key") + f'loki.source.awsfirehose "in" {{\nhttp {{\nlisten_address = "127.0.0.1"\nlisten_port = {self.port}\n}}\n'
+                  "access_key = local.file.key.content\nforward_to = []\n}\n")
+        self.start_from(key="former", config=config)
+        self.publish(key="next", config=config.replace("forward_to", "no such"))
+        self.assertEqual(self.reload(), 400)
+        eventually(lambda: http(f"http://127.0.0.1:{self.port}/awsfirehose/api/v1/push", method="POST",
+                                headers={"X-Amz-Firehose-Access-Key": "former"})[0] == 401)
+
+    def test_a_token_waits_for_no_server_of_a_module_that_it_does_not_need(self):
+        silent = self.enter(socket.create_server(("127.0.0.1", 0)))
+        vault = (f'remote.vault "v" {{\nserver = "http://127.0.0.1:{silent.getsockname()[1]}"\npath = "secret/a"\n'
+                 'auth.token { token = "t" }\nclient_options { timeout = "1h" }\n}\n')
+        files = self.with_module("0")
+        if not self.flags:  # Without a trial, the module may be quicker than its new argument.
+            files["config"] = self.pipeline("0") + files["config"].split("token = ")[0] + 'token = "other" }\n'
+        self.start_from(**files)
+        self.publish(**files | {"token": "next", "module": self.with_module("0", vault)["module"]})
+        eventually(lambda: self.next_route() == ("0", "next"))
+
+
+class RefusedGenerationUnderKeep(RefusedGeneration):
+    flags = KEEP
+
+    def test_a_configuration_does_not_go_on_without_its_token(self):
+        config = lambda name: self.pipeline(name).replace(self.TOKEN, f"encoding.from_json({self.TOKEN})")
+        self.start_from(token='"0"', config=config("0"))
+        self.publish(token='"1', config=config("1"))
+        self.assertEqual(self.reload(), 400)
+        self.assertEqual(self.next_route(), ("0", "0"))
 
 
 class Others(WithFiles):

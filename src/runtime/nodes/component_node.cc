@@ -94,6 +94,12 @@ std::set<std::string> ComponentNode::ports() const {
   return numbers;
 }
 
+bool ComponentNode::has_guard() const {
+  const MutexLock lock(mutex_);
+  return arguments_ != nullptr &&
+         has_new_guard(*type_.arguments, type_.arguments->create().get(), arguments_.get());
+}
+
 bool ComponentNode::is_authenticator() const {
   const auto built = instance();
   return built != nullptr && dynamic_cast<const Authenticator*>(built->component.get()) != nullptr;

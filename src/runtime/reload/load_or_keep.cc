@@ -10,6 +10,7 @@
 #include "runtime/nodes/component_node.h"
 #include "runtime/nodes/config_nodes.h"
 #include "runtime/reload/module_offers.h"
+#include "runtime/reload/outdated_blocks.h"
 #include "runtime/reload/text_changes.h"
 
 namespace alloy::runtime {
@@ -63,9 +64,8 @@ Task<Loaded> settle_ports(Environment* copies) {
     if (std::ranges::count_if(wishes, overlaps) > 1 || std::ranges::none_of(held, overlaps))
       co_return refused(wish.component, wish.bind.error.message());
     for (const Preparation::PortWish& holder : held)
-      if (overlaps(holder) && holder.component != wish.component) {
+      if (overlaps(holder) && holder.component != wish.component)
         preparation.yielding.insert(holder.component);
-      }
   }
   for (const Preparation::PortWish& holder : held) {
     const auto wants = [&](const auto& wish) { return wish.bind.overlaps(holder.bind); };
@@ -189,24 +189,39 @@ Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_once(std::shared_ptr<Module> root
   co_return preparation;
 }
 
-// A load may need the offered texts, but one that fails must not block it.
-Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_with_texts(std::shared_ptr<Module> root, Next next) {
-  while (true) {
-    Prepared prepared = co_await prepare_once(root, next);
-    if (prepared || prepared.error().suspected_texts.empty()) co_return prepared;
-    take_suspects(next.texts, prepared.error().suspected_texts);
+// A load may need the offered texts, but one that fails must not block it, unless it is tied to
+// blocks of the load. `prepared` is the answer if that is clear without a trial.
+Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_with_texts(std::shared_ptr<Module> root, Next next,
+                                                          Prepared prepared) {
+  const auto stays = [&](const std::string& id) {
+    if (id.empty()) return !next.is_text_new;
+    if (next.offered_modules == OfferedModules::all) return false;
+    const RunningNodes all = nodes_of(root);
+    const auto* const import = find_node<ImportNode>(all, id);
+    const auto offer = import != nullptr ? import->open_offer() : std::nullopt;
+    return offer && !offer->refusal.empty();
+  };
+  const auto is_dispensable = [&](const auto& text) {
+    return std::ranges::all_of(text.second.ties, stays);
+  };
+  for (TextOffers left_out = take_held(next.texts, stays);
+       std::ranges::all_of(left_out, is_dispensable);) {
+    prepared = co_await prepare_once(root, next);
+    if (prepared || prepared.error().suspected_texts.empty()) break;
+    left_out = take_suspects(next.texts, prepared.error().suspected_texts);
   }
+  co_return prepared;
 }
 
 // Module content that was refused earlier is tried again, because it may work with the new change.
 // If that fails, the change is tried without that content, which must not block it.
 Task<LoadOrKeep::Prepared> LoadOrKeep::prepare(std::shared_ptr<Module> root, Next next) {
-  Prepared prepared = co_await prepare_with_texts(root, next);
+  Prepared prepared = co_await prepare_with_texts(root, next, refused("waiting", held_reason));
   if (prepared || next.new_lock != nullptr) co_return prepared;
   const ModuleOffers offers(root);
   if (!offers.has_refused() || !(next.is_text_new || offers.has_new())) co_return prepared;
   next.offered_modules = OfferedModules::not_refused;
-  co_return co_await prepare_with_texts(root, std::move(next));
+  co_return co_await prepare_with_texts(root, std::move(next), std::move(prepared));
 }
 
 Task<std::expected<void, Refusal>> LoadOrKeep::load(std::shared_ptr<Module> root, Next next) {
@@ -224,6 +239,10 @@ Task<bool> LoadOrKeep::decide_texts(std::shared_ptr<Module> root, ModuleContent 
             .offered_modules = OfferedModules::none,
             .texts = std::move(texts)};
   bool may_pass = false;
+  for (const auto& [id, offer] : take_held(next.texts, [](const std::string&) { return true; })) {
+    offer.node->refuse(offer, held_reason);
+    may_pass = true;
+  }
   while (!next.texts.empty()) {
     Prepared prepared = co_await prepare_once(root, next);
     if (stop.stop_requested()) break;

@@ -49,7 +49,7 @@ class LoadOrKeep {
 
  private:
   Task<Prepared> prepare_once(std::shared_ptr<Module> root, Next next);
-  Task<Prepared> prepare_with_texts(std::shared_ptr<Module> root, Next next);
+  Task<Prepared> prepare_with_texts(std::shared_ptr<Module> root, Next next, Prepared prepared);
   Task<std::expected<void, Refusal>> commit(std::shared_ptr<Module> root, Next next,
                                             std::unique_ptr<Preparation> preparation);
 

@@ -5,6 +5,7 @@
 #include "runtime/imports/import_node.h"
 #include "runtime/module.h"
 #include "runtime/nodes/component_node.h"
+#include "runtime/reload/outdated_blocks.h"
 
 namespace alloy::runtime {
 namespace {
@@ -37,6 +38,28 @@ std::string hash_on_disk(const std::string& path) {
   return source ? source->sha256() : "";
 }
 
+Task<ModuleContents> read_new_modules(RunningNodes all, FileSnapshotPointer files) {
+  ModuleContents modules;
+  for (const auto& [id, running] : all) {
+    auto* const import = dynamic_cast<ImportNode*>(running.member.node.get());
+    if (import == nullptr || import->mount().empty()) continue;
+    if (auto content = co_await import->read_again(files)) modules.emplace(id, *std::move(content));
+  }
+  co_return modules;
+}
+
+std::set<std::string> valid_among(const ModuleContents& modules, const RunningNodes& all) {
+  std::set<std::string> ids;
+  for (const auto& [id, content] : modules)
+    if (const auto* import = find_node<ImportNode>(all, id); import && import->is_module(content))
+      ids.insert(id);
+  return ids;
+}
+
+bool has_ties(const TextOffers& texts) {
+  return std::ranges::any_of(texts, [](const auto& each) { return !each.second.ties.empty(); });
+}
+
 }  // namespace
 
 std::shared_ptr<void> PendingChanges::take_snapshot() {
@@ -56,6 +79,8 @@ Task<Result<ConfigSource>> PendingChanges::read_config(std::string path) {
       files->include(config_path_);
       auto source = environment_.options.read(config_path_);
       if (!mount.empty()) config_hash_ = hash_on_disk(config_path_);
+      if (!mount.empty() && source && source->sha256() == config_hash_)
+        for (const auto& file : source->files) config_files_.insert(file->name);
       if (attempt == config_attempts_max || !files->replaced_files(config_path_)) return source;
       environment_.files.set(std::make_shared<FileSnapshot>());
     }
@@ -64,7 +89,14 @@ Task<Result<ConfigSource>> PendingChanges::read_config(std::string path) {
 
 Task<TextOffers> PendingChanges::for_load(std::shared_ptr<Module> root, StopToken stop) {
   auto readers = readers_in_mounts(nodes_of(root), [](const std::string&) { return true; });
-  return settle(std::move(root), std::move(readers), std::move(stop));
+  TextOffers texts = co_await settle(root, std::move(readers), std::move(stop));
+  if (environment_.options.keeps_on_failure || !has_ties(texts)) co_return texts;
+  const RunningNodes all = nodes_of(root);
+  const auto coming = valid_among(co_await read_new_modules(all, environment_.files.get()), all);
+  // The next configuration may import something else, and needs its own texts in any case.
+  for (auto& [id, offer] : texts) offer.is_urgent |= offer.ties.contains("");
+  take_held(texts, [&](const std::string& id) { return !coming.contains(id); });
+  co_return texts;
 }
 
 Task<TextOffers> PendingChanges::settle(std::shared_ptr<Module> root, std::set<std::string> readers,
@@ -74,7 +106,13 @@ Task<TextOffers> PendingChanges::settle(std::shared_ptr<Module> root, std::set<s
     return run_blocking(environment_.options.executor.blocking(),
                         [this, files] { files->catch_up(config_path_); });
   };
-  return settled_offers_of(std::move(root), files, catch_up, std::move(readers), std::move(stop));
+  TextOffers texts =
+      co_await settled_offers_of(root, files, catch_up, std::move(readers), std::move(stop));
+  if (!texts.empty())
+    co_await run_blocking(environment_.options.executor.blocking(), [&] {
+      tie_to_outdated_blocks(texts, nodes_of(root), config_files_, *files);
+    });
+  co_return texts;
 }
 
 std::set<std::string> PendingChanges::mounts_with_blocks(const RunningNodes& all) const {
@@ -109,14 +147,12 @@ Task<TextChange> PendingChanges::take(std::shared_ptr<Module> root, StopToken st
   auto readers = readers_in_mounts(all, [&](const auto& mount) { return mounts.contains(mount); });
   TextChange change{co_await settle(root, std::move(readers), stop)};
   if (stop.stop_requested()) co_return change;
+  change.modules = co_await read_new_modules(all, files);
   std::map<std::string, std::string> mount_by_import;
-  for (const auto& [id, running] : all) {
-    auto* const import = dynamic_cast<ImportNode*>(running.member.node.get());
-    if (import == nullptr || import->mount().empty()) continue;
-    auto content = co_await import->read_again(files);
-    if (!content) continue;
-    change.modules.emplace(id, *std::move(content));
-    change.with_modules.merge(texts_in_mount(change.texts, mount_by_import[id] = import->mount()));
+  for (const std::string& import : change.modules | std::views::keys) {
+    mount_by_import[import] = find_node<ImportNode>(all, import)->mount();
+    for (const auto& [id, offer] : change.texts)
+      if (offer.ties.contains(import)) change.with_modules.insert(id);
   }
 
   std::set<std::string> waiting;  // It has the ids of texts and of imports.
@@ -149,12 +185,26 @@ Task<TextChange> PendingChanges::take(std::shared_ptr<Module> root, StopToken st
 }
 
 // An import that no text has taken along applies its content by itself, since that may take long.
-Task<> PendingChanges::apply(std::shared_ptr<Module> root, TextChange change) {
-  const ModuleContents modules = change.modules;
-  co_await export_texts(root, std::move(change));
-  const RunningNodes all = modules.empty() ? RunningNodes() : nodes_of(root);
-  for (const auto& [id, content] : modules)
+Task<bool> PendingChanges::apply(std::shared_ptr<Module> root, TextChange change) {
+  const RunningNodes all = change.modules.empty() ? RunningNodes() : nodes_of(root);
+  const bool may_leave_text = has_ties(change.texts);
+  std::set<std::string> coming = valid_among(change.modules, all);
+  const auto stays = [&](const std::string& id) { return !coming.contains(id); };
+  // A module waits together with its text, and may hold further texts back in turn.
+  for (TextOffers held; !(held = take_held(change.texts, stays)).empty();) {
+    for (const TextOffer& offer : held | std::views::values) {
+      offer.node->refuse(offer, held_reason);
+      for (const std::string& id : offer.ties)
+        if (coming.erase(id) > 0) change.modules.erase(id);
+    }
+  }
+  // A module may wait for a server, so the texts that don't need it go first.
+  TextOffers with_modules = take_changes_of(change.texts, change.with_modules);
+  co_await export_texts(root, {.texts = std::exchange(change.texts, std::move(with_modules))});
+  co_await export_texts(root, change);
+  for (const auto& [id, content] : change.modules)
     if (auto* const import = find_node<ImportNode>(all, id)) import->permit(content);
+  co_return may_leave_text;
 }
 
 // A load may be about to give the text a companion that is read from its snapshot.

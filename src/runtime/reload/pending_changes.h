@@ -1,8 +1,8 @@
 // Decides which of the new texts and modules a controller applies next, and which have to wait.
 //
 // Whatever lies in one mount (component/file_snapshot.h) is of one generation. So a text goes
-// together with a module that has changed in its mount, and waits for the reload if the
-// configuration has.
+// together with the blocks that have changed with it (outdated_blocks.h), and waits for the reload
+// if the configuration has changed.
 #pragma once
 
 #include <optional>
@@ -20,7 +20,7 @@ class PendingChanges {
   // Environment::files is set while the result lives. The next three methods need that.
   [[nodiscard]] std::shared_ptr<void> take_snapshot();
   Task<Result<ConfigSource>> read_config(std::string path);
-  // Returns all new texts, since any of them may belong to the next configuration.
+  // Returns the new texts, any of which may belong to the next configuration.
   Task<TextOffers> for_load(std::shared_ptr<Module> root, StopToken stop);
   // Returns what can be applied now.
   Task<TextChange> take(std::shared_ptr<Module> root, StopToken stop);
@@ -29,7 +29,8 @@ class PendingChanges {
   static constexpr Duration retry_pause = std::chrono::milliseconds(500);
 
   // These two are for controllers that don't keep the former configuration on a failure.
-  static Task<> apply(std::shared_ptr<Module> root, TextChange change);
+  // apply() returns whether it may have left a text for later.
+  static Task<bool> apply(std::shared_ptr<Module> root, TextChange change);
   bool export_lone_texts(const std::shared_ptr<Module>& root) const;
 
  private:
@@ -41,7 +42,8 @@ class PendingChanges {
 
   Environment& environment_;
   std::string config_path_;
-  std::string config_hash_;  // No text waits for a reload of this content.
+  std::set<std::string> config_files_;  // It lacks those that were converted from other formats.
+  std::string config_hash_;             // No text waits for a reload of this content.
   std::optional<SteadyTime> awaits_reload_since_;
   std::optional<SteadyTime> awaits_server_since_;
   bool has_waiting_ = false;

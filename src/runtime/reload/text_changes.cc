@@ -6,6 +6,7 @@
 #include "runtime/nodes/component_node.h"
 #include "runtime/reload/preparation.h"
 #include "runtime/reload/update_order.h"
+#include "values/references.h"
 
 namespace alloy::runtime {
 namespace {
@@ -20,13 +21,47 @@ struct Reach {
   std::shared_ptr<Module> outermost;
   // Evaluations that run side by side could give a node the new text on only one of two ways.
   bool needs_order = false;
+  bool has_guard = false;  // It is only set for Inside::by_arguments.
 
   void note_module(const std::shared_ptr<Module>& module) {
     if (outermost == nullptr || module->id().size() < outermost->id().size()) outermost = module;
   }
 };
 
-Reach reach_of(const std::string& text_id, const RunningNodes& all) {
+// A custom component gets all its arguments at once, but not each of its nodes uses each of them.
+enum class Inside : unsigned char { all_nodes, by_arguments };
+
+// Returns the argument nodes through which a custom component uses a node, or none if it is used in
+// another way.
+std::vector<RunningNode> arguments_using(const Node& used, const Member& user) {
+  const auto modules = user.node->modules();
+  if (modules.size() != 1 || kind_of(user.node->name()) == BlockKind::foreach) return {};
+  const StructurePointer inside = modules.front()->structure();
+  const BlockText::Tree call = user.binding->text.tree();
+  const auto is_use = [&](const Reference& each) {
+    const std::string path = each.to_string();
+    return path.starts_with(used.id()) || used.id().starts_with(path);
+  };
+  std::vector<RunningNode> arguments;
+  for (const syntax::Statement* statement : call.block->body) {
+    if (std::ranges::none_of(references(syntax::Body(&statement, 1)), is_use)) continue;
+    const auto* const attribute = syntax::as<syntax::AttributeStatement>(*statement);
+    if (attribute == nullptr || inside == nullptr) return {};
+    const auto found = inside->by_id.find(fmt::format("argument.{}", attribute->name.name));
+    if (found == inside->by_id.end()) return {};
+    arguments.push_back({modules.front(), inside->members[found->second]});
+  }
+  return arguments;
+}
+
+bool may_have_guard(const Node& node) {
+  const auto* const built_in = dynamic_cast<const ComponentNode*>(&node);
+  return built_in != nullptr ? built_in->has_guard() : node.kind() == Node::Kind::service;
+}
+
+Reach reach_of(const std::string& text_id, const RunningNodes& all,
+               Inside inside = Inside::all_nodes) {
+  const bool is_by_arguments = inside == Inside::by_arguments;
   Reach reach;
   std::map<const Node*, int> ways;
   std::set<const Node*> with_value;
@@ -41,6 +76,16 @@ Reach reach_of(const std::string& text_id, const RunningNodes& all) {
       reach.needs_order = true;  // A failed module only notices the text when it is loaded.
     }
   }
+  const auto add = [&](const Node& each, bool gets_value) {
+    reach.nodes.insert(&each);
+    if (gets_value && is_listener(each)) reach.nodes.insert(nullptr);
+    reach.has_guard |= is_by_arguments && gets_value && may_have_guard(each);
+  };
+  const auto add_inner = [&](const Node& outer, bool gets_value) {
+    for (const std::shared_ptr<Module>& inner : outer.modules())
+      for (const auto& [id, each] : nodes_of(inner)) add(*each.member.node, gets_value);
+  };
+  if (!open.empty()) add_inner(*open.front().first.member.node, true);
   while (!open.empty()) {
     const auto [at, gets_value] = std::move(open.back());
     open.pop_back();
@@ -48,23 +93,23 @@ Reach reach_of(const std::string& text_id, const RunningNodes& all) {
     const bool is_new = ways[&node]++ == 0;
     if (!(gets_value && with_value.insert(&node).second) && !is_new) continue;
     reach.note_module(at.module);
-    const auto add = [&, gets_value](const Node& each) {
-      reach.nodes.insert(&each);
-      if (gets_value && is_listener(each)) reach.nodes.insert(nullptr);
-    };
-    add(node);
-    const auto modules = node.modules();
-    for (const std::shared_ptr<Module>& inner : modules)
-      for (const auto& [id, each] : nodes_of(inner)) add(*each.member.node);
+    add(node, gets_value);
+    if (!is_by_arguments) add_inner(node, gets_value);
     if (const auto around = all.find(at.module->id());
         around != all.end() && kind_of(node.name()) == BlockKind::export_)
       open.emplace_back(around->second, gets_value);
     // A receiver stays the same when its component changes.
-    const bool passes_value = gets_value && (!may_take_telemetry(node) || !modules.empty());
+    const bool passes_value = gets_value && (!may_take_telemetry(node) || !node.modules().empty());
     const StructurePointer structure = at.module->structure();
-    if (const uint32_t* const index = structure->find(node))
-      for (const uint32_t user : structure->graph.dependants(*index))
-        open.emplace_back(RunningNode{at.module, structure->members[user]}, passes_value);
+    const uint32_t* const index = structure->find(node);
+    if (index == nullptr) continue;
+    for (const uint32_t user : structure->graph.dependants(*index)) {
+      const Member& member = structure->members[user];
+      auto next = is_by_arguments ? arguments_using(node, member) : std::vector<RunningNode>();
+      if (next.empty() && is_by_arguments) add_inner(*member.node, passes_value);
+      if (next.empty()) next.push_back({at.module, member});
+      for (RunningNode& each : next) open.emplace_back(std::move(each), passes_value);
+    }
   }
   reach.needs_order |= std::ranges::any_of(with_value, [&](auto* node) { return ways[node] > 1; });
   return reach;
@@ -114,6 +159,24 @@ void group_into_changes(TextOffers& offers, const RunningNodes& all) {
     }
   }
   for (auto& [id, change] : changes) offers.at(id).change = std::move(change);
+}
+
+std::set<std::string> companions_among(const std::set<std::string>& texts,
+                                       const std::set<std::string>& ids, const RunningNodes& all) {
+  std::set<const Node*> reached;
+  for (const std::string& id : ids) reached.merge(reach_of(id, all, Inside::by_arguments).nodes);
+  const auto is_reached = [&](const Node* node) { return reached.contains(node); };
+  std::set<std::string> found;
+  for (const std::string& id : texts)
+    if (std::ranges::any_of(reach_of(id, all, Inside::by_arguments).nodes, is_reached))
+      found.insert(id);
+  return found;
+}
+
+bool may_change_guard(const std::set<std::string>& texts, const RunningNodes& all) {
+  return std::ranges::any_of(texts, [&](const std::string& id) {
+    return reach_of(id, all, Inside::by_arguments).has_guard;
+  });
 }
 
 // If no reader finds anything new, all files have had these contents at the same time. Files in
@@ -177,8 +240,9 @@ OrderedTexts find_ordered_texts(const std::shared_ptr<Module>& root, const TextC
 Task<> export_texts(std::shared_ptr<Module> root, TextChange change) {
   if (OrderedTexts ordered = find_ordered_texts(root, change); !ordered.texts.empty())
     co_await Module::evaluate_all_again(ordered.module, std::move(ordered.texts), change.modules);
-  // This also reaches the texts in a module whose own block has failed.
-  for (const auto& [id, offer] : change.texts) offer.node->accept(offer);
+  // This also reaches the texts in a module whose own block has failed. Its former blocks go on.
+  for (const auto& [id, offer] : change.texts)
+    if (offer.ties.empty() || offer.is_urgent) offer.node->accept(offer);
 }
 
 bool export_lone_texts(const std::shared_ptr<Module>& root, const MountTest& must_wait) {

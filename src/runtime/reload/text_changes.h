@@ -19,6 +19,12 @@ inline constexpr Duration offers_settle_time = std::chrono::milliseconds(100);
 // text that is refused holds back none of another pipeline.
 void group_into_changes(TextOffers& offers, const RunningNodes& all);
 
+// Returns those of the texts that are companions of any of these nodes.
+std::set<std::string> companions_among(const std::set<std::string>& texts,
+                                       const std::set<std::string>& ids, const RunningNodes& all);
+// Tells whether one of the texts reaches a service, or a server that has a guard.
+bool may_change_guard(const std::set<std::string>& texts, const RunningNodes& all);
+
 // Returns the open offers, once the `readers` and the companions of the new texts have been read
 // again and have stopped changing. Returns none after a stop. `catch_up` renews the snapshot.
 Task<TextOffers> settled_offers_of(std::shared_ptr<Module> root, FileSnapshotPointer files,

@@ -25,6 +25,10 @@ struct TextOffer {
   // The texts with these ids, its own among them, have changed together, like the keys of a
   // ConfigMap.
   std::shared_ptr<const std::set<std::string>> change = nullptr;
+  // The text belongs to new blocks of these imports; "" stands for the configuration. See
+  // outdated_blocks.h.
+  std::set<std::string> ties = {};
+  bool is_urgent = false;  // Its change may revoke a password, so its ties don't hold it back.
 };
 using TextOffers = std::map<std::string, TextOffer>;  // The key is the global id.
 

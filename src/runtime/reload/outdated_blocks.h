@@ -1,0 +1,26 @@
+// Finds the running blocks that a ConfigMap no longer has. The texts of its new generation belong
+// to their successors: a new token must not meet the URL of such a block.
+#pragma once
+
+#include <functional>
+#include <set>
+#include <string>
+
+#include "component/file_snapshot.h"
+#include "runtime/environment.h"
+
+namespace alloy::runtime {
+
+// Fills in TextOffer::ties and is_urgent. Only the `config_files` count as the configuration. It
+// blocks.
+void tie_to_outdated_blocks(TextOffers& texts, const RunningNodes& all,
+                            const std::set<std::string>& config_files, const FileSnapshot& files);
+
+// Tells whether the import with this id, or the configuration for "", keeps its former blocks.
+using StaysTest = std::function<bool(const std::string& id)>;
+// Removes and returns the changes with a text that is tied to blocks which stay.
+TextOffers take_held(TextOffers& texts, const StaysTest& stays);
+inline constexpr std::string_view held_reason =
+    "it belongs to changed blocks in its ConfigMap that haven't been loaded";
+
+}  // namespace alloy::runtime
