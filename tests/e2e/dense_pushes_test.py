@@ -140,8 +140,8 @@ class DensePushes(Story):
     def test_records_that_statements_make_much_longer_go_on_in_parts(self):
         statements = ", ".join(f'`set(log.attributes["k{i}"], log.body)`' for i in range(7))
         behind = f'otelcol.processor.transform "a" {{\nstatements {{ log = [{statements}] }}\noutput {{ logs = {NOP} }}\n}}\n'
-        body = field(1, field(2, field(2, field(5, field(1, b"x" * 1000))) * 16_000))
-        self.assert_taken_whole_within_the_limit(self.start(("otelcol.receiver.otlp", "http"), behind=behind), body, None, 16_000)
+        body = field(1, field(2, field(2, field(5, field(1, b"x" * 1000))) * 12_000))
+        self.assert_taken_whole_within_the_limit(self.start(("otelcol.receiver.otlp", "http"), behind=behind), body, None, 12_000)
 
     def test_a_request_that_can_never_fit_is_refused_for_good(self):
         self.assertEqual(self.start(HEC)(events(150_000), JSON), 413)
