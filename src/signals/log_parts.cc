@@ -8,17 +8,20 @@
 namespace alloy {
 namespace {
 
-size_t part_bytes_max() {
+size_t part_bytes_max(const LogBatch& batch) {
   constexpr size_t least = 1 << 20;
   constexpr size_t usual = 4 << 20;
   const uint64_t limit = otlp::RequestBudget::memory_limit();
-  return limit == 0 ? usual : std::clamp<size_t>(limit / 256, least, usual);
+  const size_t bytes = limit == 0 ? usual : std::clamp<size_t>(limit / 256, least, usual);
+  // A source with a position repeats a partly taken batch after a stop, so its usual ones stay
+  // whole.
+  constexpr size_t stored_factor = 8;
+  return batch.delivery != nullptr && batch.delivery->is_stored() ? stored_factor * bytes : bytes;
 }
 
 // A part has at least one entry.
-std::span<const LogEntry> first_part(std::span<const LogEntry> entries,
+std::span<const LogEntry> first_part(std::span<const LogEntry> entries, size_t bytes_max,
                                      const std::function<size_t(const LogEntry&)>& weigh) {
-  const size_t bytes_max = part_bytes_max();
   size_t count = 0;
   for (size_t bytes = 0; count < entries.size() && bytes < bytes_max; ++count)
     bytes += weigh(entries[count]);
@@ -37,15 +40,15 @@ size_t bytes_of_entry(const LogEntry& entry) {
 Result<> take_in_parts(const void* receiver, const LogBatch& batch,
                        const std::function<size_t(const LogEntry&)>& weigh,
                        const std::function<Result<>(const LogBatch&)>& take) {
+  const size_t bytes_max = part_bytes_max(batch);
   std::span<const LogEntry> rest = batch.entries;
-  std::span<const LogEntry> entries = first_part(rest, weigh);
-  if (entries.size() == rest.size()) return take(batch);
+  if (first_part(rest, bytes_max, weigh).size() == rest.size()) return take(batch);
   Delivery* const delivery = batch.delivery.get();
   LogBatch part = batch;
   Result<> all;
-  for (size_t number = 0; !rest.empty(); ++number, entries = first_part(rest, weigh)) {
-    part.entries = entries;
-    rest = rest.subspan(entries.size());
+  for (size_t number = 0; !rest.empty(); ++number) {
+    part.entries = first_part(rest, bytes_max, weigh);
+    rest = rest.subspan(part.entries.size());
     Result<> taken = pass_part(batch.delivery, {receiver, number}, [&] { return take(part); });
     if (!taken && taken.error().kind() != ErrorKind::invalid) return taken;
     // Lines that are refused for good mustn't take the later ones with them.

@@ -8,12 +8,12 @@
 namespace alloy {
 namespace {
 
-// Each entry is so heavy that it is a part by itself.
+// Each entry is so heavy that it is a part by itself, unless the batch is stored.
 struct PartedBatch {
   Result<> offer() {
     return take_in_parts(
         this, {.entries = entries, .delivery = delivery},
-        [](const LogEntry&) { return size_t{1} << 30; },
+        [](const LogEntry&) { return size_t{5} << 20; },
         [&](const LogBatch& part) -> Result<> {
           const int64_t number = part.entries.front().timestamp_ns;
           ways[number] = delivery->way();
@@ -49,6 +49,13 @@ TEST_CASE("a batch of lines that has been taken whole is a new one when it comes
   CHECK(batch.offer());
   CHECK(batch.offer());
   CHECK(batch.taken == std::vector<int64_t>{0, 1, 2, 0, 1, 2});
+}
+
+TEST_CASE("a batch of lines from a file stays whole up to a larger size") {
+  PartedBatch batch;
+  batch.delivery->mark_stored();
+  CHECK(batch.offer());
+  CHECK(batch.ways.size() == 1);
 }
 
 TEST_CASE("a part of lines that is refused for good doesn't hold up the later ones") {
