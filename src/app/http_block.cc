@@ -25,7 +25,7 @@ struct BasicArguments {
 
 struct FilterArguments {
   std::optional<std::vector<std::string>> paths;
-  bool authenticate_matching_paths = true;
+  std::optional<bool> authenticate_matching_paths = true;  // It has no value if it is null.
 
   static constexpr auto schema() {
     return fields(
@@ -35,6 +35,8 @@ struct FilterArguments {
             "Whether requests to these paths need credentials, or requests to all others."));
   }
   bool has_lost_paths() const { return paths && paths->empty(); }
+  // Either meaning of the list would open the server if the other was meant.
+  bool is_in_doubt() const { return has_lost_paths() || !authenticate_matching_paths.has_value(); }
 };
 
 struct AuthArguments {
@@ -263,9 +265,9 @@ std::optional<HttpAuth> auth_of(const HttpArguments& arguments) {
   HttpAuth auth{.username = basic.username,
                 .password = basic.password.value_or(Secret()).value,
                 .allows_empty_password = !basic.password};
-  if (const auto& filter = arguments.auth->filter; filter && !filter->has_lost_paths()) {
+  if (const auto& filter = arguments.auth->filter; filter && !filter->is_in_doubt()) {
     auth.paths = filter->paths.value_or(std::vector<std::string>());
-    auth.authenticate_matching_paths = filter->authenticate_matching_paths;
+    auth.authenticate_matching_paths = *filter->authenticate_matching_paths;
     // Every path begins with the empty text, which is what a variable gives that isn't set.
     if (!auth.authenticate_matching_paths) std::erase(auth.paths, "");
     if (auth.authenticate_matching_paths) std::ranges::for_each(auth.paths, clean_guarded_path);
@@ -357,9 +359,14 @@ class HttpBlock final : public runtime::ConfiguredService {
   void warn_of_empty_paths(const FilterArguments& filter) const {
     if (filter.has_lost_paths())
       logger_.warn("auth.filter.paths is set but empty, so every path needs credentials");
-    if (filter.authenticate_matching_paths && !filter.paths)
+    if (!filter.authenticate_matching_paths.has_value()) {
+      logger_.warn(
+          "auth.filter.authenticate_matching_paths is null, so every path needs credentials");
+      return;
+    }
+    if (*filter.authenticate_matching_paths && !filter.paths)
       logger_.warn("auth.filter.paths is empty, so no path needs credentials");
-    if (filter.authenticate_matching_paths || !filter.paths) return;
+    if (*filter.authenticate_matching_paths || !filter.paths) return;
     if (contains(*filter.paths, ""))
       logger_.warn("auth.filter.paths contains an empty text, which exempts no path");
     if (contains(*filter.paths, "/"))

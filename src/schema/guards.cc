@@ -177,6 +177,17 @@ std::string text_of(const syntax::Expression& part, const Evaluation& evaluation
   return value->is_string() ? std::string(value->as_string()) : "";
 }
 
+// Tells whether the path is what is left of `"/folder/" + name` without the name.
+bool lacks_last_name(const std::string& path, const syntax::Expression& whole,
+                     const Evaluation& evaluation) {
+  if (const auto* sum = syntax::as<syntax::BinaryExpression>(whole);
+      sum != nullptr && turns_out_empty(*sum->right, evaluation))
+    return text_of(whole, evaluation) == path;
+  return std::ranges::any_of(syntax::parts_of(whole), [&](const syntax::Expression* part) {
+    return lacks_last_name(path, *part, evaluation);
+  });
+}
+
 size_t count_empty_quotations(std::string_view text) {
   size_t count = 0;
   for (const std::string_view empty : {"\"\"", "``"})
@@ -290,10 +301,15 @@ void settle_guard(const FoundField& guard, const syntax::Expression& expression,
   void* content = type.optional->get(guard.member());
   if (content == nullptr) content = type.optional->emplace(guard.member());
   // The only guard that is a list is that of the paths which need credentials, or need none. A path
-  // of which only "/" is left would cover all others, so it counts as empty.
-  if (type.element->kind == MemberKind::list &&
-      (has_hidden_part(expression) || has_empty_part(expression, evaluation)))
-    std::ranges::replace(*static_cast<std::vector<std::string>*>(content), "/", "");
+  // of which only a folder is left would cover all others in it, so it counts as empty.
+  if (type.element->kind == MemberKind::list) {
+    const bool doubts_root = has_hidden_part(expression) || has_empty_part(expression, evaluation);
+    const auto is_left_over = [&](const std::string& path) {
+      if (path == "/") return doubts_root;
+      return path.ends_with('/') && lacks_last_name(path, expression, evaluation);
+    };
+    std::ranges::replace_if(*static_cast<std::vector<std::string>*>(content), is_left_over, "");
+  }
   if (is_zero(*type.element, content) &&
       empty_choice_of(expression, &evaluation.scope) != EmptyChoice::none)
     set_zero(type, guard.member());

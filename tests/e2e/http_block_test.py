@@ -159,6 +159,11 @@ class Auth(Story):
         self.assertEqual(self.statuses('filter { paths = ["/" + sys.env("NOT_SET_ANYWHERE") + "/metrics"] }'),
                          {"/-/ready": 200, "/metrics": 401, "/-/healthy": 200})
 
+    def test_a_filter_whose_meaning_is_missing_exempts_nothing(self):
+        statuses = self.statuses('filter {\n paths = ["/metrics"]\n authenticate_matching_paths = encoding.from_json("{}")["k"]\n }')
+        self.assertEqual(set(statuses.values()), {401})
+        self.assertIn("authenticate_matching_paths is null", (self.folder / "alloy.log").read_text())
+
     def test_only_the_paths_that_are_named(self):
         self.assertEqual(self.statuses('filter {\n paths = ["/metrics", "/-/h"]\n }'),
                          {"/-/ready": 200, "/metrics": 401, "/-/healthy": 401})
