@@ -1,7 +1,10 @@
 #include "signals/log_parts.h"
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
+#include "signals/otlp/digest.h"
 #include "signals/otlp/request_budget.h"
 #include "signals/pass_part.h"
 
@@ -13,19 +16,29 @@ size_t part_bytes_max(const LogBatch& batch) {
   constexpr size_t usual = 4 << 20;
   const uint64_t limit = otlp::RequestBudget::memory_limit();
   const size_t bytes = limit == 0 ? usual : std::clamp<size_t>(limit / 256, least, usual);
-  // A source with a position repeats a partly taken batch after a stop, so its usual ones stay
-  // whole.
+  // A file would repeat a partly taken batch after a stop, so its usual batches stay whole.
   constexpr size_t stored_factor = 8;
   return batch.delivery != nullptr && batch.delivery->is_stored() ? stored_factor * bytes : bytes;
 }
 
-// A part has at least one entry.
-std::span<const LogEntry> first_part(std::span<const LogEntry> entries, size_t bytes_max,
-                                     const std::function<size_t(const LogEntry&)>& weigh) {
-  size_t count = 0;
-  for (size_t bytes = 0; count < entries.size() && bytes < bytes_max; ++count)
-    bytes += weigh(entries[count]);
-  return entries.first(count);
+struct Cuts {
+  std::vector<size_t> ends;  // These are the ends of all parts but the last.
+  otlp::Digest sizes;
+};
+
+Cuts cuts_of(const LogBatch& batch, const std::function<size_t(const LogEntry&)>& weigh) {
+  const size_t bytes_max = part_bytes_max(batch);
+  Cuts cuts;
+  size_t bytes = 0;
+  for (size_t i = 0; i < batch.entries.size(); ++i) {
+    if (bytes >= bytes_max) {
+      cuts.ends.push_back(i);
+      cuts.sizes.add(i).add(std::exchange(bytes, 0));
+    }
+    bytes += weigh(batch.entries[i]);
+  }
+  cuts.sizes.add(batch.entries.size()).add(bytes);
+  return cuts;
 }
 
 }  // namespace
@@ -40,20 +53,27 @@ size_t bytes_of_entry(const LogEntry& entry) {
 Result<> take_in_parts(const void* receiver, const LogBatch& batch,
                        const std::function<size_t(const LogEntry&)>& weigh,
                        const std::function<Result<>(const LogBatch&)>& take) {
-  const size_t bytes_max = part_bytes_max(batch);
-  std::span<const LogEntry> rest = batch.entries;
-  if (first_part(rest, bytes_max, weigh).size() == rest.size()) return take(batch);
+  Cuts cuts = cuts_of(batch, weigh);
+  if (cuts.ends.empty()) return take(batch);
+  cuts.ends.push_back(batch.entries.size());
   Delivery* const delivery = batch.delivery.get();
+  // After a reload, an earlier component may make other lines of the same batch. Their parts
+  // mustn't be taken for those that have been passed on.
+  const Delivery::Fork fork(delivery, receiver, cuts.sizes.hash());
   LogBatch part = batch;
   Result<> all;
-  for (size_t number = 0; !rest.empty(); ++number) {
-    part.entries = first_part(rest, bytes_max, weigh);
-    rest = rest.subspan(part.entries.size());
+  const bool is_within_size = delivery != nullptr && delivery->admit() == Admit::within_size;
+  for (size_t number = 0; number < cuts.ends.size(); ++number) {
+    const size_t begin = number == 0 ? 0 : cuts.ends[number - 1];
+    part.entries = batch.entries.subspan(begin, cuts.ends[number] - begin);
     Result<> taken = pass_part(batch.delivery, {receiver, number}, [&] { return take(part); });
     if (!taken && taken.error().kind() != ErrorKind::invalid) return taken;
     // Lines that are refused for good mustn't take the later ones with them.
     if (!taken) all = std::move(taken);
+    // A batch that is only partly taken would be repeated after a reload or a stop.
+    if (is_within_size) delivery->set_admit(Admit::beyond_size);
   }
+  if (is_within_size) delivery->set_admit(Admit::within_size);
   if (delivery != nullptr) delivery->forget_takers(receiver);
   return all;
 }

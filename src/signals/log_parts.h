@@ -12,8 +12,8 @@ namespace alloy {
 size_t bytes_of_entry(const LogEntry& entry);
 
 // Gives the batch to `take` in parts, or as it is if it is small. The result is one of receive():
-// if a part is refused and the batch comes again, the earlier parts are left out. `weigh` returns
-// the bytes of an entry, and the same ones each time.
+// if a part is refused and the batch comes again, the earlier parts are left out. That is rare,
+// since queues only check their size for the first part. `weigh` returns the bytes of an entry.
 Result<> take_in_parts(const void* receiver, const LogBatch& batch,
                        const std::function<size_t(const LogEntry&)>& weigh,
                        const std::function<Result<>(const LogBatch&)>& take);

@@ -17,6 +17,7 @@ struct PartedBatch {
         [&](const LogBatch& part) -> Result<> {
           const int64_t number = part.entries.front().timestamp_ns;
           ways[number] = delivery->way();
+          admissions.push_back(delivery->admit());
           if (const auto refusal = refusals.extract(number)) return fail("no", refusal.mapped());
           taken.push_back(number);
           return {};
@@ -27,6 +28,7 @@ struct PartedBatch {
   DeliveryPointer delivery = Delivery::create([](Delivery::Outcome) {});
   std::map<int64_t, ErrorKind> refusals;  // Each holds once.
   std::map<int64_t, uint64_t> ways;
+  std::vector<Admit> admissions;
   std::vector<int64_t> taken;
 };
 
@@ -49,6 +51,23 @@ TEST_CASE("a batch of lines that has been taken whole is a new one when it comes
   CHECK(batch.offer());
   CHECK(batch.offer());
   CHECK(batch.taken == std::vector<int64_t>{0, 1, 2, 0, 1, 2});
+}
+
+TEST_CASE("no part is left out of a batch that comes again with other lines") {
+  PartedBatch batch;
+  batch.refusals[1] = ErrorKind::full;
+  CHECK(!batch.offer());
+  batch.entries.erase(batch.entries.begin());
+  CHECK(batch.offer());
+  CHECK(batch.taken == std::vector<int64_t>{0, 1, 2});
+}
+
+TEST_CASE("queues that take the first part of a batch of lines take the others too") {
+  using enum Admit;
+  PartedBatch batch;
+  CHECK(batch.offer());
+  CHECK(batch.admissions == std::vector{within_size, beyond_size, beyond_size});
+  CHECK(batch.delivery->admit() == within_size);
 }
 
 TEST_CASE("a batch of lines from a file stays whole up to a larger size") {

@@ -88,6 +88,17 @@ class OpenLines(Story):
         self.assertEqual(alloy.stop(), 0)
         self.assertEqual((len(self.sink.missing(blocks)), len(self.sink.repeated()), len(self.sink.lines)), (0, 0, len(blocks)))
 
+    def test_lines_that_wait_for_a_rate_overtake_none_that_have_passed(self):
+        config = STAGES.split("  stage.cri")[0] + "stage.limit {{\nrate = 20000\nburst = 1000\n}}\n}}\n"
+        self.start(config)
+        lines = [f"{number:0150}" for number in range(20_000)]
+        draft = self.log.with_suffix(".new")
+        draft.write_text("".join(line + "\n" for line in lines))
+        draft.rename(self.log)
+        eventually(lambda: len(self.sink.lines) == len(lines), 60)
+        arrived = [int(line) for body in self.sink.bodies for line in body]
+        self.assertEqual([pair for pair in itertools.pairwise(arrived) if pair[0] + 1 != pair[1]], [])
+
     def start(self, config):
         self.log = self.folder / "logs/0.log"
         self.log.parent.mkdir()

@@ -130,13 +130,15 @@ Result<> Processor::take(const LogBatch& batch) {
   const Suspects suspects = Suspects::of_this_thread();
   const auto take_part = [&](const LogBatch& part) {
     Result<> result;
-    deferred_.run([&] { result = process(part, suspects); });
+    const bool is_first = part.entries.data() == batch.entries.data();
+    deferred_.run([&] { result = process(part, suspects, is_first ? Part::first : Part::later); });
     return result;
   };
   return take_in_parts(this, batch, bytes_of_entry, std::cref(take_part));
 }
 
-Result<> Processor::process(const LogBatch& batch, const Suspects& suspects) {
+Result<> Processor::process(const LogBatch& batch, const Suspects& suspects, Part part) {
+  const FlushOrder::Turn turn(flush_order_, FlushOrder::Kind::batch);
   if (batch.delivery != nullptr) {
     std::unique_ptr<Refused> refused;
     {
@@ -175,9 +177,10 @@ Result<> Processor::process(const LogBatch& batch, const Suspects& suspects) {
   {
     const MutexLock lock(mutex_);
     installed = installed_;
-    if (installed->pipeline->is_full()) {
+    // The rest of a batch is only refused for lack of memory, since a reload would repeat all of
+    // it.
+    if (installed->pipeline->is_full() && (part == Part::first || is_memory_tight()))
       return fail(name() + " holds back as many lines as it may", ErrorKind::full);
-    }
     if (auto refused = stays_apart ? flush_all(*installed, Admit::within_size) : nullptr) {
       remember(std::move(refused));
       return fail("the receivers of " + name() + " are full", ErrorKind::full);
@@ -204,10 +207,14 @@ Result<> Processor::process(const LogBatch& batch, const Suspects& suspects) {
   return result;
 }
 
+bool Processor::is_memory_tight() const {
+  return memory_ != nullptr && memory_->is_at_least(MemoryLevel::tight);
+}
+
 // Each of thousands of files may leave a refused batch here. One that is refused before the stages
 // have seen it needs no copy.
 bool Processor::keeps_too_much() {
-  if (memory_ == nullptr || !memory_->is_at_least(MemoryLevel::tight)) return false;
+  if (!is_memory_tight()) return false;
   const MutexLock lock(refused_mutex_);
   // Batches whose sources have given up mustn't keep new ones out.
   if (clock_.steady() >= flushes_from_) return false;
@@ -353,6 +360,7 @@ Admit Processor::force_refused_flushes() {
 }
 
 Result<> Processor::release_due() {
+  const FlushOrder::Turn turn(flush_order_, FlushOrder::Kind::flush);
   bool is_held_up = false;
   {
     const MutexLock lock(refused_mutex_);

@@ -10,6 +10,7 @@
 #include "base/linux/crash_note.h"
 #include "base/memory/memory_budget.h"
 #include "base/mutex.h"
+#include "components/loki/process/flush_order.h"
 #include "components/loki/process/pipeline.h"
 #include "components/loki/shared/lines_relay.h"
 #include "components/loki/shared/live_logs.h"
@@ -66,7 +67,9 @@ class Processor final : public LinesRelay {
 
   Result<> take(const LogBatch& batch) override;
   bool send_held() override;
-  Result<> process(const LogBatch& batch, const Suspects& suspects);
+  enum class Part : unsigned char { first, later };
+  Result<> process(const LogBatch& batch, const Suspects& suspects, Part part);
+  bool is_memory_tight() const;
   bool keeps_too_much();
   Result<> release_due();
   Result<> send_refused_flushes(const DeliveryPointer& waiting);
@@ -91,6 +94,7 @@ class Processor final : public LinesRelay {
   const Logger logger_;
   const LiveLogs live_;
   DeferredWork deferred_;
+  FlushOrder flush_order_;
   std::function<void()> wake_;
 
   mutable Mutex mutex_;  // It is held while the pipeline works.
