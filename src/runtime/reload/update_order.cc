@@ -394,12 +394,14 @@ void note_evaluation(const Structure& structure, const Member& member, const Out
 bool needs_update_order(const Structure& structure, std::vector<uint32_t> nodes) {
   std::set<uint32_t> reached(nodes.begin(), nodes.end());
   size_t servers = 0;
+  size_t to_order = 0;  // An exporter that listens is both a server and a taker, but counts once.
   std::vector<uint32_t> takers;
   while (!nodes.empty()) {
     const uint32_t at = nodes.back();
     nodes.pop_back();
     const Node& node = *structure.members[at].node;
     if (is_listener(node)) ++servers;
+    if (is_listener(node) || may_take_telemetry(node)) ++to_order;
     if (may_take_telemetry(node)) {
       takers.push_back(at);
       continue;
@@ -407,7 +409,7 @@ bool needs_update_order(const Structure& structure, std::vector<uint32_t> nodes)
     for (const uint32_t user : structure.graph.dependants(at))
       if (reached.insert(user).second) nodes.push_back(user);
   }
-  if (servers + takers.size() < 2) return false;
+  if (to_order < 2) return false;
   return servers > 0 || std::ranges::any_of(users_of(structure, takers), [&](uint32_t user) {
            return reached.contains(user) && has_node(*structure.members[user].node, is_listener);
          });
