@@ -88,6 +88,24 @@ std::string html_safe(std::string_view json) {
   return safe;
 }
 
+// A value may hold characters that end a path or a parameter. The rest of it is then escaped by
+// other rules, or stays visible behind the mark of a hidden parameter.
+void add_forms_within_url(const std::string& value, std::vector<std::string>& forms) {
+  if (value.find_first_of("#?&'\"<> ") == std::string::npos) return;
+  for (const std::string before : {"http://h/", "http://h/?k="}) {
+    const std::string written = before + value;
+    const auto url = net::parse_url(written);
+    const std::string usual = url ? url->to_string() : written;
+    for (const std::string& text : {written, usual, without_quotes(quote(usual))}) {
+      for (const std::string& shown : {text, hide_url_secrets(text)}) {
+        if (shown.starts_with(before) &&
+            shown.size() >= before.size() + convert::otelcol::distinct_bytes_min)
+          forms.push_back(shown.substr(before.size()));
+      }
+    }
+  }
+}
+
 // Components put a value into a URL, or show a URL in parts or without its password.
 std::vector<std::string> forms_of(const std::string& value) {
   std::vector<std::string> forms = {value, net::escape_query(value),
@@ -98,6 +116,7 @@ std::vector<std::string> forms_of(const std::string& value) {
       escaped && escaped->path.size() > convert::otelcol::distinct_bytes_min)
     forms.insert(forms.end(), {escaped->path.substr(1),
                                net::Url{.path = escaped->path}.escaped_path().substr(1)});
+  add_forms_within_url(value, forms);
   // A setting shows a duration in its usual form.
   if (const auto duration = parse_duration(value);
       duration && !convert::otelcol::is_common_word(value))

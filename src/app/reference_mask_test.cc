@@ -2,6 +2,9 @@
 
 #include <doctest/doctest.h>
 
+#include "base/formats/url_credentials.h"
+#include "net/url.h"
+
 namespace alloy::app {
 namespace {
 
@@ -241,6 +244,19 @@ TEST_CASE("any label of metrics is masked and stays apart, unless it has the pro
   for (const char* name : {"le", "quantile"}) CHECK(shown(name, "0.25") == "0.25");
   for (const char* name : {"code", "partition"}) CHECK(shown(name, "1000") == "1000");
   CHECK(shown("component_id", "a.b.orders") == "a.b.orders");
+}
+
+TEST_CASE("no part of a value shows where its characters end a path or a parameter") {
+  for (const std::string value : {"first part#second", "firstpart'second", "first^part?second"}) {
+    ReferenceMask mask;
+    const convert::otelcol::Replacement replacement{"${env:K}", value, 1};
+    mask.add({&replacement, 1});
+    for (const std::string url : {"http://shop/in/", "http://shop/in?key="}) {
+      const std::string shown =
+          mask.apply_within(hide_url_secrets(net::parse_url(url + value)->to_string()));
+      CHECK_MESSAGE(!(shown.contains("first") || shown.contains("second")), shown);
+    }
+  }
 }
 
 TEST_CASE("the name of a scrape job stays a reference in metrics") {
