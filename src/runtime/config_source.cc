@@ -1,10 +1,8 @@
 #include "runtime/config_source.h"
 
 #include <algorithm>
-#include <fcntl.h>
 #include <filesystem>
 #include <thread>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "base/linux/file_info.h"
@@ -93,13 +91,7 @@ Result<ConfigSource> read_config(const std::string& path) {
 }
 
 bool is_open_for_writing(const syntax::SourcePointer& source) {
-  // To open and close a named pipe would break it for a writer that waits for the next reader.
-  if (!is_regular(source)) return false;
-  const int file = ::open(source->name.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-  if (file < 0) return false;
-  const bool is_open = has_writer(file) == true;
-  ::close(file);
-  return is_open;
+  return is_being_written(source->name);
 }
 
 Result<ConfigSource> read_finished_config(const std::string& path,

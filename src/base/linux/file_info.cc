@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <sys/vfs.h>
+#include <unistd.h>
 
 #include <fmt/format.h>
 
@@ -60,6 +61,17 @@ std::optional<bool> has_writer(int descriptor) {
     return errno == EAGAIN ? std::optional(true) : std::nullopt;
   ::fcntl(descriptor, F_SETLEASE, F_UNLCK);
   return false;
+}
+
+bool is_being_written(const std::string& path) {
+  // To open and close a named pipe would break it for a writer that waits for the next reader.
+  struct stat info = {};
+  if (::stat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode)) return false;
+  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  if (file < 0) return false;
+  const bool is_open = has_writer(file) == true;
+  ::close(file);
+  return is_open;
 }
 
 bool is_remote(int descriptor) {

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <filesystem>
 
+#include "base/linux/file_info.h"
 #include "base/mutex.h"
 #include "base/text.h"
 #include "component/component.h"
@@ -49,6 +50,10 @@ struct Exports {
 // A writer that empties a file before it fills it again should not be seen in between.
 constexpr Duration settle_time = 20ms;
 constexpr int settle_rounds_max = 10;
+// Some writers never close their file. The beginning of a secret is easy to guess, so it waits
+// longer.
+constexpr Duration writer_wait_max = 2s;
+constexpr Duration secret_writer_wait_max = 1min;
 
 Result<> check_frequency(const Arguments& arguments) {
   if (arguments.poll_frequency > Duration::zero()) return {};
@@ -69,6 +74,7 @@ class File final : public AwaitingComponentWith<Arguments, Exports>, public Read
   void notice(Result<std::string> content);
   std::pair<std::shared_ptr<const void>, FileSnapshotPointer> take_request();
   Task<bool> is_swapped(FileSnapshotPointer files);
+  Task<> wait_for_writer(StopToken stop);
   Task<> follow(StopToken stop);
   Task<> poll(Duration frequency, StopToken stop);
   Task<> watch(std::string filename, Duration frequency, StopToken stop);
@@ -183,12 +189,25 @@ Task<bool> File::is_swapped(FileSnapshotPointer files) {
   co_return std::exchange(behind_links_, path) != path;
 }
 
+Task<> File::wait_for_writer(StopToken stop) {
+  constexpr Duration pause = 100ms;
+  const int updates = updates_;
+  const Duration wait_max = arguments_.is_secret ? secret_writer_wait_max : writer_wait_max;
+  for (Duration waited{}; waited < wait_max && updates == updates_; waited += pause) {
+    if (!co_await run_blocking(options().executor.blocking(),
+                               [name = arguments_.filename] { return is_being_written(name); }))
+      co_return;
+    if (co_await Event().wait(stop, pause) == Wake::stopped) co_return;
+  }
+}
+
 // Reads the file whenever it may have changed, until there are new arguments.
 Task<> File::follow(StopToken stop) {
   const int updates = updates_;
   while (co_await changed_.wait(stop) == Wake::notified) {
     for (int round = 0; round < settle_rounds_max; ++round)
       if (co_await changed_.wait(stop, settle_time) != Wake::notified) break;
+    co_await wait_for_writer(stop);
     if (updates != updates_) changed_.notify();  // The next call owes the poll that is due.
     if (updates != updates_ || stop.stop_requested()) co_return;
     const auto [hold, files] = take_request();

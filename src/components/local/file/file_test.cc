@@ -1,5 +1,6 @@
 #include <filesystem>
 #include <fstream>
+#include <thread>
 
 #include <doctest/doctest.h>
 
@@ -67,6 +68,22 @@ TEST_CASE("local.file follows changes, and a file that is replaced or appears ag
   std::filesystem::rename(file.path + ".new", file.path);
   CHECK(harness.wait_until([&] { return content_of(harness) == "three"; }));
   CHECK(harness.health().state == HealthState::healthy);
+}
+
+TEST_CASE("local.file exports no secret of which only the beginning is written") {
+  const TestFile file;
+  file.write("one");
+  ComponentHarness harness(local_file);
+  REQUIRE(harness.update(file.arguments("is_secret = true\npoll_frequency = \"5m\"")));
+  std::ofstream writer(file.path);
+  writer << "t" << std::flush;
+  harness.start();
+  // Nothing tells that the component has looked, so it gets some time to fail.
+  std::this_thread::sleep_for(300ms);
+  CHECK(content_of(harness) == "one");
+  writer << "wo";
+  writer.close();
+  CHECK(harness.wait_until([&] { return content_of(harness) == "two"; }));
 }
 
 TEST_CASE("local.file notices by polling what its detector can't see") {
