@@ -52,9 +52,9 @@ size_t bytes_of_entry(const LogEntry& entry) {
 
 Result<> take_in_parts(const void* receiver, const LogBatch& batch,
                        const std::function<size_t(const LogEntry&)>& weigh,
-                       const std::function<Result<>(const LogBatch&)>& take) {
+                       const std::function<Result<>(const LogBatch&, BatchPart)>& take) {
   Cuts cuts = cuts_of(batch, weigh);
-  if (cuts.ends.empty()) return take(batch);
+  if (cuts.ends.empty()) return take(batch, BatchPart::first);
   cuts.ends.push_back(batch.entries.size());
   Delivery* const delivery = batch.delivery.get();
   // After a reload, an earlier component may make other lines of the same batch. Their parts
@@ -66,7 +66,9 @@ Result<> take_in_parts(const void* receiver, const LogBatch& batch,
   for (size_t number = 0; number < cuts.ends.size(); ++number) {
     const size_t begin = number == 0 ? 0 : cuts.ends[number - 1];
     part.entries = batch.entries.subspan(begin, cuts.ends[number] - begin);
-    Result<> taken = pass_part(batch.delivery, {receiver, number}, [&] { return take(part); });
+    Result<> taken = pass_part(batch.delivery, {receiver, number}, [&] {
+      return take(part, number == 0 ? BatchPart::first : BatchPart::later);
+    });
     if (!taken && taken.error().kind() != ErrorKind::invalid) return taken;
     // Lines that are refused for good mustn't take the later ones with them.
     if (!taken) all = std::move(taken);

@@ -1,4 +1,4 @@
-// Cuts a large batch of lines for a receiver that makes many times as much of it. Its memory then
+// Cuts a large batch of lines for a receiver that copies or multiplies them. Its memory then
 // follows from the size of a part, and not from what a client has put into one request.
 #pragma once
 
@@ -8,6 +8,8 @@
 
 namespace alloy {
 
+enum class BatchPart : unsigned char { first, later };
+
 // Returns the bytes of an entry, with its line and metadata. Its labels are shared with others.
 size_t bytes_of_entry(const LogEntry& entry);
 
@@ -16,6 +18,6 @@ size_t bytes_of_entry(const LogEntry& entry);
 // since queues only check their size for the first part. `weigh` returns the bytes of an entry.
 Result<> take_in_parts(const void* receiver, const LogBatch& batch,
                        const std::function<size_t(const LogEntry&)>& weigh,
-                       const std::function<Result<>(const LogBatch&)>& take);
+                       const std::function<Result<>(const LogBatch&, BatchPart)>& take);
 
 }  // namespace alloy

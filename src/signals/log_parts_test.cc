@@ -14,7 +14,7 @@ struct PartedBatch {
     return take_in_parts(
         this, {.entries = entries, .delivery = delivery},
         [](const LogEntry&) { return size_t{5} << 20; },
-        [&](const LogBatch& part) -> Result<> {
+        [&](const LogBatch& part, BatchPart) -> Result<> {
           const int64_t number = part.entries.front().timestamp_ns;
           ways[number] = delivery->way();
           admissions.push_back(delivery->admit());

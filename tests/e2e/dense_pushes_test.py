@@ -143,6 +143,21 @@ class DensePushes(Story):
         body = field(1, field(2, field(2, field(5, field(1, b"x" * 1000))) * 12_000))
         self.assert_taken_whole_within_the_limit(self.start(("otelcol.receiver.otlp", "http"), behind=behind), body, None, 12_000)
 
+    def test_a_row_of_processors_that_each_add_much_stays_near_the_limit(self):
+        behind = ""
+        for name, after in zip("abcd", [f"[otelcol.processor.attributes.{name}.input]" for name in "bcd"] + [NOP]):
+            actions = "".join(f'action {{\nkey = "{name}{i}"\nvalue = "{"v" * 70}"\naction = "insert"\n}}\n' for i in range(6))
+            behind += f'otelcol.processor.attributes "{name}" {{\n{actions}output {{ logs = {after} }}\n}}\n'
+        body = field(1, field(2, field(2, field(5, field(1, b"x" * 70))) * 40_000))
+        self.assert_taken_whole_within_the_limit(self.start(("otelcol.receiver.otlp", "http"), behind=behind), body, None, 40_000)
+
+    def test_a_row_of_relabellings_keeps_no_copies_of_a_large_push_of_lines(self):
+        ends = [f"loki.relabel.r{i}" for i in range(20)] + ["otelcol.receiver.loki.end"]
+        behind = "".join(f'loki.relabel "{label}" {{ forward_to = [{end}.receiver] }}\n'
+                         for label, end in zip(["a", *(f"r{i}" for i in range(20))], ends))
+        body = push(b'"a":"b"', times(b'["1","x"]', 100_000))
+        self.assert_taken_whole_within_the_limit(self.start(("loki.source.api", "http"), behind=behind), body, JSON, 100_000)
+
     def test_a_request_that_can_never_fit_is_refused_for_good(self):
         self.assertEqual(self.start(HEC)(events(150_000), JSON), 413)
         self.assertEqual(self.alloy.metric_sum("otelcol_receiver_accepted_log_records_total"), 0)

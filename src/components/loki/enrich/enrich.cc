@@ -116,7 +116,7 @@ class Receiver final : public LinesRelay {
 
  private:
   bool send_held() override { return false; }
-  Result<> take(const LogBatch& batch) override {
+  Result<> take_part(const LogBatch& batch, BatchPart) override {
     std::vector<LogEntry> entries(batch.entries.begin(), batch.entries.end());
     std::shared_ptr<Enrichment> used;  // Keeps the labels until the batch is through.
     {

@@ -10,7 +10,6 @@
 #include "components/shared/line_holds.h"
 #include "components/shared/outgoing/storage/served_by.h"
 #include "components/shared/outgoing/storage/withholding.h"
-#include "signals/log_parts.h"
 #include "text/json/json_value.h"
 
 namespace alloy::loki::process {
@@ -126,18 +125,7 @@ std::unique_ptr<Run> Processor::take_run(Installed& installed) {
   return run;
 }
 
-Result<> Processor::take(const LogBatch& batch) {
-  const Suspects suspects = Suspects::of_this_thread();
-  const auto take_part = [&](const LogBatch& part) {
-    Result<> result;
-    const bool is_first = part.entries.data() == batch.entries.data();
-    deferred_.run([&] { result = process(part, suspects, is_first ? Part::first : Part::later); });
-    return result;
-  };
-  return take_in_parts(this, batch, bytes_of_entry, std::cref(take_part));
-}
-
-Result<> Processor::process(const LogBatch& batch, const Suspects& suspects, Part part) {
+Result<> Processor::process(const LogBatch& batch, const Suspects& suspects, BatchPart part) {
   const FlushOrder::Turn turn(flush_order_, FlushOrder::Kind::batch);
   if (batch.delivery != nullptr) {
     std::unique_ptr<Refused> refused;
@@ -179,7 +167,7 @@ Result<> Processor::process(const LogBatch& batch, const Suspects& suspects, Par
     installed = installed_;
     // The rest of a batch is only refused for lack of memory, since a reload would repeat all of
     // it.
-    if (installed->pipeline->is_full() && (part == Part::first || is_memory_tight()))
+    if (installed->pipeline->is_full() && (part == BatchPart::first || is_memory_tight()))
       return fail(name() + " holds back as many lines as it may", ErrorKind::full);
     if (auto refused = stays_apart ? flush_all(*installed, Admit::within_size) : nullptr) {
       remember(std::move(refused));

@@ -65,10 +65,14 @@ class Processor final : public LinesRelay {
     std::string owner;  // The key of the route on which they were refused.
   };
 
-  Result<> take(const LogBatch& batch) override;
+  Result<> take_part(const LogBatch& batch, BatchPart part) override {
+    Result<> result;
+    const Suspects suspects = Suspects::of_this_thread();
+    deferred_.run([&] { result = process(batch, suspects, part); });
+    return result;
+  }
   bool send_held() override;
-  enum class Part : unsigned char { first, later };
-  Result<> process(const LogBatch& batch, const Suspects& suspects, Part part);
+  Result<> process(const LogBatch& batch, const Suspects& suspects, BatchPart part);
   bool is_memory_tight() const;
   bool keeps_too_much();
   Result<> release_due();

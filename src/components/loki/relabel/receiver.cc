@@ -39,7 +39,7 @@ void Receiver::forget_unused() {
   size_.set(static_cast<double>(cache_.size()));
 }
 
-Result<> Receiver::take(const LogBatch& batch) {
+Result<> Receiver::take_part(const LogBatch& batch, BatchPart) {
   std::unique_ptr<Entries> entries;
   {
     const MutexLock lock(mutex_);

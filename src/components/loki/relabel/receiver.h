@@ -26,7 +26,7 @@ class Receiver final : public LinesRelay {
  private:
   using Entries = std::vector<LogEntry>;
 
-  Result<> take(const LogBatch& batch) override;
+  Result<> take_part(const LogBatch& batch, BatchPart) override;
   bool send_held() override { return false; }
   void relabel(const LogBatch& batch, Entries& out) REQUIRES(mutex_);
   void show(const LogBatch& batch) REQUIRES(mutex_);

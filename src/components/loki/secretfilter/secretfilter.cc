@@ -123,7 +123,7 @@ class Receiver final : public LinesRelay {
 
  private:
   bool send_held() override { return false; }
-  Result<> take(const LogBatch& batch) override {
+  Result<> take_part(const LogBatch& batch, BatchPart) override {
     LogBatchBuilder processed;
     std::vector<std::string> changes;
     {

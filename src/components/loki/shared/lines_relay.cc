@@ -10,6 +10,12 @@ LinesRelay::LinesRelay(const Options& component)
       stored_(component.services.find<outgoing::StoredData>()),
       route_(stored_) {}
 
+Result<> LinesRelay::take(const LogBatch& batch) {
+  return take_in_parts(this, batch, bytes_of_entry, [this](const LogBatch& lines, BatchPart part) {
+    return take_part(lines, part);
+  });
+}
+
 void LinesRelay::set_next(outgoing::LineRoute::Next next, outgoing::RuleDigests rules,
                           const std::function<void()>& change) {
   if (stored_ != nullptr && !holding_) {

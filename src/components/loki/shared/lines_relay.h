@@ -9,6 +9,7 @@
 #include "component/component.h"
 #include "components/shared/outgoing/storage/line_route.h"
 #include "components/shared/outgoing/storage/line_rules.h"
+#include "signals/log_parts.h"
 
 namespace alloy::loki {
 
@@ -32,6 +33,9 @@ class LinesRelay : public LogsRelay,
  private:
   using LogsRelay::fanout;
 
+  Result<> take(const LogBatch& batch) final;
+  // A large batch comes in parts (signals/log_parts.h).
+  virtual Result<> take_part(const LogBatch& batch, BatchPart part) = 0;
   // Passes on all lines that it holds back, because another tenant or account is about to take the
   // place of one. Returns whether there were any. It is called on any thread.
   virtual bool send_held() = 0;

@@ -76,7 +76,7 @@ class Converter final : public ExportedReceiver<LogBatch>,
     return take_in_parts(
         this, batch,
         [&](const LogEntry& entry) { return bytes_of_entry(entry) + label_bytes(entry); },
-        [&](const LogBatch& part) { return convert(part); });
+        [&](const LogBatch& part, BatchPart) { return convert(part); });
   }
 
   // Each record is encoded at once, because its tree takes many times the size of its line.

@@ -1,5 +1,6 @@
 #include "components/otelcol/shared/processing/edited_batch.h"
 
+#include <algorithm>
 #include <functional>
 #include <utility>
 
@@ -18,6 +19,17 @@ constexpr size_t reused_batch_bytes_max = 1 << 20;
 otlp::Batch* spare_with_bytes_of(const otlp::Batch& batch) {
   otlp::Batch* const spare = Offer::terms().spare;
   return spare != nullptr && spare->encoded.data() == batch.encoded.data() ? spare : nullptr;
+}
+
+// Each processor of a row gets its budget for a batch that the earlier ones have grown, so the
+// budgets multiply. A batch that grows much is therefore halved until its result is small.
+void keep_grown_batches_small(otlp::RequestBudget& budget, const otlp::Batch& batch) {
+  constexpr size_t small_bytes_min = 4 << 20;
+  const uint64_t limit = otlp::RequestBudget::memory_limit();
+  if (limit == 0 || !Offer::terms().may_be_halved) return;
+  const auto bytes_max =
+      std::max<size_t>({small_bytes_min, limit / 16, batch.encoded.size() * 5 / 4});
+  if (budget.bytes_left() > bytes_max) budget.add_written(budget.bytes_left() - bytes_max);
 }
 
 }  // namespace
@@ -154,6 +166,7 @@ Result<otlp::Batch> EditedBatch::result() && {
   encoded.clear();
   encoded.reserve(batch_.encoded.size() + batch_.encoded.size() / 8);
   prefer_halves(budget_);
+  keep_grown_batches_small(budget_, batch_);
   encode_in_turn(telemetry_, encoded, budget_.bytes_left());
   budget_.add_written(encoded.size());
   TRY(budget_.check());
