@@ -247,7 +247,10 @@ Task<bool> Controller::State::load_offers() {
   }
   const auto snapshot = changes.take_snapshot();
   TextChange change = co_await changes.take(root, following_stop.get_token());
-  if (!keeps_former()) co_return co_await PendingChanges::apply(root, std::move(change));
+  if (!keeps_former()) {
+    co_await PendingChanges::apply(root, std::move(change));
+    co_return false;
+  }
   TextOffers with_modules = take_changes_of(change.texts, change.with_modules);
   bool may_text_pass =
       co_await load_or_keep.decide_texts(root, *parse(in_force), std::move(change.texts));

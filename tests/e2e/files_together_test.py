@@ -243,50 +243,20 @@ class RefusedGeneration(WithFiles):
         prefix = f"{next(self.version)}-"
         return eventually(lambda: push(self.port, prefix) and next(each[:2] for each in list(self.arrivals) if each[3] == prefix))
 
-    def is_held(self, reader="local.file.token"):
-        return "haven't been loaded" in self.alloy.component(reader)["health"]["message"]
-
-    def check_swaps(self, contents, mistakes, reader="local.file.token"):
-        """Each mistake comes with the next account, and is then mended."""
-        self.start_from(**contents("0", ""))
-        for number, mistake in enumerate(mistakes, 1):
-            former, name = str(number - 1), str(number)
-            self.publish(**contents(name, mistake))
-            self.reload()
-            eventually(lambda: self.is_held(reader) or self.next_route() != (former, former), what=f"the outcome of {mistake}")
-            self.reload()
-            self.assertEqual(self.next_route(), (former, former), mistake)
-            self.publish(**contents(name, ""))
-            self.assertEqual(self.reload(), 200)
-            eventually(lambda: self.next_route() == (name, name))
-        self.assertEqual([each for each in list(self.arrivals) if each[0] != each[1]], [])
-
     def pipeline(self, name):
         return (self.file("token") + api(self.port) + f'locals {{\n// url = "{self.backend}0"\nurl = "{self.backend}{name}"\n}}\n'
                 + writer(url="locals.url", bearer_token=self.TOKEN))
-
-    def test_a_token_stays_with_its_configuration(self):
-        self.check_swaps(lambda name, mistake: {"token": name, "config": self.pipeline(name) + mistake}, ["}", 'no.such "a" { }'])
 
     def with_module(self, name, more=""):
         return {"token": name, "module": self.account(name)["module"].replace("{\n", "{\n" + more, 1),
                 "config": f'import.file "m" {{ filename = "{self.folder}/files/module" }}\nm.sink "a" {{ token = {self.TOKEN} }}\n'
                 + self.file("token") + api(self.port).replace("loki.write.out.receiver", "m.sink.a.input")}
 
-    def test_a_token_stays_with_its_module(self):
-        self.check_swaps(self.with_module, ["}", '}\nloki.echo "stray" {\n'])
-
-    def test_a_token_that_a_module_reads_stays_with_it(self):
-        def contents(name, mistake):
-            files = self.with_module(name, mistake + "\n" + self.file("token"))
-            return files | {"module": files["module"].replace("argument.token.value", self.TOKEN)}
-        self.check_swaps(contents, ['no.such "a" { }'], "m.sink.a/local.file.token")
-
-    def test_a_module_waits_with_its_token_for_the_configuration(self):
-        def contents(name, mistake):
-            files = self.with_module(name)
-            return files | {"config": files["config"].replace("forward_to", f'labels = {{account = "{name}"}}\nforward_to') + mistake}
-        self.check_swaps(contents, ["}"])
+    def test_only_keep_holds_a_token_back_for_its_configuration(self):
+        self.start_from(token="0", config=self.pipeline("0"))
+        self.publish(token="1", config=self.pipeline("1") + "}")
+        self.assertEqual(self.reload(), 400)
+        eventually(lambda: self.next_route() == ("0", "0" if self.flags else "1"))
 
     def test_a_mistake_elsewhere_holds_no_token_back(self):
         self.start_from(token="former", config=self.pipeline("0") + 'loki.echo "e" { }\n')
@@ -318,6 +288,42 @@ class RefusedGeneration(WithFiles):
 
 class RefusedGenerationUnderKeep(RefusedGeneration):
     flags = KEEP
+
+    def is_held(self, reader="local.file.token"):
+        return "haven't been loaded" in self.alloy.component(reader)["health"]["message"]
+
+    def check_swaps(self, contents, mistakes, reader="local.file.token"):
+        """Each mistake comes with the next account, and is then mended."""
+        self.start_from(**contents("0", ""))
+        for number, mistake in enumerate(mistakes, 1):
+            former, name = str(number - 1), str(number)
+            self.publish(**contents(name, mistake))
+            self.reload()
+            eventually(lambda: self.is_held(reader) or self.next_route() != (former, former), what=f"the outcome of {mistake}")
+            self.reload()
+            self.assertEqual(self.next_route(), (former, former), mistake)
+            self.publish(**contents(name, ""))
+            self.assertEqual(self.reload(), 200)
+            eventually(lambda: self.next_route() == (name, name))
+        self.assertEqual([each for each in list(self.arrivals) if each[0] != each[1]], [])
+
+    def test_a_token_stays_with_its_configuration(self):
+        self.check_swaps(lambda name, mistake: {"token": name, "config": self.pipeline(name) + mistake}, ["}", 'no.such "a" { }'])
+
+    def test_a_token_stays_with_its_module(self):
+        self.check_swaps(self.with_module, ["}", '}\nloki.echo "stray" {\n'])
+
+    def test_a_token_that_a_module_reads_stays_with_it(self):
+        def contents(name, mistake):
+            files = self.with_module(name, mistake + "\n" + self.file("token"))
+            return files | {"module": files["module"].replace("argument.token.value", self.TOKEN)}
+        self.check_swaps(contents, ['no.such "a" { }'], "m.sink.a/local.file.token")
+
+    def test_a_module_waits_with_its_token_for_the_configuration(self):
+        def contents(name, mistake):
+            files = self.with_module(name)
+            return files | {"config": files["config"].replace("forward_to", f'labels = {{account = "{name}"}}\nforward_to') + mistake}
+        self.check_swaps(contents, ["}"])
 
     def test_a_configuration_does_not_go_on_without_its_token(self):
         config = lambda name: self.pipeline(name).replace(self.TOKEN, f"encoding.from_json({self.TOKEN})")

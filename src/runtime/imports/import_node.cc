@@ -176,12 +176,12 @@ Task<> ImportNode::start_imported() {
   if (running != nullptr) co_await running->start();
 }
 
-std::expected<ModuleContent, ImportNode::Rejection> ImportNode::parse(
-    const ConfigSource& content) const {
-  ModuleContent module_content{.module_path = content.module_path};
+Task<std::expected<void, ImportNode::Rejection>> ImportNode::load(ConfigSource content,
+                                                                  Occasion occasion) {
+  ModuleContent module_content{.module_path = content.module_path, .occasion = occasion};
   for (const auto& source : content.files) {
     auto parsed = syntax::parse_file(source);
-    if (!parsed) return std::unexpected(unparsable(source->name, parsed.error().summary()));
+    if (!parsed) co_return std::unexpected(unparsable(source->name, parsed.error().summary()));
     for (auto& statement : statements_of((*parsed)->body(), *parsed))
       module_content.statements.push_back(std::move(statement));
   }
@@ -189,20 +189,7 @@ std::expected<ModuleContent, ImportNode::Rejection> ImportNode::parse(
   variables->set("module_path", Value::string(content.module_path));
   if (source_->has_gap()) variables->set(std::string(text_has_gap_name), Value::boolean(true));
   module_content.variables = variables;
-  return module_content;
-}
 
-bool ImportNode::is_module(const ConfigSource& content) const {
-  const auto parsed = parse(content);
-  return parsed &&
-         build_structure({environment_, module_id_, {}}, ModuleKind::imported, nullptr, *parsed);
-}
-
-Task<std::expected<void, ImportNode::Rejection>> ImportNode::load(ConfigSource content,
-                                                                  Occasion occasion) {
-  auto module_content = parse(content);
-  if (!module_content) co_return std::unexpected(std::move(module_content).error());
-  module_content->occasion = occasion;
   std::shared_ptr<Module> imported;
   {
     MutexLock lock(mutex_);
@@ -217,7 +204,7 @@ Task<std::expected<void, ImportNode::Rejection>> ImportNode::load(ConfigSource c
     }
     imported = imported_;
   }
-  const auto loaded = co_await imported->load(*std::move(module_content));
+  const auto loaded = co_await imported->load(std::move(module_content));
   if (loaded) co_return std::expected<void, Rejection>();
   std::string reason = loaded.error().diagnostics.summary();
   if (loaded.error().is_structure)

@@ -52,8 +52,6 @@ class ImportNode final : public Node {
   std::string mount() const { return source_->mount(); }
   // Returns the content in the snapshot if it is new. With --config.on-failure=keep, it offers it.
   Task<std::optional<ConfigSource>> read_again(FileSnapshotPointer files);
-  // Tells whether the content can take the place of the present one.
-  bool is_module(const ConfigSource& content) const;
   // Without that flag, this lets the import use the content.
   void permit(const ConfigSource& content);
 
@@ -76,7 +74,6 @@ class ImportNode final : public Node {
   void note_source_failure(const Error& error);
   Task<Result<>> take(ConfigSource content, Occasion occasion);
   Task<> apply(ConfigSource content, Occasion occasion);
-  std::expected<ModuleContent, Rejection> parse(const ConfigSource& content) const;
   Task<std::expected<void, Rejection>> load(ConfigSource content, Occasion occasion);
   void withhold_if_bad();
   Task<> start_imported();

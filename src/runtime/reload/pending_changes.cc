@@ -48,18 +48,6 @@ Task<ModuleContents> read_new_modules(RunningNodes all, FileSnapshotPointer file
   co_return modules;
 }
 
-std::set<std::string> valid_among(const ModuleContents& modules, const RunningNodes& all) {
-  std::set<std::string> ids;
-  for (const auto& [id, content] : modules)
-    if (const auto* import = find_node<ImportNode>(all, id); import && import->is_module(content))
-      ids.insert(id);
-  return ids;
-}
-
-bool has_ties(const TextOffers& texts) {
-  return std::ranges::any_of(texts, [](const auto& each) { return !each.second.ties.empty(); });
-}
-
 }  // namespace
 
 std::shared_ptr<void> PendingChanges::take_snapshot() {
@@ -89,14 +77,7 @@ Task<Result<ConfigSource>> PendingChanges::read_config(std::string path) {
 
 Task<TextOffers> PendingChanges::for_load(std::shared_ptr<Module> root, StopToken stop) {
   auto readers = readers_in_mounts(nodes_of(root), [](const std::string&) { return true; });
-  TextOffers texts = co_await settle(root, std::move(readers), std::move(stop));
-  if (environment_.options.keeps_on_failure || !has_ties(texts)) co_return texts;
-  const RunningNodes all = nodes_of(root);
-  const auto coming = valid_among(co_await read_new_modules(all, environment_.files.get()), all);
-  // The next configuration may import something else, and needs its own texts in any case.
-  for (auto& [id, offer] : texts) offer.is_urgent |= offer.ties.contains("");
-  take_held(texts, [&](const std::string& id) { return !coming.contains(id); });
-  co_return texts;
+  return settle(std::move(root), std::move(readers), std::move(stop));
 }
 
 Task<TextOffers> PendingChanges::settle(std::shared_ptr<Module> root, std::set<std::string> readers,
@@ -112,6 +93,9 @@ Task<TextOffers> PendingChanges::settle(std::shared_ptr<Module> root, std::set<s
     co_await run_blocking(environment_.options.executor.blocking(), [&] {
       tie_to_outdated_blocks(texts, nodes_of(root), config_files_, *files);
     });
+  // By default, as in Grafana Alloy, no text stays behind because of blocks that aren't loaded.
+  if (!environment_.options.keeps_on_failure)
+    for (auto& [id, offer] : texts) offer.is_urgent = true;
   co_return texts;
 }
 
@@ -185,26 +169,14 @@ Task<TextChange> PendingChanges::take(std::shared_ptr<Module> root, StopToken st
 }
 
 // An import that no text has taken along applies its content by itself, since that may take long.
-Task<bool> PendingChanges::apply(std::shared_ptr<Module> root, TextChange change) {
+Task<> PendingChanges::apply(std::shared_ptr<Module> root, TextChange change) {
   const RunningNodes all = change.modules.empty() ? RunningNodes() : nodes_of(root);
-  const bool may_leave_text = has_ties(change.texts);
-  std::set<std::string> coming = valid_among(change.modules, all);
-  const auto stays = [&](const std::string& id) { return !coming.contains(id); };
-  // A module waits together with its text, and may hold further texts back in turn.
-  for (TextOffers held; !(held = take_held(change.texts, stays)).empty();) {
-    for (const TextOffer& offer : held | std::views::values) {
-      offer.node->refuse(offer, held_reason);
-      for (const std::string& id : offer.ties)
-        if (coming.erase(id) > 0) change.modules.erase(id);
-    }
-  }
   // A module may wait for a server, so the texts that don't need it go first.
   TextOffers with_modules = take_changes_of(change.texts, change.with_modules);
   co_await export_texts(root, {.texts = std::exchange(change.texts, std::move(with_modules))});
   co_await export_texts(root, change);
   for (const auto& [id, content] : change.modules)
     if (auto* const import = find_node<ImportNode>(all, id)) import->permit(content);
-  co_return may_leave_text;
 }
 
 // A load may be about to give the text a companion that is read from its snapshot.

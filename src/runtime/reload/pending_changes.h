@@ -20,7 +20,7 @@ class PendingChanges {
   // Environment::files is set while the result lives. The next three methods need that.
   [[nodiscard]] std::shared_ptr<void> take_snapshot();
   Task<Result<ConfigSource>> read_config(std::string path);
-  // Returns the new texts, any of which may belong to the next configuration.
+  // Returns all new texts, since any of them may belong to the next configuration.
   Task<TextOffers> for_load(std::shared_ptr<Module> root, StopToken stop);
   // Returns what can be applied now.
   Task<TextChange> take(std::shared_ptr<Module> root, StopToken stop);
@@ -29,8 +29,7 @@ class PendingChanges {
   static constexpr Duration retry_pause = std::chrono::milliseconds(500);
 
   // These two are for controllers that don't keep the former configuration on a failure.
-  // apply() returns whether it may have left a text for later.
-  static Task<bool> apply(std::shared_ptr<Module> root, TextChange change);
+  static Task<> apply(std::shared_ptr<Module> root, TextChange change);
   bool export_lone_texts(const std::shared_ptr<Module>& root) const;
 
  private:
