@@ -1,3 +1,5 @@
+#include <thread>
+
 #include "components/otelcol/shared/processing/batch_parts.h"
 #include "components/otelcol/shared/testing/test_requests.h"
 #include "signals/otlp/request_budget.h"
@@ -71,6 +73,24 @@ TEST_CASE("otelcol.processor.groupbyattrs counts the items of a halved batch onc
   CHECK(groups.consumer().items() == 1000);
   CHECK(groups.harness().metric("otelcol_processor_incoming_items_total") == 1000);
   CHECK(groups.harness().metric("otelcol_processor_rejected_items_total") == 0);
+}
+
+TEST_CASE("a processor doesn't end before a batch that waits at its door has been counted") {
+  TestProcessor groups(otelcol_processor_groupbyattrs, R"(keys = ["u"])");
+  ComponentHarness& harness = groups.harness();
+  harness.start();
+  ReceiverDoor* const door = harness.exports<ConsumerExports>()->input->door();
+  REQUIRE(door->hold(std::chrono::steady_clock::now()));
+  Result<> sent;
+  std::thread sender([&] { sent = groups.send(otlp::Signal::logs, logs_json("{}")); });
+  CHECK(harness.wait_until(
+      [&] { return harness.metric("otelcol_processor_incoming_items_total") == 1; }));
+  harness.stop();
+  const double rejected = harness.metric("otelcol_processor_rejected_items_total");
+  door->release();
+  sender.join();
+  // On a slow machine, the hold may have run out before the stop.
+  CHECK(rejected == (sent ? 0 : 1));
 }
 
 TEST_CASE("otelcol.processor.groupbyattrs waits for its turn before it makes many copies") {

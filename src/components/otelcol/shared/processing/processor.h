@@ -46,6 +46,11 @@ class Processor : public ExportedReceiver<otlp::Batch> {
   virtual bool accepts(otlp::Signal signal) const { return outputs_.has(signal); }
   // Takes a batch of the component's input.
   Result<> receive_input(const otlp::Batch& batch);
+  // The metrics end with the component, so this also waits for calls that only count a batch.
+  void close() {
+    ExportedReceiver::close();
+    const WriteLock everybody_left(counting_);
+  }
   // For processors that keep telemetry or wait: until asked to stop. By then all is to be passed
   // on.
   virtual Task<> run(StopToken stop) {
@@ -108,11 +113,14 @@ class Processor : public ExportedReceiver<otlp::Batch> {
   const Options options_;
   Outputs outputs_;
   ItemCounts counts_;
+  SharedMutex counting_;  // Each call of receive_input() holds it for reading.
 };
 
 template <class ArgumentsType>
 Result<> Processor<ArgumentsType>::receive_input(const otlp::Batch& batch) {
-  // The metrics may be gone by then.
+  // The second look closes the gap before the lock, and the first keeps close() from starving.
+  if (this->is_closed()) return this->receive(batch);
+  const ReadLock inside(counting_);
   if (this->is_closed()) return this->receive(batch);
   counts_.add_incoming(batch);
   outside() = {};
