@@ -157,7 +157,7 @@ bool carries_credentials(std::string_view header) {
   std::string name;
   for (const char c : header)
     if (c != '-' && c != '_') name += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return name.ends_with("key") || name.ends_with("auth") ||
+  return name.ends_with("key") || name.ends_with("auth") || name.ends_with("dsn") ||
          std::ranges::any_of(signs, [&](std::string_view sign) { return name.contains(sign); });
 }
 

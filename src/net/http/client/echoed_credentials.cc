@@ -1,25 +1,49 @@
 #include "net/http/client/echoed_credentials.h"
 
+#include <algorithm>
+#include <array>
+
 #include "base/formats/url_credentials.h"
 #include "base/text.h"
 #include "net/url.h"
 #include "text/base64.h"
+#include "text/hex.h"
 #include "text/json_document.h"
 
 namespace alloy::net {
 namespace {
 
+// Returns the size of the character at the front of the text, or 0 if another one stands there.
+// Writers of JSON may escape any character, and many do that with those of Base64.
+size_t size_of_spelling(std::string_view text, char wanted) {
+  if (text.starts_with("\\u00") && equals_ignoring_case(text.substr(4, 2), to_hex({&wanted, 1})))
+    return 6;
+  if (std::string_view("/\"").contains(wanted) && text.starts_with(std::string{'\\', wanted}))
+    return 2;
+  return text.starts_with(wanted) ? 1 : 0;
+}
+
 void overwrite(std::string& body, std::string_view secret) {
   // Shorter ones would match ordinary words.
   constexpr size_t secret_size_min = 8;
   if (secret.size() < secret_size_min) return;
-  for (size_t at = 0; (at = body.find(secret, at)) != std::string::npos; at += secret.size())
-    body.replace(at, secret.size(), secret.size(), 'x');
+  for (size_t at = 0; at < body.size(); ++at) {
+    size_t end = at;
+    const auto follows = [&](char wanted) {
+      const size_t size = size_of_spelling(std::string_view(body).substr(end), wanted);
+      end += size;
+      return size > 0;
+    };
+    if (!std::ranges::all_of(secret, follows)) continue;
+    body.replace(at, end - at, end - at, 'x');
+    at = end - 1;
+  }
 }
 
 // A scheme such as "Bearer" may stand in front of the secret.
 void overwrite_field(std::string& body, std::string_view value) {
   const std::string_view secret = value.substr(value.rfind(' ') + 1);
+  overwrite(body, value.substr(value.find(' ') + 1));
   overwrite(body, secret);
   if (!value.starts_with("Basic ")) return;
   const std::string login = decode_base64(secret, Base64Alphabet::standard).value_or("");
@@ -47,6 +71,19 @@ void overwrite_login(std::string& body, const Request& request) {
       if (names_credentials(name)) overwrite(body, value.text());
 }
 
+// A key may travel under any name. Other values of this length help little in an error.
+void overwrite_long_values(std::string& body, const Headers& configured) {
+  constexpr size_t key_size_min = 16;
+  for (const Header& header : configured) {
+    const auto is_named = [&](std::string_view name) {
+      return equals_ignoring_case(header.name, name);
+    };
+    if (header.value.size() >= key_size_min &&
+        std::ranges::none_of(std::array{"X-Scope-OrgID", "Content-Type", "Accept"}, is_named))
+      overwrite(body, header.value);
+  }
+}
+
 }  // namespace
 
 void hide_echoed_credentials(std::string& answer, const Headers& sent) {
@@ -60,6 +97,7 @@ void hide_echoed_credentials(Response& response, const Request& request,
   if (response.status < 400 || response.body.empty()) return;
   overwrite_field(response.body, authorization);
   hide_echoed_credentials(response.body, options.headers);
+  overwrite_long_values(response.body, options.headers);
   hide_echoed_credentials(response.body, request.headers);
   if (const auto url = parse_url(request.url)) overwrite_parameters(response.body, url->query);
   overwrite_login(response.body, request);

@@ -64,6 +64,21 @@ TEST_CASE("an error that quotes the request shows none of its credentials") {
         "Basic xxxxxxxxxxxxxxxx xxxxxxxxxxxxx xxxxxxxxxx xxxxxxxxxx tenant-name");
 }
 
+TEST_CASE("credentials are also hidden if they are escaped, have blanks or any header's name") {
+  Executor executor(2);
+  RunningServer server(executor, [](ServerRequest) -> Task<ServerResponse> {
+    co_return ServerResponse{.status = 400,
+                             .body = R"(ab\/cd\u002Bef\u003d, a few words, a-key-under-any-name)"};
+  });
+  HttpClientOptions options;
+  options.headers.add("X-Api-Key", "ab/cd+ef=");
+  options.headers.add("Authorization", "Bearer a few words");
+  options.headers.add("X-Foo", "a-key-under-any-name");
+  const auto client = make_redirected(executor, options);
+  CHECK(get(executor, *client, server.url("/")).value().body.find_first_not_of("x, ") ==
+        std::string::npos);
+}
+
 TEST_CASE("credentials are also hidden if they were in a login's body, and from streams") {
   Executor executor(2);
   RunningServer server(executor, [](ServerRequest) -> Task<ServerResponse> {
