@@ -249,7 +249,8 @@ class CumulativeToDelta final : public Processor<Arguments> {
       counter = &options().metrics.counter(
           "otelcol_processor_cumulativetodelta_datapoints_dropped_total",
           "Points that gave no difference: the first of a series, or after a reset",
-          flow::left_out(flow::metrics),
+          reason == "no_room" ? flow::lost(flow::metrics, "too_many_series")
+                              : flow::left_out(flow::metrics),
           {{"metric_type", label_of(type)}, {"reason", std::string(reason)}});
     }
     counter->add();
