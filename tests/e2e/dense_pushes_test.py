@@ -55,9 +55,11 @@ NOT_DENSE = {("loki.source.gcplog", "http"), ("otelcol.extension.jaeger_remote_s
 
 class DensePushes(Story):
 
-    def start(self, entrance, limit=LIMIT, behind=""):
+    def start(self, entrance, limit=LIMIT, behind="", otlp_signal="logs"):
         """Returns a function that pushes a body into the entrance. The first component in `behind` gets it."""
         (name, kind), (path, arguments), port = entrance, ARGUMENTS[entrance], free_port()
+        if name == "otelcol.receiver.otlp":
+            path, arguments = path.replace("logs", otlp_signal), arguments.replace("logs", otlp_signal)
         signals = SIGNALS.get(name, "")
         arguments = arguments.replace(TO, NOP + "".join(f"\n{signal} = {NOP}" for signal in signals.split()))
         if behind:
@@ -157,6 +159,21 @@ class DensePushes(Story):
                          for label, end in zip(["a", *(f"r{i}" for i in range(20))], ends))
         body = push(b'"a":"b"', times(b'["1","x"]', 100_000))
         self.assert_taken_whole_within_the_limit(self.start(("loki.source.api", "http"), behind=behind), body, JSON, 100_000)
+
+    def test_spans_that_become_lines_go_on_in_parts(self):
+        behind = ('otelcol.connector.spanlogs "a" {\nspans = true\noutput { logs = [otelcol.exporter.loki.l.input] }\n}\n'
+                  'otelcol.exporter.loki "l" { forward_to = [otelcol.receiver.loki.end.receiver] }\n')
+        span = field(2, field(1, b"t" * 16) + field(2, b"s" * 8) + field(5, b"n" * 40))
+        self.assert_taken_whole_within_the_limit(self.start(("otelcol.receiver.otlp", "http"), behind=behind, otlp_signal="traces"),
+                                                 field(1, field(2, span * 180_000)), None, 180_000)
+
+    def test_points_that_become_many_series_go_on_in_parts(self):
+        buckets = field(6, bytes(8 * 61)) + field(7, struct.pack("<60d", *range(60)))
+        points = b"".join(field(1, field(9, field(1, b"k") + field(2, field(1, b"%d" % i))) + buckets) for i in range(12_000))
+        send = self.start(("otelcol.receiver.otlp", "http"), behind='otelcol.exporter.prometheus "a" { forward_to = [] }\n',
+                          limit=2 * LIMIT, otlp_signal="metrics")
+        self.assertEqual(send(field(1, field(2, field(2, field(1, b"m") + field(9, points + b"\x10\2"))))), 200)
+        self.assertLess(peak_bytes(self.alloy.child.pid), 2 * LIMIT)
 
     def test_a_request_that_can_never_fit_is_refused_for_good(self):
         self.assertEqual(self.start(HEC)(events(150_000), JSON), 413)

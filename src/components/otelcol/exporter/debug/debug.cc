@@ -92,7 +92,10 @@ class Input final : public ExportedReceiver<otlp::Batch> {
     const std::shared_ptr<const Setup> setup = setup_.get();
     print_counts(*setup, batch);
     if (setup->verbosity != Verbosity::basic) {
-      OutputBudget budget(limits_.bytes_for_whole(batch.encoded.size()));
+      using otlp::RequestBudget;
+      OutputBudget budget(
+          limits_.piece_bytes +
+          RequestBudget::memory_for_size(batch.encoded.size(), RequestBudget::growth_max));
       const std::string text = setup->verbosity == Verbosity::normal
                                    ? brief_text(batch.signal, batch.encoded, budget)
                                    : full_text(batch.signal, batch.encoded, budget);

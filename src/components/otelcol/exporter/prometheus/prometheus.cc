@@ -1,5 +1,7 @@
 // otelcol.exporter.prometheus turns metrics of OpenTelemetry into samples for prometheus
 // components.
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "base/ascii.h"
@@ -11,6 +13,7 @@
 #include "components/otelcol/shared/exporting/output_budget.h"
 #include "components/otelcol/shared/processing/converter_component.h"
 #include "components/otelcol/shared/processing/item_counts.h"
+#include "components/otelcol/shared/processing/offer.h"
 #include "components/otelcol/shared/processing/series_owners.h"
 #include "components/shared/cache_sweeps.h"
 #include "components/shared/outgoing/storage/sample_route.h"
@@ -104,8 +107,7 @@ class Input final : public ExportedReceiver<otlp::Batch>,
     const std::shared_ptr<const Arguments> arguments = arguments_.get();
     Scratch scratch;
     const otlp::Lazy<otlp::Telemetry<otlp::Metric>> metrics(batch.encoded, scratch);
-    Converter converter(store_, *arguments, limits_.budget_to_convert(batch.encoded.size()),
-                        tenant_of(batch, *arguments));
+    Converter converter(store_, *arguments, budget_for(batch), tenant_of(batch, *arguments));
     Result<> converted = otlp::check_cost(batch);
     if (converted) converted = converter.add(metrics.read());
     if (!converted) {
@@ -120,6 +122,18 @@ class Input final : public ExportedReceiver<otlp::Batch>,
           "deltatocumulative");
     dropped_.add(static_cast<double>(converter.dropped()));
     return {};
+  }
+
+  // A series takes many times what it is charged, so a batch that can come in halves gets little.
+  otlp::RequestBudget budget_for(const otlp::Batch& batch) const {
+    using otlp::RequestBudget;
+    const uint64_t limit = RequestBudget::memory_limit();
+    if (limit == 0 || !Offer::terms().may_be_halved)
+      return limits_.budget_to_convert(batch.encoded.size());
+    const auto bytes_max = std::clamp<size_t>(limit / 32, 4 << 20, RequestBudget::bytes_base);
+    RequestBudget small;
+    small.add_bytes(RequestBudget::bytes_base - bytes_max);
+    return small;
   }
 
   void count_translation(size_t series, size_t failures) {

@@ -25,6 +25,7 @@ struct Halving {
   size_t parts_max = halved_parts_max;
   int further_left = further_halvings_max;
   size_t refused_items = 0;
+  bool admits_rest = false;  // Queues only check their size until they have taken one part.
 };
 
 // A client's batch is only halved as far as a small memory limit has lowered its budget. So that
@@ -38,7 +39,10 @@ Halving halving_for(const otlp::Batch& batch) {
   const size_t for_size =
       parts_for(size * Offer::working_growth_max,
                 RequestBudget::memory_for_size(size, Offer::working_growth_max));
-  return {.parts_max = std::bit_ceil(std::max(for_base, for_size)), .further_left = 0};
+  // A client that is refused after the first half may come back as a stranger, and repeat it.
+  return {.parts_max = std::bit_ceil(std::max(for_base, for_size)),
+          .further_left = 0,
+          .admits_rest = batch.delivery->admit() == Admit::within_size};
 }
 
 // The halves of the part n have the numbers 2n and 2n + 1.
@@ -63,6 +67,7 @@ Result<> receive_halves(Receiver<otlp::Batch>& next, const otlp::Batch& batch, s
       halving.refused_items += taken.error().refused_items().value_or(half.items);
     }
     if (!taken && taken.error().kind() != ErrorKind::invalid) return taken;
+    if (taken && halving.admits_rest) batch.delivery->set_admit(Admit::beyond_size);
     if (!taken) both = std::move(taken);
     ++number;
   }
@@ -83,6 +88,7 @@ Result<> halve_if_too_large(Result<> taken, Receiver<otlp::Batch>& next, const o
   Halving halving = halving_for(batch);
   if (!may_halve) halving.refused_items = batch.items;
   if (may_halve) taken = receive_halves(next, batch, 1, halving);
+  if (halving.admits_rest) batch.delivery->set_admit(Admit::within_size);
   if (taken || taken.error().kind() != ErrorKind::invalid) return taken;
   // The number of a half gives way to that of the whole.
   constexpr std::string_view before_number = "; items that were not passed on: ";

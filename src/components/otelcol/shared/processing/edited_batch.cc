@@ -21,21 +21,19 @@ otlp::Batch* spare_with_bytes_of(const otlp::Batch& batch) {
   return spare != nullptr && spare->encoded.data() == batch.encoded.data() ? spare : nullptr;
 }
 
-// Each processor of a row gets its budget for a batch that the earlier ones have grown, so the
-// budgets multiply. A batch that grows much is therefore halved until its result is small.
-void keep_grown_batches_small(otlp::RequestBudget& budget, const otlp::Batch& batch) {
-  constexpr size_t small_bytes_min = 4 << 20;
-  const uint64_t limit = otlp::RequestBudget::memory_limit();
-  if (limit == 0 || !Offer::terms().may_be_halved) return;
-  const auto bytes_max =
-      std::max<size_t>({small_bytes_min, limit / 16, batch.encoded.size() * 5 / 4});
-  if (budget.bytes_left() > bytes_max) budget.add_written(budget.bytes_left() - bytes_max);
-}
-
 }  // namespace
 
 void prefer_halves(otlp::RequestBudget& budget) {
-  if (Offer::terms().may_be_halved) budget.add_written(otlp::RequestBudget::memory_base() / 2);
+  const Offer::Terms terms = Offer::terms();
+  if (!terms.may_be_halved) return;
+  budget.add_written(otlp::RequestBudget::memory_base() / 2);
+  // Each processor of a row gets its budget for a batch that the earlier ones have grown, so the
+  // budgets multiply. A batch that grows much is therefore halved until its result is small.
+  constexpr size_t small_bytes_min = 4 << 20;
+  const uint64_t limit = otlp::RequestBudget::memory_limit();
+  const auto bytes_max = std::max<size_t>({small_bytes_min, limit / 16, terms.batch_bytes * 5 / 4});
+  if (limit > 0 && budget.bytes_left() > bytes_max)
+    budget.add_written(budget.bytes_left() - bytes_max);
 }
 
 void free_if_spare(const otlp::Batch& batch) {
@@ -166,7 +164,6 @@ Result<otlp::Batch> EditedBatch::result() && {
   encoded.clear();
   encoded.reserve(batch_.encoded.size() + batch_.encoded.size() / 8);
   prefer_halves(budget_);
-  keep_grown_batches_small(budget_, batch_);
   encode_in_turn(telemetry_, encoded, budget_.bytes_left());
   budget_.add_written(encoded.size());
   TRY(budget_.check());
