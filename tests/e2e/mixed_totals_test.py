@@ -77,6 +77,39 @@ class MemberWithoutAggregation(Story):
         self.wait_for_each_pod_once([len(PODS)])
         self.assertEqual(self.answer("max_over_time(sum(load)[3m:20ms])"), len(PODS))
 
+    def start_two_slow_nodes(self):
+        """An interval has several scrapes, so a point that outlives its targets is seen."""
+        self.raw = self.raw.replace("250ms", "1s")
+        summed = self.summed.replace('"1s"', '"6s"').replace("250ms", "1s")
+        first = self.node("first", summed)
+        second = self.node("second", summed, first)
+        eventually(lambda: second.metric_sum("prometheus_forwarded_samples_total"), 60, "the second node's share")
+        self.wait_for_each_pod_once([0])
+        return first, second
+
+    def check_no_spike(self):
+        """A scrape that a busy machine has held up counts until a whole scrape interval later."""
+        times = [[at for at, _ in series["values"]] for series in self.server.query("up[1h]")]
+        overlaps = [(then, late + 1) for own in times for late, then in zip(own, own[1:]) if then - late < 0.91]
+        for at, value in self.server.query("sum(load)[20m:50ms]")[0]["values"]:
+            self.assertLessEqual(float(value), len(PODS) + sum(begin <= at <= end for begin, end in overlaps), at)
+
+    def test_a_sum_has_no_spike_while_a_rollout_removes_the_component(self):
+        first, second = self.start_two_slow_nodes()
+        self.node("new", self.raw, first)
+        self.wait_for_each_pod_once(range(1, len(PODS)))
+        for node in (first, second):
+            self.assertEqual(node.stop(), 0)
+        self.wait_for_each_pod_once([len(PODS)])
+        self.check_no_spike()
+
+    def test_a_sum_has_no_spike_while_reloads_remove_the_component(self):
+        first, second = self.start_two_slow_nodes()
+        for node, raw_pods in ((second, range(1, len(PODS))), (first, [len(PODS)])):
+            self.assertEqual(node.reload(self.raw)[0], 200)
+            self.wait_for_each_pod_once(raw_pods)
+        self.check_no_spike()
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -214,7 +214,8 @@ Task<> Aggregate::run(StopToken stop) {
   const bool moves = sharing_ && sharing_->is_replaceable();
   const bool is_last_writer = !sharing_ || sharing_->is_last_writer();
   const int64_t left_ms = to_unix_milliseconds(clock().wall());
-  if (!is_removed && sharing_ && sharing_->leaves_targets_to_strangers())
+  if (sharing_ && (is_removed ? sharing_->has_raw_members() && moved_rules.empty()
+                              : sharing_->leaves_targets_to_strangers()))
     aggregator_->end_shared_gauges(left_ms);
   if (is_last_writer) {
     const bool goes_on = !is_removed && !moves && clock().steady() >= relies_on_disk_from_;

@@ -83,6 +83,10 @@ class Aggregator final : public outgoing::SamplesRelay {
   // Rules that aren't known are taken to be the present ones.
   void restore_settled_rules(const std::optional<std::string>& saved);
   void set_mixed_cluster(bool is_mixed);
+  void set_raw_members(bool has_any) {
+    const MutexLock lock(mutex_);
+    table_.set_raw_members(has_any);
+  }
   void set_other_rules(std::span<const MemberRules> others);
   // While a node is held, its samples reach no result.
   void set_held(bool is_held) { is_held_ = is_held; }

@@ -37,10 +37,13 @@ bool precedes_move(const Reading& sample, const Reading& last, const Timing& tim
 }
 
 // A scrape says its interval. Otherwise the step follows the gaps, but one outage only doubles it.
-uint32_t step_after(const Reading& last, const Reading& sample) {
+uint32_t step_after(const Reading& last, const Reading& sample, const Group& group) {
   if (sample.step_ms != 0 || last.time_ms == never) return sample.step_ms;
   const int64_t gap_ms = sample.time_ms - last.time_ms;
   if (gap_ms > learned_step_max_ms || sample.is_first || last.is_start) return last.step_ms;
+  // A sum in front has points between the ends of its intervals when gauges leave it.
+  if (group.is_chained_gauge() && gap_ms < last.step_ms && sample.time_ms % gap_ms != 0)
+    return last.step_ms;
   const int64_t limit_ms = last.step_ms == 0 || last.is_first ? gap_ms : 2 * int64_t{last.step_ms};
   return static_cast<uint32_t>(std::min(gap_ms, limit_ms));
 }
@@ -196,7 +199,7 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
     begin_round(int64_t{sample.arrived_s} * 1000, sample.step_ms);
 
   Reading next = sample;
-  next.step_ms = step_after(last, sample) & Reading::step_max_ms;
+  next.step_ms = step_after(last, sample, group) & Reading::step_max_ms;
   next.is_first = last.time_ms == never || last.is_start;
   next.is_start = sample.is_first;
   Counted counted = Counted::yes;
@@ -271,7 +274,8 @@ void Table::end_gauge_if_overdue(InputNumber number, uint32_t now_s) {
   const Reading& last = inputs_[number].reading;
   const Group& group = group_of(number);
   if (last.has_ended || !group.is_here || group.is_total()) return;
-  if (!is_regular(last, group) && (last.step_ms == 0 || !group.lost_markers.may_concern(last)))
+  if (!is_regular(last, group) &&
+      (last.step_ms == 0 || !(may_go_raw(group) || group.lost_markers.may_concern(last))))
     return;
   const int64_t step_ms = expected_step(last, group);
   // Arrivals are only known to the second.
@@ -279,6 +283,7 @@ void Table::end_gauge_if_overdue(InputNumber number, uint32_t now_s) {
   const int64_t missed_ms =
       is_regular(last, group) ? int64_t{last.arrived_s} * 1000 : group.lost_markers.resumed_ms;
   if (!is_overdue(last, group, step_ms, delay_ms, now_s)) return;
+  if (may_go_raw(group)) return end_at_next_scrape(number, INT64_MAX);
   // The scrapes of a target that has moved go on in step, however long its last sample has waited.
   const int64_t scraped_ms = std::min(last.time_ms, (last.arrived_s + int64_t{1}) * 1000);
   count_end(number, {.time_ms = is_regular(last, group) && may_have_moved(group, scraped_ms)

@@ -298,9 +298,16 @@ void Aggregator::end_shared_gauges(int64_t time_ms) {
     if (!group.has_state || group.is_total() || group.is_own_input ||
         !(group.head.is_shared || has_lost_results))
       return;
+    const bool goes_raw = table_.may_go_raw(group);
+    if (goes_raw && !contested_.contains(group.result->uid())) {
+      for (const InputNumber input : inputs) table_.end_at_next_scrape(input, time_ms);
+      std::ranges::copy(table_.take_departures(group, inputs, time_ms, {}),
+                        std::back_inserter(markers.samples));
+    }
     if (std::exchange(progress.is_open, false)) {
       const int64_t next_ms = progress.sent_ms + 1;
-      progress.sent_ms = std::clamp(time_ms, next_ms, table_.timing().end_from(next_ms));
+      const int64_t end_ms = goes_raw ? time_ms : table_.timing().end_from(next_ms);
+      progress.sent_ms = std::max(next_ms, std::min(time_ms, end_ms));
       add_markers(group, progress.sent_ms, markers);
     }
     progress.skip_until(time_ms + 1);

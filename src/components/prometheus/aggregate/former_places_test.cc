@@ -116,6 +116,67 @@ TEST_CASE("the sums of a node that leaves its targets to others end, and aren't 
   }
 }
 
+TEST_CASE("a sum has no gauge that has gone to a member without the component") {
+  const auto all = [](uint64_t) { return true; };
+  for (const std::string_view end : {"stays", "is left alone", "stops", "hands over"}) {
+    for (const int phase : {5, 31, 58, 85, 110}) {
+      INFO(end, " ", phase);
+      Targets targets{
+          .interval_s = phase < 60 ? 15 : 60, .is_shared = true, .lag_ms = phase == 31 ? 1 : 0};
+      Bench& bench = targets.bench;
+      const auto join = [&] {
+        bench.aggregator->place_groups(all, std::not_fn(all));
+        bench.aggregator->set_mixed_cluster(true);
+        bench.aggregator->set_raw_members(true);
+      };
+      join();
+      targets.scrape_for(240 + phase);
+      const int64_t moved_ms = bench.now_ms();
+      targets.first_raw = end == "is left alone" ? 0 : 12;
+      targets.scrape_for(phase);
+      const int64_t stop_ms = bench.now_ms();
+      if (end == "stops") {
+        bench.aggregator->end_shared_gauges(stop_ms);
+        targets.stop();
+        targets.first_raw = 0;
+      } else if (end == "hands over") {
+        bench.disk = bench.aggregator->state();
+        bench.start();
+        join();
+      }
+      targets.scrape_for(300);
+      // A gauge leaves a tenth of a scrape interval early. At a stop, the others await their turn.
+      for (int64_t time_ms = moved_ms; time_ms < bench.now_ms(); time_ms += 250) {
+        const bool awaits_turn =
+            end == "stops" && time_ms >= stop_ms && time_ms < stop_ms + targets.interval_s * 1000;
+        REQUIRE_MESSAGE(targets.gauges_at(time_ms) <= 100, (time_ms - moved_ms));
+        REQUIRE_MESSAGE((awaits_turn || targets.gauges_at(time_ms) >= 85), (time_ms - moved_ms));
+      }
+      CHECK(targets.gauges_at(bench.now_ms()) == 100);
+    }
+  }
+}
+
+TEST_CASE("a chained sum keeps a result that has had a point between two intervals") {
+  Bench bench(1min);
+  bench.arguments().max_delay = 5s;
+  bench.configure();
+  const auto all = [](uint64_t) { return true; };
+  bench.aggregator->place_groups(all, std::not_fn(all));
+  const std::vector kept = {sample_text::series_named(bench.store, "g,pod=0"),
+                            sample_text::series_named(bench.store, "g,pod=1")};
+  bench.pass(600, [&](int second) {
+    bench.aggregator->set_mixed_cluster(true);
+    const BatchTargetScope scope(nullptr, nullptr, {.is_aggregated = true});
+    const int64_t time_ms = Timing().end_until(bench.now_ms());
+    const int64_t age_s = (bench.now_ms() - time_ms) / 1000;
+    if (age_s == 1) bench.push_at(time_ms, {{"g,pod=0", 5}});
+    if (age_s == 4 && second / 60 == 5) bench.push_at(time_ms - 1499, {{"g,pod=1", 5}});
+    if (age_s == 4) bench.push_at(time_ms, {{"g,pod=1", 5}});
+  });
+  for (const auto& [time_ms, value] : bench.backend->histories.at("g")) CHECK(value == 10);
+}
+
 TEST_CASE_FIXTURE(Targets, "a sum over a node's own targets outlasts its restart in a cluster") {
   scrape_for(300);
   bench.aggregator->end_shared_gauges(bench.now_ms());

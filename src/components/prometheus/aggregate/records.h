@@ -35,7 +35,8 @@ struct Reading {
   // No real sample came before it. A sample to be counted is then the zero at a start time.
   bool is_first : 1 = false;
   // It is the zero at a start time. In a sample to be counted, it then counts only for a new
-  // series. In a staleness marker, it says that the series is sent in another way from now on.
+  // series. In a staleness marker, it says that the series is sent in another way from now on,
+  // and in a gauge that has ended, that it has gone to a member without the component.
   bool is_start : 1 = false;
   bool is_scraped : 1 = false;  // It has the time of a scrape, whose interval is the step.
 };

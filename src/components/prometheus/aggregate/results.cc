@@ -59,7 +59,7 @@ Results::Results(Table& table, const Closings& closings, int64_t now_ms) : batch
     if (!family_.empty() && family_.back()->head.owner_key != group.head.owner_key)
       end_family(table.store());
     family_.push_back(&group);
-    Subject subject{.table = table, .group = group};
+    Subject subject{.table = table, .group = group, .inputs = inputs};
     const bool needs_inputs = !group.is_total() || group.form != Group::Form::number ||
                               (group.rule && group.rule->has_statistics());
     if (!needs_inputs) inputs = {};
@@ -131,6 +131,7 @@ void Results::add_group(Subject& subject, const Closing& closing, int64_t now_ms
   }
   const int64_t marker_ms = std::max(closing.marker_ms, progress.sent_ms + 1);
   if (marker_ms > now_ms) return;
+  add_departures(subject, marker_ms, {});
   // Floats may be sent before histograms, so a float marker waits until those have left.
   if (group.form != Group::Form::number && progress.sent_ms != sent_before_ms) return;
   // After so long, queries have ended the series by themselves. A marker would hide its last point.
@@ -157,6 +158,7 @@ void Results::add_intervals(Subject& subject, const Closing& closing) {
     if (window->end_ms < closing.from_ms || window->end_ms % timing.interval_ms != 0) continue;
     for (; sent_end <= window; ++sent_end) increase.add(sent_end->increase);
     end_vacant_gauge(subject, closing, window->end_ms);
+    add_departures(subject, window->end_ms, window->values);
     add_point(subject, window->end_ms, std::exchange(increase, {}), window->values);
   }
   progress.windows.erase(progress.windows.begin(), sent_end);
@@ -173,8 +175,15 @@ void Results::end_vacant_gauge(Subject& subject, const Closing& closing, int64_t
   if (due_ms < closing.from_ms || due_ms >= before_ms || group.is_unchanged() ||
       !subject.table.may_have_moved(group, group.progress.sent_ms))
     return;
+  add_departures(subject, due_ms, {});
   for (const SeriesRef& series : group.outputs) add(series, due_ms, stale_marker());
   group.progress.sent_ms = due_ms;
+}
+
+void Results::add_departures(Subject& subject, int64_t until_ms, const InputValues& staying) {
+  // The point or marker that follows keeps their series alive.
+  std::ranges::copy(subject.table.take_departures(subject.group, subject.inputs, until_ms, staying),
+                    std::back_inserter(batches_.back().samples));
 }
 
 void Results::add_point(Subject& subject, int64_t time_ms, Amount increase, InputValues& values) {

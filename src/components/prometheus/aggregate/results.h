@@ -33,14 +33,16 @@ class Results {
   struct Subject {
     Table& table;
     Group& group;
-    std::vector<InputNumber> live = {};  // The inputs that have neither ended nor become idle.
-    std::optional<Buckets> layout = {};  // The finest one that its present histograms share.
+    std::span<const InputNumber> inputs;  // They belong to Table::for_each_group().
+    std::vector<InputNumber> live = {};   // The inputs that have neither ended nor become idle.
+    std::optional<Buckets> layout = {};   // The finest one that its present histograms share.
   };
 
   void end_family(const SeriesStore& store);
   void add_group(Subject& subject, const Closing& closing, int64_t now_ms);
   void add_intervals(Subject& subject, const Closing& closing);
   void end_vacant_gauge(Subject& subject, const Closing& closing, int64_t before_ms);
+  void add_departures(Subject& subject, int64_t until_ms, const InputValues& staying);
   void add_point(Subject& subject, int64_t time_ms, Amount increase, InputValues& values);
   void add_total(Subject& subject, int64_t time_ms, Amount increase, const SeriesRef* series);
   void add_own_points(Group& group, int64_t until_ms, const SeriesRef* series);

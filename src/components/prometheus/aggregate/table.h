@@ -197,6 +197,12 @@ class Table {
            std::max(timing_.interval_ms, timing_.delay_max_ms);
   }
   void end_gauge_if_overdue(InputNumber number, uint32_t now_s);
+  // Ends a gauge just before another member scrapes it, and no later than `latest_ms`.
+  void end_at_next_scrape(InputNumber number, int64_t latest_ms);
+  // Returns a point of the group's sum for each earlier time at which gauges may have gone raw, and
+  // notes them as sent. `staying` has the gauges that are left at `until_ms`.
+  std::vector<Sample> take_departures(Group& group, std::span<const InputNumber> inputs,
+                                      int64_t until_ms, const InputValues& staying);
   Gathering& gathering() { return gathering_; }
   // Counts what the gathering has released.
   void count_released();
@@ -260,15 +266,21 @@ class Table {
            (may_lose_targets_ && groups_[input.group].is_here &&
             groups_[input.group].head.is_shared && reading.step_ms != 0 &&
             (!reading.is_scraped || groups_[input.group].is_total()) &&
-            age_ms >= reading.step_ms + timing_.delay_max_ms);
+            !may_go_raw(groups_[input.group]) && age_ms >= reading.step_ms + timing_.delay_max_ms);
   }
-  // A target that moves to a node without the component ends here without staleness markers, and is
-  // sent raw from there. While that can happen, a series is idle as soon as it is overdue. A
-  // scraped gauge ends by itself then.
+  // A target that moves to a node without the rule ends here without staleness markers, and is sent
+  // raw from there. While that can happen, a series is idle as soon as it is overdue, unless
+  // end_gauge_if_overdue() ends it.
   void set_may_lose_targets(bool may_lose, int64_t now_ms) {
     if (std::exchange(may_lose_targets_, may_lose) || may_lose) mixed_ms_ = now_ms;
   }
   bool may_lose_targets() const { return may_lose_targets_; }
+  void set_raw_members(bool has_any) { has_raw_members_ = has_any; }
+  // Tells whether the gauges of a sum may go to a member that lacks the component.
+  bool may_go_raw(const Group& group) const {
+    return has_raw_members_ && group.head.is_shared && group.form == Group::Form::number &&
+           !group.is_total() && !group.is_own_input;
+  }
   // Tells whether a member with other rules may have had the scrape after the one at this time.
   bool may_have_moved(const Group& group, int64_t time_ms) const {
     const bool is_chained = group.is_chained_gauge();
@@ -363,6 +375,7 @@ class Table {
   int64_t first_sum_ms_ = 0;  // The first scrape of a gauge since then.
   int64_t common_begin_ms_ = never;
   bool may_lose_targets_ = false;
+  bool has_raw_members_ = false;
   bool is_singleton_ = false;
   bool expects_replicas_ = false;
   int64_t mixed_ms_ = 0;  // When that was last so, here or on a former owner.

@@ -26,6 +26,7 @@ Task<> Sharing::ask_who_goes_on() {
   for (const std::string& node : std::vector(workers_.ring().names()))
     if (node != cluster_.view()->self) calling.spawn(ask_for_component(node));
   co_await calling.join();
+  aggregator_.set_raw_members(has_raw_members());
   // A member that says it lacks the component can't have taken over, unlike one that has vanished.
   if (!workers_.has_peers() && !workers_.lacking().empty()) has_left_peers_ = false;
 }
@@ -123,7 +124,9 @@ bool Sharing::awaits_newcomer() {
 Task<> Sharing::ask_for_answer(std::string node) {
   unanswered_since_.try_emplace(node, component_.clock.steady());
   const auto taken = co_await calls_.send(node, component_.global_id(), "");
-  if (taken || taken.error().kind() == ErrorKind::not_found) unanswered_since_.erase(node);
+  const bool has_removed = !taken && taken.error().kind() == ErrorKind::not_found;
+  if (taken || has_removed) unanswered_since_.erase(node);
+  if (has_removed) workers_.ask_again(node);
   watched_nodes_.erase(node);
 }
 

@@ -151,6 +151,7 @@ void Sharing::follow_cluster() {
   if (mode_ != Mode::off) workers_.follow(*view, component_.clock);
   if (workers_.has_peers()) peers_seen_ = component_.clock.steady();
   aggregator_.set_mixed_cluster(workers_.is_mixed());
+  aggregator_.set_raw_members(has_raw_members());
   if (mode_ == Mode::off && has_other_members()) aggregator_.set_shared_until(now_ms() + 2000);
   const bool was_held = std::exchange(is_held_, follow_isolation(*view));
   aggregator_.set_held(is_held_);
@@ -318,7 +319,7 @@ bool Sharing::leaves_targets_to_strangers() const {
   const auto view = cluster_.view();
   return std::ranges::any_of(view->ring.names(),
                              [&](const auto& name) { return name != view->self; }) &&
-         (!workers_.has_peers() || workers_.has_answer(Workers::Answer::lacks_component));
+         (!workers_.has_peers() || has_raw_members());
 }
 
 bool Sharing::is_replaceable() const {

@@ -62,6 +62,7 @@ class Sharing {
   // zero, and a total after that zero would be a spike.
   bool is_last_writer() const;
   bool has_other_members() const { return cluster_.view()->ring.names().size() > 1; }
+  bool has_raw_members() const { return workers_.has_answer(Workers::Answer::lacks_component); }
   // Tells whether a member that has taken none of its results goes on with this node's targets.
   bool leaves_targets_to_strangers() const;
   // Returns why samples were held up or dropped since the last call, or an empty text.

@@ -30,7 +30,7 @@ struct Targets {
     for (const std::string& name : {"g" + own, "c_total" + own})
       kept[name] = sample_text::series_named(bench.store, name);
     const sample_text::Values values = {{"g" + own, 5}, {"c_total" + own, seconds}};
-    if (!is_led_past) return bench.push_at(bench.now_ms() - lag_ms, values);
+    if (!is_led_past && pod < first_raw) return bench.push_at(bench.now_ms() - lag_ms, values);
     REQUIRE(sample_text::send(*bench.backend, bench.store, bench.now_ms() - lag_ms, values));
   }
   void stop() {
@@ -62,6 +62,7 @@ struct Targets {
   std::string labels = {};
   std::map<std::string, SeriesRef> kept = {};
   bool is_led_past = false;
+  int64_t first_raw = INT64_MAX;  // Only the targets from this one on are led past.
   bool is_shared = false;
   bool is_pushed = false;
   int64_t lag_ms = 0;
