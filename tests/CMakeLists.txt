@@ -1,7 +1,7 @@
 # Tests that look at the whole program; unit tests lie beside the code in src/.
 
 # The rules of the text itself: layers, sizes, names (no library of ours is linked).
-add_executable(tidy_test tidy/tidy_test.cc tidy/project_text.cc)
+add_executable(tidy_test tidy/tidy_test.cc tidy/clustering_test.cc tidy/project_text.cc)
 target_compile_definitions(tidy_test PRIVATE ALLOY_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 target_link_libraries(tidy_test PRIVATE fmt::fmt alloy_doctest_main)
 add_test(NAME tidy COMMAND tidy_test)
