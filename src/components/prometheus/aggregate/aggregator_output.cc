@@ -22,7 +22,7 @@ constexpr size_t shapes_per_metric_max = 64;
 // Each closing writes the whole state to disk, so it waits until it is worth that.
 bool is_worthwhile(const Closings& closings, size_t groups, int64_t since_last_ms,
                    int64_t interval_ms) {
-  if (since_last_ms >= interval_ms) return true;
+  if (since_last_ms >= interval_ms || closings.is_urgent) return true;
   return closings.ready > 0 && closings.ready >= 9 * closings.unready &&
          (2 * closings.ready >= groups || 2 * since_last_ms >= interval_ms);
 }
@@ -78,7 +78,7 @@ std::optional<Aggregator::Closed> Aggregator::close_intervals() {
   const bool closes = is_worthwhile(closings, closings.here, since_last_ms, timing.interval_ms) ||
                       (has_refused_ && 2 * since_last_ms >= timing.interval_ms);
   next_look_ms_ = timing.end_from(now_ms_ + 1);
-  if (closings.waiting > 0 || (!closes && closings.ready > 0))
+  if (closings.waiting > 0 || (!closes && closings.ready > 0) || !former_places_.empty())
     next_look_ms_ = std::min(next_look_ms_, second_ms + timing.interval_ms / looks_per_interval);
   const size_t rest_ms = std::min(table_.inputs_count() / inputs_per_rest_ms, rest_max_ms);
   rested_ms_ = second_ms + static_cast<int64_t>(rest_ms);

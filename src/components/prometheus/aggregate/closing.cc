@@ -197,6 +197,11 @@ class Closer {
     }
     if (table_.may_have_moved(group, std::max(inputs.newest_ms, progress.sent_ms) - inputs.step_ms))
       follow_rollout(group, inputs, closing);
+    if (gives_way_soon(group, inputs)) {
+      closing.until_ms = group.ended_ms - 1;
+      closing.marker_ms = group.ended_ms;
+      closing.is_ahead = true;
+    }
     closing.has_live = inputs.has_live;
     closing.is_ready = closing.is_ready || closing.last_ms != never ||
                        (closing.marker_ms != never && progress.is_open);
@@ -210,6 +215,15 @@ class Closer {
     const int64_t turn_ms = std::max<int64_t>(inputs.step_ms, timing_.interval_ms);
     return group.head.has_results && group.progress.sent_ms == never && inputs.is_waiting() &&
            now_ms_ < int64_t{group.first_arrived_s} * 1000 + turn_ms + timing_.delay_max_ms;
+  }
+
+  // The gauges of a removed rule are sent raw ahead of their switch. A query would add the last
+  // point of their sum to them until its marker has arrived.
+  bool gives_way_soon(const Group& group, const InputSummary& inputs) {
+    return !inputs.has_live && !is_stop_ && group.progress.is_open && !group.is_total() &&
+           group.ended_ms > now_ms_ && group.ended_ms <= now_ms_ + timing_.lead_ms() &&
+           !group.is_own_input && !table_.rules().with_key(group.head.rule_key) &&
+           !is_aggregated(group);
   }
 
   void follow_rollout(const Group& group, const InputSummary& inputs, Closing& closing) {
@@ -319,6 +333,7 @@ Closings::Closings(Table& table, int64_t now_ms, Occasion occasion)
       date_remainder(remainders[family_of(group)], group.progress, inputs.complete_ms,
                      table.timing().interval_ms, now_ms, groups[i]);
     ready += groups[i].is_ready ? 1U : 0U;
+    is_urgent = is_urgent || groups[i].is_ahead;
     ++here;
     groups[i].is_held_back = inputs.has_laggard;
     const int64_t due_ms = table.timing().end_until(now_ms);

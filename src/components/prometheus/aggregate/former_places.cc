@@ -149,10 +149,15 @@ int64_t Aggregator::time_of_switch(const Sample& sample) {
   if (input == 0 || table_.input(input).slot != series.slot()) return never;
   const Group& group = table_.group_of(input);
   const int64_t step_ms = facts.scrape_interval / 1ms;
-  const int64_t switch_ms = table_.timing().end_from(rules_changed_ms_ + step_ms + 1);
-  const bool is_soon = switch_ms + step_ms < rules_changed_ms_ + table_.timing().stale_after_ms &&
-                       switch_ms < now_ms_ + future_max_ms;
-  if (step_ms == 0 || !is_soon || group.is_total() || group.result.get() == &series) return never;
+  const Timing& timing = table_.timing();
+  const int64_t limit_ms =
+      std::min(rules_changed_ms_ + timing.stale_after_ms - step_ms, now_ms_ + future_max_ms);
+  const int64_t round_end_ms = rules_changed_ms_ + step_ms + 1;
+  const int64_t led_ms = timing.end_from(round_end_ms + timing.lead_ms());
+  const int64_t switch_ms =
+      !former.is_passed && led_ms < limit_ms ? led_ms : timing.end_from(round_end_ms);
+  if (step_ms == 0 || switch_ms >= limit_ms || group.is_total() || group.result.get() == &series)
+    return never;
   // It may have left its result before a restart or a further reload.
   const Reading& last = table_.input(input).reading;
   const bool has_left = !former.is_passed && last.has_ended;

@@ -116,6 +116,24 @@ TEST_CASE("the sums of a node that leaves its targets to others end, and aren't 
   }
 }
 
+TEST_CASE("a query for the present has each gauge once while a reload removes their rule") {
+  for (const int interval_s : {15, 60}) {
+    for (int phase = 0; phase < 60; phase += 7) {
+      INFO(interval_s, " ", phase);
+      Targets targets{.interval_s = interval_s};
+      targets.scrape_for(240 + phase);
+      targets.bench.selector = "c_total";
+      targets.bench.configure();
+      // By default, a writer holds samples for up to 5 s.
+      for (int second = 0; second < 200; ++second) {
+        targets.scrape_for(1);
+        REQUIRE(targets.gauges_at(targets.bench.now_ms() + 5000) <= 100);
+        REQUIRE(targets.gauges_at(targets.bench.now_ms()) == 100);
+      }
+    }
+  }
+}
+
 TEST_CASE("a sum has no gauge that has gone to a member without the component") {
   const auto all = [](uint64_t) { return true; };
   for (const std::string_view end : {"stays", "is left alone", "stops", "hands over"}) {

@@ -34,6 +34,8 @@ struct Timing {
   int64_t end_from(int64_t time_ms) const { return end_until(time_ms + interval_ms - 1); }
   // Returns how long a sample counts if its series has one every `step_ms`.
   int64_t lifetime_ms(int64_t step_ms) const { return std::max(stale_after_ms, step_ms * 5 / 2); }
+  // The sum of a removed rule ends this long ahead, so that a backend has its marker in time.
+  int64_t lead_ms() const { return std::min({interval_ms / 4, delay_max_ms / 2, int64_t{15'000}}); }
   // Returns how far back a sample may fill intervals.
   int64_t reach_ms(int64_t step_ms) const {
     return std::min(lifetime_ms(step_ms), interval_ms * (windows_max / 2));

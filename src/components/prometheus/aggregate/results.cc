@@ -130,7 +130,7 @@ void Results::add_group(Subject& subject, const Closing& closing, int64_t now_ms
     add_point(subject, last_ms, progress.take_until(INT64_MAX), none);
   }
   const int64_t marker_ms = std::max(closing.marker_ms, progress.sent_ms + 1);
-  if (marker_ms > now_ms) return;
+  if (marker_ms > now_ms && !closing.is_ahead) return;
   add_departures(subject, marker_ms, {});
   // Floats may be sent before histograms, so a float marker waits until those have left.
   if (group.form != Group::Form::number && progress.sent_ms != sent_before_ms) return;
