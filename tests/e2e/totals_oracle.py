@@ -7,6 +7,8 @@ Each query must get one of these verdicts at each step, whatever has happened to
 - `equal to raw`: the result is within TOLERANCE of the answer for the raw series.
 - `equal to their sum`: PromQL extrapolates a raw series that begins, ends or lacks samples in the range. The result is
   within TOLERANCE of the answer for one series that has all increases between raw samples, at the times of its points.
+  A kill takes the samples since the last saving, and the next one makes up for them. Their jitter goes with them, so that
+  series lacks one run of each pod's samples before a kill, if the result's points then match it to the count.
 - `absent`: the range has too few points. Each second without a point needs the reason of an upset. A total may also
   lack points at the first stop of a single node, which sends the open intervals as one point.
 - `late`: samples of a pod came after their interval was sent. Only the share of that pod may differ: it lies between
@@ -62,6 +64,7 @@ class History:
     def __init__(self, pod, series, passed, trial):
         """`passed` are the times of the samples that were sent without being aggregated."""
         self.pod, self.series, self.passed = pod, series, passed
+        self.lost = collections.defaultdict(set)  # For each series, the times of the samples that a kill has taken.
         self.times = times = [ms / 1000 for ms, value in series["req_total", None] if value == value]
         steps = list(zip(times, times[1:]))
         markers = [ms / 1000 for ms, value in series["req_total", None] if value != value]
@@ -78,9 +81,16 @@ class History:
             starts = [times[0], *(end for begin, end in steps if begin in passed and end not in passed)]
             self.late += [(start, start + MAX_DELAY) for start in starts]
 
-    def rises(self, key, moments):
+    def runs(self, first, last):
+        """Returns each unbroken run of the times of its scrapes in this span, beginning with the empty one."""
+        times = [at for at in self.times if first <= at <= last and not self.pod.arrivals]
+        return [[], *(times[begin:end] for begin, end in itertools.combinations(range(len(times) + 1), 2))]
+
+    def rises(self, key, moments, lost=()):
         """Returns for each moment how far the value, or each bucket, has risen."""
-        samples = [(ms / 1000, value if key[0] == "native" else [value]) for ms, value in self.series[key] if value == value]
+        lost = {*lost, *self.lost[key]}
+        samples = [(ms / 1000, value if key[0] == "native" else [value]) for ms, value in self.series[key]
+                   if value == value and ms / 1000 not in lost]
         times = [at for at, _ in samples]
         sums = [[0] * len(samples[0][1])]
         for (begin, before), (end, after) in zip(samples, samples[1:]):
@@ -105,6 +115,7 @@ class Oracle:
     def __init__(self, server, histories, trial, steps):
         self.server, self.steps = server, steps
         self.upsets, self.stops, self.seams = trial.upsets, trial.stops, trial.seams
+        self.kills = [] if trial.has_timestamps else trial.kills
         self.jobs = collections.defaultdict(list)
         for history in histories:
             self.jobs[history.pod.job].append(history)
@@ -162,10 +173,25 @@ class Oracle:
                         for shares in itertools.product(*(pod.shares(step, step) for pod in pods))}
                 if float(points[step]) not in sums:
                     self.fail(job, step, f"load is {points[step]}, not in {sums}")
+        for kill in self.kills if key[0] not in ("load", "native") else ():
+            self.find_lost_samples(pods, key, points, *kill)
         if key[0] != "load":
             totals = [[sum(bucket) for bucket in zip(*rises)] for rises in zip(*(pod.rises(key, points) for pod in pods))]
             yield ({**labels, "__name__": "sum_" + key[0]},
                    [(round(at * 1000), list(map(round, total)) if key[0] == "native" else total[0]) for at, total in zip(points, totals)])
+
+    @staticmethod
+    def find_lost_samples(pods, key, points, sent_until, killed_at, settled_at):
+        """Notes the runs of samples without which the points around a kill are exact, if there are any."""
+        moments = [at for at in points if sent_until - 1 <= at <= settled_at]
+        choices = [[(run, [rise for rise, in pod.rises(key, moments, run)]) for run in pod.runs(sent_until, killed_at)]
+                   for pod in pods]
+        for choice in itertools.product(*choices):
+            offsets = [float(points[at]) - sum(rises) for at, *rises in zip(moments, *(rises for _, rises in choice))]
+            if offsets and max(offsets) - min(offsets) <= 1:
+                for pod, (run, _) in zip(pods, choice):
+                    pod.lost[key].update(run)
+                return
 
     @staticmethod
     def verdict(result, raw, summed):

@@ -38,7 +38,7 @@ prometheus.scrape "pods" {
   clustering { enabled = true }
 }
 prometheus.relabel "pods" {
-  forward_to = [%s.receiver, prometheus.remote_write.raw.receiver]
+  forward_to = [prometheus.remote_write.raw.receiver, %s.receiver]  // No kill leaves a sample only in the results.
   rule {
     source_labels = ["pod"]
     regex         = ".+"
@@ -91,7 +91,7 @@ class Trial(contextlib.ExitStack):
         self.folder, self.names, self.events, self.is_cluster = folder, list(names), events, is_cluster
         self.has_timestamps = has_timestamps
         self.chance = random.Random(SEED)
-        self.pods, self.upsets, self.stops, self.seams, self.diary = [], [], [], [], []
+        self.pods, self.upsets, self.stops, self.seams, self.kills, self.diary = [], [], [], [], [], []
         self.scraped = [self.new_pod(job, self.chance) for job in JOBS * 2]
         self.pushed = [self.new_pod(job, self.chance) for job in JOBS * 2]
         for pod in self.pushed[len(JOBS):]:
@@ -194,7 +194,7 @@ class Trial(contextlib.ExitStack):
     @contextlib.contextmanager
     def upset(self, reason):
         began = self.sent_until()
-        yield
+        yield began
         self.wait_for_members(self.nodes.values())
         self.settle()
         self.upsets.append((reason, (began, time.time())))
@@ -268,11 +268,13 @@ class Trial(contextlib.ExitStack):
 
     def kill(self):
         node, others = self.victim()
-        with self.upset("a node was killed"):
+        with self.upset("a node was killed") as sent_until:
             node.kill()
+            killed_at = time.time()
             if self.chance.random() < 0.7:
                 self.wait_for_members(others)
             node.start()
+        self.kills.append((sent_until, killed_at, time.time()))
 
     def split(self):
         node, others = self.victim()
