@@ -26,7 +26,8 @@ TEST_CASE("whoever shares work in a cluster offers it, and divides it by the com
   for (const File& file : project()) {
     const std::string& path = file.path;
     if (!path.starts_with("src/components/") || path.ends_with("_test.cc") ||
-        path.ends_with(".md") || path.contains("/testing/") || onlookers.contains(path))
+        !(path.ends_with(".cc") || path.ends_with(".h")) || path.contains("/testing/") ||
+        onlookers.contains(path))
       continue;
     const std::string folder = path.substr(0, path.rfind('/') + 1);
     for (const std::string& line : file.lines)
