@@ -128,7 +128,7 @@ TEST_CASE("a query for the present has each gauge once while a reload removes th
       for (int second = 0; second < 200; ++second) {
         targets.scrape_for(1);
         REQUIRE(targets.gauges_at(targets.bench.now_ms() + 5000) <= 100);
-        REQUIRE(targets.gauges_at(targets.bench.now_ms() - 6000) == 100);
+        REQUIRE(targets.gauges_at(targets.bench.now_ms() - 7000) == 100);
       }
     }
   }
