@@ -10,14 +10,20 @@
 namespace alloy::prometheus::budget {
 namespace {
 
-// This bit of a place's idle seconds says that it is lent. Earlier releases ignore it.
+// This bit of a place's idle seconds says that it is lent, and those above it have the shape of a
+// result. Earlier releases ignore them.
 constexpr uint64_t lent_bit = uint64_t{1} << 31;
+constexpr int shape_shift = 32;
 // This value, which no label has, says that the series over the budgets have passed.
 constexpr std::string_view passing_mark = "\xfe";
 
 void append_text(std::string& out, std::string_view text) {
   protobuf::append_varint(out, text.size());
   out += text;
+}
+
+uint64_t marks_of(const auto& place) {
+  return (place.is_lent ? lent_bit : 0) | uint64_t{place.shape} << shape_shift;
 }
 
 void append_place(std::string& list, uint64_t hash, Duration idle, uint64_t marks = 0) {
@@ -117,7 +123,7 @@ std::vector<Sample> Ledger::admit_noted(SteadyTime now) {
     Entry& entry = entries_[series->slot()];
     Account& account = *entry.account;
     entry.is_candidate = false;
-    const int64_t room = room_in(account) + lendable(account, now);
+    const int64_t room = room_in(account) + lendable(account, *series, now);
     bool fits = room > 0;
     bool is_lent = room_in(account) <= 0;
     if (place_to_share(entry) != nullptr) {
@@ -138,7 +144,7 @@ std::vector<Sample> Ledger::admit_noted(SteadyTime now) {
       entry.is_lent = lends() && is_lent && place_to_share(entry) == nullptr;
       if (entry.is_lent) last_loan_ = now;
       admit(entry, *series, now);
-      append_place(new_places_[&account], entry.hash, {}, entry.is_lent ? lent_bit : 0);
+      append_place(new_places_[&account], entry.hash, {}, marks_of(entry));
       if (entry.way != Way::passing && (!is_new || account.has_refused))
         markers.push_back({series, time_ms - 1, stale_marker()});
     } else if (is_new) {
@@ -220,11 +226,9 @@ std::string Ledger::places(SteadyTime now) const {
   PlaceLists lists;
   for (const Entry& entry : entries_)
     if (entry.standing == Standing::admitted)
-      append_place(lists[entry.account], entry.hash, now - entry.seen,
-                   entry.is_lent ? lent_bit : 0);
+      append_place(lists[entry.account], entry.hash, now - entry.seen, marks_of(entry));
   for (const auto& [hash, reserved] : reserved_)
-    append_place(lists[reserved.account], hash, now - reserved.seen,
-                 reserved.is_lent ? lent_bit : 0);
+    append_place(lists[reserved.account], hash, now - reserved.seen, marks_of(reserved));
   for (const auto& [value, account] : accounts_)
     for (const uint64_t hash : account.admissions.expected())
       append_place(lists[&account], hash, {});
@@ -282,6 +286,7 @@ bool Ledger::restore(std::span<const Stored> texts) {
         const auto [known, is_new] = reserved_.try_emplace(hash, Reserved{&account, seen});
         known->second.seen = std::max(known->second.seen, seen);
         if (is_new) ++account.series;
+        if (is_new) known->second.shape = static_cast<Shape>(idle >> shape_shift);
         // Other nodes repeat their loans with each copy, which must not extend them.
         if ((idle & lent_bit) == 0 || std::exchange(known->second.is_lent, true)) continue;
         new_rules_seen_ = last_loan_ = std::max(last_loan_.value_or(written), written);
@@ -407,6 +412,8 @@ void Ledger::admit(Entry& entry, const Series& series, SteadyTime now) {
   take_place(entry);
   if (histograms_ == Histograms::may_arrive_apart && is_histogram_part(labels_))
     entry.account->admissions.learn(part_of(series), now);
+  if (samples_ == Samples::results || samples_ == Samples::results_of_new_rules)
+    entry.shape = shape_of(series);
 }
 
 // The series was sent by a process whose places are lost. Its marker is billed like a sample.

@@ -4,6 +4,7 @@
 #include <array>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -102,6 +103,8 @@ class Ledger {
  private:
   // A series that has only had a staleness marker is `ended`.
   enum class Standing : uint8_t { unknown, exempt, admitted, over, ended };
+  // A hash of the name and the label names of an aggregation's result, or 0 for another series.
+  using Shape = uint16_t;
   struct Entry {
     Account* account = nullptr;  // Null unless the series is admitted or over.
     uint64_t hash = 0;           // The stable hash of its labels, without that of a replica.
@@ -112,13 +115,14 @@ class Ledger {
     uint32_t generation = 0;
     // An admitted series is kept alive, so that it keeps its slot between requests and reloads.
     SeriesNumber series = no_series;
-    Standing standing = Standing::unknown;
+    Standing standing : 3 = Standing::unknown;
+    bool has_ended : 1 = false;  // Its last sample was a staleness marker.
+    bool is_replica : 1 = false;
     bool is_candidate = false;
-    bool has_ended = false;  // Its last sample was a staleness marker.
-    bool is_replica = false;
     Way way = Way::none;
     bool is_lent = false;  // Its place is beyond the budget; see count_replaced().
     uint16_t gap_s = 0;    // The usual time between its arrivals, or 0 after the first.
+    Shape shape = 0;
 
     // A series that is led to a new component gets no marker, and only stays away.
     bool is_gone(SteadyTime now) const {
@@ -130,6 +134,7 @@ class Ledger {
     Account* account = nullptr;  // It is `unassigned_` if the label has changed.
     SteadyTime seen;
     bool is_lent = false;
+    Shape shape = 0;
   };
   // The replicas of a series have one place.
   struct Shared {
@@ -144,18 +149,25 @@ class Ledger {
   };
 
   using Counts = std::unordered_map<const Account*, int64_t>;
+  struct Replaced {
+    Counts counts = {};
+    Counts results = {};                                     // These are among `counts`.
+    std::set<std::pair<const Account*, Shape>> shapes = {};  // Those of these results.
+    SteadyTime valid_until = SteadyTime::min();
+  };
   using PlaceLists = std::unordered_map<const Account*, std::string>;
 
   std::string join(const PlaceLists& lists) const;
   int64_t room_in(const Account& account) const {
     return places_in(account).unused - account.admissions.kept();
   }
-  Counts count_replaced(SteadyTime now, SteadyTime seen_before = SteadyTime::max()) const;
+  Replaced count_replaced(SteadyTime now, SteadyTime seen_before = SteadyTime::max()) const;
+  Shape shape_of(const Series& series);
   bool lends() const {
     return samples_ == Samples::results_of_new_rules ||
            (samples_ == Samples::results && new_rules_seen_);
   }
-  int64_t lendable(const Account& account, SteadyTime now);
+  int64_t lendable(const Account& account, const Series& result, SteadyTime now);
   void settle_loans(SteadyTime now);
   Entry& entry_of(const Series& series);
   bool read_labels(const Series& series);
@@ -189,11 +201,7 @@ class Ledger {
   std::optional<SteadyTime> new_rules_seen_;
   std::optional<SteadyTime> last_loan_;  // It is empty if no place is lent.
   std::vector<Candidate> candidates_;    // The series belong to the current batch.
-  struct Replaced {
-    Counts counts;
-    SteadyTime valid_until = SteadyTime::min();
-  };
-  std::array<Replaced, 2> replaced_;  // The second one is for the results of new rules.
+  std::array<Replaced, 2> replaced_;     // The second one is for the results of new rules.
   PlaceLists new_places_;
   std::vector<Label> labels_;
 };

@@ -10,35 +10,51 @@ namespace alloy::prometheus::budget {
 // The series that a new rule replaces keep their places for as long as they are billed. Its results
 // can't wait for that, since alerts read them from now on. So they may exceed a budget by the
 // series that are gone, or that haven't come since a restart, which may have brought the rule.
-Ledger::Counts Ledger::count_replaced(SteadyTime now, SteadyTime seen_before) const {
-  Counts replaced;
-  for (const auto& [hash, reserved] : reserved_) ++replaced[reserved.account];
+Ledger::Replaced Ledger::count_replaced(SteadyTime now, SteadyTime seen_before) const {
+  // Counting reads all entries, so the batches of one sending share it in a large ledger.
+  Replaced replaced{.valid_until = now + std::ssize(entries_) * 1us};
+  const auto count = [&](const auto& place) {
+    ++replaced.counts[place.account];
+    if (place.shape == 0) return;
+    ++replaced.results[place.account];
+    replaced.shapes.emplace(place.account, place.shape);
+  };
+  for (const auto& [hash, reserved] : reserved_) count(reserved);
   std::unordered_map<uint64_t, int64_t> gone_replicas;
   for (const Entry& entry : entries_) {
     if (entry.standing != Standing::admitted || !entry.is_gone(now) || entry.seen >= seen_before)
       continue;
     if (!entry.is_replica || ++gone_replicas[entry.hash] == shared_.at(entry.hash).replicas)
-      ++replaced[entry.account];
+      count(entry);
   }
   return replaced;
 }
 
-// Counting reads all entries, so the batches of one sending share it in a large ledger.
-int64_t Ledger::lendable(const Account& account, SteadyTime now) {
+Ledger::Shape Ledger::shape_of(const Series& series) {
+  store_.labels_of(series, labels_);
+  for (Label& label : labels_)
+    if (label.name != metric_name_label) label.value = {};
+  return static_cast<Shape>(1 + stable_hash(labels_) % UINT16_MAX);
+}
+
+// A result that follows others of its own shape is churn, which the budget is there to limit. It
+// replaces no other result.
+int64_t Ledger::lendable(const Account& account, const Series& result, SteadyTime now) {
   if (!lends()) return 0;
   const bool has_new_rules = samples_ == Samples::results_of_new_rules;
-  auto& [counts, until] = replaced_[has_new_rules ? 1 : 0];
-  if (now > until) {
-    counts = count_replaced(now, has_new_rules ? SteadyTime::max() : *new_rules_seen_);
-    until = now + std::ssize(entries_) * 1us;
-  }
-  return std::min(counts[&account], account.series_max);
+  Replaced& replaced = replaced_[has_new_rules ? 1 : 0];
+  if (now > replaced.valid_until)
+    replaced = count_replaced(now, has_new_rules ? SteadyTime::max() : *new_rules_seen_);
+  const bool churns =
+      !replaced.shapes.empty() && replaced.shapes.contains({&account, shape_of(result)});
+  return std::min(replaced.counts[&account] - (churns ? replaced.results[&account] : 0),
+                  account.series_max);
 }
 
 // The replaced series have freed their places by now. Others have only seemed so and are back, so
 // as many results lose theirs.
 void Ledger::settle_loans(SteadyTime now) {
-  Counts replaced = count_replaced(now);
+  Counts replaced = count_replaced(now).counts;
   std::set<uint64_t> ended_histograms;
   std::set<uint64_t> ended;
   for (const Entry& entry : entries_) {

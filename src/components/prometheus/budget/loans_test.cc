@@ -60,6 +60,16 @@ TEST_CASE_FIXTURE(FullLedger, "late results get the places of the replaced serie
   CHECK(admitted("y z", Ledger::Samples::results) == 1);
 }
 
+TEST_CASE_FIXTURE(FullLedger, "results that churn get no places of other results") {
+  ledger->clear();
+  REQUIRE(admitted("x,id=1 x,id=2 y,id=1 y,id=2", results) == 4);
+  SUBCASE("that have stayed away") { now += 2min; }
+  SUBCASE("that haven't come since a restart") { restart(); }
+  CHECK(admitted("x,id=3 y,id=3", results) == 0);
+  CHECK(admitted("x,id=4 y,id=4", Ledger::Samples::results) == 0);
+  CHECK(admitted("x y,zone=a", results) == 2);
+}
+
 TEST_CASE_FIXTURE(FullLedger, "results give lent places back if the series return") {
   restart();
   CHECK(admitted("a") == 1);
