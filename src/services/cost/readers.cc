@@ -208,8 +208,9 @@ std::optional<std::string> Readers::objection(const Use& use, std::string_view l
     return "combines a sum, which will lag, with series that won't: add up all of them in one "
            "rule, or give all offset 3m";
   }
-  if (!text.contains(stored) && !text.contains(label)) return std::nullopt;
-  return "mentions " + quote_abridged(label);
+  if (text.contains(stored) || text.contains(label)) return "mentions " + quote_abridged(label);
+  if (!usage_.queries[use.query].needs_single_streams) return std::nullopt;
+  return "needs the single series, which " + quote_abridged(label) + " may tell apart";
 }
 
 bool Readers::can_spare(std::string_view label) const {

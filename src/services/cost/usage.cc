@@ -249,6 +249,62 @@ void UseFinder::close() {
   add_operand(is_rate || contains(linear_functions, frame.function) ? frame.use : std::nullopt);
 }
 
+// Loki makes a series of each stream, and of each set of attributes in it. Merging some of them
+// changes nothing only if the function around them would merge them in the same way.
+class StreamCheck {
+ public:
+  // The tokens belong to the caller, and are those of LogQL.
+  explicit StreamCheck(std::span<const QueryToken> tokens) : tokens_(tokens) {}
+
+  bool needs_single_streams() const {
+    std::vector<size_t> opened;
+    for (size_t place = 0; place < tokens_.size(); ++place) {
+      if (at(place) == "(") opened.push_back(place);
+      if (at(place) != ")" || opened.empty()) continue;
+      const size_t name = opened.back() - 1;
+      opened.pop_back();
+      const auto is_variable = [](const QueryToken& one) { return one.text == variable_word; };
+      if (at(name) == "by" &&
+          (!has_time_for(place - name) ||
+           std::ranges::any_of(tokens_.subspan(name, place - name), is_variable)))
+        return true;
+      if (makes_series(at(name)) && !is_merged(name, place + 1)) return true;
+    }
+    return false;
+  }
+
+ private:
+  // A place in front of the first token has wrapped around.
+  std::string at(size_t place) const {
+    return place < tokens_.size() ? ascii::lower(tokens_[place].text) : "";
+  }
+  static bool makes_series(std::string_view function) {
+    return function == "rate" || function == "bytes_rate" || function == "rate_counter" ||
+           (function.ends_with("_over_time") && function != "absent_over_time");
+  }
+  static std::string_view merger_of(std::string_view function) {
+    constexpr std::array<std::string_view, 5> adding = {"rate", "bytes_rate", "count_over_time",
+                                                        "bytes_over_time", "sum_over_time"};
+    if (function == "max_over_time" || function == "min_over_time") return function.substr(0, 3);
+    return contains(adding, function) ? "sum" : "no function";
+  }
+  // `after` is the place behind the function's arguments.
+  bool is_merged(size_t name, size_t after) const {
+    if (at(after) == "by" || at(after) == "without") return at(after) == "by";
+    while (at(after) == "*" || at(after) == "/") after += 2;
+    if (at(name - 1) != "(" || at(after) != ")" || at(after + 1) == "without") return false;
+    size_t outer = name - 2;
+    if (at(outer) == ")") {
+      while (outer < tokens_.size() && at(outer) != "(") --outer;
+      if (at(outer - 1) != "by") return false;
+      outer -= 2;
+    }
+    return at(outer) == merger_of(at(name));
+  }
+
+  const std::span<const QueryToken> tokens_;
+};
+
 Result<std::vector<QueryToken>> tokens_of_query(std::string_view text, QueryLanguage language) {
   std::vector<QueryToken> tokens;
   while (!text.empty()) {
@@ -265,8 +321,10 @@ Result<> Usage::add_query(Query query) {
   const std::string plain = without_variables(query.text);
   TRY(auto tokens, tokens_of_query(plain, QueryLanguage::promql));
   query.may_be_promql &= !contains(tokens, std::string_view("|"), &QueryToken::text);
-  if (!query.may_be_promql) {
-    TRY(tokens, tokens_of_query(plain, QueryLanguage::logql));
+  if (query.may_be_logql || !query.may_be_promql) {
+    TRY(auto as_logql, tokens_of_query(plain, QueryLanguage::logql));
+    query.needs_single_streams = StreamCheck(as_logql).needs_single_streams();
+    if (!query.may_be_promql) tokens = std::move(as_logql);
   }
   size_t bytes = sizeof query + query.name.size() + query.place.size() + 4 * plain.size();
   for (const QueryToken& token : tokens)

@@ -25,8 +25,9 @@ struct Query {
   std::string text;
   bool may_be_promql = true;
   bool may_be_logql = true;
-  bool has_outer_condition = false;  // An alert of Grafana has its conditions beside its queries.
-  size_t first_of_alert = 0;         // The index of the first query of such an alert.
+  bool needs_single_streams = false;  // As LogQL, its result depends on which lines share labels.
+  bool has_outer_condition = false;   // An alert of Grafana has its conditions beside its queries.
+  size_t first_of_alert = 0;          // The index of the first query of such an alert.
 };
 inline constexpr std::string_view recording_rule = "recording rule";
 
