@@ -9,6 +9,7 @@ Each query must get one of these verdicts at each step, whatever has happened to
   within TOLERANCE of the answer for one series that has all increases between raw samples, at the times of its points.
   A kill takes the samples since the last saving, and the next one makes up for them. Their jitter goes with them, so that
   series lacks one run of each pod's samples before a kill, if the result's points then match it to the count.
+  Nor can the last point of a first stop know the jitter of later samples: there it goes on at its rate, if the result does.
 - `absent`: the range has too few points. Each second without a point needs the reason of an upset. A total may also
   lack points at the first stop of a single node, which sends the open intervals as one point.
 - `late`: samples of a pod came after their interval was sent. Only the share of that pod may differ: it lies between
@@ -115,7 +116,7 @@ class Oracle:
     def __init__(self, server, histories, trial, steps):
         self.server, self.steps = server, steps
         self.upsets, self.stops, self.seams = trial.upsets, trial.stops, trial.seams
-        self.kills = [] if trial.has_timestamps else trial.kills
+        self.kills, self.blind_stops = ([], []) if trial.has_timestamps else (trial.kills, trial.stops)
         self.jobs = collections.defaultdict(list)
         for history in histories:
             self.jobs[history.pod.job].append(history)
@@ -177,8 +178,20 @@ class Oracle:
             self.find_lost_samples(pods, key, points, *kill)
         if key[0] != "load":
             totals = [[sum(bucket) for bucket in zip(*rises)] for rises in zip(*(pod.rises(key, points) for pod in pods))]
+            if key[0] == "req_total":
+                self.extrapolate_at_stops(points, totals)
             yield ({**labels, "__name__": "sum_" + key[0]},
                    [(round(at * 1000), list(map(round, total)) if key[0] == "native" else total[0]) for at, total in zip(points, totals)])
+
+    def extrapolate_at_stops(self, points, totals):
+        times = list(points)
+        for place in range(2, len(times)):
+            first, last, at = times[place - 2:place + 1]
+            rate = (totals[place - 1][0] - totals[place - 2][0]) / (last - first)
+            error = float(points[at]) - float(points[last]) - rate * (at - last)
+            # The time of the point is rounded to a millisecond.
+            if at % 1 and touches(self.blind_stops, at, at) and abs(error) <= rate / 1000:
+                totals[place] = [totals[place - 1][0] + rate * (at - last)]
 
     @staticmethod
     def find_lost_samples(pods, key, points, sent_until, killed_at, settled_at):
