@@ -19,7 +19,10 @@ Ledger::Replaced Ledger::count_replaced(SteadyTime now, SteadyTime seen_before) 
     ++replaced.results[place.account];
     replaced.shapes.emplace(place.account, place.shape);
   };
-  for (const auto& [hash, reserved] : reserved_) count(reserved);
+  // Without new rules, a series that hasn't come since a restart may just not have had its turn.
+  const bool has_new_rules = seen_before == SteadyTime::max();
+  for (const auto& [hash, reserved] : reserved_)
+    if (has_new_rules || Entry{.seen = reserved.seen}.is_gone(now)) count(reserved);
   std::unordered_map<uint64_t, int64_t> gone_replicas;
   for (const Entry& entry : entries_) {
     if (entry.standing != Standing::admitted || !entry.is_gone(now) || entry.seen >= seen_before)

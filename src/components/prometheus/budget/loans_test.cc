@@ -60,6 +60,13 @@ TEST_CASE_FIXTURE(FullLedger, "late results get the places of the replaced serie
   CHECK(admitted("y z", Ledger::Samples::results) == 1);
 }
 
+TEST_CASE_FIXTURE(FullLedger, "a restart with an open loan lends no places of series that go on") {
+  send_for(2, "a b");
+  REQUIRE(admitted("a b x", results) == 3);
+  restart();
+  CHECK(admitted("y,id=1 y,id=2 y,id=3", Ledger::Samples::results) == 1);
+}
+
 TEST_CASE_FIXTURE(FullLedger, "results that churn get no places of other results") {
   ledger->clear();
   REQUIRE(admitted("x,id=1 x,id=2 y,id=1 y,id=2", results) == 4);
