@@ -198,6 +198,11 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
   if (sample.is_scraped && last.is_scraped && sample.step_ms > last.step_ms)
     begin_round(int64_t{sample.arrived_s} * 1000, sample.step_ms);
 
+  if (is_total && last.has_ended && is_silent(number, sample)) {
+    group.returned_s = sample.arrived_s;
+    group.outage_ms = group.progress.newest_ms;
+  }
+
   Reading next = sample;
   next.step_ms = step_after(last, sample, group) & Reading::step_max_ms;
   next.is_first = last.time_ms == never || last.is_start;

@@ -378,4 +378,22 @@ TEST_CASE_FIXTURE(Targets, "a target that has gone during a restart leaves its r
   CHECK(bench.backend->histories.at("g").back().value == 50);
 }
 
+TEST_CASE("a total waits for all its targets after they have failed together") {
+  for (const int phase : {3, 22, 41, 57}) {
+    Targets targets{.interval_s = 15};
+    Bench& bench = targets.bench;
+    targets.scrape_for(300 + phase);
+    for (int pod = 0; pod < targets.count; ++pod)
+      bench.push({{fmt::format("c_total,pod={}", pod), stale_marker()}});
+    bench.pass(150);
+    const auto sent = bench.backend->histories.at("c_total").size();
+    targets.scrape_for(400);
+    const std::vector<double> rates = rates_of(bench.backend->histories.at("c_total"));
+    // The last sample before the outage has only what had been scraped, and the next makes up.
+    REQUIRE(rates.size() > sent + 5);
+    for (const double rate : std::span(rates).subspan(sent))
+      CHECK_MESSAGE(rate == doctest::Approx(20).epsilon(0.04), phase);
+  }
+}
+
 }  // namespace alloy::prometheus::aggregate::on_bench
