@@ -9,6 +9,7 @@ Each query must get one of these verdicts at each step, whatever has happened to
   within TOLERANCE of the answer for one series that has all increases between raw samples, at the times of its points.
   A kill takes the samples since the last saving, and the next one makes up for them. Their jitter goes with them, so that
   series lacks one run of each pod's samples before a kill, if the result's points then match it to the count.
+  The same goes for samples that those from another node overtake while the members change, which are dropped as late.
   Nor can the last point of a first stop know the jitter of later samples: there it goes on at its rate, if the result does.
 - `absent`: the range has too few points. Each second without a point needs the reason of an upset. A total may also
   lack points at the first stop of a single node, which sends the open intervals as one point.
@@ -24,6 +25,7 @@ Each point of a gauge must be the sum of its pods. One that begins, ends or fail
 """
 import bisect
 import collections
+import functools
 import itertools
 import json
 import math
@@ -65,7 +67,7 @@ class History:
     def __init__(self, pod, series, passed, trial):
         """`passed` are the times of the samples that were sent without being aggregated."""
         self.pod, self.series, self.passed = pod, series, passed
-        self.lost = collections.defaultdict(set)  # For each series, the times of the samples that a kill has taken.
+        self.lost = collections.defaultdict(set)  # For each series, the times of the samples that the result lacks.
         self.times = times = [ms / 1000 for ms, value in series["req_total", None] if value == value]
         steps = list(zip(times, times[1:]))
         markers = [ms / 1000 for ms, value in series["req_total", None] if value != value]
@@ -84,8 +86,8 @@ class History:
 
     def runs(self, first, last):
         """Returns each unbroken run of the times of its scrapes in this span, beginning with the empty one."""
-        times = [at for at in self.times if first <= at <= last and not self.pod.arrivals]
-        return [[], *(times[begin:end] for begin, end in itertools.combinations(range(len(times) + 1), 2))]
+        times = tuple(at for at in self.times if first <= at <= last and not self.pod.arrivals)
+        return [(), *(times[begin:end] for begin, end in itertools.combinations(range(len(times) + 1), 2))]
 
     def rises(self, key, moments, lost=()):
         """Returns for each moment how far the value, or each bucket, has risen."""
@@ -116,7 +118,7 @@ class Oracle:
     def __init__(self, server, histories, trial, steps):
         self.server, self.steps = server, steps
         self.upsets, self.stops, self.seams = trial.upsets, trial.stops, trial.seams
-        self.kills, self.blind_stops = ([], []) if trial.has_timestamps else (trial.kills, trial.stops)
+        self.kills, self.moves, self.blind_stops = ([], [], []) if trial.has_timestamps else (trial.kills, trial.moves, trial.stops)
         self.jobs = collections.defaultdict(list)
         for history in histories:
             self.jobs[history.pod.job].append(history)
@@ -176,6 +178,9 @@ class Oracle:
                     self.fail(job, step, f"load is {points[step]}, not in {sums}")
         for kill in self.kills if key[0] not in ("load", "native") else ():
             self.find_lost_samples(pods, key, points, *kill)
+        for at in points if key[0] == "req_total" else ():
+            if touches(self.moves, at, at):
+                self.find_lost_samples(pods, key, points, at - 1, at + 1, at)
         if key[0] != "load":
             totals = [[sum(bucket) for bucket in zip(*rises)] for rises in zip(*(pod.rises(key, points) for pod in pods))]
             if key[0] == "req_total":
@@ -194,15 +199,14 @@ class Oracle:
                 totals[place] = [totals[place - 1][0] + rate * (at - last)]
 
     @staticmethod
-    def find_lost_samples(pods, key, points, sent_until, killed_at, settled_at):
-        """Notes the runs of samples without which the points around a kill are exact, if there are any."""
-        moments = [at for at in points if sent_until - 1 <= at <= settled_at]
-        choices = [[(run, [rise for rise, in pod.rises(key, moments, run)]) for run in pod.runs(sent_until, killed_at)]
-                   for pod in pods]
-        for choice in itertools.product(*choices):
-            offsets = [float(points[at]) - sum(rises) for at, *rises in zip(moments, *(rises for _, rises in choice))]
+    def find_lost_samples(pods, key, points, first, last, exact_until):
+        """Notes the runs of samples between `first` and `last` without which the points are exact, if there are any."""
+        moments = [at for at in points if first - 1 <= at <= exact_until]
+        rises = functools.cache(lambda pod, run: [rise for rise, in pod.rises(key, moments, run)])
+        for runs in itertools.product(*(pod.runs(first, last) for pod in pods)):
+            offsets = [float(points[at]) - sum(own) for at, *own in zip(moments, *map(rises, pods, runs))]
             if offsets and max(offsets) - min(offsets) <= 1:
-                for pod, (run, _) in zip(pods, choice):
+                for pod, run in zip(pods, runs):
                     pod.lost[key].update(run)
                 return
 

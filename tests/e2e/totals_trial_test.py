@@ -91,7 +91,8 @@ class Trial(contextlib.ExitStack):
         self.folder, self.names, self.events, self.is_cluster = folder, list(names), events, is_cluster
         self.has_timestamps = has_timestamps
         self.chance = random.Random(SEED)
-        self.pods, self.upsets, self.stops, self.seams, self.kills, self.diary = [], [], [], [], [], []
+        self.pods, self.upsets, self.stops, self.seams, self.diary = [], [], [], [], []
+        self.kills, self.moves = [], []
         self.scraped = [self.new_pod(job, self.chance) for job in JOBS * 2]
         self.pushed = [self.new_pod(job, self.chance) for job in JOBS * 2]
         for pod in self.pushed[len(JOBS):]:
@@ -309,7 +310,10 @@ class Trial(contextlib.ExitStack):
             for event in events:
                 self.settle(3 * RANGE if ROUNDS else 3)
                 self.diary.append(f"second {time.time() - began:.0f}: {event.__name__}")
+                event_began = time.time()
                 event(self)
+                if self.is_cluster and event not in (Trial.trouble_pods, Trial.change_rule):
+                    self.moves.append((event_began, time.time() + RANGE))
             self.settle(RANGE + 3)
             steps = range(began, int(self.sent_until()) - 1)
             self.settle()
