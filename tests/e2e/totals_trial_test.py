@@ -187,10 +187,13 @@ class Trial(contextlib.ExitStack):
         eventually(lambda: self.sent_until() > end, 60, "the results", step=0.5)
 
     def wait_for_members(self, nodes):
-        eventually(lambda: not self.is_cluster or all(
-            sum(value for name, value in node.metrics().items()
-                if name.startswith("cluster_node_peers{") and "participant" in name) == len(nodes)
-            for node in nodes), 60, "the members", step=0.5)
+        def agree():
+            for node in nodes if self.is_cluster else ():
+                seen = sum(value for name, value in node.metrics().items()
+                           if name.startswith("cluster_node_peers{") and "participant" in name)
+                assert seen == len(nodes), f"{node.folder.name} sees {seen:g} of {len(nodes)}: {node.log()[-3000:]}"
+            return True
+        eventually(agree, 60, "the members", step=0.5)
 
     @contextlib.contextmanager
     def upset(self, reason):
