@@ -38,7 +38,7 @@ prometheus.scrape "pods" {
   clustering { enabled = true }
 }
 prometheus.relabel "pods" {
-  forward_to = [%s.receiver, prometheus.remote_write.raw.receiver]
+  forward_to = [prometheus.remote_write.raw.receiver, %s.receiver]  // No kill leaves a sample only in the results.
   rule {
     source_labels = ["pod"]
     regex         = ".+"
@@ -92,6 +92,7 @@ class Trial(contextlib.ExitStack):
         self.has_timestamps = has_timestamps
         self.chance = random.Random(SEED)
         self.pods, self.upsets, self.stops, self.seams, self.diary = [], [], [], [], []
+        self.kills, self.moves = [], []
         self.scraped = [self.new_pod(job, self.chance) for job in JOBS * 2]
         self.pushed = [self.new_pod(job, self.chance) for job in JOBS * 2]
         for pod in self.pushed[len(JOBS):]:
@@ -186,15 +187,18 @@ class Trial(contextlib.ExitStack):
         eventually(lambda: self.sent_until() > end, 60, "the results", step=0.5)
 
     def wait_for_members(self, nodes):
-        eventually(lambda: not self.is_cluster or all(
-            sum(value for name, value in node.metrics().items()
-                if name.startswith("cluster_node_peers{") and "participant" in name) == len(nodes)
-            for node in nodes), 60, "the members", step=0.5)
+        def agree():
+            for node in nodes if self.is_cluster else ():
+                seen = sum(value for name, value in node.metrics().items()
+                           if name.startswith("cluster_node_peers{") and "participant" in name)
+                assert seen == len(nodes), f"{node.folder.name} sees {seen:g} of {len(nodes)}: {node.log()[-3000:]}"
+            return True
+        eventually(agree, 60, "the members", step=0.5)
 
     @contextlib.contextmanager
     def upset(self, reason):
         began = self.sent_until()
-        yield
+        yield began
         self.wait_for_members(self.nodes.values())
         self.settle()
         self.upsets.append((reason, (began, time.time())))
@@ -268,11 +272,13 @@ class Trial(contextlib.ExitStack):
 
     def kill(self):
         node, others = self.victim()
-        with self.upset("a node was killed"):
+        with self.upset("a node was killed") as sent_until:
             node.kill()
+            killed_at = time.time()
             if self.chance.random() < 0.7:
                 self.wait_for_members(others)
             node.start()
+        self.kills.append((sent_until, killed_at, time.time()))
 
     def split(self):
         node, others = self.victim()
@@ -307,7 +313,10 @@ class Trial(contextlib.ExitStack):
             for event in events:
                 self.settle(3 * RANGE if ROUNDS else 3)
                 self.diary.append(f"second {time.time() - began:.0f}: {event.__name__}")
+                event_began = time.time()
                 event(self)
+                if self.is_cluster and event not in (Trial.trouble_pods, Trial.change_rule):
+                    self.moves.append((event_began, time.time() + RANGE))
             self.settle(RANGE + 3)
             steps = range(began, int(self.sent_until()) - 1)
             self.settle()

@@ -133,6 +133,10 @@ struct Group {
   uint32_t resets = 0;       // How often one of its counters was reset.
   uint32_t restarts = 0;     // How often the total had to begin at zero again.
   int64_t ended_ms = never;  // The time of the newest staleness marker of an input.
+  // After the last outage of all its counters, these say when the first one came back, and the time
+  // of the newest sample before it.
+  uint32_t returned_s = 0;
+  int64_t outage_ms = never;
   Progress progress;
   LostMarkers lost_markers;
 };
@@ -197,6 +201,12 @@ class Table {
            std::max(timing_.interval_ms, timing_.delay_max_ms);
   }
   void end_gauge_if_overdue(InputNumber number, uint32_t now_s);
+  // Ends a gauge just before another member scrapes it, and no later than `latest_ms`.
+  void end_at_next_scrape(InputNumber number, int64_t latest_ms);
+  // Returns a point of the group's sum for each earlier time at which gauges may have gone raw, and
+  // notes them as sent. `staying` has the gauges that are left at `until_ms`.
+  std::vector<Sample> take_departures(Group& group, std::span<const InputNumber> inputs,
+                                      int64_t until_ms, const InputValues& staying);
   Gathering& gathering() { return gathering_; }
   // Counts what the gathering has released.
   void count_released();
@@ -260,15 +270,21 @@ class Table {
            (may_lose_targets_ && groups_[input.group].is_here &&
             groups_[input.group].head.is_shared && reading.step_ms != 0 &&
             (!reading.is_scraped || groups_[input.group].is_total()) &&
-            age_ms >= reading.step_ms + timing_.delay_max_ms);
+            !may_go_raw(groups_[input.group]) && age_ms >= reading.step_ms + timing_.delay_max_ms);
   }
-  // A target that moves to a node without the component ends here without staleness markers, and is
-  // sent raw from there. While that can happen, a series is idle as soon as it is overdue. A
-  // scraped gauge ends by itself then.
+  // A target that moves to a node without the rule ends here without staleness markers, and is sent
+  // raw from there. While that can happen, a series is idle as soon as it is overdue, unless
+  // end_gauge_if_overdue() ends it.
   void set_may_lose_targets(bool may_lose, int64_t now_ms) {
     if (std::exchange(may_lose_targets_, may_lose) || may_lose) mixed_ms_ = now_ms;
   }
   bool may_lose_targets() const { return may_lose_targets_; }
+  void set_raw_members(bool has_any) { has_raw_members_ = has_any; }
+  // Tells whether the gauges of a sum may go to a member that lacks the component.
+  bool may_go_raw(const Group& group) const {
+    return has_raw_members_ && group.head.is_shared && group.form == Group::Form::number &&
+           !group.is_total() && !group.is_own_input;
+  }
   // Tells whether a member with other rules may have had the scrape after the one at this time.
   bool may_have_moved(const Group& group, int64_t time_ms) const {
     const bool is_chained = group.is_chained_gauge();
@@ -325,6 +341,10 @@ class Table {
     if (group.head.has_results && !reading.has_ended) due_ms += step_ms + delay_ms;
     if (is_regular(reading, group) && !reading.has_ended && due_ms + delay_ms > new_round_.first_ms)
       due_ms = std::max(due_ms, new_round_.last_ms + std::max(step_ms, new_round_.step_ms));
+    // Series that have failed together return one by one, and each brings its part of that time.
+    if (group.returned_s != 0 && reading.has_ended &&
+        reading.time_ms + 2 * step_ms > group.outage_ms)
+      due_ms = std::max(due_ms, int64_t{group.returned_s} * 1000 + step_ms);
     return int64_t{now_s} * 1000 >= due_ms + delay_ms;
   }
 
@@ -363,6 +383,7 @@ class Table {
   int64_t first_sum_ms_ = 0;  // The first scrape of a gauge since then.
   int64_t common_begin_ms_ = never;
   bool may_lose_targets_ = false;
+  bool has_raw_members_ = false;
   bool is_singleton_ = false;
   bool expects_replicas_ = false;
   int64_t mixed_ms_ = 0;  // When that was last so, here or on a former owner.
