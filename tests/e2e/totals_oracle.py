@@ -7,10 +7,6 @@ Each query must get one of these verdicts at each step, whatever has happened to
 - `equal to raw`: the result is within TOLERANCE of the answer for the raw series.
 - `equal to their sum`: PromQL extrapolates a raw series that begins, ends or lacks samples in the range. The result is
   within TOLERANCE of the answer for one series that has all increases between raw samples, at the times of its points.
-  A kill takes the samples since the last saving, and the next one makes up for them. Their jitter goes with them, so that
-  series lacks one run of each pod's samples before a kill, if the result's points then match it to the count.
-  The same goes for samples that those from another node overtake while the members change, which are dropped as late.
-  Nor can the last point of a first stop know the jitter of later samples: there it goes on at its rate, if the result does.
 - `absent`: the range has too few points. Each second without a point needs the reason of an upset. A total may also
   lack points at the first stop of a single node, which sends the open intervals as one point.
 - `late`: samples of a pod came after their interval was sent. Only the share of that pod may differ: it lies between
@@ -25,7 +21,6 @@ Each point of a gauge must be the sum of its pods. One that begins, ends or fail
 """
 import bisect
 import collections
-import functools
 import itertools
 import json
 import math
@@ -67,7 +62,6 @@ class History:
     def __init__(self, pod, series, passed, trial):
         """`passed` are the times of the samples that were sent without being aggregated."""
         self.pod, self.series, self.passed = pod, series, passed
-        self.lost = collections.defaultdict(set)  # For each series, the times of the samples that the result lacks.
         self.times = times = [ms / 1000 for ms, value in series["req_total", None] if value == value]
         steps = list(zip(times, times[1:]))
         markers = [ms / 1000 for ms, value in series["req_total", None] if value != value]
@@ -84,16 +78,9 @@ class History:
             starts = [times[0], *(end for begin, end in steps if begin in passed and end not in passed)]
             self.late += [(start, start + MAX_DELAY) for start in starts]
 
-    def runs(self, first, last):
-        """Returns each unbroken run of the times of its scrapes in this span, beginning with the empty one."""
-        times = tuple(at for at in self.times if first <= at <= last and not self.pod.arrivals)
-        return [(), *(times[begin:end] for begin, end in itertools.combinations(range(len(times) + 1), 2))]
-
-    def rises(self, key, moments, lost=()):
+    def rises(self, key, moments):
         """Returns for each moment how far the value, or each bucket, has risen."""
-        lost = {*lost, *self.lost[key]}
-        samples = [(ms / 1000, value if key[0] == "native" else [value]) for ms, value in self.series[key]
-                   if value == value and ms / 1000 not in lost]
+        samples = [(ms / 1000, value if key[0] == "native" else [value]) for ms, value in self.series[key] if value == value]
         times = [at for at, _ in samples]
         sums = [[0] * len(samples[0][1])]
         for (begin, before), (end, after) in zip(samples, samples[1:]):
@@ -118,7 +105,6 @@ class Oracle:
     def __init__(self, server, histories, trial, steps):
         self.server, self.steps = server, steps
         self.upsets, self.stops, self.seams = trial.upsets, trial.stops, trial.seams
-        self.kills, self.moves, self.blind_stops = ([], [], []) if trial.has_timestamps else (trial.kills, trial.moves, trial.stops)
         self.jobs = collections.defaultdict(list)
         for history in histories:
             self.jobs[history.pod.job].append(history)
@@ -176,39 +162,10 @@ class Oracle:
                         for shares in itertools.product(*(pod.shares(step, step) for pod in pods))}
                 if float(points[step]) not in sums:
                     self.fail(job, step, f"load is {points[step]}, not in {sums}")
-        for kill in self.kills if key[0] not in ("load", "native") else ():
-            self.find_lost_samples(pods, key, points, *kill)
-        for at in points if key[0] == "req_total" else ():
-            if touches(self.moves, at, at):
-                self.find_lost_samples(pods, key, points, at - 1, at + 1, at)
         if key[0] != "load":
             totals = [[sum(bucket) for bucket in zip(*rises)] for rises in zip(*(pod.rises(key, points) for pod in pods))]
-            if key[0] == "req_total":
-                self.extrapolate_at_stops(points, totals)
             yield ({**labels, "__name__": "sum_" + key[0]},
                    [(round(at * 1000), list(map(round, total)) if key[0] == "native" else total[0]) for at, total in zip(points, totals)])
-
-    def extrapolate_at_stops(self, points, totals):
-        times = list(points)
-        for place in range(2, len(times)):
-            first, last, at = times[place - 2:place + 1]
-            rate = (totals[place - 1][0] - totals[place - 2][0]) / (last - first)
-            error = float(points[at]) - float(points[last]) - rate * (at - last)
-            # The time of the point is rounded to a millisecond.
-            if at % 1 and touches(self.blind_stops, at, at) and abs(error) <= rate / 1000:
-                totals[place] = [totals[place - 1][0] + rate * (at - last)]
-
-    @staticmethod
-    def find_lost_samples(pods, key, points, first, last, exact_until):
-        """Notes the runs of samples between `first` and `last` without which the points are exact, if there are any."""
-        moments = [at for at in points if first - 1 <= at <= exact_until]
-        rises = functools.cache(lambda pod, run: [rise for rise, in pod.rises(key, moments, run)])
-        for runs in itertools.product(*(pod.runs(first, last) for pod in pods)):
-            offsets = [float(points[at]) - sum(own) for at, *own in zip(moments, *map(rises, pods, runs))]
-            if offsets and max(offsets) - min(offsets) <= 1:
-                for pod, run in zip(pods, runs):
-                    pod.lost[key].update(run)
-                return
 
     @staticmethod
     def verdict(result, raw, summed):

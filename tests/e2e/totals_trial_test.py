@@ -92,7 +92,6 @@ class Trial(contextlib.ExitStack):
         self.has_timestamps = has_timestamps
         self.chance = random.Random(SEED)
         self.pods, self.upsets, self.stops, self.seams, self.diary = [], [], [], [], []
-        self.kills, self.moves = [], []
         self.scraped = [self.new_pod(job, self.chance) for job in JOBS * 2]
         self.pushed = [self.new_pod(job, self.chance) for job in JOBS * 2]
         for pod in self.pushed[len(JOBS):]:
@@ -198,7 +197,7 @@ class Trial(contextlib.ExitStack):
     @contextlib.contextmanager
     def upset(self, reason):
         began = self.sent_until()
-        yield began
+        yield
         self.wait_for_members(self.nodes.values())
         self.settle()
         self.upsets.append((reason, (began, time.time())))
@@ -272,13 +271,11 @@ class Trial(contextlib.ExitStack):
 
     def kill(self):
         node, others = self.victim()
-        with self.upset("a node was killed") as sent_until:
+        with self.upset("a node was killed"):
             node.kill()
-            killed_at = time.time()
             if self.chance.random() < 0.7:
                 self.wait_for_members(others)
             node.start()
-        self.kills.append((sent_until, killed_at, time.time()))
 
     def split(self):
         node, others = self.victim()
@@ -313,10 +310,7 @@ class Trial(contextlib.ExitStack):
             for event in events:
                 self.settle(3 * RANGE if ROUNDS else 3)
                 self.diary.append(f"second {time.time() - began:.0f}: {event.__name__}")
-                event_began = time.time()
                 event(self)
-                if self.is_cluster and event not in (Trial.trouble_pods, Trial.change_rule):
-                    self.moves.append((event_began, time.time() + RANGE))
             self.settle(RANGE + 3)
             steps = range(began, int(self.sent_until()) - 1)
             self.settle()
