@@ -188,9 +188,9 @@ TEST_CASE("a chained sum keeps a result that has had a point between two interva
     const BatchTargetScope scope(nullptr, nullptr, {.is_aggregated = true});
     const int64_t time_ms = Timing().end_until(bench.now_ms());
     const int64_t age_s = (bench.now_ms() - time_ms) / 1000;
-    if (age_s == 1) bench.push_at(time_ms, {{"g,pod=0", 5}});
-    if (age_s == 4 && second / 60 == 5) bench.push_at(time_ms - 1499, {{"g,pod=1", 5}});
-    if (age_s == 4) bench.push_at(time_ms, {{"g,pod=1", 5}});
+    if (age_s != 4) return;
+    if (second / 60 == 5) bench.push_at(time_ms - 1499, {{"g,pod=0", 5}, {"g,pod=1", 5}});
+    bench.push_at(time_ms, {{"g,pod=0", 5}, {"g,pod=1", 5}});
   });
   for (const auto& [time_ms, value] : bench.backend->histories.at("g")) CHECK(value == 10);
 }
