@@ -107,7 +107,7 @@ class Processor : public ExportedReceiver<otlp::Batch> {
     thread_local Outside outside;
     return outside;
   }
-  Result<> check_and_take(const otlp::Batch& batch);
+  Result<> check_and_take(const otlp::Batch& batch) REQUIRES_SHARED(counting_);
   Result<> pass(const otlp::Batch& batch, otlp::Batch* spare);
 
   const Options options_;
