@@ -79,7 +79,7 @@ Task<Result<UdpSocket::Datagram>> UdpSocket::receive(char* data, size_t size, St
       .size = got, .sender = sender_text(state->sender), .sender_port = state->sender.port()};
 }
 
-// What has arrived is read even if the socket is kept, since no other server may want it after all.
+// The server reads the waiting datagrams even from a kept socket, which may find no successor.
 Result<UdpSocket::Datagram> UdpSocket::receive_rest(char* data, size_t size) {
   if (!std::exchange(state_->is_stopped, true)) {
     const int socket = state_->socket.native_handle();

@@ -75,7 +75,7 @@ std::map<std::string, std::set<std::string>> find_outdated_in(
     if (file == newest.end() || file->second.has(block.text())) continue;
     std::set<std::string>& ids = outdated[file->second.owner];
     ids.insert(id);
-    // What stands beside the declares of an import may matter to all its users.
+    // A block beside the declares of an import may affect all its users, so the import counts too.
     if (find_node<ImportNode>(all, running.module->id()) != nullptr &&
         kind_of(running.member.node->name()) != BlockKind::declare)
       for (const std::string& around : with_their_modules({id}))
