@@ -11,8 +11,7 @@ namespace alloy::prometheus::budget {
 // can't wait for that, since alerts read them from now on. So they may exceed a budget by the
 // series that are gone, or that haven't come since a restart, which may have brought the rule.
 Ledger::Replaced Ledger::count_replaced(SteadyTime now, SteadyTime seen_before) const {
-  // Counting reads all entries, so the batches of one sending share it in a large ledger.
-  Replaced replaced{.valid_until = now + std::ssize(entries_) * 1us};
+  Replaced replaced;
   const auto count = [&](const auto& place) {
     ++replaced.counts[place.account];
     if (place.shape == 0) return;
@@ -46,8 +45,11 @@ int64_t Ledger::lendable(const Account& account, const Series& result, SteadyTim
   if (!lends()) return 0;
   const bool has_new_rules = samples_ == Samples::results_of_new_rules;
   Replaced& replaced = replaced_[has_new_rules ? 1 : 0];
-  if (now > replaced.valid_until)
+  if (now > replaced.valid_until) {
     replaced = count_replaced(now, has_new_rules ? SteadyTime::max() : *new_rules_seen_);
+    // Counting reads all entries, so the batches of one sending share it in a large ledger.
+    replaced.valid_until = now + std::ssize(entries_) * 1us;
+  }
   const bool churns =
       !replaced.shapes.empty() && replaced.shapes.contains({&account, shape_of(result)});
   return std::min(replaced.counts[&account] - (churns ? replaced.results[&account] : 0),
