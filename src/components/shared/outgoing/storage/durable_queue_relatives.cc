@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/contains.h"
-#include "base/text.h"
 #include "components/shared/outgoing/storage/durable_queue.h"
 #include "components/shared/outgoing/storage/refused_reserve.h"
 #include "components/shared/outgoing/storage/served_by.h"
@@ -27,23 +26,6 @@ void rewind_if_failing(const DurableQueue::Outlet& outlet, const QueueStore& sto
   if (!outlet.sender->is_failing()) return;
   outlet.sender->hold();
   for (const auto& log : store.queues_of(outlet.key)) (void)log->reader(outlet.key);
-}
-
-// Returns the folders that the same block has in the other items of each foreach around it.
-std::vector<std::string> in_other_items(queue::FileSystem& files, const std::string& component) {
-  std::vector<std::string> folders = {""};
-  bool is_item = false;
-  for (const std::string_view part : split(component, '/')) {
-    for (const std::string& around : std::exchange(folders, {})) {
-      std::vector<std::string> names = {std::string(part)};
-      if (is_item && part.starts_with("foreach_")) names = files.list(around).value_or(names);
-      for (const std::string& name : names) folders.push_back(around + name + "/");
-    }
-    is_item = part.starts_with("foreach.");
-  }
-  for (std::string& folder : folders) folder.pop_back();
-  std::erase(folders, component);
-  return folders;
 }
 
 }  // namespace
@@ -93,7 +75,7 @@ void DurableQueue::take_over_from_relatives() {
   const bool is_new = claim_ && claim_->age != StoredData::Claim::Age::is_old;
   lock.unlock();
   if (is_new && !leads_to_components_)
-    std::ranges::move(in_other_items(*context_.files, place_.component),
+    std::ranges::move(context_.stored->in_former_items(place_.component),
                       std::back_inserter(relatives));
   // Backlogs that this queue has set aside are found even if the storage folder can't be listed.
   for (const NextOutput& output : next)

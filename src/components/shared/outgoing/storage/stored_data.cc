@@ -18,6 +18,18 @@ bool is_late_module(std::string_view name) {
 
 std::string_view last_part_of(std::string_view path) { return path.substr(path.rfind('/') + 1); }
 
+// Puts a star in place of each item of a foreach, so that a block has one name in all items.
+std::string in_any_item(std::string_view folder) {
+  std::string pattern;
+  bool is_item = false;
+  for (const std::string_view part : split(folder, '/')) {
+    pattern.append(is_item && part.starts_with("foreach_") ? "*" : part).append("/");
+    is_item = part.starts_with("foreach.");
+  }
+  pattern.pop_back();
+  return pattern;
+}
+
 // Returns the number of ids that two folders of components share, at equal distances from their
 // ends.
 size_t count_equal_ids(std::string_view left, std::string_view right) {
@@ -99,18 +111,33 @@ void StoredData::list_folders(const std::string& module_folder) {
     if (!(is_id || is_late_module(name)) || !entry->is_directory(ignored) ||
         exists(entry->path() / "alloy.lock", ignored))
       continue;
-    folders_[family_of(entry->path().native())].push_back(entry->path());
+    const std::string& folder = entry->path().native();
+    folders_[family_of(folder)].push_back(folder);
+    // The items that run are left out, or each of many new writers would look at all the others.
+    const auto claim = claims_.lower_bound(folder + "/");
+    const bool runs = claim != claims_.end() && claim->first.starts_with(folder + "/");
+    if (const std::string pattern = in_any_item(folder); pattern != folder && !runs)
+      folders_[pattern].push_back(folder);
     if (!entry->is_symlink(ignored)) list_folders(entry->path());
   }
 }
 
-std::vector<std::string> StoredData::relatives_of(const std::string& component_folder) {
+std::vector<std::string> StoredData::others_listed_under(const std::string& key,
+                                                         const std::string& own) {
   const MutexLock lock(mutex_);
   forget_ended_claims();
   if (folders_.empty()) list_folders(options_.path);
-  std::vector<std::string> relatives = folders_[family_of(component_folder)];
-  std::erase(relatives, component_folder);
-  return relatives;
+  std::vector<std::string> others = folders_[key];
+  std::erase(others, own);
+  return others;
+}
+
+std::vector<std::string> StoredData::relatives_of(const std::string& component_folder) {
+  return others_listed_under(family_of(component_folder), component_folder);
+}
+
+std::vector<std::string> StoredData::in_former_items(const std::string& component_folder) {
+  return others_listed_under(in_any_item(component_folder), component_folder);
 }
 
 void StoredData::note_new_folder() {

@@ -80,6 +80,8 @@ class StoredData final : public LoadObserver {
 
   // Returns the other folders of this kind of component, also those in other modules.
   std::vector<std::string> relatives_of(const std::string& component_folder);
+  // Returns the folders that the same block has in former items of each foreach around it.
+  std::vector<std::string> in_former_items(const std::string& component_folder);
   void note_new_folder();
 
   void begin_load() override;
@@ -133,6 +135,7 @@ class StoredData final : public LoadObserver {
   void forget_ended_claims() const REQUIRES(mutex_);
   void settle(Settling step) const;
   std::string family_of(std::string_view component_folder) const;
+  std::vector<std::string> others_listed_under(const std::string& key, const std::string& own);
   void list_folders(const std::string& module_folder) REQUIRES(mutex_);
 
   const Options options_;
@@ -143,7 +146,8 @@ class StoredData final : public LoadObserver {
   SerialMutex loads_mutex_;  // Is held while a load begins or ends.
   std::atomic<int> loads_ = 0;
   mutable Mutex mutex_;
-  // The folders of each family. It is empty when they have to be listed again.
+  // The folders of each family, and those of each block in former items. It is empty when they have
+  // to be listed again.
   mutable std::map<std::string, std::vector<std::string>> folders_ GUARDED_BY(mutex_);
   mutable std::multimap<std::string, std::shared_ptr<Claim>> claims_ GUARDED_BY(mutex_);
   std::vector<std::weak_ptr<std::function<bool()>>> line_holders_ GUARDED_BY(mutex_);
