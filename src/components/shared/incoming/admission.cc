@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include "base/memory/memory_claim.h"
+#include "base/system/thread_time.h"
+#include "component/load_stop.h"
 
 namespace alloy::incoming {
 namespace {
@@ -16,13 +18,28 @@ MemoryBudget* limited_memory(const Services& services) {
   return memory != nullptr && memory->limit() != 0 ? memory : nullptr;
 }
 
+// Returns how long this thread still rests.
+Duration rest_of_thread() {
+  constexpr Duration work_between_rests = 250ms;
+  constexpr Duration rest = 5ms;
+  thread_local Duration cpu_at_last_rest = cpu_time_of_thread();
+  thread_local SteadyTime end_of_rest;
+  const SteadyTime now = real_clock().steady();
+  if (const Duration cpu = cpu_time_of_thread(); cpu - cpu_at_last_rest > work_between_rests) {
+    cpu_at_last_rest = cpu;
+    end_of_rest = now + rest;
+  }
+  return end_of_rest - now;
+}
+
 }  // namespace
 
 Admission::Admission(const Options& options)
     : memory_(limited_memory(options.services)),
       metrics_(options.metrics),
       host_(options.host),
-      clock_(options.clock) {
+      clock_(options.clock),
+      program_stop_(LoadStop::of(options.services)) {
   if (auto* memory = options.services.find<MemoryBudget>())
     recovering_ = memory->on_rest([this] { recover(); });
 }
@@ -67,9 +84,22 @@ Task<Result<>> Admission::Ticket::reserve_with_timeout(uint64_t request_bytes, D
   co_return reserve(request_bytes);
 }
 
+Task<Result<>> Admission::Ticket::wait_for_rested_thread() {
+  Result<> rested = co_await admission_.wait_for_rested_thread();
+  if (!rested) refusal_ = "ending";
+  co_return rested;
+}
+
 void Admission::Ticket::release() {
   share_.release();
   if (memory_bytes_ > 0) admission_.memory_->release(std::exchange(memory_bytes_, 0));
+}
+
+Task<Result<>> Admission::wait_for_rested_thread() const {
+  for (Duration rest = rest_of_thread(); rest > 0s; rest = rest_of_thread())
+    if (co_await sleep_for(rest, program_stop_) == Wake::stopped)
+      co_return fail(std::string(program_ends), ErrorKind::stopped);
+  co_return Result<>();
 }
 
 Task<> Admission::wait_for_memory(StopToken stop) {

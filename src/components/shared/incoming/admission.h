@@ -28,6 +28,8 @@ class Admission {
   // in a queue's record.
   static constexpr uint64_t copies = 4;
 
+  static constexpr std::string_view program_ends = "the program is ending, try again later";
+
   explicit Admission(const Options& options);
 
   // Holds the memory reserved for one request, or for a connection's incomplete message.
@@ -51,9 +53,12 @@ class Admission {
     Result<> reserve(uint64_t request_bytes, uint64_t memory_bytes);
     // Waits for the memory, at most for `timeout`. Only a final failure is counted.
     Task<Result<>> reserve_with_timeout(uint64_t request_bytes, Duration timeout, StopToken stop);
+    // Waits like Admission::wait_for_rested_thread(). A failure counts as a refusal.
+    Task<Result<>> wait_for_rested_thread();
     bool has_refused() const override { return !refusal_.empty(); }
     // Tells whether the last refusal was temporary, so that the sender should retry.
     bool is_told_to_retry() const { return has_refused() && refusal_ != "too_large"; }
+    bool is_refused_for_end() const { return refusal_ == "ending"; }
     void release();
 
    private:
@@ -63,9 +68,13 @@ class Admission {
     Admission& admission_;
     MemoryAllowance::Share share_;
     uint64_t memory_bytes_ = 0;
-    std::string_view refusal_;  // This literal is the metric's reason for the last refusal.
+    std::string_view refusal_;  // This literal is the reason for the last refusal.
   };
 
+  // Call this between reading a request and working on it. A thread that has computed for long
+  // begins no request for a moment, so that a crowd of costly ones can't keep it from health checks
+  // and scrapes. It fails if the program is asked to end meanwhile.
+  Task<Result<>> wait_for_rested_thread() const;
   // Returns null if there is no limit.
   MemoryBudget* memory() const { return memory_; }
   // Tells whether reading from streams must pause. wait_for_memory() waits until it can resume.
@@ -91,6 +100,7 @@ class Admission {
   MetricRegistry& metrics_;
   ComponentHost& host_;
   Clock& clock_;
+  const StopToken program_stop_;
   MemoryAllowance in_progress_{in_progress_bytes_max};
   Mutex mutex_;
   // It is set while the component is unhealthy.

@@ -28,7 +28,9 @@ class AdmittedBody final : public net::BodyReader {
     if (read_bytes_ == 0 && !is_push_) co_return piece;
     if (auto reserved = ticket_->reserve(read_bytes_); !reserved)
       co_return co_await refuse(std::move(reserved).error());
-    if (piece.empty()) MemoryClaim::allow_interruption();
+    if (!piece.empty()) co_return piece;
+    CO_TRY(co_await ticket_->wait_for_rested_thread());
+    MemoryClaim::allow_interruption();
     co_return piece;
   }
   Task<Result<std::string>> read_all(size_t size_max) override {
@@ -42,6 +44,7 @@ class AdmittedBody final : public net::BodyReader {
     CO_TRY(std::string all, co_await body_->read_all(size_max));
     read_bytes_ += all.size();
     CO_TRY(ticket_->reserve(all.size()));
+    CO_TRY(co_await ticket_->wait_for_rested_thread());
     MemoryClaim::allow_interruption();
     co_return all;
   }
@@ -115,6 +118,7 @@ Task<net::ServerResponse> answer_admitted(Admission* admission,
     co_return response;
   }
   if (claimed && !ticket->is_told_to_retry()) co_return response;
+  if (ticket->is_refused_for_end()) replace_answer(response, 503, Admission::program_ends);
   if (response.status != 503) replace_answer(response, 503, "short of memory, try again later");
   response.headers.set("Retry-After", std::string(retry_after_seconds));
   co_return response;

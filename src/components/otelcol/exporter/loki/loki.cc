@@ -37,6 +37,37 @@ LineFormat format_of(const otlp::Attributes& attributes, const otlp::Attributes&
   return name == "logfmt" ? LineFormat::logfmt : name == "raw" ? LineFormat::raw : LineFormat::json;
 }
 
+size_t count_values(const otlp::Attributes& attributes);
+
+size_t count_values(const otlp::AnyValue& value) {
+  size_t count = 1;
+  if (value.is(otlp::AnyKind::map)) count += count_values(value.as_map());
+  if (value.is(otlp::AnyKind::array))
+    for (const otlp::AnyValue& element : value.as_array()) count += count_values(element);
+  return count;
+}
+
+size_t count_values(const otlp::Attributes& attributes) {
+  size_t count = 0;
+  for (const otlp::KeyValue& pair : attributes) count += count_values(pair.value);
+  return count;
+}
+
+using Logs = otlp::Lazy<otlp::Telemetry<otlp::LogRecord>>;
+
+// Each line has the values of its resource and scope. Sorting and writing one takes longer than
+// copying its few bytes, so each counts with a fixed size besides them.
+void charge_repeated_values(const Logs& logs, otlp::RequestBudget& budget) {
+  constexpr size_t value_bytes = 16;
+  for (const auto& resource : logs.read().resources) {
+    const size_t of_resource = count_values(resource.read().resource.read().attributes);
+    for (const auto& scope : resource.read().scopes) {
+      const size_t values = of_resource + count_values(scope.read().scope.read().attributes);
+      budget.add_bytes(values * scope.read().items.size() * value_bytes);
+    }
+  }
+}
+
 class Input final : public ExportedReceiver<otlp::Batch>,
                     public LeadsToDestinations,
                     public outgoing::LineRules {
@@ -105,13 +136,15 @@ class Input final : public ExportedReceiver<otlp::Batch>,
     }
     // Each line has the resource, so this is known before the first one is made.
     otlp::RequestBudget budget = limits_.budget_to_convert(batch.encoded.size());
-    if (budget.add_items(batch.items))
-      budget.add_bytes(otlp::repeated_bytes(batch) / otlp::copied_bytes_per_byte);
+    Scratch scratch;
+    const Logs logs(batch.encoded, scratch);
+    if (budget.add_items(batch.items) &&
+        budget.add_bytes(otlp::repeated_bytes(batch) / otlp::copied_bytes_per_byte))
+      charge_repeated_values(logs, budget);
     if (auto fits = budget.check(); !fits) {
       return count_rejection(metrics_, batch.signal, batch.items, std::move(fits).error());
     }
     const outgoing::Withholding withholding(excluded_writers(batch));
-    Scratch scratch;
     Scratch scratch_of_record;
     size_t parts = 0;
     LogBatchBuilder builder;
@@ -120,7 +153,6 @@ class Input final : public ExportedReceiver<otlp::Batch>,
     const auto send = [&] { return fanout_.receive(builder.batch(batch.delivery, now)); };
     received_.add(static_cast<double>(batch.items));
     OutputBudget for_keys(limits_.bytes_for_whole(batch.encoded.size()));
-    const otlp::Lazy<otlp::Telemetry<otlp::LogRecord>> logs(batch.encoded, scratch);
     for (const auto& resource_logs : logs.read().resources) {
       const otlp::Attributes& resource = resource_logs.read().resource.read().attributes;
       for (const auto& scope_logs : resource_logs.read().scopes) {

@@ -30,9 +30,12 @@ Task<net::grpc::Reply> reply_claimed(incoming::Admission* admission,
                                      net::grpc::Call call, std::string message) {
   net::grpc::Reply reply;
   const size_t message_bytes = message.size();
-  const Result<> claimed = co_await incoming::run_claimed(
-      admission, call_method(handler.get(), std::move(call), std::move(message), &reply),
-      message_bytes);
+  Result<> claimed = co_await admission->wait_for_rested_thread();
+  if (claimed) {
+    claimed = co_await incoming::run_claimed(
+        admission, call_method(handler.get(), std::move(call), std::move(message), &reply),
+        message_bytes);
+  }
   if (claimed) co_return reply;
   const bool is_final = claimed.error().kind() == ErrorKind::full;
   co_return net::grpc::Status{

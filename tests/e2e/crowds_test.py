@@ -1,0 +1,62 @@
+"""Sends a crowd of small requests that each take a thread for long."""
+import concurrent.futures
+import os
+import threading
+import unittest
+
+from entrance_test import TIMEOUT, call, post
+from peers import Alloy, Story, eventually, free_port, http
+from products_test import field
+from sender_shapes_test import is_listening
+
+CLIENTS = 20
+EXPORT = "/opentelemetry.proto.collector.logs.v1.LogsService/Export"
+CONFIG = """
+otelcol.receiver.otlp "in" {
+  %s { endpoint = "127.0.0.1:%d" }
+  output { logs = [otelcol.exporter.loki.lines.input] }
+}
+otelcol.exporter.loki "lines" { forward_to = [] }
+"""
+
+
+def logs(attributes, records):
+    """Each record becomes a line with all attributes of the resource."""
+    resource = b"".join(field(1, field(1, b"%d" % i) + field(2, field(1, b"v"))) for i in range(attributes))
+    return field(1, field(1, resource) + field(2, field(2, b"") * records))
+
+
+class Crowds(Story):
+
+    def start(self, kind):
+        # With one thread, the crowd is as large beside the program on every machine.
+        port, core = free_port(), min(os.sched_getaffinity(0))
+        self.alloy = self.enter(Alloy(self.folder, CONFIG % (kind, port), wrap=["taskset", "-c", core]))
+        eventually(lambda: is_listening(kind, port))
+        return port
+
+    def check_crowd(self, send):
+        body, barrier = logs(1000, 3000), threading.Barrier(CLIENTS, timeout=TIMEOUT)
+        with concurrent.futures.ThreadPoolExecutor(CLIENTS) as pool:
+            answers = [pool.submit(send, body, barrier.wait) for _ in range(CLIENTS)]
+            concurrent.futures.wait(answers, return_when=concurrent.futures.FIRST_COMPLETED)
+            self.assertEqual(http(self.alloy.url("/-/ready"), timeout=TIMEOUT)[0], 200)
+            self.assertEqual(self.alloy.stop(), 0)
+        self.assertLess(sum(answer.result() in (200, True) for answer in answers), CLIENTS * 3 // 4)
+        return {answer.result() for answer in answers}
+
+    def test_a_health_check_and_a_stop_overtake_a_crowd_of_requests(self):
+        port = self.start("http")
+        self.assertEqual(self.check_crowd(lambda body, wait: post(port, "/v1/logs", body, None, wait)), {200, 503})
+
+    def test_a_health_check_and_a_stop_overtake_a_crowd_of_calls(self):
+        port = self.start("grpc")
+        self.assertEqual(self.check_crowd(lambda body, wait: call(port, EXPORT, body, wait)), {True, False})
+
+    def test_many_short_attributes_on_many_records_are_refused_before_the_first_line(self):
+        self.assertEqual(post(self.start("http"), "/v1/logs", logs(1000, 20_000)), 400)
+        self.assertEqual(self.alloy.metric_sum("otelcol_exporter_loki_entries_processed"), 0)
+
+
+if __name__ == "__main__":
+    unittest.main()
