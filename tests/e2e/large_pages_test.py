@@ -83,6 +83,22 @@ class LargePages(Story):
             statuses.append(client.recv(100).split()[1])
         self.assertEqual(statuses[:3] + statuses[-1:], [b"200"] * 3 + [b"503"])
 
+    def test_fewer_clients_can_leave_a_page_unread_under_a_small_limit(self):
+        self.start('prometheus.exporter.static "s" {\ntext = string.join([for i in range(2000) : '
+                   'string.format("m{a=\\"%3000d\\"} 1\\n", i)], "")\n}', limit="100MiB")
+        statuses = []
+        for _ in range(12):
+            client = self.enter(socket.create_connection(("127.0.0.1", self.alloy.port), 300))
+            client.sendall(b"GET /api/v0/component/prometheus.exporter.static.s/metrics HTTP/1.1\r\nHost: localhost\r\n\r\n")
+            statuses.append(client.recv(100).split()[1])
+        self.assertEqual(statuses[:3] + statuses[-1:], [b"200"] * 3 + [b"503"])
+
+    def test_a_profile_does_not_read_the_whole_program(self):
+        self.start("")
+        before = peak_bytes(self.alloy.child.pid)
+        self.assertEqual({status for status, _ in self.ask_at_once(*["/debug/pprof/heap"] * 4)}, {200})
+        self.assertLess(peak_bytes(self.alloy.child.pid) - before, 32 * MIB)
+
     def test_the_targets_of_one_object_cannot_repeat_its_labels_without_end(self):
         url = self.serve({"type_url": "type.googleapis.com/kuma.observability.v1.MonitoringAssignment", "resources": [
             {"labels": {"a": "x" * 100_000}, "targets": [{"address": f"h{i}"} for i in range(8000)]}]})

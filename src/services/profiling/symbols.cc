@@ -6,28 +6,25 @@
 #include <cxxabi.h>
 #include <dlfcn.h>
 #include <elf.h>
+#include <fcntl.h>
 #include <link.h>
 #include <memory>
-#include <string_view>
-
-#include "base/file.h"
 
 namespace alloy {
 namespace {
 
-constexpr size_t program_bytes_max = size_t{1} << 30;
+// The name of a function can have kilobytes. A longer one is cut, and stays mangled.
+constexpr size_t name_bytes_max = 16 << 10;
 
-// A record of the file; zeroes where it does not reach.
+// Returns fewer records if the file ends before them. The program is far larger than its symbols,
+// so only these parts are read.
 template <class T>
-T record_at(std::string_view file, uint64_t offset) {
-  T record{};
-  if (offset <= file.size() && sizeof(T) <= file.size() - offset)
-    std::memcpy(&record, file.data() + offset, sizeof(T));
-  return record;
-}
-
-std::string_view part(std::string_view file, uint64_t offset, uint64_t bytes) {
-  return offset > file.size() ? std::string_view() : file.substr(offset, bytes);
+std::vector<T> records_at(const FileHandle& file, uint64_t offset, size_t count) {
+  std::vector<T> records(count);
+  const ssize_t bytes =
+      ::pread(file.get(), records.data(), count * sizeof(T), static_cast<off_t>(offset));
+  records.resize(bytes < 0 ? 0 : static_cast<size_t>(bytes) / sizeof(T));
+  return records;
 }
 
 std::string demangle(const char* name) {
@@ -39,31 +36,23 @@ std::string demangle(const char* name) {
 
 }  // namespace
 
-Symbols::Symbols() {
+Symbols::Symbols() : program_(::open("/proc/self/exe", O_RDONLY | O_CLOEXEC)) {
   ::dl_iterate_phdr(
       [](dl_phdr_info* info, size_t, void* base) {
         *static_cast<uint64_t*>(base) = info->dlpi_addr;
         return 1;  // The first one is the program.
       },
       &base_);
-  const auto file = read_file("/proc/self/exe", program_bytes_max);
-  if (!file) return;
-  const auto header = record_at<Elf64_Ehdr>(*file, 0);
-  if (std::memcmp(header.e_ident, ELFMAG, SELFMAG) != 0) return;
-  const auto section = [&](uint64_t index) {
-    return record_at<Elf64_Shdr>(*file, header.e_shoff + index * header.e_shentsize);
-  };
-  for (uint64_t i = 0; i < header.e_shnum; ++i) {
-    const Elf64_Shdr table = section(i);
-    if (table.sh_type != SHT_SYMTAB) continue;
-    const Elf64_Shdr names = section(table.sh_link);
-    names_ = part(*file, names.sh_offset, names.sh_size);
-    const std::string_view entries = part(*file, table.sh_offset, table.sh_size);
-    for (size_t at = 0; at + sizeof(Elf64_Sym) <= entries.size(); at += sizeof(Elf64_Sym)) {
-      const auto symbol = record_at<Elf64_Sym>(entries, at);
-      if (ELF64_ST_TYPE(symbol.st_info) != STT_FUNC || symbol.st_value == 0) continue;
-      if (symbol.st_name < names_.size())
-        symbols_.push_back({symbol.st_value, symbol.st_size, symbol.st_name});
+  const auto header = records_at<Elf64_Ehdr>(program_, 0, 1);
+  if (header.empty() || std::memcmp(header[0].e_ident, ELFMAG, SELFMAG) != 0) return;
+  const auto sections = records_at<Elf64_Shdr>(program_, header[0].e_shoff, header[0].e_shnum);
+  for (const Elf64_Shdr& table : sections) {
+    if (table.sh_type != SHT_SYMTAB || table.sh_link >= sections.size()) continue;
+    const uint64_t names = sections[table.sh_link].sh_offset;
+    for (const Elf64_Sym& symbol :
+         records_at<Elf64_Sym>(program_, table.sh_offset, table.sh_size / sizeof(Elf64_Sym))) {
+      if (ELF64_ST_TYPE(symbol.st_info) == STT_FUNC && symbol.st_value != 0)
+        symbols_.push_back({symbol.st_value, symbol.st_size, names + symbol.st_name});
     }
   }
   std::ranges::sort(symbols_, {}, &Symbol::start);
@@ -74,8 +63,11 @@ std::string Symbols::name_of(void* address) const {
   const auto next = std::ranges::upper_bound(symbols_, at, {}, &Symbol::start);
   if (next != symbols_.begin()) {
     const Symbol& symbol = *std::prev(next);
-    if (at - symbol.start < std::max<uint64_t>(symbol.bytes, 1))
-      return demangle(names_.c_str() + symbol.name);
+    if (at - symbol.start < std::max<uint64_t>(symbol.bytes, 1)) {
+      std::vector<char> name = records_at<char>(program_, symbol.name, name_bytes_max);
+      name.push_back('\0');
+      return demangle(name.data());
+    }
   }
   Dl_info info{};
   if (::dladdr(address, &info) != 0 && info.dli_sname != nullptr) return demangle(info.dli_sname);

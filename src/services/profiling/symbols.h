@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "base/system/file_handle.h"
+
 namespace alloy {
 
 class Symbols {
@@ -20,10 +22,10 @@ class Symbols {
   struct Symbol {
     uint64_t start = 0;
     uint64_t bytes = 0;
-    uint32_t name = 0;  // The offset of the name in names_.
+    uint64_t name = 0;  // The offset of the name in the program's file.
   };
-  uint64_t base_ = 0;  // The address at which the program was loaded.
-  std::string names_;
+  const FileHandle program_;
+  uint64_t base_ = 0;            // The address at which the program was loaded.
   std::vector<Symbol> symbols_;  // Sorted by address.
 };
 

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <zstd.h>
 
+#include "base/memory/memory_limit.h"
 #include "net/gzip/gzip.h"
 #include "net/http/accepted_coding.h"
 #include "net/http/server/kept_bytes.h"
@@ -119,6 +120,12 @@ std::string_view rejection_name(Rejection reason) {
   return "";
 }
 
+uint64_t ServerContext::unread_bytes_max() {
+  constexpr uint64_t usual = 128 << 20;
+  const uint64_t limit = program_memory_limit();
+  return limit == 0 ? usual : std::clamp(limit / 2, usual / 8, usual);
+}
+
 std::optional<ServerContext::HeadRefusal> ServerContext::admit_head(size_t bytes,
                                                                     MemoryAllowance::Share& share) {
   if (bytes > options.head_bytes_max) return HeadRefusal{431, "request header too large"};
@@ -173,7 +180,7 @@ ServerResponse charge_answer(std::shared_ptr<ServerContext> context, ServerRespo
   const auto answer = std::make_shared<ChargedAnswer>();
   answer->context = std::move(context);
   // A pair of scrapers and a person are served at once, whatever the size of the page.
-  constexpr uint64_t share_max = ServerContext::unread_bytes_max / 3;
+  const uint64_t share_max = ServerContext::unread_bytes_max() / 3;
   if (!answer->share.resize(answer->context->unread, std::min(size, share_max))) {
     ServerResponse refusal = text_response(503, "too many large answers wait for their clients");
     refusal.headers.set("Retry-After", "5");

@@ -20,8 +20,8 @@ struct ServerContext {
   StopSource drain;  // No more requests; finish those in progress.
   StopSource abort;  // Give up on everything.
   // Large answers that wait for their clients share this much memory.
-  static constexpr uint64_t unread_bytes_max = 128 << 20;
-  MemoryAllowance unread{unread_bytes_max};
+  static uint64_t unread_bytes_max();
+  MemoryAllowance unread{unread_bytes_max()};
   // Unusually long heads share this much until their requests end.
   static constexpr size_t usual_head_bytes = 8 << 10;
   MemoryAllowance long_heads{16 << 20};
