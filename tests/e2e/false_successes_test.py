@@ -41,6 +41,20 @@ class FalseSuccesses(StoreStory):
         statuses[0] = 200
         eventually(lambda: any(status == 200 and b"logs_red" in body for status, body in bodies), what="the record")
 
+    def test_a_partial_success_does_not_bring_the_token_into_the_log(self):
+        class Handler(Quiet):
+            def do_POST(self):
+                self.rfile.read(int(self.headers["Content-Length"]))
+                partial = {"rejectedLogRecords": 1, "errorMessage": f"quota of {self.headers['Authorization']} is used up"}
+                self.answer(200, json.dumps({"partialSuccess": partial}).encode(), "application/json")
+        server, client = self.enter(Server(Handler)), Client("logs")
+        body = f'client {{\nendpoint = "http://{server.address}"\nheaders = {{Authorization = "Bearer opensesame"}}\n}}'
+        self.alloy = self.enter(Alloy(self.folder, client.receiver("otelcol.exporter.otlphttp.e")
+                                      + block("otelcol.exporter.otlphttp", "e", body), FLAGS))
+        client.send(2)
+        eventually(lambda: "is used up" in self.alloy.log(), what="the warning")
+        self.assertNotIn("opensesame", self.alloy.log())
+
     def test_syslog_waits_while_its_certificate_is_refused(self):
         certificate, received, refusals = Certificate(self.folder), [], []
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

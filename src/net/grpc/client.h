@@ -66,6 +66,8 @@ struct CallOptions {
   Duration timeout = {};
   // Whether to wait for a connection without a limit, or to fail if there is none.
   bool wait_for_ready = false;
+  // A success may hold errors too, so the call's credentials are hidden in its message.
+  bool success_has_errors = false;
   // Gets what the TLS of the connection agreed on. Borrowed until the call is over.
   TlsState* tls_state = nullptr;
 };

@@ -64,6 +64,13 @@ TEST_CASE("credentials that a server quotes in its status are hidden") {
         "xxxxxxxxxxxxx and xxxxxxxxxxxxx, tenant-one");
 }
 
+TEST_CASE("credentials in a success are hidden if it may hold errors, and otherwise stay") {
+  TestPair pair(with("Echo", echo), {.metadata = {{"x-api-key", "key-of-client"}}});
+  CHECK(pair.call("/test.Echo/Echo", "no key-of-client", {.success_has_errors = true}).message ==
+        "no xxxxxxxxxxxxx");
+  CHECK(pair.call("/test.Echo/Echo", "no key-of-client").message == "no key-of-client");
+}
+
 TEST_CASE("who calls what is not there learns so in the original's words") {
   TestPair pair(with("Echo", echo));
   CHECK(pair.call("/test.Echo/Nope").status ==

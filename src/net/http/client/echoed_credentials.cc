@@ -94,7 +94,7 @@ void hide_echoed_credentials(std::string& answer, const Headers& sent) {
 
 void hide_echoed_credentials(Response& response, const Request& request,
                              const HttpClientOptions& options, std::string_view authorization) {
-  if (response.status < 400 || response.body.empty()) return;
+  if ((response.status < 400 && !request.success_has_errors) || response.body.empty()) return;
   overwrite_field(response.body, authorization);
   hide_echoed_credentials(response.body, options.headers);
   overwrite_long_values(response.body, options.headers);

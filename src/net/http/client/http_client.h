@@ -54,6 +54,8 @@ struct Request {
   // otherwise 512 MiB.
   size_t body_size_max = 256 << 20;
   Decoding decoding = Decoding::gzip;
+  // A success may hold errors too, so the request's credentials are hidden in any answer.
+  bool success_has_errors = false;
   // Receives the decoded body instead of Response::body. It is cleared first and keeps its memory.
   // Borrowed until fetch() returns.
   std::string* into = nullptr;

@@ -89,7 +89,8 @@ class GrpcSender final : public RequestSender, public cost::ConfiguredTenant {
     const std::string method(is_otlp ? export_methods[static_cast<size_t>(request.signal)]
                                      : other_method_);
     net::grpc::CallOptions options{.timeout = timeout_,
-                                   .wait_for_ready = wait_for_ready_ && !fallback_.is_undecided()};
+                                   .wait_for_ready = wait_for_ready_ && !fallback_.is_undecided(),
+                                   .success_has_errors = true};
     if (auth_) {
       const auto authorized = co_await auth_->authorize(
           options.metadata, {.method = "POST", .url = method, .body = {}, .client = request.client},
