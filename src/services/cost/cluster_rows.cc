@@ -72,9 +72,17 @@ net::ServerResponse add_up(const NodeLists& lists, std::string_view query, Durat
     for (const JsonNode& item : root["list"]["items"].elements())
       add_to(sums[std::string(item["name"].text())], item);
   }
-  rows.total.amount = rows.total.sample.without_doubles(rows.total.amount);
-  for (const auto& [name, sum] : sums)
-    rows.list.push_back({name, sum.sample.without_doubles(sum.amount), sum.values});
+  const Amount all = rows.total.amount;
+  rows.total.amount = rows.total.sample.without_doubles(all);
+  rows.overflow = rows.total.sample.without_doubles(rows.overflow);
+  for (const auto& [name, sum] : sums) {
+    // The total has the largest sample, so it corrects the estimates of its parts.
+    const Row& sampled = sum.amount.series == all.series ? rows.total : sum;
+    Amount amount = sampled.sample.without_doubles(sum.amount);
+    const int64_t excess = std::max<int64_t>(amount.series - rows.total.amount.series, 0);
+    amount += {.series = -excess, .growth = -std::min(excess, std::max<int64_t>(amount.growth, 0))};
+    rows.list.push_back({name, amount, sum.values});
+  }
   json.close(']').key("nodes").count(nodes);
   const Result<> written =
       write_rows(json, std::move(rows), only_parameters(query, {"sort", "offset", "limit"}));

@@ -111,7 +111,7 @@ void Trial::add_result(const Branch& branch, std::span<const Label> labels, cons
     whole += bytes;
     if (!is_kept) removed += bytes;
   }
-  if (!results_.insert(hash).second) return;
+  if (amount.series == 0 || !results_.insert(hash).second) return;
   const double rate = is_otlp
                           ? amount.bytes_per_second
                           : amount.bytes / std::max(amount.items, 1.0) / result_interval_seconds;
