@@ -7,6 +7,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/contains.h"
 #include "components/prometheus/aggregate/testing/bench.h"
 
 namespace alloy::prometheus::aggregate {
@@ -344,6 +345,39 @@ TEST_CASE("a restart with another interval shows neither a dip nor a spike") {
         bench.push({{"c_total,pod=a", 10 * second}});
       });
       for (const double rate : rates_of(bench.backend->histories.at("c_total"))) CHECK(rate == 10);
+    }
+  }
+}
+
+TEST_CASE("another interval skips no point that the samples tell, and sends no other") {
+  for (const auto& [before, after] : {std::pair(60, 10), std::pair(10, 60), std::pair(20, 30)}) {
+    for (int change = 180; change < 240; change += 7) {
+      INFO(before, " to ", after, " at ", change);
+      Bench bench(before * 1s);
+      const int64_t began_ms = bench.now_ms();
+      bench.pass(480, [&](int second) {
+        if (second == change) {
+          bench.send(bench.aggregator->close_at_stop(Closings::Occasion::usual));
+          bench.arguments().interval = after * 1s;
+          change % 2 == 0 ? bench.start() : bench.configure();
+        }
+        const std::string pod = ",pod=" + std::to_string(second % 15);
+        if (second % 5 == 0) bench.push({{"c_total" + pod, second}, {"g" + pod, 5}});
+      });
+      for (const std::string name : {"c_total", "g"}) {
+        History history = bench.backend->histories.at(name);
+        std::erase_if(history,
+                      [&](TimedValue point) { return point.time_ms < began_ms + 100'000; });
+        for (const double rate : rates_of(history))
+          CHECK(rate == doctest::Approx(name == "g" ? 0 : 3).epsilon(0.001));
+        // Before the change, the inputs are only known at the ends of the former intervals.
+        for (int64_t time_ms = began_ms + 120'000; time_ms < began_ms + 400'000; time_ms += 1000) {
+          const bool is_known =
+              time_ms >= began_ms + change * 1000 || time_ms % (before * 1000) == 0;
+          if (!is_known || time_ms % (after * 1000) != 0) continue;
+          CHECK_MESSAGE(contains(history, time_ms, &TimedValue::time_ms), name, time_ms - began_ms);
+        }
+      }
     }
   }
 }

@@ -120,6 +120,18 @@ void Progress::trace_own(Amount before, Amount increase, Amount after, Span span
       {span.to_ms, std::move(after), !is_reset && span.to_ms % timing.interval_ms != 0});
 }
 
+void Progress::refit(int64_t former_ms, int64_t until_ms, const Timing& timing) {
+  skip_until(former_until_ms);
+  former_interval_ms = former_ms;
+  former_until_ms = std::max(until_ms, newest_ms);
+  const int64_t end_ms = timing.end_from(std::max(former_until_ms, next_ms()));
+  while (!windows.empty() && windows.back().end_ms > end_ms) {
+    const Amount increase = std::move(windows.back().increase);
+    windows.pop_back();
+    window_at(end_ms).increase.add(increase);
+  }
+}
+
 Window& Progress::window_at(int64_t end_ms) {
   auto place = std::ranges::lower_bound(windows, end_ms, {}, &Window::end_ms);
   if (place != windows.end() && place->end_ms == end_ms) return *place;

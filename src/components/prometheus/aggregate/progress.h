@@ -114,6 +114,11 @@ struct Progress {
     if (!is_open && (began_ms == never || time_ms < began_ms)) began_ms = time_ms;
   }
   void skip_until(int64_t time_ms) { first_point_ms = std::max(first_point_ms, time_ms); }
+  // Follows a change of `interval`. No sample that has been counted is later than `until_ms`.
+  void refit(int64_t former_ms, int64_t until_ms, const Timing& timing);
+  bool has_point_at(int64_t end_ms) const {
+    return end_ms >= former_until_ms || end_ms % former_interval_ms == 0;
+  }
   // Returns the time until which an increase comes too late.
   int64_t closed_ms() const { return before_stop_ms != never ? before_stop_ms : sent_ms; }
   // Returns the earliest time that the next point may have.
@@ -129,6 +134,9 @@ struct Progress {
   int64_t began_ms = never;    // When counting began, as long as nothing has been sent since.
   int64_t zero_ms = 0;         // When the total was last zero, or 0 if that isn't known.
   int64_t first_point_ms = 0;  // Earlier intervals lack inputs, so they get no point.
+  // Before this time, the inputs are only known at the ends of intervals of a former length.
+  int64_t former_until_ms = 0;
+  int64_t former_interval_ms = 1;
   // When the totals were written into a record. A record that comes twice counts once by this.
   int64_t written_ms = never;
   bool is_open = false;       // Values were sent, and no staleness marker after them.

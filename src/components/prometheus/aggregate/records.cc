@@ -314,7 +314,8 @@ void RecordWriter::add_windows(const Progress& progress, int64_t interval_ms, in
   if (progress.newest_ms > progress.sent_ms)
     protobuf::append_varint_field(record_, newest_field, zigzag(progress.newest_ms));
   field_.clear();
-  for (const int64_t time_ms : {progress.began_ms, progress.first_point_ms, progress.late_until_ms})
+  const int64_t first_point_ms = std::max(progress.first_point_ms, progress.former_until_ms);
+  for (const int64_t time_ms : {progress.began_ms, first_point_ms, progress.late_until_ms})
     append_varint(field_, zigzag(time_ms));
   append_varint(field_, progress.must_restart ? 1 : 0);
   write_amount(field_, progress.late.value, progress.late.histogram.get());

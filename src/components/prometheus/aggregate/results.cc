@@ -155,7 +155,9 @@ void Results::add_intervals(Subject& subject, const Closing& closing) {
   auto sent_end = progress.windows.begin();
   for (auto window = sent_end; window != progress.windows.end(); ++window) {
     if (window->end_ms > closing.until_ms) break;
-    if (window->end_ms < closing.from_ms || window->end_ms % timing.interval_ms != 0) continue;
+    if (window->end_ms < closing.from_ms || window->end_ms % timing.interval_ms != 0 ||
+        !progress.has_point_at(window->end_ms))
+      continue;
     for (; sent_end <= window; ++sent_end) increase.add(sent_end->increase);
     end_vacant_gauge(subject, closing, window->end_ms);
     add_departures(subject, window->end_ms, window->values);
@@ -173,6 +175,7 @@ void Results::end_vacant_gauge(Subject& subject, const Closing& closing, int64_t
   if (group.is_total() || !group.progress.is_open || group.form != Group::Form::number) return;
   const int64_t due_ms = subject.table.timing().end_from(group.progress.next_ms());
   if (due_ms < closing.from_ms || due_ms >= before_ms || group.is_unchanged() ||
+      !group.progress.has_point_at(due_ms) ||
       !subject.table.may_have_moved(group, group.progress.sent_ms))
     return;
   add_departures(subject, due_ms, {});

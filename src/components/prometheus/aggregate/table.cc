@@ -118,12 +118,14 @@ void Table::set_rules(std::vector<RulePointer> rules) {
 }
 
 void Table::set_timing(const Timing& timing, int64_t now_ms) {
-  // The counts of the former intervals don't fit the new ones.
-  if (timing.interval_ms != timing_.interval_ms) {
-    for (Group& group : groups_)
-      if (group.has_state) group.progress.skip_until(now_ms + timing_.interval_ms);
-  }
-  timing_ = timing;
+  const int64_t former_ms = std::exchange(timing_, timing).interval_ms;
+  if (former_ms == timing.interval_ms) return;
+  for_each_group([&](Group& group, std::span<const InputNumber> inputs) {
+    int64_t until_ms = now_ms;
+    for (const InputNumber number : inputs)
+      until_ms = std::max(until_ms, inputs_[number].reading.time_ms + 1);
+    if (group.has_state) group.progress.refit(former_ms, until_ms, timing);
+  });
 }
 
 void Table::place_groups(OwnerTest is_here, int64_t now_ms) {
@@ -265,10 +267,6 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
   group.progress.is_replaced = is_further_record ? group.progress.is_replaced && !group.is_here
                                                  : theirs.sent_ms > group.progress.sent_ms;
   join_totals(group.progress, theirs, timing_);
-  // The counts of the former intervals don't fit the new ones.
-  if (record.interval_ms != 0 && record.interval_ms != timing_.interval_ms &&
-      !theirs.windows.empty())
-    group.progress.skip_until(theirs.windows.back().end_ms);
   group.progress.is_copy = theirs.is_copy && !group.is_here;
   // A backend refuses points from long ago, and the rest of their request with them.
   if (now_ms - record.progress->written_ms > timing_.stale_after_ms) {
@@ -277,8 +275,10 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
     group.progress.began_ms = never;
   }
   bool has_all = true;
+  int64_t until_ms = std::min(theirs.written_ms, now_ms);
   for (const Record::Input& input : record.inputs) {
     if (input.reading.time_ms < 0 || input.reading.time_ms > now_ms + future_max_ms) continue;
+    until_ms = std::max(until_ms, input.reading.time_ms + 1);
     if (find_input(input.id) == IdTable::none) {
       has_all = has_all && room > 0;
       if (room == 0) continue;
@@ -288,6 +288,8 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
     if (group.progress.is_replaced) inputs_[find_input(input.id)].reading.time_ms = never;
     adopt_input(record, input, now_ms);
   }
+  if (record.interval_ms > 0 && record.interval_ms != timing_.interval_ms)
+    group.progress.refit(record.interval_ms, until_ms, timing_);
   return has_all;
 }
 
