@@ -234,50 +234,43 @@ void Aggregator::count_new_counters(const MetricBatch& batch, const Scrape& scra
 void Aggregator::sort_out_samples(const MetricBatch& batch, const Scrape& scrape, Passed& passed) {
   size_t absorbed = 0;
   bool has_matched = false;
-  const bool may_arrive = scrape.facts.is_shared && scrape.step_ms != 0 &&
-                          (!other_rules_.empty() || !arrivals_.empty());
+  const bool is_changing = !former_places_.empty() || may_arrive(scrape);
   for (const Sample& sample : batch.samples) {
     prefetch_after(batch.samples, sample);
     Place place = find(*sample.series);
     const bool is_new = place.input != 0 && !place.is_passed &&
                         is_new_here(*sample.series, place.input, scrape.facts);
-    const int64_t time_ms = is_new ? end_raw_gauge(sample, place, scrape) : sample.timestamp_ms;
-    if (!former_places_.empty())
-      count_into_former_total(*sample.series, place, {sample.timestamp_ms, sample.value}, nullptr,
-                              scrape);
-    const int64_t switch_ms = former_places_.empty() ? never : time_of_switch(sample);
-    const int64_t begins_ms = switch_ms != never
-                                  ? std::max(switch_ms, sample.timestamp_ms)
-                                  : end_former_place(*sample.series, time_ms, passed);
-    if (!former_places_.empty()) place = find(*sample.series);
-    if (switch_ms != never) {
-      absorbed += pass_at_switch(sample, switch_ms, passed) ? 0U : 1U;
-    } else if (may_arrive && place.is_passed) {
-      absorbed += pass_after_arrival(sample, scrape, passed) ? 0U : 1U;
-    } else {
-      place.is_passed ? passed.samples.push_back(sample) : static_cast<void>(++absorbed);
+    const Reading reading{sample.timestamp_ms, sample.value};
+    Way way{place.is_passed ? PassTime(sample.timestamp_ms) : PassTime(),
+            is_new ? end_raw_gauge(sample, place, scrape) : sample.timestamp_ms};
+    if (is_changing) {
+      count_into_former_total(*sample.series, place, reading, nullptr, scrape);
+      way = change_way(sample, way.begins_ms, scrape, passed);
+      place = find(*sample.series);
     }
+    if (way.pass_ms) passed.samples.push_back({sample.series, *way.pass_ms, sample.value});
+    absorbed += way.pass_ms ? 0U : 1U;
     has_matched = has_matched || place.is_matched;
     if (place.is_matched)
-      count_sample(*sample.series, place, {sample.timestamp_ms, sample.value}, nullptr, scrape,
-                   begins_ms);
+      count_sample(*sample.series, place, reading, nullptr, scrape, way.begins_ms);
   }
-  for (const HistogramSample& sample : batch.histograms) {
-    const bool counts = find(*sample.series).is_matched && !is_stale_marker(sample.histogram->sum);
-    const auto buckets = counts ? Buckets::from(*sample.histogram) : std::nullopt;
-    if (buckets)
-      count_into_former_total(*sample.series, find(*sample.series), {sample.timestamp_ms},
-                              &*buckets, scrape);
-    const int64_t begins_ms = end_former_place(*sample.series, sample.timestamp_ms, passed);
-    const Place place = find(*sample.series);
-    place.is_passed ? passed.histograms.push_back(sample) : static_cast<void>(++absorbed);
+  for (const auto& [series, time_ms, histogram] : batch.histograms) {
+    const bool is_marker = is_stale_marker(histogram->sum);
+    const auto buckets =
+        find(*series).is_matched && !is_marker ? Buckets::from(*histogram) : std::nullopt;
+    if (buckets) count_into_former_total(*series, find(*series), {time_ms}, &*buckets, scrape);
+    const bool switches = is_changing && histogram->reset_hint == NativeHistogram::ResetHint::gauge;
+    Way way = switches ? change_way({series, time_ms, histogram->sum}, time_ms, scrape, passed)
+                       : Way{time_ms, end_former_place(*series, time_ms, passed)};
+    const Place place = find(*series);
+    if (!switches && !place.is_passed) way.pass_ms.reset();
+    if (way.pass_ms) passed.histograms.push_back({series, *way.pass_ms, histogram});
+    absorbed += way.pass_ms ? 0U : 1U;
     if (!place.is_matched) continue;
     has_matched = true;
-    if (is_stale_marker(sample.histogram->sum)) {
-      count_sample(*sample.series, place, {sample.timestamp_ms, stale_marker()}, nullptr, scrape,
-                   begins_ms);
-    } else if (buckets) {
-      count_sample(*sample.series, place, {sample.timestamp_ms}, &*buckets, scrape, begins_ms);
+    if (is_marker || buckets) {
+      count_sample(*series, place, {time_ms, is_marker ? stale_marker() : 0},
+                   buckets ? &*buckets : nullptr, scrape, way.begins_ms);
     } else {
       invalid_.add();
     }
@@ -416,8 +409,9 @@ Counted Aggregator::count_or_keep(InputNumber input, Reading sample, const Bucke
   sample.arrived_s = static_cast<uint32_t>(now_ms_ / 1000);
   Input& known = table_.input(input);
   if (std::isnan(sample.value)) has_ended_inputs_ = true;
-  if (known.reading.time_ms == never)
-    known.reading.arrived_s = std::isnan(sample.value) ? 0 : sample.arrived_s;
+  // A gauge that ends ahead needs its input until then, to find the time of its switch again.
+  const bool has_ended = std::isnan(sample.value) && sample.time_ms <= now_ms_ + 1;
+  if (known.reading.time_ms == never) known.reading.arrived_s = has_ended ? 0 : sample.arrived_s;
   writer_.begin(group.head, *group.result, group.rule.get());
   writer_.add_input(known.id, sample, histogram, replica);
   writer_.add_gathering_id(table_.gathering().id_of(input));

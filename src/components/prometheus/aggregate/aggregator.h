@@ -174,6 +174,11 @@ class Aggregator final : public outgoing::SamplesRelay {
     bool has_source() const { return time_ms != never || facts.previous_push_ms != nullptr; }
     bool has_added(const Series& series) const { return added.contains(&sent_series(series)); }
   };
+  using PassTime = std::optional<int64_t>;  // It is empty for a sample that doesn't pass.
+  struct Way {
+    PassTime pass_ms;
+    int64_t begins_ms = 0;  // If the sample counts in a result, it does from this time on.
+  };
   enum class StartSource : uint8_t { batch, facts };
   // This result has lost its rule.
   struct Orphan {
@@ -208,15 +213,21 @@ class Aggregator final : public outgoing::SamplesRelay {
   void follow_own_result(const Series& series, Place former) REQUIRES(mutex_);
   void retire_places() REQUIRES(mutex_);
   int64_t time_of_switch(const Sample& sample) REQUIRES(mutex_);
-  bool pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed) REQUIRES(mutex_);
+  Way change_way(const Sample& sample, int64_t time_ms, const Scrape& scrape, Passed& passed)
+      REQUIRES(mutex_);
+  PassTime pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed) REQUIRES(mutex_);
   int64_t end_raw_gauge(const Sample& sample, Place place, const Scrape& scrape) REQUIRES(mutex_);
   // The next scrape may come a little early.
   static bool is_last_before(int64_t switch_ms, int64_t scrape_ms, int64_t step_ms) {
-    return scrape_ms + step_ms * 9 / 10 > switch_ms;
+    return scrape_ms >= switch_ms || scrape_ms + step_ms * 9 / 10 > switch_ms;
   }
   bool was_raw_elsewhere(const Series& series, const Scrape& scrape) REQUIRES(mutex_);
   void end_other_place(const Series& series, const Scrape& scrape) REQUIRES(mutex_);
-  bool pass_after_arrival(Sample sample, const Scrape& scrape, Passed& passed) REQUIRES(mutex_);
+  bool may_arrive(const Scrape& scrape) const REQUIRES(mutex_) {
+    return scrape.facts.is_shared && scrape.step_ms != 0 &&
+           (!other_rules_.empty() || !arrivals_.empty());
+  }
+  PassTime pass_after_arrival(Sample sample, const Scrape& scrape) REQUIRES(mutex_);
   bool is_said_to_be_raw(const Series& series, const Rule& rule) REQUIRES(mutex_);
   void add_markers(const Group& group, int64_t time_ms, Passed& markers) REQUIRES(mutex_);
   void send_markers(std::span<const Sample> markers, const BatchFacts& facts);

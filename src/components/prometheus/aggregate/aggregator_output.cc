@@ -78,7 +78,8 @@ std::optional<Aggregator::Closed> Aggregator::close_intervals() {
   const bool closes = is_worthwhile(closings, closings.here, since_last_ms, timing.interval_ms) ||
                       (has_refused_ && 2 * since_last_ms >= timing.interval_ms);
   next_look_ms_ = timing.end_from(now_ms_ + 1);
-  if (closings.waiting > 0 || (!closes && closings.ready > 0) || !former_places_.empty())
+  if (closings.waiting > 0 || (!closes && closings.ready > 0) || closings.has_switches ||
+      !former_places_.empty())
     next_look_ms_ = std::min(next_look_ms_, second_ms + timing.interval_ms / looks_per_interval);
   const size_t rest_ms = std::min(table_.inputs_count() / inputs_per_rest_ms, rest_max_ms);
   rested_ms_ = second_ms + static_cast<int64_t>(rest_ms);

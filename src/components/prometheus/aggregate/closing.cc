@@ -6,16 +6,14 @@
 namespace alloy::prometheus::aggregate {
 namespace {
 
-// This is the usual timeout of a scrape.
-constexpr int64_t transit_max_ms = 10'000;
-
 // Describes the inputs of a group that aren't idle.
 struct InputSummary {
   int64_t complete_ms = INT64_MAX;  // Until then, all awaited inputs are known.
   int64_t newest_ms = never;
-  uint32_t arrived_s = 0;  // When the last sample arrived.
-  uint32_t step_ms = 0;    // The longest one.
-  bool has_live = false;   // Some input hasn't ended.
+  int64_t raw_ms = INT64_MAX;  // The next time from which one of them is sent raw.
+  uint32_t arrived_s = 0;      // When the last sample arrived.
+  uint32_t step_ms = 0;        // The longest one.
+  bool has_live = false;       // Some input hasn't ended.
   bool has_histogram = false;
   bool has_laggard = false;
 
@@ -53,6 +51,9 @@ std::vector<InputSummary> summarize_inputs(Table& table, uint32_t now_s) {
       summary.complete_ms = std::min(summary.complete_ms, known_until(reading, group));
       if (table.is_lagging(reading)) summary.has_laggard = true;
     }
+    if (reading.has_ended && reading.is_start && reading.time_ms >= int64_t{now_s} * 1000 &&
+        reading.time_ms >= group.progress.sent_ms && !group.is_total())
+      summary.raw_ms = std::min(summary.raw_ms, reading.time_ms + 1);
     if (reading.has_ended) continue;
     summary.has_live = true;
     if (group.form != Group::Form::number && !summary.has_histogram)
@@ -197,10 +198,11 @@ class Closer {
     }
     if (table_.may_have_moved(group, std::max(inputs.newest_ms, progress.sent_ms) - inputs.step_ms))
       follow_rollout(group, inputs, closing);
-    if (gives_way_soon(group, inputs)) {
-      closing.until_ms = group.ended_ms - 1;
-      closing.marker_ms = group.ended_ms;
-      closing.is_ahead = true;
+    if (const int64_t switch_ms = time_ahead(group, inputs); switch_ms != never) {
+      const bool ends = !inputs.has_live && group.ended_ms <= switch_ms;
+      closing.until_ms = ends ? switch_ms - 1 : switch_ms;
+      closing.marker_ms = ends ? switch_ms : never;
+      closing.is_ready = closing.is_ahead = true;
     }
     closing.has_live = inputs.has_live;
     closing.is_ready = closing.is_ready || closing.last_ms != never ||
@@ -217,13 +219,21 @@ class Closer {
            now_ms_ < int64_t{group.first_arrived_s} * 1000 + turn_ms + timing_.delay_max_ms;
   }
 
-  // The gauges of a removed rule are sent raw ahead of their switch. A query would add the last
-  // point of their sum to them until its marker has arrived.
-  bool gives_way_soon(const Group& group, const InputSummary& inputs) {
-    return !inputs.has_live && !is_stop_ && group.progress.is_open && !group.is_total() &&
-           group.ended_ms > now_ms_ && group.ended_ms <= now_ms_ + timing_.lead_ms() &&
-           !group.is_own_input && !table_.rules().with_key(group.head.rule_key) &&
-           !is_aggregated(group);
+  // Gauges that go raw are sent ahead of their switch. A query would add the last point of their
+  // sum to them until the next one has arrived, so that is sent ahead too. Returns its time, or
+  // `never`.
+  int64_t time_ahead(const Group& group, const InputSummary& inputs) {
+    if (is_stop_ || !group.progress.is_open || group.is_total() || group.is_own_input) return never;
+    const auto is_near = [this](int64_t time_ms) {
+      return time_ms > now_ms_ && time_ms <= now_ms_ + timing_.lead_ms();
+    };
+    if (is_near(inputs.raw_ms) && inputs.raw_ms % timing_.interval_ms == 0 &&
+        inputs.complete_ms >= inputs.raw_ms - timing_.interval_ms)
+      return inputs.raw_ms;
+    // The sum of a removed rule needs no notice, since it has nothing left to wait for.
+    const bool ends = !inputs.has_live && is_near(group.ended_ms) &&
+                      !table_.rules().with_key(group.head.rule_key) && !is_aggregated(group);
+    return ends ? group.ended_ms : never;
   }
 
   void follow_rollout(const Group& group, const InputSummary& inputs, Closing& closing) {
@@ -334,6 +344,7 @@ Closings::Closings(Table& table, int64_t now_ms, Occasion occasion)
                      table.timing().interval_ms, now_ms, groups[i]);
     ready += groups[i].is_ready ? 1U : 0U;
     is_urgent = is_urgent || groups[i].is_ahead;
+    has_switches = has_switches || inputs.raw_ms != INT64_MAX;
     ++here;
     groups[i].is_held_back = inputs.has_laggard;
     const int64_t due_ms = table.timing().end_until(now_ms);

@@ -20,7 +20,7 @@ struct Closing {
   int64_t resume_ms = never;
   int64_t marker_ms = never;  // The result has ended, and gets a marker then or after its points.
   bool is_ready = false;      // At least one of these is news.
-  bool is_ahead = false;      // The marker is sent before its time.
+  bool is_ahead = false;      // The point or marker is sent before its time.
   bool is_held_back = false;  // An input keeps arriving, but much later than `max_delay`.
   bool has_live = false;      // Some input hasn't ended.
   // Another node may be sending the result's only series raw, so its points would be out of order.
@@ -35,7 +35,8 @@ struct Closings {
   std::vector<Closing> groups;  // The index is the number of the group.
   size_t here = 0;              // The number of results that this node sends.
   size_t ready = 0;
-  bool is_urgent = false;  // Some result ends ahead of its time.
+  bool is_urgent = false;     // Some result is sent ahead of its time.
+  bool has_switches = false;  // Some result will be.
   size_t waiting = 0;  // The number of results that wait for inputs of an interval that is over.
   int64_t lag_ms = 0;  // How far the most backward of those is behind.
   size_t unready = 0;  // So many of those have no earlier interval to send either.

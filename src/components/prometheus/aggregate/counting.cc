@@ -249,6 +249,7 @@ Counted Table::count_before_move(InputNumber number, const Reading& sample,
   Reading& last = inputs_[number].reading;
   if (std::isnan(sample.value)) return count_end(number, {.time_ms = last.time_ms});
   if (last.has_ended) ++last.time_ms;
+  last.is_start = last.is_start && !last.has_ended;
   last.has_ended = false;
   last.value = sample.value;
   last.arrived_s = sample.arrived_s;
@@ -268,6 +269,7 @@ Counted Table::count_end(InputNumber number, const Reading& marker) {
     last.has_ended = true;
     // A sample that the marker has overtaken would count into the same intervals again.
     if (!group.is_total()) last.time_ms = marker.time_ms - 1;
+    if (!group.is_total() && marker.has_ended) last.is_start = true;
   }
   if (marker.is_start && group_of(number).is_total()) last.arrived_s = 0;
   return Counted::yes;

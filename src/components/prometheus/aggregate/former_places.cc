@@ -123,7 +123,7 @@ int64_t Aggregator::end_former_place(const Series& series, int64_t time_ms, Pass
   const int64_t step_ms =
       std::max(own_ms, std::min<int64_t>(table_.group_of(former.input).step_ms,
                                          timing.stale_after_ms - timing.interval_ms - own_ms));
-  const int64_t move_ms = timing.end_from(rules_changed_ms_ + step_ms + 1);
+  const int64_t move_ms = timing.switch_after(rules_changed_ms_ + step_ms + 1, step_ms);
   if (place.input != 0 && step_ms != 0 && move_ms < now_ms_ + future_max_ms &&
       !table_.group_of(former.input).is_total() && !table_.group_of(place.input).is_total())
     time_ms = std::max(time_ms, move_ms);
@@ -132,42 +132,44 @@ int64_t Aggregator::end_former_place(const Series& series, int64_t time_ms, Pass
 }
 
 // A result only has points at the ends of intervals. So a scraped gauge switches between passing
-// and a result at such an end, and a sum over both has it once at each moment. Returns `never` for
-// all other samples.
+// and a result at such an end, and a sum over both has it once at each moment. So does the result
+// of another aggregation that begins to pass. Returns `never` for all other samples.
 int64_t Aggregator::time_of_switch(const Sample& sample) {
   const Series& series = *sample.series;
   const BatchFacts& facts = current_batch_facts();
   const Place place = find(series);
-  if (series.slot() >= former_places_.size() || facts.reports.empty() ||
-      facts.reports.front().timestamp_ms != sample.timestamp_ms)
+  const Place former = former_place(series);
+  const bool is_result = facts.is_aggregated && !place.is_matched;
+  if (!is_result &&
+      (facts.reports.empty() || facts.reports.front().timestamp_ms != sample.timestamp_ms))
     return never;
-  const Place former = former_places_[series.slot()];
   if (former.generation != series.generation() || former.is_passed == place.is_passed ||
       former.input == place.input || (former.input != 0 && !former.is_matched))
     return never;
   const InputNumber input = former.is_passed ? place.input : former.input;
   if (input == 0 || table_.input(input).slot != series.slot()) return never;
   const Group& group = table_.group_of(input);
-  const int64_t step_ms = facts.scrape_interval / 1ms;
   const Timing& timing = table_.timing();
+  const int64_t step_ms =
+      is_result ? timing.interval_ms + timing.delay_max_ms : facts.scrape_interval / 1ms;
+  if (is_result && !timing.has_time_for_notice(step_ms)) return never;
   const int64_t limit_ms =
       std::min(rules_changed_ms_ + timing.stale_after_ms - step_ms, now_ms_ + future_max_ms);
   const int64_t round_end_ms = rules_changed_ms_ + step_ms + 1;
-  const int64_t led_ms = timing.end_from(round_end_ms + timing.lead_ms());
-  const int64_t switch_ms =
-      !former.is_passed && led_ms < limit_ms ? led_ms : timing.end_from(round_end_ms);
+  const int64_t led_ms = timing.end_from(round_end_ms + timing.notice_ms());
+  const int64_t switch_ms = led_ms < limit_ms ? led_ms : timing.end_from(round_end_ms);
   if (step_ms == 0 || switch_ms >= limit_ms || group.is_total() || group.result.get() == &series)
     return never;
   // It may have left its result before a restart or a further reload.
   const Reading& last = table_.input(input).reading;
   const bool has_left = !former.is_passed && last.has_ended;
   return std::max(has_left ? std::min(switch_ms, last.time_ms + 1) : switch_ms,
-                  facts.previous_scrape_ms + 1);
+                  is_result ? sample.timestamp_ms : facts.previous_scrape_ms + 1);
 }
 
 // Only the last scrape before the switch dates something ahead. So the next one is in order,
-// whichever way it goes. Returns false if the sample doesn't pass.
-bool Aggregator::pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed) {
+// whichever way it goes.
+Aggregator::PassTime Aggregator::pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed) {
   Place& former = former_places_[sample.series->slot()];
   const int64_t step_ms = current_batch_facts().scrape_interval / 1ms;
   const bool is_last = is_last_before(switch_ms, sample.timestamp_ms, step_ms);
@@ -175,17 +177,31 @@ bool Aggregator::pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed
   const bool passes = former.is_passed ? !is_last || (is_marker && sample.timestamp_ms < switch_ms)
                                        : is_last && !is_marker;
   if (former.input != 0 && table_.input(former.input).slot == sample.series->slot())
-    end_input(former.input, switch_ms);
+    count_or_keep(former.input,
+                  {.time_ms = switch_ms,
+                   .value = stale_marker(),
+                   .has_ended = !former.is_passed && table_.timing().has_time_for_notice(step_ms),
+                   .is_start = true},
+                  nullptr);
   if (!former.is_passed && sample.timestamp_ms < switch_ms + step_ms)
     sample.timestamp_ms = switch_ms;
-  if (passes) passed.samples.push_back(sample);
   if (!passes && former.is_passed)
     passed.samples.push_back({sample.series, switch_ms, stale_marker()});
   if (!is_last && former.is_passed)
     switches_[sample.series->slot()] = {store_.share(*sample.series), switch_ms,
                                         switch_ms + step_ms};
   if (is_last) former = {};
-  return passes;
+  return passes ? PassTime(sample.timestamp_ms) : PassTime();
+}
+
+// For a gauge histogram, the value of `sample` is its sum. `time_ms` is when it counts by default.
+Aggregator::Way Aggregator::change_way(const Sample& sample, int64_t time_ms, const Scrape& scrape,
+                                       Passed& passed) {
+  if (const int64_t switch_ms = time_of_switch(sample); switch_ms != never)
+    return {pass_at_switch(sample, switch_ms, passed), std::max(switch_ms, sample.timestamp_ms)};
+  const int64_t begins_ms = end_former_place(*sample.series, time_ms, passed);
+  if (!find(*sample.series).is_passed) return {{}, begins_ms};
+  return {may_arrive(scrape) ? pass_after_arrival(sample, scrape) : sample.timestamp_ms, begins_ms};
 }
 
 // The user's word holds for as long as queries see what a predecessor or another member has sent.
@@ -223,7 +239,9 @@ int64_t Aggregator::end_raw_gauge(const Sample& sample, Place place, const Scrap
 
   const int64_t step_ms = is_pushed ? timing.interval_ms : scrape.step_ms;
   const int64_t round_ms = std::max(rules_changed_ms_, table_.first_time());
-  const int64_t switch_ms = timing.end_from(std::max({round_ms + step_ms, time_ms, now_ms_}) + 1);
+  const int64_t after_ms = std::max({round_ms + step_ms, time_ms, now_ms_}) + 1;
+  const int64_t switch_ms =
+      other_rules_.empty() ? timing.end_from(after_ms) : timing.switch_after(after_ms, step_ms);
   if (switch_ms - now_ms_ >= std::min(timing.stale_after_ms, future_max_ms)) return time_ms;
   // The former process may have dated it for a switch already. Only the scraper of a target that
   // isn't shared knows that no raw sample has followed.

@@ -134,6 +134,75 @@ TEST_CASE("a query for the present has each gauge once while a reload removes th
   }
 }
 
+TEST_CASE("a query for the present has each gauge once while their rule shrinks node by node") {
+  const auto all = [](uint64_t) { return true; };
+  for (int round = 0; round < 16; ++round) {
+    const bool restarts = (round & 1) != 0;
+    const char* const selector = (round & 2) != 0 ? "c_total" : R"({pod=~"1."})";
+    INFO(round);
+    const auto make = [&](const char* labels) {
+      return Targets{.interval_s = (round & 4) != 0 ? 15 : 60,
+                     .labels = labels,
+                     .is_shared = true,
+                     .has_gauge_histograms = (round & 8) != 0};
+    };
+    Targets owner = make(",node=a");
+    Targets other = make(",node=b");
+    for (Targets* node : {&owner, &other}) {
+      node->bench.without = {"pod", "node"};
+      node->bench.configure();
+    }
+    owner.bench.aggregator->place_groups(all, std::not_fn(all));
+    other.bench.aggregator->place_groups(std::not_fn(all), all);
+    const int change = 200 + round * 23 % 60;
+    for (int second = 0; second < change + 240; ++second) {
+      Targets* const next = second == change ? &other : second == change + 40 ? &owner : nullptr;
+      if (next != nullptr) next->bench.selector = selector;
+      if (next != nullptr) next->bench.configure();
+      if (next == &other && restarts) {
+        const auto rule = Rule::create({.match = R"({pod!=""})", .without = other.bench.without});
+        const MemberRules former{{std::make_shared<const Rule>(rule.value())}};
+        other.bench.disk.clear();
+        other.bench.start();
+        other.bench.aggregator->place_groups(std::not_fn(all), all);
+        other.bench.aggregator->set_other_rules({&former, 1});
+        for (int64_t pod = 0; pod < other.count; ++pod) other.arriving.insert(pod);
+      }
+      owner.bench.aggregator->set_mixed_cluster(second >= change && second < change + 40);
+      for (Targets* node : {&owner, &other}) node->scrape_for(1);
+      owner.bench.aggregator->take_records(other.bench.aggregator->take_samples_for_others());
+      const auto sum_in = [&](int64_t ms) {
+        const int64_t time_ms = owner.bench.now_ms() + ms;
+        return owner.gauges_at(time_ms) + other.gauges_at(time_ms);
+      };
+      // By default, a writer holds samples for up to 5 s.
+      if (second >= change && (sum_in(5000) > 200 || sum_in(-7000) != 200))
+        FAIL("the sums are ", sum_in(-7000), " and ", sum_in(5000), " after ", second - change);
+    }
+  }
+}
+
+TEST_CASE("a query for the present has no result twice while the second rule of a chain shrinks") {
+  const auto all = [](uint64_t) { return true; };
+  for (int change = 300; change < 360; change += 11) {
+    Bench bench(1min);
+    bench.aggregator->place_groups(all, std::not_fn(all));
+    const std::vector kept = {sample_text::series_named(bench.store, "g,pod=0"),
+                              sample_text::series_named(bench.store, "g,pod=1")};
+    bench.pass(700, [&](int second) {
+      if (second == change) bench.selector = R"({pod="0"})";
+      if (second == change) bench.configure();
+      const BatchTargetScope scope(nullptr, nullptr, {.is_aggregated = true});
+      if (bench.now_ms() % 60'000 == 4000)
+        bench.push_at(bench.now_ms() - 4000, {{"g,pod=0", 5}, {"g,pod=1", 5}});
+      if (second < change) return;
+      REQUIRE(bench.backend->gauges_at(bench.now_ms()) <= 10);
+      REQUIRE(bench.backend->gauges_at(bench.now_ms() - 4000) == 10);
+    });
+    CHECK(bench.backend->histories.at("g").back().value == 5);
+  }
+}
+
 TEST_CASE("a sum has no gauge that has gone to a member without the component") {
   const auto all = [](uint64_t) { return true; };
   for (const std::string_view end : {"stays", "is left alone", "stops", "hands over"}) {

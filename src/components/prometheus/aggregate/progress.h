@@ -19,6 +19,8 @@ inline constexpr int64_t time_max_ms = int64_t{1} << 50;
 inline constexpr int64_t future_max_ms = 10 * 60'000;
 // Queries see the last sample of a series for this long, unless a staleness marker follows.
 inline constexpr int64_t lookback_ms = 5 * 60'000;
+// This is the usual timeout of a scrape.
+inline constexpr int64_t transit_max_ms = 10'000;
 // A result has at most this many open intervals. Beyond that, the oldest get no point.
 inline constexpr int64_t windows_max = 4096;
 // Above this, a double can't count in steps of 1.
@@ -34,8 +36,18 @@ struct Timing {
   int64_t end_from(int64_t time_ms) const { return end_until(time_ms + interval_ms - 1); }
   // Returns how long a sample counts if its series has one every `step_ms`.
   int64_t lifetime_ms(int64_t step_ms) const { return std::max(stale_after_ms, step_ms * 5 / 2); }
-  // The sum of a removed rule ends this long ahead, so that a backend has its marker in time.
+  // A sum whose gauges go raw is sent this long ahead, so that a backend has it in time.
   int64_t lead_ms() const { return std::min({interval_ms / 4, delay_max_ms / 2, int64_t{15'000}}); }
+  // Its owner has to know of them before that, so they are announced at least this long ahead.
+  int64_t notice_ms() const { return lead_ms() + std::min(2 * lead_ms(), transit_max_ms); }
+  // Tells whether a gauge's last value lasts for that, whenever its change comes.
+  bool has_time_for_notice(int64_t step_ms) const {
+    return 2 * step_ms + notice_ms() + interval_ms < std::min(stale_after_ms, future_max_ms);
+  }
+  // Returns when a gauge can change places, if that becomes known at this time.
+  int64_t switch_after(int64_t time_ms, int64_t step_ms) const {
+    return end_from(time_ms + (has_time_for_notice(step_ms) ? notice_ms() : 0));
+  }
   // Returns how far back a sample may fill intervals.
   int64_t reach_ms(int64_t step_ms) const {
     return std::min(lifetime_ms(step_ms), interval_ms * (windows_max / 2));

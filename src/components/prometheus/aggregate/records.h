@@ -31,12 +31,14 @@ struct Reading {
   uint32_t arrived_s = 0;  // When it arrived, in seconds since 1970. 0: to be forgotten.
   // The usual time between two samples, or 0 if that isn't known.
   uint32_t step_ms : 28 = 0;
-  bool has_ended : 1 = false;  // A staleness marker came after the value.
+  // A staleness marker came after the value. In a marker, it says that a gauge is sent raw from
+  // that time on, and that this was known Timing::notice_ms() before.
+  bool has_ended : 1 = false;
   // No real sample came before it. A sample to be counted is then the zero at a start time.
   bool is_first : 1 = false;
   // It is the zero at a start time. In a sample to be counted, it then counts only for a new
   // series. In a staleness marker, it says that the series is sent in another way from now on,
-  // and in a gauge that has ended, that it has gone to a member without the component.
+  // and in a gauge that has ended, that it is sent raw.
   bool is_start : 1 = false;
   bool is_scraped : 1 = false;  // It has the time of a scrape, whose interval is the step.
 };

@@ -2,6 +2,18 @@
 #include "components/prometheus/aggregate/aggregator.h"
 
 namespace alloy::prometheus::aggregate {
+namespace {
+
+// Tells whether new rules may take gauges from the results of `former` to other results. Their
+// owner only notices that when they are overdue, so it can't send a point ahead.
+bool regroups(const RuleIndex& formers, const Rule& former, const RuleIndex& present) {
+  return std::ranges::any_of(present.rules(), [&](const RulePointer& rule) {
+    return !formers.with_key(rule->key) && (rule->grouping.by != former.grouping.by ||
+                                            rule->grouping.without != former.grouping.without);
+  });
+}
+
+}  // namespace
 
 void Aggregator::set_other_rules(std::span<const MemberRules> others) {
   const MutexLock lock(mutex_);
@@ -23,8 +35,10 @@ bool Aggregator::was_raw_elsewhere(const Series& series, const Scrape& scrape) {
 // The last point of its result has the gauge until the end of the interval. So the gauge leaves the
 // result at that time, and passes from then on.
 void Aggregator::end_other_place(const Series& series, const Scrape& scrape) {
-  const int64_t switch_ms = table_.timing().end_from(scrape.time_ms);
-  if (switch_ms - scrape.time_ms >= table_.timing().stale_after_ms) return;
+  const Timing& timing = table_.timing();
+  const bool has_notice = timing.has_time_for_notice(scrape.step_ms);
+  const int64_t switch_ms = timing.switch_after(scrape.time_ms, scrape.step_ms);
+  if (switch_ms - scrape.time_ms >= timing.stale_after_ms) return;
   store_.labels_of(series, labels_);
   for (const IndexedRules& other : other_rules_) {
     const RulePointer rule = other.index.first_match(labels_);
@@ -45,6 +59,7 @@ void Aggregator::end_other_place(const Series& series, const Scrape& scrape) {
                       {.time_ms = switch_ms,
                        .value = stale_marker(),
                        .arrived_s = static_cast<uint32_t>(now_ms_ / 1000),
+                       .has_ended = has_notice && !regroups(other.index, *rule, table_.rules()),
                        .is_start = true},
                       nullptr);
     writer_.end(for_others_);
@@ -52,23 +67,21 @@ void Aggregator::end_other_place(const Series& series, const Scrape& scrape) {
   }
 }
 
-// Returns false if the sample doesn't pass.
-bool Aggregator::pass_after_arrival(Sample sample, const Scrape& scrape, Passed& passed) {
+Aggregator::PassTime Aggregator::pass_after_arrival(Sample sample, const Scrape& scrape) {
   const bool is_marker = is_stale_marker(sample.value);
   if (scrape.facts.is_new_target && !is_marker) end_other_place(*sample.series, scrape);
   const auto arrival = arrivals_.find(sample.series->slot());
   if (arrival != arrivals_.end() && !is_marker) {
     const int64_t switch_ms = arrival->second.time_ms;
-    if (!is_last_before(switch_ms, scrape.time_ms, scrape.step_ms)) return false;
+    if (!is_last_before(switch_ms, scrape.time_ms, scrape.step_ms)) return {};
     if (sample.timestamp_ms == scrape.time_ms && scrape.time_ms < switch_ms + scrape.step_ms) {
       sample.timestamp_ms = switch_ms;
     } else if (scrape.time_ms < switch_ms) {
-      return false;  // A timestamp of the target's own stays as it is.
+      return {};  // A timestamp of the target's own stays as it is.
     }
     arrivals_.erase(arrival);
   }
-  passed.samples.push_back(sample);
-  return true;
+  return sample.timestamp_ms;
 }
 
 }  // namespace alloy::prometheus::aggregate

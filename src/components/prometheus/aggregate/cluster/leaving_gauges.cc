@@ -12,8 +12,7 @@ void Table::end_at_next_scrape(InputNumber number, int64_t latest_ms) {
   if (last.time_ms == never || last.has_ended) return;
   const int64_t scraped_ms = std::min(last.time_ms, (last.arrived_s + int64_t{1}) * 1000);
   const int64_t end_ms = scraped_ms + expected_step(last, group_of(number)) * 9 / 10 + 1;
-  count_end(number, {.time_ms = std::min(end_ms, latest_ms)});
-  last.is_start = true;
+  count_end(number, {.time_ms = std::min(end_ms, latest_ms), .has_ended = true});
 }
 
 std::vector<Sample> Table::take_departures(Group& group, std::span<const InputNumber> inputs,

@@ -21,6 +21,7 @@ struct Targets {
     const BatchFacts scraped{.reports = {&report, 1},
                              .scrape_interval = interval_s * 1s,
                              .previous_scrape_ms = previous_ms,
+                             .is_new_target = arriving.erase(pod) > 0,
                              .is_shared = is_shared};
     const BatchTargetScope scope(nullptr, nullptr,
                                  is_pushed ? BatchFacts{.previous_push_ms = &previous} : scraped);
@@ -29,6 +30,11 @@ struct Targets {
     // A scrape keeps its series, by which the aggregator remembers their places.
     for (const std::string& name : {"g" + own, "c_total" + own})
       kept[name] = sample_text::series_named(bench.store, name);
+    if (has_gauge_histograms) {
+      NativeHistogram histogram = one_bucket(5, 3);
+      histogram.reset_hint = NativeHistogram::ResetHint::gauge;
+      return bench.push_histogram("g" + own, bench.now_ms(), histogram);
+    }
     const sample_text::Values values = {{"g" + own, 5}, {"c_total" + own, seconds}};
     if (!is_led_past && pod < first_raw) return bench.push_at(bench.now_ms() - lag_ms, values);
     REQUIRE(sample_text::send(*bench.backend, bench.store, bench.now_ms() - lag_ms, values));
@@ -65,6 +71,8 @@ struct Targets {
   int64_t first_raw = INT64_MAX;  // Only the targets from this one on are led past.
   bool is_shared = false;
   bool is_pushed = false;
+  bool has_gauge_histograms = false;
+  std::set<int64_t> arriving = {};  // These targets haven't been scraped by this process yet.
   int64_t lag_ms = 0;
   // If this is set, each scrape tells the time of the one before it.
   std::optional<std::map<int64_t, int64_t>> scraped_ms = {};
