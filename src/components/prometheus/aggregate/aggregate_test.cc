@@ -387,6 +387,16 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate keeps no more totals than it ca
   }
 }
 
+TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate leaves room for the long labels of its results") {
+  start();
+  Values few;
+  for (int i = 0; i < 100; ++i)
+    few.emplace_back("c_total,pod=a,n=" + std::to_string(i) + std::string(4000, 'x'), 1);
+  scrape(few);
+  scrape({{"c_total,pod=a,n=late", 1}});
+  CHECK(harness.metric("alloy_prometheus_aggregate_dropped_samples_total") == 1);
+}
+
 TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate names likely mistakes in its health") {
   REQUIRE(update("match = `g`\nby = [`pod`]", "rule {\nmatch = `g`\nby = []\n}"));
   harness.start();

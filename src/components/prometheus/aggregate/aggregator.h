@@ -238,9 +238,10 @@ class Aggregator final : public outgoing::SamplesRelay {
   int64_t end_former_place(const Series& series, int64_t time_ms, Passed& passed) REQUIRES(mutex_);
   void begin_batch() REQUIRES(mutex_);
   size_t room() REQUIRES(mutex_);
-  // Each closing needs about this much further memory, so the table must leave it free.
+  // Each closing needs about this much further memory, so the table must leave it free. The labels
+  // of each result are written into the state, into a writer's record and into its request.
   size_t closing_bytes() const REQUIRES(mutex_) {
-    return table_.inputs_count() * 36 + table_.groups_count() * 640;
+    return table_.inputs_count() * 36 + table_.groups_count() * 640 + table_.label_bytes() * 3;
   }
   bool can_close(size_t freed_bytes = 0) REQUIRES(mutex_) {
     return memory_->room() > closing_bytes() - std::min(closing_bytes(), freed_bytes);

@@ -8,6 +8,13 @@ namespace {
 
 // A larger group takes several records, so that each fits into a message.
 constexpr size_t record_bytes_max = 256 << 10;
+
+size_t bytes_of_labels(SeriesStore& store, const Series& series, size_t bytes_per_label = 0) {
+  size_t bytes = 0;
+  for (const LabelId label : series.labels())
+    bytes += bytes_per_label + store.pool().encoded(label).size();
+  return bytes;
+}
 constexpr size_t misleading_names_max = 20'000;
 constexpr size_t forgotten_counters_max = 1 << 16;
 
@@ -174,6 +181,7 @@ GroupNumber Table::find_or_add_group(std::span<const Label> result) {
   group_ids_.insert(hash, number);
   Group& group = groups_[number];
   group.result = store_->intern(result);
+  label_bytes_ += bytes_of_labels(*store_, *group.result);
   group.hash = hash;
   group.own_id = stable_hash(result, hash);
   // All parts of a classic histogram have the same owner, so they are counted and sent together.
@@ -206,11 +214,7 @@ void Table::offer_rule(Group& group, const Record& record) {
     // Each output has all labels, so a small record could ask for very much.
     constexpr size_t output_label_bytes_max = 64 << 10;
     constexpr size_t bytes_per_label = 32;
-    size_t bytes = 0;
-    for (const LabelId label : group.result->labels()) {
-      bytes += bytes_per_label + store_->pool().encoded(label).size();
-      if (bytes > output_label_bytes_max) break;
-    }
+    const size_t bytes = bytes_of_labels(*store_, *group.result, bytes_per_label);
     rule = Rule::from_recipe(key, record.recipe);
     if (rule && rule->outputs.size() * bytes > output_label_bytes_max) rule = nullptr;
   }
@@ -407,6 +411,7 @@ void Table::forget_idle(uint32_t now_s, Room room) {
       continue;
     note_delivered(group, progress.sent_ms, now_s);
     group_ids_.erase(group.hash, number);
+    label_bytes_ -= bytes_of_labels(*store_, *group.result);
     group = {};
     free_groups_.push_back(number);
   }

@@ -313,6 +313,7 @@ class Table {
   const Buckets* histogram_of(InputNumber number) const;
   size_t inputs_count() const { return input_ids_.size(); }
   size_t groups_count() const { return group_ids_.size(); }
+  size_t label_bytes() const { return label_bytes_; }  // Those of all results together.
 
  private:
   // A start, a pause, a move of targets or a longer scrape interval may skip a scrape without a
@@ -405,6 +406,7 @@ class Table {
   std::vector<Group> groups_ = std::vector<Group>(1);
   std::vector<GroupNumber> free_groups_;
   IdTable group_ids_;
+  size_t label_bytes_ = 0;
   std::vector<EndedOutput> ended_;
 };
 
