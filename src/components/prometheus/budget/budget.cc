@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/memory/memory_budget.h"
 #include "component/component.h"
 #include "component/load_stop.h"
 #include "component/singleton_host.h"
@@ -126,9 +127,11 @@ Task<> Budget::restore() {
   while (others != nullptr && !others->is_up_to_date() && is_singleton(options().host))
     if (co_await clock().sleep(copies_poll_interval, stop) == Wake::stopped) break;
   const int64_t now_ms = to_unix_milliseconds(clock().wall());
+  auto* const memory = options().services.find<MemoryBudget>();
+  const uint64_t room = memory != nullptr ? memory->room() : UINT64_MAX;
   const Result<> restored = co_await run_blocking(options().executor.blocking(), [&]() -> Result<> {
     std::vector<Note> notes;
-    Result<> read = PlaceFile(options().data_path).read(now_ms, notes);
+    Result<> read = PlaceFile(options().data_path).read(now_ms, notes, room);
     if (!notes.empty()) {
       // The time in which the budget has run nowhere frees no place.
       const int64_t last_ms = std::ranges::max_element(notes, {}, &Note::time_ms)->time_ms;

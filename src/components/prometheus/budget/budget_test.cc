@@ -5,48 +5,13 @@
 #include <fmt/format.h>
 
 #include "components/prometheus/budget/limiter.h"
-#include "components/prometheus/shared/testing/sample_text.h"
-#include "services/checked_file.h"
+#include "components/prometheus/budget/testing/fixture.h"
 #include "signals/batch_target.h"
 
-namespace alloy {
-
-extern const ComponentType prometheus_budget;
-
-namespace prometheus::budget {
+namespace alloy::prometheus::budget {
 namespace {
 
 using namespace sample_text;
-
-struct Fixture {
-  SeriesStore store;
-  std::shared_ptr<sample_text::Recorder> next = std::make_shared<sample_text::Recorder>(store);
-  ComponentHarness harness{prometheus_budget};
-  int64_t time_ms = 1000;
-
-  Fixture() {
-    harness.services().add<SeriesStore>(store);
-    harness.variables().set("next", encapsulate<MetricsReceiver>(next));
-  }
-  Result<> update(const std::string& more, const std::string& label = "team") {
-    return harness.update("forward_to = [next]\nlabel = \"" + label + "\"\n" + more);
-  }
-  // Returns the names of the series that pass.
-  std::string passing(const std::string& names, double value = 1) {
-    Values values;
-    for (const std::string_view name : split(names, ' ')) values.emplace_back(name, value);
-    CHECK(sample_text::send(*receiver_of(harness), store, time_ms, values).has_value());
-    std::string passed;
-    for (const auto& [name, text] : next->take()) passed += (passed.empty() ? "" : " ") + name;
-    return passed;
-  }
-  void pass(Duration time) {
-    const auto sleeps = [&] { return harness.clock().sleepers() == 1; };
-    REQUIRE(harness.wait_until(sleeps));
-    harness.clock().advance(time);
-    REQUIRE(harness.wait_until(sleeps));
-  }
-};
 
 // Notes for each histogram and timestamp how many parts have come.
 struct PartCounter final : MetricsReceiver {
@@ -290,45 +255,6 @@ TEST_CASE_FIXTURE(Fixture, "the places in a budget survive a restart, and the fl
   CHECK_FALSE(restores(third, places.substr(0, places.size() - 1), now));
 }
 
-TEST_CASE_FIXTURE(Fixture, "a place is in the file by the time that its series has passed") {
-  namespace fs = std::filesystem;
-  const std::string folder = harness.make_options().data_path;
-  REQUIRE(update("max_series = 3").has_value());
-  CHECK(passing("a b") == "a b");
-  SUBCASE("whole") {}
-  SUBCASE("with a note that is cut off") {
-    CHECK(passing("cut") == "cut");
-    fs::resize_file(folder + "/places", fs::file_size(folder + "/places") - 1);
-  }
-  SUBCASE("in the former format") {
-    std::vector<Note> notes;
-    REQUIRE(PlaceFile(folder).read(0, notes).has_value());
-    REQUIRE(CheckedFile{folder + "/places", "places 1"}.write(notes.at(0).places).has_value());
-  }
-  // Each successor gets the folder as a crash would leave it.
-  Fixture second;
-  Fixture third;
-  fs::copy(folder, second.harness.make_options().data_path);
-  REQUIRE(second.update("max_series = 3").has_value());
-  CHECK(second.passing("c d a") == "a c");
-  fs::copy(second.harness.make_options().data_path, third.harness.make_options().data_path);
-  REQUIRE(third.update("max_series = 3").has_value());
-  CHECK(third.passing("e d c b a") == "a b c");
-}
-
-TEST_CASE_FIXTURE(Fixture, "stored places count and show after a reload with another label") {
-  REQUIRE(update("max_series = 4").has_value());
-  passing("a,team=x b,team=x c,team=x d,team=x");
-  Fixture next_run;
-  std::filesystem::copy(harness.make_options().data_path,
-                        next_run.harness.make_options().data_path);
-  REQUIRE(next_run.update("max_series = 4").has_value());
-  REQUIRE(next_run.update("max_series = 4", "zone").has_value());
-  CHECK(next_run.passing("flood a,team=x") == "a,team=x");
-  CHECK(next_run.harness.shown_debug_info().contains(
-      R"("name":"series","type":"attr","value":{"type":"number","value":4})"));
-}
-
 TEST_CASE_FIXTURE(Fixture, "a scraped histogram never exceeds a budget") {
   REQUIRE(update("max_series = 2").has_value());
   const SeriesRef up = series_named(store, "up");
@@ -495,5 +421,4 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.budget refuses limits that make no sense"
   CHECK_FALSE(update("max_series = 1", "le").has_value());
 }
 
-}  // namespace prometheus::budget
-}  // namespace alloy
+}  // namespace alloy::prometheus::budget

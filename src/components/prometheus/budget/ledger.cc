@@ -2,8 +2,11 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "base/contains.h"
 #include "base/protobuf.h"
+#include "base/text.h"
 #include "signals/batch_target.h"
 #include "signals/metrics/series_grouping.h"
 
@@ -437,6 +440,13 @@ void Ledger::remove(Entry& entry) {
 Account& Ledger::account_of(std::string_view value) {
   if (const auto found = accounts_.find(value); found != accounts_.end()) return found->second;
   const std::string key(value);
+  // Senders choose the values, and each saving copies all of them several times.
+  constexpr size_t value_bytes_max = 256;
+  if (key.size() > value_bytes_max && !limits_.overrides.contains(key)) {
+    const Label whole{value, {}};
+    return account_of(
+        fmt::format("{} #{:016x}", abridged(value, value_bytes_max / 4), stable_hash({&whole, 1})));
+  }
   return accounts_[key] = {.value = key, .series_max = limit_of(key)};
 }
 

@@ -1,6 +1,7 @@
 #include "components/prometheus/budget/place_notes.h"
 
 #include <cstdio>
+#include <filesystem>
 #include <xxhash.h>
 
 #include "base/file.h"
@@ -38,7 +39,12 @@ bool read_notes(std::string_view row, std::vector<Note>& out) {
   return true;
 }
 
-Result<> PlaceFile::read(int64_t now_ms, std::vector<Note>& out) const {
+Result<> PlaceFile::read(int64_t now_ms, std::vector<Note>& out, uint64_t room_bytes) const {
+  // The notes, the ledger and the next saving hold the file about this many times.
+  constexpr uint64_t copies = 6;
+  std::error_code missing;
+  if (std::filesystem::file_size(path_, missing) > room_bytes / copies && !missing)
+    return fail("the stored places exceed the memory limit");
   const auto row = read_file(path_, SIZE_MAX / 2);
   if (!row && row.error().kind() == ErrorKind::not_found) return {};
   if (!row) return std::unexpected(row.error());

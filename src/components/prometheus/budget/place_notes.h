@@ -27,7 +27,8 @@ class PlaceFile {
   explicit PlaceFile(const std::string& folder) : path_(folder + "/places") {}
 
   // After an error, `out` has the notes before the damage.
-  Result<> read(int64_t now_ms, std::vector<Note>& out) const;
+  // It fails if restoring them would take more than `room_bytes` of memory.
+  Result<> read(int64_t now_ms, std::vector<Note>& out, uint64_t room_bytes = UINT64_MAX) const;
   Result<> append(std::string_view notes) const;
   // The file stays as it is until the second call, which adds the notes that have come meanwhile.
   Result<> begin_rewrite(std::string_view notes) const;
