@@ -34,8 +34,10 @@ Answer answer_for_status(int status) {
 }
 
 Result<> check_not_diverted(const net::Response& response) {
-  // A server may also take the data and then redirect to an empty confirmation.
-  if (response.body_lost_at == 0 || (response.is_success() && response.body.empty())) return {};
+  // Only "See Other" says that a server may have taken the data. An empty page then confirms it.
+  const bool is_confirmed =
+      response.body_lost_at == 303 && response.is_success() && response.body.empty();
+  if (response.body_lost_at == 0 || is_confirmed) return {};
   return fail(
       fmt::format("server returned HTTP status {}, which redirects to a page that takes "
                   "no data ({})",

@@ -236,6 +236,10 @@ TEST_CASE("an answer from something between the exporter and the backend loses n
   Fixture fixture;
   TestVendor proxy(fixture.exporter.executor());
   SUBCASE("Cloudflare can't reach the backend") { proxy.answer_next({.status = 522}); }
+  SUBCASE("a proxy redirects to an empty page") {
+    proxy.answer_next({.status = 301, .headers = {{"Location", "/new"}}});
+    proxy.answer_next({.status = 200, .body = ""});
+  }
   SUBCASE("a proxy asks for a login") {
     proxy.answer_next({.status = 302, .headers = {{"Location", "/login"}}});
     proxy.answer_next({.status = 200, .body = "<html>Please log in</html>"});
