@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <glob.h>
+#include <thread>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -13,6 +14,7 @@
 #include "base/contains.h"
 #include "base/file.h"
 #include "base/formats/url_credentials.h"
+#include "base/linux/file_info.h"
 #include "component/registry.h"
 #include "convert/conversion_budget.h"
 #include "convert/otelcol/environment.h"
@@ -48,13 +50,22 @@ Result<std::string> download_config(const std::string& url, const StopToken& sto
   return std::move(answer->body);
 }
 
+// The beginning of a file may end within a token, which anybody could then guess. Some writers
+// never close their file.
+Result<std::string> read_finished_file(const std::string& path, const StopToken& stop) {
+  const SteadyTime deadline = real_clock().steady() + 5s;
+  while (is_being_written(path) && real_clock().steady() < deadline && !stop.stop_requested())
+    std::this_thread::sleep_for(100ms);
+  return read_file(path);
+}
+
 convert::otelcol::Providers real_providers(const StopToken& stop) {
   return {.read_variable = [](const std::string& name) -> std::optional<std::string> {
             const char* value = std::getenv(name.c_str());
             if (value == nullptr) return std::nullopt;
             return value;
           },
-          .read_file = [](const std::string& path) { return read_file(path); },
+          .read_file = [stop](const std::string& path) { return read_finished_file(path, stop); },
           .download = [stop](const std::string& url) { return download_config(url, stop); }};
 }
 

@@ -1,4 +1,5 @@
 """Expects the values of the Collector 0.158 where a component of Alloy stands in for one of its types."""
+import concurrent.futures
 import hashlib
 import http.server
 import json
@@ -464,6 +465,19 @@ class Commands(RulesStory):
         self.assertIn("    send_batch_size: ${P}\n", printed())
         self.assertEqual(printed("--set=a=1"), "")
         self.assertIn("\na: 1\n", printed("--set=a=1", "--validate=false"))
+        for key in ("proxy_connect_header", "params"):
+            config = json.loads(printed(f"--set=a.{key}.b=[hunter2]", "--validate=false", "--format=json"))
+            self.assertEqual(config["a"], {key: {"b": ["[REDACTED]"]}})
+
+    def test_a_file_is_read_when_its_writer_has_finished(self):
+        with open(os.path.join(self.folder, "c.yaml"), "w") as file, concurrent.futures.ThreadPoolExecutor() as pool:
+            print("a: begin", end="", file=file, flush=True)
+            printing = pool.submit(self.otel, "print-config", "--config=c.yaml", "--validate=false")
+            # A program that doesn't wait has mostly printed by then.
+            concurrent.futures.wait([printing], timeout=1)
+            print("ning", file=file)
+            file.close()
+            self.assertEqual(printing.result().stdout, "a: beginning\n")
 
 
 if __name__ == "__main__":

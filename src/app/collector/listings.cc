@@ -46,10 +46,11 @@ struct Redaction {
 
   static bool names_secret(std::string_view key) {
     constexpr std::string_view ends[] = {
-        "password",   "secret",  "token",      "tokens",      "credentials",
-        "_key",       "key_pem", "headers",    "inline",      "api",
-        "passphrase", "_params", "owner_auth", "body",        "connection_string",
-        "datasource", "dsn",     "apikey",     "headers_list"};
+        "password",       "secret",     "token",      "tokens",
+        "credentials",    "_key",       "key_pem",    "headers",
+        "inline",         "api",        "passphrase", "params",
+        "connect_header", "owner_auth", "body",       "connection_string",
+        "datasource",     "dsn",        "apikey",     "headers_list"};
     const std::string name = ascii::lower(key);
     return !name.contains('/') &&
            std::ranges::any_of(ends, [&](std::string_view end) { return name.ends_with(end); });
