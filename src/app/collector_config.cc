@@ -3,7 +3,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <glob.h>
-#include <thread>
+#include <map>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -14,7 +14,6 @@
 #include "base/contains.h"
 #include "base/file.h"
 #include "base/formats/url_credentials.h"
-#include "base/linux/file_info.h"
 #include "component/registry.h"
 #include "convert/conversion_budget.h"
 #include "convert/otelcol/environment.h"
@@ -50,14 +49,19 @@ Result<std::string> download_config(const std::string& url, const StopToken& sto
   return std::move(answer->body);
 }
 
-// The beginning of a file may end within a token, which anybody could then guess. Some writers
-// never close their file.
-Result<std::string> read_finished_file(const std::string& path, const StopToken& stop) {
-  const SteadyTime deadline = real_clock().steady() + 5s;
-  while (is_being_written(path) && real_clock().steady() < deadline && !stop.stop_requested())
-    std::this_thread::sleep_for(100ms);
-  return read_file(path);
-}
+// Reads each file once for a load, since the wait for a writer that never closes it takes seconds.
+// The beginning of a file may end within a token, which anybody could then guess.
+struct FinishedFiles {
+  std::map<std::string, std::string> texts;
+
+  Result<std::string> operator()(const std::string& path) {
+    if (const auto known = texts.find(path); known != texts.end()) return known->second;
+    std::error_code ignored;
+    if (!std::filesystem::is_regular_file(path, ignored)) return read_file(path);
+    TRY(const auto source, runtime::read_finished_config(path, nullptr));
+    return texts[path] = source.files.front()->text;
+  }
+};
 
 convert::otelcol::Providers real_providers(const StopToken& stop) {
   return {.read_variable = [](const std::string& name) -> std::optional<std::string> {
@@ -65,7 +69,7 @@ convert::otelcol::Providers real_providers(const StopToken& stop) {
             if (value == nullptr) return std::nullopt;
             return value;
           },
-          .read_file = [stop](const std::string& path) { return read_finished_file(path, stop); },
+          .read_file = FinishedFiles(),
           .download = [stop](const std::string& url) { return download_config(url, stop); }};
 }
 

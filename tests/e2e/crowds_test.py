@@ -1,6 +1,7 @@
 """Sends a crowd of small requests that each take a thread for long."""
 import concurrent.futures
 import os
+import random
 import threading
 import unittest
 
@@ -30,7 +31,7 @@ class Crowds(Story):
 
     def start(self, kind):
         # With one thread, the crowd is as large beside the program on every machine.
-        port, core = free_port(), min(os.sched_getaffinity(0))
+        port, core = free_port(), random.choice(sorted(os.sched_getaffinity(0)))
         self.alloy = self.enter(Alloy(self.folder, CONFIG % (kind, port), wrap=["taskset", "-c", core]))
         eventually(lambda: is_listening(kind, port))
         return port

@@ -8,6 +8,8 @@ namespace {
 
 // A larger group takes several records, so that each fits into a message.
 constexpr size_t record_bytes_max = 256 << 10;
+constexpr size_t misleading_names_max = 20'000;
+constexpr size_t forgotten_counters_max = 1 << 16;
 
 size_t bytes_of_labels(SeriesStore& store, const Series& series, size_t bytes_per_label = 0) {
   size_t bytes = 0;
@@ -15,8 +17,6 @@ size_t bytes_of_labels(SeriesStore& store, const Series& series, size_t bytes_pe
     bytes += bytes_per_label + store.pool().encoded(label).size();
   return bytes;
 }
-constexpr size_t misleading_names_max = 20'000;
-constexpr size_t forgotten_counters_max = 1 << 16;
 
 template <class Entry>
 uint32_t take_free(std::vector<Entry>& entries, std::vector<uint32_t>& free) {

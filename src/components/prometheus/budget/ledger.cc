@@ -20,6 +20,14 @@ constexpr int shape_shift = 32;
 // This value, which no label has, says that the series over the budgets have passed.
 constexpr std::string_view passing_mark = "\xfe";
 
+// Senders choose the values, and each saving copies all of them several times.
+std::string account_name_of(std::string_view value) {
+  constexpr size_t value_bytes_max = 256;
+  if (value.size() <= value_bytes_max) return std::string(value);
+  const Label whole{value, {}};
+  return fmt::format("{} #{:016x}", abridged(value, value_bytes_max / 4), stable_hash({&whole, 1}));
+}
+
 void append_text(std::string& out, std::string_view text) {
   protobuf::append_varint(out, text.size());
   out += text;
@@ -42,6 +50,8 @@ void Ledger::set_limits(Limits limits) {
   if (limits.replicas.replica == limits.label) limits.replicas.replica.clear();
   const bool has_other_replicas = limits.replicas != limits_.replicas;
   limits_ = std::move(limits);
+  for (const auto& [value, series_max] : std::exchange(limits_.overrides, {}))
+    limits_.overrides[account_name_of(value)] = series_max;
   replaced_ = {};
   for (auto& [value, account] : accounts_) account.series_max = limit_of(value);
   if (!has_other_label && !has_other_replicas) return;
@@ -439,14 +449,8 @@ void Ledger::remove(Entry& entry) {
 
 Account& Ledger::account_of(std::string_view value) {
   if (const auto found = accounts_.find(value); found != accounts_.end()) return found->second;
-  const std::string key(value);
-  // Senders choose the values, and each saving copies all of them several times.
-  constexpr size_t value_bytes_max = 256;
-  if (key.size() > value_bytes_max && !limits_.overrides.contains(key)) {
-    const Label whole{value, {}};
-    return account_of(
-        fmt::format("{} #{:016x}", abridged(value, value_bytes_max / 4), stable_hash({&whole, 1})));
-  }
+  const std::string key = account_name_of(value);
+  if (key != value) return account_of(key);
   return accounts_[key] = {.value = key, .series_max = limit_of(key)};
 }
 

@@ -46,6 +46,8 @@ TEST_CASE_FIXTURE(Fixture, "long values keep their own budgets, and take little 
   std::filesystem::copy(folder, next_run.harness.make_options().data_path);
   REQUIRE(next_run.update("max_series = 1").has_value());
   CHECK(next_run.passing("b" + one + " a" + one) == "a" + one);
+  REQUIRE(next_run.update("max_series = 1\noverrides = {" + one.substr(6) + " = 2}").has_value());
+  CHECK(next_run.passing("c" + one + " d" + one) == "c" + one);
 }
 
 TEST_CASE_FIXTURE(Fixture, "places that don't fit into the memory limit are given out anew") {

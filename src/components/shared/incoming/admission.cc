@@ -96,9 +96,13 @@ void Admission::Ticket::release() {
 }
 
 Task<Result<>> Admission::wait_for_rested_thread() const {
-  for (Duration rest = rest_of_thread(); rest > 0s; rest = rest_of_thread())
-    if (co_await sleep_for(rest, program_stop_) == Wake::stopped)
+  bool has_waited = false;
+  for (Duration rest = rest_of_thread(); rest > 0s; rest = rest_of_thread()) {
+    // Any request may meet one rest, but only a crowd leads to a second one.
+    if (std::exchange(has_waited, true) && program_stop_.stop_requested())
       co_return fail(std::string(program_ends), ErrorKind::stopped);
+    co_await sleep_for(rest, StopToken());
+  }
   co_return Result<>();
 }
 

@@ -53,7 +53,7 @@ class Admission {
     Result<> reserve(uint64_t request_bytes, uint64_t memory_bytes);
     // Waits for the memory, at most for `timeout`. Only a final failure is counted.
     Task<Result<>> reserve_with_timeout(uint64_t request_bytes, Duration timeout, StopToken stop);
-    // Waits like Admission::wait_for_rested_thread(). A failure counts as a refusal.
+    // Waits like Admission::wait_for_rested_thread(). After a failure, has_refused() is true.
     Task<Result<>> wait_for_rested_thread();
     bool has_refused() const override { return !refusal_.empty(); }
     // Tells whether the last refusal was temporary, so that the sender should retry.
@@ -73,7 +73,7 @@ class Admission {
 
   // Call this between reading a request and working on it. A thread that has computed for long
   // begins no request for a moment, so that a crowd of costly ones can't keep it from health checks
-  // and scrapes. It fails if the program is asked to end meanwhile.
+  // and scrapes. It fails for the rest of such a crowd when the program ends.
   Task<Result<>> wait_for_rested_thread() const;
   // Returns null if there is no limit.
   MemoryBudget* memory() const { return memory_; }

@@ -100,7 +100,7 @@ void hide_echoed_credentials(Response& response, const Request& request,
   overwrite_long_values(response.body, options.headers);
   hide_echoed_credentials(response.body, request.headers);
   if (const auto url = parse_url(request.url)) overwrite_parameters(response.body, url->query);
-  overwrite_login(response.body, request);
+  if (response.status >= 400) overwrite_login(response.body, request);
 }
 
 }  // namespace alloy::net
