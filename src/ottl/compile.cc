@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "base/text.h"
+#include "signals/otlp/attributes_filler.h"
 
 namespace alloy::ottl {
 namespace {
@@ -67,20 +68,22 @@ class MapOf final : public Expression {
   MapOf(std::vector<std::string> keys, std::vector<ExpressionPointer> values)
       : keys_(std::move(keys)), values_(std::move(values)) {
     AnyValue map = AnyValue::map(scratch_);
+    otlp::AttributesFiller members(map.as_map(), scratch_);
     for (size_t i = 0; i < keys_.size(); ++i) {
       const Value* value = values_[i]->constant();
       if (value == nullptr || !value->is(ValueKind::any)) return;
-      map.as_map().set(scratch_, keys_[i], value->any());
+      members.set(keys_[i], value->any());
     }
     constant_ = Value(map);
   }
   Result<Value> evaluate(Context& context) const override {
     if (constant_) return *constant_;
     AnyValue map = AnyValue::map(context.scratch);
+    otlp::AttributesFiller members(map.as_map(), context.scratch);
     for (size_t i = 0; i < keys_.size(); ++i) {
       TRY(const Value value, values_[i]->evaluate(context));
       TRY(const AnyValue element, as_element(value, context.scratch));
-      map.as_map().set(context.scratch, keys_[i], element);
+      members.set(keys_[i], element);
     }
     return Value(map);
   }

@@ -117,6 +117,7 @@ Result<> YamlTreeBuilder::add(const yaml_event_t& event) {
     case YAML_ALIAS_EVENT:
       return add_alias(yaml_name(event.data.alias.anchor), line);
     case YAML_SCALAR_EVENT:
+      TRY(charge_yaml(yaml_name(event.data.scalar.tag).size()));
       return place({scalar_of(event), sizeof(YamlMember) + event.data.scalar.length},
                    yaml_name(event.data.scalar.anchor));
     case YAML_SEQUENCE_START_EVENT:
@@ -284,8 +285,21 @@ bool YamlNode::says(std::string_view key, bool value) const {
   return found != nullptr && found->boolean() == value;
 }
 
+// The parser compares each %TAG with all others, and copies its prefix into each node that uses it.
+Result<> check_tag_directives(std::string_view text) {
+  constexpr size_t directive_bytes_max = 1024;
+  size_t bytes = 0;
+  for (size_t at = text.find("%TAG"); at != text.npos; at = text.find("%TAG", at + 1)) {
+    if (at > 0 && text[at - 1] != '\n' && text[at - 1] != '\r') continue;
+    bytes += std::min(text.find_first_of("\r\n", at), text.size()) - at;
+    if (bytes > directive_bytes_max) return yaml_error("the %TAG directives have more than 1 KiB");
+  }
+  return {};
+}
+
 Result<YamlNode> parse_yaml_strictly(std::string_view text) {
   if (text.empty()) return YamlNode();
+  TRY(check_tag_directives(text));
   yaml_parser_t parser;
   if (yaml_parser_initialize(&parser) == 0) return fail("yaml: out of memory");
   const std::unique_ptr<yaml_parser_t, decltype(&yaml_parser_delete)> parser_end(

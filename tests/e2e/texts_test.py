@@ -4,6 +4,7 @@ The lists of functions, routes and commands come from the program, so a new one 
 import json
 import pathlib
 import re
+import resource
 import signal
 import socket
 import subprocess
@@ -268,6 +269,20 @@ class Routes(Story):
             self.assertIn("missing required attribute", self.ask("/api/v1/configuration/check", text))
             self.assertRegex(self.ask("/-/reload/plan", plan_of(text)), LIMIT)
         self.assert_unharmed()
+
+    def test_long_lists_within_an_argument_take_linear_time(self):
+        def joined(form, separator=""):
+            return f"string.join([for i in range(100000) : string.format({json.dumps(form)}, i)], {json.dumps(separator)})"
+        process = 'loki.process "p" {\nforward_to = []\n%s\n}'
+        members = joined('"a%d": 1', ",")
+        resource.prlimit(self.alloy.child.pid, resource.RLIMIT_CPU, (15, 15))
+        for text in (process % "stage.pattern { pattern = %s }" % joined("<a%d> "),
+                     process % "stage.regex { expression = %s }" % joined("(?P<a%d>)"),
+                     'otelcol.processor.transform "t" {\nstatements { log = ["set(log.body, {" + %s + "})"] }\noutput { }\n}' % members,
+                     'otelcol.receiver.filelog "f" {\ninclude = ["a"]\noperators = [for i in range(30000) : {type = "noop"}]\noutput { }\n}'):
+            self.assertIn('"diagnostics"', self.ask("/api/v1/configuration/check", text))
+        directives = "encoding.from_yaml(%s)" % joined("%%TAG !k%d! a\n")
+        self.assertIn("directives have more than 1 KiB", self.evaluate("/api/v1/configuration/check", directives))
 
     def test_the_json_of_a_request_is_charged(self):
         values = "[" + "0," * 2_000_000 + "0]"

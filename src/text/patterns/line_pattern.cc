@@ -2,6 +2,7 @@
 #include "text/patterns/line_pattern.h"
 
 #include <algorithm>
+#include <set>
 
 namespace alloy {
 namespace {
@@ -22,6 +23,7 @@ std::string_view capture_at(std::string_view text) {
 
 Result<LinePattern> LinePattern::create(std::string_view pattern) {
   LinePattern made;
+  std::set<std::string_view> known;
   while (!pattern.empty()) {
     const std::string_view name = capture_at(pattern);
     if (name.empty()) {
@@ -37,7 +39,7 @@ Result<LinePattern> LinePattern::create(std::string_view pattern) {
     made.parts_.push_back({.text = std::string(name), .is_capture = true});
     pattern.remove_prefix(name.size() + 2);
     if (name == "_") continue;
-    if (std::ranges::find(made.names_, name) != made.names_.end()) {
+    if (!known.insert(name).second) {
       return fail("duplicate capture name (" + std::string(name) + "): invalid expression");
     }
     made.names_.emplace_back(name);

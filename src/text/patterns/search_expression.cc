@@ -2,6 +2,7 @@
 #include "text/patterns/search_expression.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 #include <re2/re2.h>
@@ -76,6 +77,7 @@ std::unexpected<Error> refuse(std::string_view what, std::string_view part) {
 
 Result<std::string> as_re2(std::string_view source, std::vector<std::string>& names) {
   std::string out;
+  std::set<std::string_view> known;
   bool in_class = false;
   names.assign(1, {});
   for (size_t i = 0; i < source.size();) {
@@ -97,7 +99,7 @@ Result<std::string> as_re2(std::string_view source, std::vector<std::string>& na
       // A bracket at the front is one of the class.
       size = rest.starts_with("[^]") ? 3 : rest.starts_with("[]") || rest.starts_with("[^") ? 2 : 1;
     } else if (const std::string_view name = group_name(rest); !name.empty()) {
-      out += std::ranges::find(names, name) != names.end() ? "(" : "(?P<" + std::string(name) + ">";
+      out += known.insert(name).second ? "(?P<" + std::string(name) + ">" : "(";
       names.emplace_back(name);
       i += rest.find('>') + 1;
       continue;

@@ -13,18 +13,17 @@ namespace {
 // The places of operators, each before those that it outputs to; shorter if some go round in a
 // circle.
 std::vector<size_t> sort_by_outputs(const std::vector<std::vector<size_t>>& outputs) {
+  std::vector<std::vector<size_t>> inputs(outputs.size());
+  std::vector<size_t> unsorted_outputs;
   std::vector<size_t> sorted;
-  std::vector<char> is_sorted(outputs.size());
-  for (size_t count = SIZE_MAX; count != sorted.size();) {
-    count = sorted.size();
-    for (size_t i = 0; i < outputs.size(); ++i) {
-      if (is_sorted[i] ||
-          !std::ranges::all_of(outputs[i], [&](size_t to) { return is_sorted[to]; }))
-        continue;
-      is_sorted[i] = 1;
-      sorted.push_back(i);
-    }
+  for (size_t i = 0; i < outputs.size(); ++i) {
+    for (const size_t to : outputs[i]) inputs[to].push_back(i);
+    unsorted_outputs.push_back(outputs[i].size());
+    if (outputs[i].empty()) sorted.push_back(i);
   }
+  for (size_t done = 0; done < sorted.size(); ++done)
+    for (const size_t from : inputs[sorted[done]])
+      if (--unsorted_outputs[from] == 0) sorted.push_back(from);
   std::ranges::reverse(sorted);
   return sorted;
 }
@@ -53,10 +52,11 @@ Result<> Chain::name_operators() {
   std::set<std::string> ids;
   for (const OperatorPointer& each : operators_) ids.insert(each->id());
   std::set<std::string_view> types;
+  std::map<std::string_view, int> last_numbers;
   for (const OperatorPointer& each : operators_) {
     if (each->id() != each->type() || types.insert(each->type()).second) continue;
     std::string id = each->type();
-    for (int number = 1; ids.contains(id); ++number) id = fmt::format("{}{}", each->type(), number);
+    while (ids.contains(id)) id = fmt::format("{}{}", each->type(), ++last_numbers[each->type()]);
     ids.insert(id);
     each->set_id(std::move(id));
   }
