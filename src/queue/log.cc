@@ -366,6 +366,15 @@ void Log::remove_reader(const std::string& key) {
   if (found == readers_.end()) return;
   found->second->removed = true;
   readers_.erase(found);
+  // After a crash, segments without a cursor are given to any reader, which may be another tenant.
+  if (readers_.empty() && lost_cursors_.empty()) {
+    stop_segment();
+    for (const Segment& segment : std::exchange(segments_, {})) {
+      (void)options_.files->remove(segment.path);
+      bytes_ -= segment.bytes;
+      ++stats_.segments_removed;
+    }
+  }
   (void)options_.files->remove(path_of(CursorFile::file_name(key)));
   (void)options_.files->remove(path_of(finished_file_name(key)));
   replace_withheld(key, {});

@@ -49,6 +49,23 @@ TEST_CASE("an older log isn't deleted because its only cursor is damaged") {
   CHECK(f.store->waiting_for("a").records_pending == 1);
 }
 
+TEST_CASE("after a crash, a destination gets nothing of the one that had the log before it") {
+  StoreFixture f;
+  const auto log = f.assign(1, {"a"});
+  f.store->set_current({log});
+  StoreFixture::append(*log);
+  REQUIRE(f.store->move_reader("a", *f.store_in("elsewhere")));
+  SUBCASE("before its cursor is made") {}
+  SUBCASE("with a cursor that the disk had no room for") {
+    REQUIRE(f.assign(1, {"b"}) == log);
+    f.files.contents.at(log->folder() + "/" + queue::CursorFile::file_name("b"))->clear();
+  }
+  f.open();
+  f.assign(1, {"b"});
+  CHECK(f.store->waiting_for("b").records_pending == 0);
+  CHECK(QueueStore::peek_items(f.files, "elsewhere") == 1);
+}
+
 TEST_CASE("a log whose files can't be opened is left as it is for the next start") {
   StoreFixture f;
   StoreFixture::append(*f.assign(1, {"a"}));
