@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "components/prometheus/budget/limiter.h"
-#include "components/prometheus/budget/testing/fixture.h"
+#include "components/prometheus/budget/testing/running_budget.h"
 #include "signals/batch_target.h"
 
 namespace alloy::prometheus::budget {
@@ -32,7 +32,7 @@ struct PartCounter final : MetricsReceiver {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(Fixture, "prometheus.budget lets known series flow and drops new ones") {
+TEST_CASE_FIXTURE(RunningBudget, "prometheus.budget lets known series flow and drops new ones") {
   REQUIRE(update("max_series = 2\noverrides = {y = 1}").has_value());
   CHECK(passing("a,team=x b,team=x c,team=x") == "a,team=x b,team=x");
   CHECK(passing("c,team=x b,team=x a,team=y b,team=y a") == "a a,team=y b,team=x");
@@ -44,13 +44,13 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.budget lets known series flow and drops n
   CHECK(passing("a,team=x e,team=z e,zone=1") == "a,team=x e,zone=1");
 }
 
-TEST_CASE_FIXTURE(Fixture, "prometheus.budget admits a histogram whole or not at all") {
+TEST_CASE_FIXTURE(RunningBudget, "prometheus.budget admits a histogram whole or not at all") {
   REQUIRE(update("max_series = 6").has_value());
   CHECK(passing("a h_bucket,le=1 h_bucket,le=2 h_count h_sum i_bucket,le=1 i_count") ==
         "a h_bucket,le=1 h_bucket,le=2 h_count h_sum");
 }
 
-TEST_CASE_FIXTURE(Fixture, "prometheus.budget lets no flood of buckets through") {
+TEST_CASE_FIXTURE(RunningBudget, "prometheus.budget lets no flood of buckets through") {
   REQUIRE(update("max_series = 10").has_value());
   harness.start();
   const BatchTargetScope scope(nullptr, nullptr, {.may_be_partial = true});
@@ -68,7 +68,7 @@ TEST_CASE("histograms from shards are whole at each timestamp, and never exceed 
   for (const size_t limit : {15U, 100U, 200U, 280U, 5000U}) {
     for (const bool has_flood : {false, true}) {
       INFO("limit ", limit, ", flood ", has_flood);
-      Fixture f;
+      RunningBudget f;
       const auto backend = std::make_shared<PartCounter>(f.store);
       const auto excess = std::make_shared<PartCounter>(f.store);
       f.harness.variables().set("next", encapsulate<MetricsReceiver>(backend));
@@ -107,7 +107,7 @@ TEST_CASE("histograms from shards are whole at each timestamp, and never exceed 
   }
 }
 
-TEST_CASE_FIXTURE(Fixture, "a flood can't take the places of parts that are still to come") {
+TEST_CASE_FIXTURE(RunningBudget, "a flood can't take the places of parts that are still to come") {
   REQUIRE(update("max_series = 130").has_value());
   harness.start();
   const BatchTargetScope scope(nullptr, nullptr, {.may_be_partial = true});
@@ -119,7 +119,7 @@ TEST_CASE_FIXTURE(Fixture, "a flood can't take the places of parts that are stil
   CHECK(passing("late") == "late");
 }
 
-TEST_CASE_FIXTURE(Fixture, "a new histogram of a known metric needs no more than its size") {
+TEST_CASE_FIXTURE(RunningBudget, "a new histogram of a known metric needs no more than its size") {
   REQUIRE(update("max_series = 200").has_value());
   harness.start();
   const BatchTargetScope scope(nullptr, nullptr, {.may_be_partial = true});
@@ -128,7 +128,7 @@ TEST_CASE_FIXTURE(Fixture, "a new histogram of a known metric needs no more than
   for (int k = 0; k < 30; ++k) CHECK(passing("h_count,k=" + std::to_string(k)) != "");
 }
 
-TEST_CASE_FIXTURE(Fixture,
+TEST_CASE_FIXTURE(RunningBudget,
                   "a histogram that was first seen in the middle of a scrape stays whole") {
   REQUIRE(update("max_series = 2").has_value());
   harness.start();
@@ -140,7 +140,8 @@ TEST_CASE_FIXTURE(Fixture,
   }
 }
 
-TEST_CASE_FIXTURE(Fixture, "a refused sample from the far future doesn't lock histograms out") {
+TEST_CASE_FIXTURE(RunningBudget,
+                  "a refused sample from the far future doesn't lock histograms out") {
   REQUIRE(update("max_series = 1").has_value());
   harness.start();
   const BatchTargetScope scope(nullptr, nullptr, {.may_be_partial = true});
@@ -153,7 +154,7 @@ TEST_CASE_FIXTURE(Fixture, "a refused sample from the far future doesn't lock hi
   CHECK(passing("h_count h_sum") == "h_count h_sum");
 }
 
-TEST_CASE_FIXTURE(Fixture, "prometheus.budget exempts only what a scrape says about itself") {
+TEST_CASE_FIXTURE(RunningBudget, "prometheus.budget exempts only what a scrape says about itself") {
   REQUIRE(update("max_series = 0").has_value());
   CHECK(passing("up") == "");
   const SeriesRef up = series_named(store, "up");
@@ -164,7 +165,8 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.budget exempts only what a scrape says ab
         "scrape_samples_scraped up,relabelled=1");
 }
 
-TEST_CASE_FIXTURE(Fixture, "prometheus.budget keeps a place for as long as its series is billed") {
+TEST_CASE_FIXTURE(RunningBudget,
+                  "prometheus.budget keeps a place for as long as its series is billed") {
   REQUIRE(update("max_series = 1").has_value());
   harness.start();
   CHECK(passing("a b") == "a");
@@ -176,7 +178,7 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.budget keeps a place for as long as its s
   CHECK(passing("b a") == "b");
 }
 
-TEST_CASE_FIXTURE(Fixture, "a full budget takes the results that replace its series") {
+TEST_CASE_FIXTURE(RunningBudget, "a full budget takes the results that replace its series") {
   bool has_new_rules = true;
   const auto results = [&](const std::string& names, double value = 1) {
     const BatchTargetScope scope(nullptr, nullptr,
@@ -199,7 +201,7 @@ TEST_CASE_FIXTURE(Fixture, "a full budget takes the results that replace its ser
   CHECK(passing("a,pod=1 c") == "a,pod=1 c");
 }
 
-TEST_CASE_FIXTURE(Fixture, "a budget tells an aggregation which series the writer has had") {
+TEST_CASE_FIXTURE(RunningBudget, "a budget tells an aggregation which series the writer has had") {
   struct Writer final : MetricsReceiver, remote_write::KnowsActiveSeries {
     Result<> receive(const MetricBatch&) override { return {}; }
     bool is_active(const Series& series) override { return &series == sent; }
@@ -215,14 +217,15 @@ TEST_CASE_FIXTURE(Fixture, "a budget tells an aggregation which series the write
   CHECK_FALSE(remote_write::is_active_in(budget, *series_named(store, "other")));
 }
 
-TEST_CASE_FIXTURE(Fixture, "prometheus.budget names the metric and the label that overflow") {
+TEST_CASE_FIXTURE(RunningBudget, "prometheus.budget names the metric and the label that overflow") {
   REQUIRE(update("max_series = 0").has_value());
   passing("quiet flood,a=1,id=1 flood,a=1,id=2 flood,a=2,id=3 other");
   CHECK(harness.shown_debug_info().contains(R"("value":"flood")"));
   CHECK(harness.shown_debug_info().contains(R"("value":"id")"));
 }
 
-TEST_CASE_FIXTURE(Fixture, "the places in a budget survive a restart, and the flood comes first") {
+TEST_CASE_FIXTURE(RunningBudget,
+                  "the places in a budget survive a restart, and the flood comes first") {
   const auto admits = [&](Ledger& ledger, std::string_view name, SteadyTime now) {
     const SeriesRef series = series_named(store, name);
     ledger.note_sample(*series, 0, now);
@@ -255,7 +258,7 @@ TEST_CASE_FIXTURE(Fixture, "the places in a budget survive a restart, and the fl
   CHECK_FALSE(restores(third, places.substr(0, places.size() - 1), now));
 }
 
-TEST_CASE_FIXTURE(Fixture, "a scraped histogram never exceeds a budget") {
+TEST_CASE_FIXTURE(RunningBudget, "a scraped histogram never exceeds a budget") {
   REQUIRE(update("max_series = 2").has_value());
   const SeriesRef up = series_named(store, "up");
   const Sample report{up.get(), time_ms, 1};
@@ -267,7 +270,7 @@ TEST_CASE_FIXTURE(Fixture, "a scraped histogram never exceeds a budget") {
   CHECK(passing(buckets + "up") == "up");
 }
 
-TEST_CASE_FIXTURE(Fixture, "a series goes to overflow_to until it gets a place") {
+TEST_CASE_FIXTURE(RunningBudget, "a series goes to overflow_to until it gets a place") {
   const auto excess = std::make_shared<sample_text::Recorder>(store);
   harness.variables().set("excess", encapsulate<MetricsReceiver>(excess));
   REQUIRE(update("max_series = 1\noverflow_to = [excess]").has_value());
@@ -279,12 +282,12 @@ TEST_CASE_FIXTURE(Fixture, "a series goes to overflow_to until it gets a place")
   CHECK(harness.metric("alloy_prometheus_budget_dropped_samples_total") == 2);
 }
 
-TEST_CASE_FIXTURE(Fixture, "a series that gets its place by a restart leaves the overflow") {
+TEST_CASE_FIXTURE(RunningBudget, "a series that gets its place by a restart leaves the overflow") {
   REQUIRE(update("max_series = 1").has_value());
   harness.start();
   CHECK(passing("a b") == "a");
   harness.stop();
-  Fixture next_run;
+  RunningBudget next_run;
   std::filesystem::copy(harness.make_options().data_path,
                         next_run.harness.make_options().data_path);
   const auto excess = std::make_shared<sample_text::Recorder>(next_run.store);
@@ -294,12 +297,13 @@ TEST_CASE_FIXTURE(Fixture, "a series that gets its place by a restart leaves the
   CHECK(excess->take() == Texts{{"b", "stale"}});
 }
 
-TEST_CASE_FIXTURE(Fixture, "a restart that enforces a budget ends the series that have passed") {
+TEST_CASE_FIXTURE(RunningBudget,
+                  "a restart that enforces a budget ends the series that have passed") {
   REQUIRE(update("max_series = 1\nenforce = false").has_value());
   harness.start();
   CHECK(passing("a b") == "a b");
   harness.stop();
-  Fixture later;
+  RunningBudget later;
   std::filesystem::copy(harness.make_options().data_path, later.harness.make_options().data_path);
   REQUIRE(later.update("max_series = 1").has_value());
   const BatchTargetScope scope(nullptr, nullptr, {.scrape_interval = 1min});
@@ -309,7 +313,7 @@ TEST_CASE_FIXTURE(Fixture, "a restart that enforces a budget ends the series tha
   CHECK(later.passing("a c") == "a");
 }
 
-TEST_CASE_FIXTURE(Fixture, "the replicas of a series share a place") {
+TEST_CASE_FIXTURE(RunningBudget, "the replicas of a series share a place") {
   const std::string named = "\nreplica_label = \"__replica__\"";
   REQUIRE(update("max_series = 2" + named).has_value());
   harness.start();
@@ -339,7 +343,7 @@ TEST_CASE_FIXTURE(Fixture, "the replicas of a series share a place") {
   }
   SUBCASE("and one keeps it if a restart removes the label") {
     harness.stop();
-    Fixture next_run;
+    RunningBudget next_run;
     std::filesystem::copy(harness.make_options().data_path,
                           next_run.harness.make_options().data_path);
     REQUIRE(next_run.update("max_series = 2").has_value());
@@ -348,7 +352,7 @@ TEST_CASE_FIXTURE(Fixture, "the replicas of a series share a place") {
   }
   SUBCASE("also after a restart") {
     harness.stop();
-    Fixture next_run;
+    RunningBudget next_run;
     std::filesystem::copy(harness.make_options().data_path,
                           next_run.harness.make_options().data_path);
     REQUIRE(next_run.update("max_series = 3" + named).has_value());
@@ -357,14 +361,14 @@ TEST_CASE_FIXTURE(Fixture, "the replicas of a series share a place") {
   }
 }
 
-TEST_CASE_FIXTURE(Fixture, "replicas give up their own places once their label is named") {
+TEST_CASE_FIXTURE(RunningBudget, "replicas give up their own places once their label is named") {
   const std::string pair = "a,r=1,site=x a,r=2,site=x";
   const std::string named = "max_series = 2\nreplica_label = \"r\"\ncluster_label = \"site\"";
   REQUIRE(update("max_series = 2").has_value());
   harness.start();
   CHECK(passing(pair + " b") == pair);
   harness.stop();
-  Fixture next_run;
+  RunningBudget next_run;
   std::filesystem::copy(harness.make_options().data_path,
                         next_run.harness.make_options().data_path);
   SUBCASE("by a restart") {}
@@ -376,7 +380,8 @@ TEST_CASE_FIXTURE(Fixture, "replicas give up their own places once their label i
   CHECK(next_run.passing(pair + " b c") == pair + " b");
 }
 
-TEST_CASE_FIXTURE(Fixture, "a pushed histogram of a pair needs its places once, and stays whole") {
+TEST_CASE_FIXTURE(RunningBudget,
+                  "a pushed histogram of a pair needs its places once, and stays whole") {
   REQUIRE(update("max_series = 3\nreplica_label = \"r\"\ncluster_label = \"k\"").has_value());
   harness.start();
   const BatchTargetScope scope(nullptr, nullptr, {.may_be_partial = true});
@@ -391,7 +396,7 @@ TEST_CASE_FIXTURE(Fixture, "a pushed histogram of a pair needs its places once, 
   }
 }
 
-TEST_CASE_FIXTURE(Fixture, "prometheus.budget can count without enforcing") {
+TEST_CASE_FIXTURE(RunningBudget, "prometheus.budget can count without enforcing") {
   REQUIRE(update("max_series = 1\nenforce = false").has_value());
   const SeriesRef kept = series_named(store, "b");
   CHECK(passing("a b") == "a b");
@@ -400,7 +405,7 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.budget can count without enforcing") {
       R"("name":"series_over","type":"attr","value":{"type":"number","value":1})"));
 }
 
-TEST_CASE_FIXTURE(Fixture, "a series ends on its former way when enforce is switched") {
+TEST_CASE_FIXTURE(RunningBudget, "a series ends on its former way when enforce is switched") {
   const auto excess = std::make_shared<sample_text::Recorder>(store);
   harness.variables().set("excess", encapsulate<MetricsReceiver>(excess));
   const SeriesRef kept = series_named(store, "b");
@@ -415,7 +420,7 @@ TEST_CASE_FIXTURE(Fixture, "a series ends on its former way when enforce is swit
   CHECK(send_with("false") == std::pair(Texts{{"a", "1"}, {"b", "1"}}, Texts{{"b", "stale"}}));
 }
 
-TEST_CASE_FIXTURE(Fixture, "prometheus.budget refuses limits that make no sense") {
+TEST_CASE_FIXTURE(RunningBudget, "prometheus.budget refuses limits that make no sense") {
   CHECK_FALSE(update("max_series = -1").has_value());
   CHECK_FALSE(update("max_series = 1\noverrides = {a = -1}").has_value());
   CHECK_FALSE(update("max_series = 1", "le").has_value());

@@ -4,12 +4,12 @@
 #include <filesystem>
 
 #include "base/memory/memory_budget.h"
-#include "components/prometheus/budget/testing/fixture.h"
+#include "components/prometheus/budget/testing/running_budget.h"
 #include "services/checked_file.h"
 
 namespace alloy::prometheus::budget {
 
-TEST_CASE_FIXTURE(Fixture, "a place is in the file by the time that its series has passed") {
+TEST_CASE_FIXTURE(RunningBudget, "a place is in the file by the time that its series has passed") {
   namespace fs = std::filesystem;
   const std::string folder = harness.make_options().data_path;
   REQUIRE(update("max_series = 3").has_value());
@@ -25,8 +25,8 @@ TEST_CASE_FIXTURE(Fixture, "a place is in the file by the time that its series h
     REQUIRE(CheckedFile{folder + "/places", "places 1"}.write(notes.at(0).places).has_value());
   }
   // Each successor gets the folder as a crash would leave it.
-  Fixture second;
-  Fixture third;
+  RunningBudget second;
+  RunningBudget third;
   fs::copy(folder, second.harness.make_options().data_path);
   REQUIRE(second.update("max_series = 3").has_value());
   CHECK(second.passing("c d a") == "a c");
@@ -35,14 +35,15 @@ TEST_CASE_FIXTURE(Fixture, "a place is in the file by the time that its series h
   CHECK(third.passing("e d c b a") == "a b c");
 }
 
-TEST_CASE_FIXTURE(Fixture, "long values keep their own budgets, and take little room on disk") {
+TEST_CASE_FIXTURE(RunningBudget,
+                  "long values keep their own budgets, and take little room on disk") {
   const std::string folder = harness.make_options().data_path;
   const std::string one = ",team=" + std::string(4000, 'x') + "1";
   const std::string two = ",team=" + std::string(4000, 'x') + "2";
   REQUIRE(update("max_series = 1").has_value());
   CHECK(passing("a" + one + " b" + one + " b" + two) == "a" + one + " b" + two);
   CHECK(std::filesystem::file_size(folder + "/places") < 500);
-  Fixture next_run;
+  RunningBudget next_run;
   std::filesystem::copy(folder, next_run.harness.make_options().data_path);
   REQUIRE(next_run.update("max_series = 1").has_value());
   CHECK(next_run.passing("b" + one + " a" + one) == "a" + one);
@@ -50,12 +51,12 @@ TEST_CASE_FIXTURE(Fixture, "long values keep their own budgets, and take little 
   CHECK(next_run.passing("c" + one + " d" + one) == "c" + one);
 }
 
-TEST_CASE_FIXTURE(Fixture, "places that don't fit into the memory limit are given out anew") {
+TEST_CASE_FIXTURE(RunningBudget, "places that don't fit into the memory limit are given out anew") {
   REQUIRE(update("max_series = 1").has_value());
   CHECK(passing("a") == "a");
   ManualClock clock;
   MemoryBudget memory(1'000'000, clock, [] { return 1'000'000; });
-  Fixture next_run;
+  RunningBudget next_run;
   next_run.harness.services().add<MemoryBudget>(memory);
   std::filesystem::copy(harness.make_options().data_path,
                         next_run.harness.make_options().data_path);
@@ -63,10 +64,10 @@ TEST_CASE_FIXTURE(Fixture, "places that don't fit into the memory limit are give
   CHECK(next_run.passing("b a") == "b");
 }
 
-TEST_CASE_FIXTURE(Fixture, "stored places count and show after a reload with another label") {
+TEST_CASE_FIXTURE(RunningBudget, "stored places count and show after a reload with another label") {
   REQUIRE(update("max_series = 4").has_value());
   passing("a,team=x b,team=x c,team=x d,team=x");
-  Fixture next_run;
+  RunningBudget next_run;
   std::filesystem::copy(harness.make_options().data_path,
                         next_run.harness.make_options().data_path);
   REQUIRE(next_run.update("max_series = 4").has_value());

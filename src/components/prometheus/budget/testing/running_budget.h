@@ -11,13 +11,13 @@ extern const ComponentType prometheus_budget;
 
 namespace prometheus::budget {
 
-struct Fixture {
+struct RunningBudget {
   SeriesStore store;
   std::shared_ptr<sample_text::Recorder> next = std::make_shared<sample_text::Recorder>(store);
   ComponentHarness harness{prometheus_budget};
   int64_t time_ms = 1000;
 
-  Fixture() {
+  RunningBudget() {
     harness.services().add<SeriesStore>(store);
     harness.variables().set("next", encapsulate<MetricsReceiver>(next));
   }
