@@ -134,10 +134,9 @@ void Channel::end_try(const CallPointer& call) {
   Status& status = call->response.status;
   // The server has a clock, too, and may be the first to cancel.
   if (status.code == Code::cancelled && call->deadline <= clock_.steady()) status = overdue;
-  const bool shows_reply = status.is_ok() && call->options.success_has_errors;
-  if (std::string& said = shows_reply ? call->response.message : status.message; !said.empty()) {
-    hide_echoed_credentials(said, options_.metadata);
-    hide_echoed_credentials(said, call->options.metadata);
+  if (!status.message.empty()) {
+    hide_echoed_credentials(status.message, options_.metadata);
+    hide_echoed_credentials(status.message, call->options.metadata);
   }
   finish(call, std::move(status));
 }

@@ -7,6 +7,7 @@
 #include "net/grpc/flow.h"
 #include "net/grpc/metadata.h"
 #include "net/grpc/until_called.h"
+#include "net/http/client/echoed_credentials.h"
 
 namespace alloy::net::grpc {
 namespace asio = boost::asio;
@@ -152,7 +153,12 @@ Task<Response> Client::call(std::string method, Pieces message, CallOptions opti
       channel->begin(call);
     });
   });
-  co_return conclude(*call, channel->options().message_bytes_max);
+  Response response = conclude(*call, channel->options().message_bytes_max);
+  if (call->options.success_has_errors && !response.message.empty()) {
+    hide_echoed_credentials(response.message, channel->options().metadata);
+    hide_echoed_credentials(response.message, call->options.metadata);
+  }
+  co_return response;
 }
 
 Task<std::unique_ptr<ClientCall>> Client::open(std::string method, CallOptions options,
