@@ -92,6 +92,11 @@ class Descriptors(Story):
                    "new samples to arrive")
         eventually(lambda: http(self.alloy.url("/-/healthy"))[0] == 200, 60, "health")
 
+    def shortages_in_log(self):
+        """A source that sees the limit coming closes its files before anything fails."""
+        log = self.alloy.log().lower()
+        return log.count("too many open files") + log.count("the limit of open files is nearly reached")
+
     def test_whichever_descriptor_is_the_one_too_many(self):
         lines = self.write("first")
         self.wait_until_all_works(lines)
@@ -100,14 +105,13 @@ class Descriptors(Story):
             with self.subTest(descriptors=more):
                 limit = lowest_free_descriptor(self.alloy) + more
                 before = len(accepted)
-                refused = self.alloy.log().count("too many open files")
+                refused = self.shortages_in_log()
                 limit_descriptors(self.alloy, limit)
                 # A file that is open already needs no new descriptor, only the connection does.
                 with open(self.folder / "logs" / "first.log", "a") as file:
                     file.write(f"more {more}\n")
                 lines += self.write(f"new{more}") + [f"more {more}"]
-                eventually(lambda: len(accepted) > before or
-                           self.alloy.log().lower().count("too many open files") > refused, 60,
+                eventually(lambda: len(accepted) > before or self.shortages_in_log() > refused, 60,
                            "an attempt without descriptors")
                 limit_descriptors(self.alloy)
                 self.wait_until_all_works(lines)
