@@ -394,7 +394,7 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate leaves room for the long labels
     few.emplace_back("c_total,pod=a,n=" + std::to_string(i) + std::string(4000, 'x'), 1);
   scrape(few);
   scrape({{"c_total,pod=a,n=late", 1}});
-  CHECK(harness.metric("alloy_prometheus_aggregate_dropped_samples_total") == 1);
+  CHECK(harness.metric("alloy_prometheus_aggregate_input_series") == 100);
 }
 
 TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate names likely mistakes in its health") {
