@@ -24,7 +24,7 @@ struct CollectorConfig {
   runtime::ConfigSource source;
   std::vector<std::string> warnings;
   std::vector<convert::otelcol::Replacement> replacements;  // The source has their values.
-  convert::otelcol::KnownGuards guards;
+  convert::KnownGuards guards;
   std::string wal_directory;  // An exporter names this as a lasting place. It may be empty.
   std::vector<std::string> log_paths;
   // Returns an error in the source as one at its place in the YAML.

@@ -1,5 +1,6 @@
 #include "app/foreign_config.h"
 
+#include <algorithm>
 #include <filesystem>
 
 #include <fmt/format.h>
@@ -12,21 +13,26 @@
 namespace alloy::app {
 
 Result<runtime::ConfigSource> read_any_config(const SourceOptions& options, const std::string& path,
-                                              const std::function<void(const std::string&)>& warn) {
+                                              const std::function<void(const std::string&)>& warn,
+                                              StoredGuards* guards) {
   if (options.read) return options.read(warn);
   std::error_code ignored;
   TRY(auto source, runtime::read_finished_config(path, warn));
   if (options.format == "alloy" || std::filesystem::is_directory(path, ignored)) return source;
   TRY(auto arguments, parse_extra_arguments(options.extra_args));
-  const convert::Conversion converted =
-      convert::convert(options.format, {.text = source.files.front()->text,
-                                        .extra_arguments = std::move(arguments),
-                                        .catalogue = convertible_blocks(),
-                                        .purpose = convert::Purpose::run});
+  const convert::Conversion converted = convert::convert(
+      options.format,
+      {.text = source.files.front()->text,
+       .extra_arguments = std::move(arguments),
+       .catalogue = convertible_blocks(),
+       .purpose = convert::Purpose::run,
+       .former_guards = guards != nullptr ? std::optional(guards->names()) : std::nullopt});
   if (converted.diagnostics.forbid_output(options.bypass_conversion_errors))
     return fail(converted.diagnostics.text_with_lines(), ErrorKind::invalid);
-  if (warn)
-    for (const std::string& loss : converted.diagnostics.losses()) warn(loss);
+  std::vector<std::string> warnings = converted.diagnostics.losses();
+  if (guards != nullptr)
+    std::ranges::move(guards->replace(converted.guards), std::back_inserter(warnings));
+  if (warn) std::ranges::for_each(warnings, warn);
   return runtime::config_from_text(path, converted.text, source.module_path);
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "app/collector/stored_guards.h"
 #include "app/run_options.h"
 #include "base/error.h"
 #include "convert/draft.h"
@@ -14,9 +15,10 @@ namespace alloy::app {
 
 // Reads the path as --config.format and its companions say. A directory holds our own files,
 // whatever they say. Errors: those of runtime::read_config, and what the conversion refuses.
+// A program that runs the result passes the guards that it keeps.
 Result<runtime::ConfigSource> read_any_config(
     const SourceOptions& options, const std::string& path,
-    const std::function<void(const std::string&)>& warn = {});
+    const std::function<void(const std::string&)>& warn = {}, StoredGuards* guards = nullptr);
 
 // The arguments of --config.extra-args: "-a=1 --b=2" as "-a", "1", "--b", "2".
 Result<std::vector<std::string>> parse_extra_arguments(std::string_view text);

@@ -40,8 +40,8 @@ Conversion convert(std::string_view format, const Input& input) {
     SavedText saved = decode_saved_text(input.text);
     ConversionBudget limits;
     limits.budget.allow_for_input(input.text.size());
-    Conversion result = known.convert(
-        {std::move(saved.text), input.extra_arguments, input.catalogue, input.purpose});
+    Conversion result = known.convert({std::move(saved.text), input.extra_arguments,
+                                       input.catalogue, input.purpose, input.former_guards});
     if (limits.budget.is_spent()) return refuse(limits.budget.refusal());
     if (saved.guessed_line > 0) {
       result.diagnostics.add(Severity::warning,

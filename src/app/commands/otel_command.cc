@@ -5,6 +5,7 @@
 
 #include "app/collector/listings.h"
 #include "app/collector/log_outputs.h"
+#include "app/collector/stored_guards.h"
 #include "app/collector/unchosen_storage.h"
 #include "app/collector_config.h"
 #include "app/commands/commands.h"
@@ -12,9 +13,6 @@
 #include "app/reference_mask.h"
 #include "app/run_options.h"
 #include "app/version.h"
-#include "base/file.h"
-#include "base/system/private_storage.h"
-#include "base/text.h"
 #include "component/load_stop.h"
 #include "components/otelcol/shared/receiving/port_retries.h"
 #include "convert/otelcol/tolerated_mistakes.h"
@@ -65,52 +63,11 @@ Result<int> validate_collector(const OtelOptions& options, const Invocation& cal
   return fails ? 1 : 0;
 }
 
-// Keeps the names of the guards on disk: the next start may find a source cut off, and then has to
-// know what is missing.
-class StoredGuards {
- public:
-  using Names = convert::otelcol::KnownGuards;
-
-  StoredGuards(const std::string& storage_path, std::vector<std::string>& warnings)
-      : path_(storage_path + "/guards") {
-    const std::string text = read_file(path_).value_or("");
-    if (text.contains('\0'))
-      warnings.push_back(path_ + " is damaged, so a lost guard goes unnoticed");
-    for (const std::string_view line : split(text, '\n')) {
-      const size_t end = std::min(line.find('\t'), line.size());
-      if (!line.empty())
-        names_.emplace(line.substr(0, end), line.substr(std::min(end + 1, line.size())));
-    }
-  }
-
-  bool are_all_in(const Names& names) const {
-    return std::ranges::all_of(names_,
-                               [&](const auto& each) { return names.contains(each.first); });
-  }
-  Result<CollectorConfig> make_config(convert::otelcol::MergedSources merged) const {
-    merged.former_guards.insert(names_.begin(), names_.end());
-    return make_collector_config(std::move(merged), CollectorCheck::text);
-  }
-
-  Result<> replace(Names names) {
-    before_ = std::exchange(names_, std::move(names));
-    if (names_ == before_) return {};
-    std::string text;
-    for (const auto& [name, digests] : names_) text += fmt::format("{}\t{}\n", name, digests);
-    return replace_private_file(path_, text);
-  }
-
-  // After a load that has failed, servers of both configurations may run.
-  void add_replaced() {
-    before_.insert(names_.begin(), names_.end());
-    (void)replace(before_);
-  }
-
- private:
-  const std::string path_;
-  Names names_;
-  Names before_;
-};
+Result<CollectorConfig> make_guarded_config(convert::otelcol::MergedSources merged,
+                                            const StoredGuards& guards) {
+  merged.former_guards.merge(guards.names());
+  return make_collector_config(std::move(merged), CollectorCheck::text);
+}
 
 // Returns false if the storage stays. An earlier run may have left data in either folder.
 bool move_storage_into(const std::string& folder, const OtelOptions& options, RunOptions& run) {
@@ -157,9 +114,9 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
                     run.storage_path, storage->path()));
   }
   run.storage_path = storage ? storage->path() : options.storage_path;
-  StoredGuards guards(run.storage_path, warnings);
-  if (!guards.are_all_in(first->guards)) {
-    TRY(first, guards.make_config(merged));
+  StoredGuards guards(run.storage_path);
+  if (guards.names() != first->guards && !guards.names().empty()) {
+    TRY(first, make_guarded_config(merged, guards));
   }
   merged = {};
   ReferenceMask references;
@@ -173,10 +130,9 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
     std::optional<CollectorConfig> config = std::exchange(reading.first, std::nullopt);
     if (!config) {
       TRY(auto newest, read_collector_sources(sources));
-      TRY(config, guards.make_config(std::move(newest)));
+      TRY(config, make_guarded_config(std::move(newest), guards));
     }
-    if (const auto stored = guards.replace(config->guards); !stored)
-      reading.warnings.push_back("the list of guards isn't kept: " + stored.error().message());
+    std::ranges::copy(guards.replace(config->guards), std::back_inserter(reading.warnings));
     references.add(config->replacements);
     std::ranges::copy(log.open(config->log_paths), std::back_inserter(reading.warnings));
     std::ranges::copy(std::exchange(reading.warnings, {}), std::back_inserter(config->warnings));

@@ -107,7 +107,8 @@ runtime::ControllerOptions Program::controller_options() {
             const auto warn = [this](const std::string& text) {
               logger_.warn(options_.source.warning_prefix() + text);
             };
-            TRY(runtime::ConfigSource source, read_any_config(options_.source, path, warn));
+            TRY(runtime::ConfigSource source,
+                read_any_config(options_.source, path, warn, &converted_guards_));
             TRY(check_server_block(source, controller_->sources()));
             return source;
           },

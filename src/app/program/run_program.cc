@@ -24,6 +24,7 @@ Task<LoadResult> Program::load(Program* self) {
   LoadResult loaded = co_await self->controller_->load_path(self->config_path_);
   if (!loaded && !loaded.error().diagnostics.empty()) {
     LoadFailure& failure = loaded.error();
+    self->converted_guards_.add_replaced();
     runtime::add_notes(failure.diagnostics, {.files = failure.sources}, self->validation_);
     if (self->options_.source.restate) self->options_.source.restate(failure);
     const auto mask = masking_unquoted_secrets(failure.sources, schema_of_block);

@@ -1,6 +1,8 @@
 #include "convert/otelcol/environment.h"
 
 #include <algorithm>
+#include <cstdlib>
+#include <optional>
 #include <vector>
 
 #include <fmt/format.h>
@@ -58,25 +60,40 @@ Result<std::string> mark_text(std::string_view text) {
   return out;
 }
 
+struct MarkedVariable {
+  size_t begin = 0;
+  size_t end = 0;
+  std::string_view name;
+  std::optional<std::string_view> otherwise;
+};
+
+std::vector<MarkedVariable> variables_in(std::string_view text) {
+  std::vector<MarkedVariable> variables;
+  for (size_t begin = text.find(variable_begin); begin != std::string_view::npos;
+       begin = text.find(variable_begin, variables.back().end)) {
+    // The mark has no end if the source itself had that character.
+    const size_t end = std::min(text.find(variable_end, begin), text.size());
+    const std::string_view inside = text.substr(0, end).substr(begin + variable_begin.size());
+    const size_t otherwise = inside.find(otherwise_begin);
+    variables.push_back({begin, std::min(end + variable_end.size(), text.size()),
+                         inside.substr(0, otherwise), std::nullopt});
+    if (otherwise != std::string_view::npos)
+      variables.back().otherwise = inside.substr(otherwise + otherwise_begin.size());
+  }
+  return variables;
+}
+
 // The text with the variables as an expression.
 std::string text_expression(std::string_view text) {
   std::vector<std::string> parts;
-  while (!text.empty()) {
-    const size_t begin = std::min(text.find(variable_begin), text.size());
-    if (begin > 0) parts.push_back(quote(text.substr(0, begin)));
-    if (begin == text.size()) break;
-    text.remove_prefix(begin + variable_begin.size());
-    // The mark has no end if the source itself had that character.
-    const size_t end = std::min(text.find(variable_end), text.size());
-    const std::string_view variable = text.substr(0, end);
-    const size_t otherwise = variable.find(otherwise_begin);
-    const std::string_view value = otherwise == std::string_view::npos
-                                       ? std::string_view()
-                                       : variable.substr(otherwise + otherwise_begin.size());
-    parts.push_back(fmt::format("coalesce(sys.env({}), {})", quote(variable.substr(0, otherwise)),
-                                quote(value)));
-    text.remove_prefix(std::min(end + variable_end.size(), text.size()));
+  size_t done = 0;
+  for (const auto& [begin, end, name, otherwise] : variables_in(text)) {
+    if (begin > done) parts.push_back(quote(text.substr(done, begin - done)));
+    parts.push_back(
+        fmt::format("coalesce(sys.env({}), {})", quote(name), quote(otherwise.value_or(""))));
+    done = end;
   }
+  if (done < text.size()) parts.push_back(quote(text.substr(done)));
   return fmt::format("{}", fmt::join(parts, " + "));
 }
 
@@ -122,6 +139,19 @@ bool has_variable(std::string_view text) { return text.contains(variable_begin);
 
 std::string marked_variable(std::string_view name) {
   return std::string(variable_begin).append(name).append(variable_end);
+}
+
+void add_hollow_lines(const YamlNode& marked, HollowLines& lines) {
+  for (const YamlNode& item : marked.items) add_hollow_lines(item, lines);
+  for (const YamlMember& member : marked.members) add_hollow_lines(member.value, lines);
+  std::vector<ReferencePlace> places;
+  for (const auto& [begin, end, name, otherwise] : variables_in(marked.text)) {
+    const char* const value = std::getenv(std::string(name).c_str());
+    const bool is_empty =
+        (value == nullptr || trim(value).empty()) && otherwise.value_or("").empty();
+    if (!is_empty || !otherwise) places.push_back({std::string(name), begin, end, is_empty});
+  }
+  add_hollow_lines(marked.text, places, lines);
 }
 
 std::string variable_expression(std::string_view text, ValueType type) {

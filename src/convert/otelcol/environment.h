@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/error.h"
+#include "convert/otelcol/guards/hollow_credentials.h"
 #include "text/yaml.h"
 #include "values/value.h"
 
@@ -18,6 +19,9 @@ bool has_variable(std::string_view text);
 Result<> check_unmarked(std::string_view text);
 // A variable as mark_variables() would leave it.
 std::string marked_variable(std::string_view name);
+
+// Finds the lines of a marked tree whose variables are all empty in this program's environment.
+void add_hollow_lines(const YamlNode& marked, HollowLines& lines);
 
 // Returns the position of the closing brace for the text that starts at `begin`, or npos.
 size_t closing_brace(std::string_view text, size_t begin);

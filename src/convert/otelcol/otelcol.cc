@@ -4,6 +4,7 @@
 
 #include "convert/otelcol/collector.h"
 #include "convert/otelcol/environment.h"
+#include "convert/otelcol/guards/missing_guards.h"
 #include "convert/otelcol/own_pipelines.h"
 #include "convert/otelcol/structure.h"
 #include "convert/otelcol/surroundings.h"
@@ -15,6 +16,14 @@ namespace {
 
 void refuse(Conversion& result, std::string_view doing, std::string_view why) {
   result.diagnostics.add(Severity::critical, fmt::format("{}: {}", doing, why));
+}
+
+// Returns what `alloy otel` knows of its sources, so that guards follow the same rules here.
+MergedSources as_only_source(const Input& input, const YamlNode& marked) {
+  MergedSources sources{.former_guards = input.former_guards.value_or(KnownGuards())};
+  sources.texts.emplace_back("the file", input.text, ConfigText::Origin::file, marked);
+  add_hollow_lines(marked, sources.hollow_lines);
+  return sources;
 }
 
 Conversion convert_wired(const Input& input, Wiring wiring) {
@@ -32,6 +41,7 @@ Conversion convert_wired(const Input& input, Wiring wiring) {
            fmt::format("cannot resolve the configuration: {}", marked.error().message()));
     return result;
   }
+  MergedSources sources = input.former_guards ? as_only_source(input, *root) : MergedSources();
   if (wiring == Wiring::as_collector) {
     apply_feature_gates(*root, {}, result.diagnostics);
     normalise_service(*root, result.diagnostics);
@@ -63,6 +73,12 @@ Conversion convert_wired(const Input& input, Wiring wiring) {
   if (auto converted = converter.convert(components, result.diagnostics); !converted) {
     refuse(result, reading, fmt::format("{}{}", decoding, converted.error().message()));
     return result;
+  }
+  if (input.former_guards) {
+    sources.root = *root;
+    result.guards =
+        shut_where_guards_are_missing(components, converter.origins(), input.catalogue, sources);
+    result.diagnostics.add_all(std::move(sources.diagnostics));
   }
   finish(std::move(components), input.catalogue, result);
   result.text = with_variables(result.text);

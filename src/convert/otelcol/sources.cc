@@ -183,14 +183,6 @@ class References {
   static constexpr size_t count_max = 10'000;
   static constexpr size_t bytes_max = 64 << 20;
 
-  // Says where the value of a reference stands in a text.
-  struct Place {
-    std::string reference;
-    size_t begin = 0;
-    size_t end = 0;
-    bool is_missing = false;  // The value is empty, and has no empty default that allows it.
-  };
-
   void report(const Result<>& result, size_t line) {
     if (!result) diagnostics_.add(Severity::critical, result.error().message(), line);
   }
@@ -198,10 +190,10 @@ class References {
   // A reference that is the whole value has the type that its text has in YAML.
   Result<> replace_scalar(YamlNode& node, size_t depth) {
     if (reference_length(node.text) != node.text.size()) {
-      std::vector<Place> places;
+      std::vector<ReferencePlace> places;
       TRY(node.text, replace_text(node.text, node.line, depth, &places));
-      note_hollow_lines(node.text, places);
-      std::erase_if(places, [](const Place& each) { return each.begin == each.end; });
+      add_hollow_lines(node.text, places, hollow_lines_);
+      std::erase_if(places, [](const ReferencePlace& each) { return each.begin == each.end; });
       note_short_values(node, places);
       node.tag = "!";
       return {};
@@ -230,26 +222,9 @@ class References {
     return {};
   }
 
-  void note_hollow_lines(std::string_view text, std::span<const Place> places) {
-    size_t values_end = 0;  // A value may reach into later lines.
-    while (!places.empty()) {
-      const size_t begin = text.substr(0, places.front().begin).rfind('\n') + 1;
-      const size_t end = text.find('\n', begin);
-      const size_t colon = begin + std::min(text.substr(begin, end - begin).find(':'), text.size());
-      size_t missing_at = 0;
-      for (; !places.empty() && places.front().begin <= end; places = places.subspan(1))
-        (places.front().is_missing ? missing_at : values_end) = places.front().end;
-      const std::string_view line = trim(text.substr(begin, end - begin));
-      if (values_end <= begin && !line.empty())
-        hollow_lines_.insert_or_assign(std::string(line), HollowPart::all);
-      else if (values_end <= colon + 1 && missing_at > colon)
-        hollow_lines_.emplace(line, HollowPart::after_colon);
-    }
-  }
-
   // A short value can only be found again together with the text around it, which may have other
   // values in it.
-  void note_short_values(const YamlNode& node, std::span<const Place> places) {
+  void note_short_values(const YamlNode& node, std::span<const ReferencePlace> places) {
     constexpr size_t around_bytes = distinct_bytes_min;
     const std::string& text = node.text;
     while (!places.empty()) {
@@ -260,7 +235,7 @@ class References {
       bool has_short_value = false;
       for (; !places.empty() && places.front().begin <= end + around_bytes;
            places = places.subspan(1)) {
-        const Place& place = places.front();
+        const ReferencePlace& place = places.front();
         shown += text.substr(end, place.begin - end) + place.reference;
         end = place.end;
         has_short_value |= trim(text.substr(place.begin, end - place.begin)).size() < around_bytes;
@@ -297,7 +272,7 @@ class References {
   }
 
   Result<std::string> replace_text(std::string_view text, size_t line, size_t depth,
-                                   std::vector<Place>* places = nullptr) {
+                                   std::vector<ReferencePlace>* places = nullptr) {
     std::string out;
     while (!text.empty()) {
       const size_t length = reference_length(text);

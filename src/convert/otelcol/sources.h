@@ -11,7 +11,8 @@
 #include <vector>
 
 #include "base/error.h"
-#include "convert/diagnostics.h"
+#include "convert/convert.h"
+#include "convert/otelcol/guards/hollow_credentials.h"
 #include "convert/otelcol/guards/open_texts.h"
 #include "convert/otelcol/reference_index.h"
 #include "text/yaml.h"
@@ -62,13 +63,6 @@ struct Replacement {
   std::string value;
   size_t line = 0;
 };
-
-// Maps a name such as "receiver/otlp: http: auth" to the digests of the texts that last had it.
-using KnownGuards = std::map<std::string, std::string>;
-
-// See guards/hollow_credentials.h.
-enum class HollowPart : unsigned char { all, after_colon };
-using HollowLines = std::map<std::string, HollowPart, std::less<>>;
 
 struct MergedSources {
   YamlNode root;

@@ -3,10 +3,32 @@
 // In a line of htpasswd, only the references in the password count.
 #pragma once
 
+#include <map>
+#include <span>
+#include <string>
+#include <string_view>
+
 #include "convert/draft.h"
-#include "convert/otelcol/sources.h"
 
 namespace alloy::convert::otelcol {
+
+// Says where the value of a reference stands in a text.
+struct ReferencePlace {
+  std::string reference;
+  size_t begin = 0;
+  size_t end = 0;
+  bool is_missing = false;  // The value is empty, and has no empty default that allows it.
+};
+
+enum class HollowPart : unsigned char { all, after_colon };
+using HollowLines = std::map<std::string, HollowPart, std::less<>>;
+
+// The places are in order, and leave out the references that are empty by choice.
+void add_hollow_lines(std::string_view text, std::span<const ReferencePlace> places,
+                      HollowLines& lines);
+
+// Returns the tokens, users and secrets of a server or an authenticator, each on a line.
+std::string credentials_in(Draft& arguments);
 
 // Takes the arguments of a server or an authenticator. Returns whether they had such credentials.
 bool drop_hollow_credentials(Draft& arguments, const HollowLines& hollow);

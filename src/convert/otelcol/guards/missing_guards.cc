@@ -18,6 +18,9 @@ namespace {
 
 using GuardNames = std::set<std::string>;
 
+// A known guard with this prefix has the size of a block's credentials instead of digests.
+constexpr std::string_view credential_bytes_prefix = "credential bytes of ";
+
 std::vector<const Field*> flat_fields(std::span<const Field> fields) {
   std::vector<const Field*> flat;
   for (const Field& field : fields) {
@@ -168,7 +171,35 @@ struct ServerReview {
   bool has_shut = false;
   std::set<std::string> handlers = {};  // Servers use these authenticators.
 
+  // A file may end within a credential, and anybody can guess its first letters. Many editors write
+  // no last line end either, so it only counts as cut if the credentials have become shorter.
+  void refuse_cut_credential(const DraftedBlock& block) {
+    const std::string credentials = credentials_in(block.draft);
+    const std::string name = std::string(credential_bytes_prefix) + block.name;
+    const auto former = sources.former_guards.find(name);
+    // With leading zeros, the texts compare like the numbers.
+    const std::string bytes = fmt::format("{:010}", credentials.size());
+    const bool is_empty = trim(credentials).empty();
+    if (!is_empty) guards[name] = bytes;
+    if (former == sources.former_guards.end() || bytes >= former->second) return;
+    if (is_empty) guards[name] = former->second;
+    for (const ConfigText& text : sources.texts) {
+      HollowLines cut;
+      for (const std::string_view line : split(credentials, '\n'))
+        if (!line.empty() && text.unended_line.ends_with(line)) cut.emplace(line, HollowPart::all);
+      if (!drop_hollow_credentials(block.draft, cut)) continue;
+      guards[name] = former->second;
+      sources.diagnostics.add(
+          Severity::warning,
+          fmt::format("{} refuses a credential that has become shorter, because {} "
+                      "may be cut off within it; add a line end",
+                      block.name, text.name),
+          block.settings.line);
+    }
+  }
+
   void refuse_hollow_credentials(const DraftedBlock& block) {
+    refuse_cut_credential(block);
     if (!drop_hollow_credentials(block.draft, sources.hollow_lines)) return;
     sources.diagnostics.add(Severity::warning,
                             block.name +
@@ -232,6 +263,7 @@ struct ServerReview {
       const std::string_view owner = std::string_view(name).substr(0, name.find(": "));
       const size_t slash = owner.find('/');
       if (guards.contains(name) || removed.contains(name) ||
+          name.starts_with(credential_bytes_prefix) ||
           (slash == std::string_view::npos && !owner.contains("port ")))
         continue;
       all.emplace(name, digests);

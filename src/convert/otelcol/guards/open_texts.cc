@@ -63,6 +63,7 @@ ConfigText::ConfigText(std::string shown, std::string_view bytes, Origin origin,
       last.contains(':') &&
       (last.ends_with(" null") || std::string_view("~\"']}").contains(last.back()));
   has_open_value = has_open_end && !is_value_closed;
+  if (origin == Origin::file && has_open_value && text.ends_with(last)) unended_line = last;
   constexpr size_t path_length_max = 16;
   nest_paths(tree, path_length_max);
 }

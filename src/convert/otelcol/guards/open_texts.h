@@ -31,6 +31,8 @@ struct ConfigText {
   // It ends with an empty section or item. Deeper keys often have no value, such as `debug:`.
   bool is_clearly_cut = false;
   bool has_open_value = false;  // Its last value has no closing mark and is no written null.
+  std::string unended_line;  // This is the last line of a file if its value is open and no line end
+                             // follows.
 };
 
 // Returns a text whose rest might still set the value at the path, unless a later one decides on

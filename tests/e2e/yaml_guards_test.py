@@ -1,0 +1,86 @@
+"""Each command that runs a Collector's file has the same rules for guards that are cut off or hollow."""
+import signal
+import unittest
+
+from peers import ALLOY, Process, Story, eventually, free_port, http
+
+SERVICE = """exporters: {debug: {}}
+service:
+  telemetry: {metrics: {level: none}}
+  extensions: [bearertokenauth]
+  pipelines: {logs: {receivers: [otlp], exporters: [debug]}}
+"""
+RECEIVER = "receivers:\n  otlp:\n    protocols:\n      http:\n        endpoint: 127.0.0.1:%d\n"
+GUARD = "        auth:\n          authenticator: bearertokenauth\n"
+TOKEN = "extensions:\n  bearertokenauth:\n    token: "
+
+
+class Otel(Story):
+    def setUp(self):
+        super().setUp()
+        self.port, self.file = free_port(), self.folder / "c.yaml"
+        self.receiver = RECEIVER % self.port
+
+    def command(self):
+        return ["otel", f"--config={self.file}"]
+
+    def start(self, text):
+        self.file.write_text(text)
+        argv = ["env", "SET=red", ALLOY, *self.command(), f"--storage.path={self.folder}/data", "--disable-reporting"]
+        self.program = self.enter(Process(argv, self.folder, f"p{free_port()}"))
+        eventually(lambda: "Alloy is running" in self.program.log(), 60)
+
+    def reload(self, text):
+        self.file.write_text(text)
+        before = self.program.log().count("config reloaded")
+        self.program.child.send_signal(signal.SIGHUP)
+        eventually(lambda: self.program.log().count("config reloaded") > before, 60, "the reload")
+
+    def accepts(self, token=None):
+        headers = {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {token}"} if token else {})
+        return eventually(lambda: http(f"http://127.0.0.1:{self.port}/v1/logs", method="POST", headers=headers)[0]) != 401
+
+    def test_what_is_left_of_a_token_lets_nobody_in(self):
+        text = SERVICE + self.receiver + GUARD + TOKEN + "team-%s\n"
+        self.start(text % "${env:NOT_SET_ANYWHERE}")
+        self.assertFalse(self.accepts("team-"))
+        self.assertIn("refuses a credential whose references are all empty", self.program.log())
+        for reference, value in (("${env:SET}", "red"), ("${env:NOT_SET_ANYWHERE:-}", ""), ("${env:NOT_SET_ANYWHERE:-b}", "b")):
+            self.reload(text % reference)
+            self.assertTrue(self.accepts("team-" + value), reference)
+
+    def test_a_file_that_ends_before_its_guard_opens_nothing(self):
+        beginning = SERVICE + TOKEN + "abcdefgh\n" + self.receiver
+        self.start(beginning + GUARD)
+        self.reload(beginning)
+        self.assertFalse(self.accepts())
+        self.assertEqual(self.program.stop(), 0)
+        self.start(beginning)
+        self.assertFalse(self.accepts())
+        self.assertIn("may have been cut off", self.program.log())
+        self.reload(beginning + "...\n")
+        self.assertTrue(self.accepts())
+
+    def test_a_file_that_ends_within_its_token_makes_no_part_of_it_valid(self):
+        beginning = SERVICE + self.receiver + GUARD + TOKEN
+        self.start(beginning + "abcdefgh")
+        for end, is_valid in (("hgfedcba", True), ("h", False), ("hgfedcb", False), ("hg\n", True)):
+            self.reload(beginning + end)
+            self.assertEqual(self.accepts(end.strip()), is_valid, end)
+        self.assertIn("may be cut off within it", self.program.log())
+
+
+class RunAsGrafanaAlloyConverts(Otel):
+    FORMAT = "otelcol"
+
+    def command(self):
+        return ["run", self.file, f"--config.format={self.FORMAT}", "--stability.level=experimental",
+                f"--server.http.listen-addr=127.0.0.1:{free_port()}"]
+
+
+class RunAsTheCollector(RunAsGrafanaAlloyConverts):
+    FORMAT = "otel"
+
+
+if __name__ == "__main__":
+    unittest.main()
