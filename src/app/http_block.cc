@@ -32,7 +32,8 @@ struct FilterArguments {
         optional<&FilterArguments::paths>("paths", "Prefixes of the paths.").guard(),
         optional<&FilterArguments::authenticate_matching_paths>(
             "authenticate_matching_paths",
-            "Whether requests to these paths need credentials, or requests to all others."));
+            "Whether requests to these paths need credentials, or requests to all others.")
+            .guard());
   }
   bool has_lost_paths() const { return paths && paths->empty(); }
   // Either meaning of the list would open the server if the other was meant.
@@ -361,7 +362,8 @@ class HttpBlock final : public runtime::ConfiguredService {
       logger_.warn("auth.filter.paths is set but empty, so every path needs credentials");
     if (!filter.authenticate_matching_paths.has_value()) {
       logger_.warn(
-          "auth.filter.authenticate_matching_paths is null, so every path needs credentials");
+          "auth.filter.authenticate_matching_paths is null or lacks its variable, so every path "
+          "needs credentials");
       return;
     }
     if (*filter.authenticate_matching_paths && !filter.paths)

@@ -64,12 +64,14 @@ void visit_attributes(const Schema& schema, const void* object, const std::strin
 
 std::vector<WrittenGuard> written_guards(const Schema& schema, const void* object) {
   std::vector<WrittenGuard> found;
-  visit_attributes(
-      schema, object, "", [&](const std::string& blocks, const Field& field, const void* value) {
-        if (field.is_guard && value != nullptr)
-          found.push_back({blocks + std::string(field.name), is_zero(*field.type->element, value),
-                           field.type->element, value});
-      });
+  visit_attributes(schema, object, "",
+                   [&](const std::string& blocks, const Field& field, const void* value) {
+                     if (field.is_guard && value != nullptr)
+                       found.push_back({blocks + std::string(field.name),
+                                        field.type->element->kind != MemberKind::boolean &&
+                                            is_zero(*field.type->element, value),
+                                        field.type->element, value});
+                   });
   return found;
 }
 
@@ -178,11 +180,26 @@ std::string text_of(const syntax::Expression& part, const Evaluation& evaluation
   return value->is_string() ? std::string(value->as_string()) : "";
 }
 
-// Tells whether the path is what is left of `"/folder/" + name` without the name.
+bool lacks_last_argument(const syntax::Expression& whole, const Evaluation& evaluation) {
+  const auto* call = syntax::as<syntax::CallExpression>(whole);
+  return call != nullptr && !call->arguments.empty() &&
+         turns_out_empty(*call->arguments.back(), evaluation);
+}
+
+bool joins_paths(const syntax::Expression& whole) {
+  const auto* call = syntax::as<syntax::CallExpression>(whole);
+  const auto* function = call ? syntax::as<syntax::AccessExpression>(*call->value) : nullptr;
+  return function != nullptr && function->name.name == "path_join";
+}
+
+// Tells whether the path is what is left of `"/folder/" + name` or `file.path_join("/folder",
+// name)` without the name.
 bool lacks_last_name(const std::string& path, const syntax::Expression& whole,
                      const Evaluation& evaluation) {
-  if (const auto* sum = syntax::as<syntax::BinaryExpression>(whole);
-      sum != nullptr && turns_out_empty(*sum->right, evaluation))
+  const auto* sum = syntax::as<syntax::BinaryExpression>(whole);
+  const bool lacks_end = sum != nullptr ? turns_out_empty(*sum->right, evaluation)
+                                        : lacks_last_argument(whole, evaluation);
+  if (lacks_end && (path.ends_with('/') || joins_paths(whole)))
     return text_of(whole, evaluation) == path;
   return std::ranges::any_of(syntax::parts_of(whole), [&](const syntax::Expression* part) {
     return lacks_last_name(path, *part, evaluation);
@@ -299,6 +316,12 @@ Value empty_choices_of(syntax::Body declared, const Scope& declarer, syntax::Bod
 void settle_guard(const FoundField& guard, const syntax::Expression& expression,
                   const Evaluation& evaluation) {
   const MemberType& type = *guard.field->type;
+  // The only guard that is a truth value says what the list of paths means. to_bool("") is false,
+  // but nobody has chosen that, so it counts as null.
+  if (type.element->kind == MemberKind::boolean) {
+    if (lacks_last_argument(expression, evaluation)) set_zero(type, guard.member());
+    return;
+  }
   void* content = type.optional->get(guard.member());
   if (content == nullptr) content = type.optional->emplace(guard.member());
   // The only guard that is a list is that of the paths which need credentials, or need none. A path
@@ -307,7 +330,7 @@ void settle_guard(const FoundField& guard, const syntax::Expression& expression,
     const bool doubts_root = has_hidden_part(expression) || has_empty_part(expression, evaluation);
     const auto is_left_over = [&](const std::string& path) {
       if (path == "/") return doubts_root;
-      return path.ends_with('/') && lacks_last_name(path, expression, evaluation);
+      return lacks_last_name(path, expression, evaluation);
     };
     std::ranges::replace_if(*static_cast<std::vector<std::string>*>(content), is_left_over, "");
   }

@@ -16,7 +16,7 @@ Value shown_text(Secrecy secrecy, const std::string& text) {
     case Secrecy::none:
       return Value::string(hide_url_credentials(text));
     case Secrecy::url:
-      return Value::string(hide_url_secrets(text));
+      return Value::string(hide_address_secrets(text));
     case Secrecy::whole:
       break;
   }
@@ -96,6 +96,11 @@ Value shown_value(const Field& field, const Value& value) {
   const CredentialTest test = value.is_object() ? credential_test_of(field) : nullptr;
   return shown_part(field.type, field.secrecy,
                     test != nullptr ? hide_credentials(*value.as_object(), test) : value);
+}
+
+std::string hide_address_secrets(std::string_view address) {
+  const std::string scheme = address.contains("://") ? "" : "http://";
+  return hide_url_secrets(scheme + std::string(address)).substr(scheme.size());
 }
 
 Value shown_value(Secrecy secrecy, const Value& value) {

@@ -13,6 +13,9 @@ Value shown_value(const Field& field, const Value& value);
 // The same for a value whose field has this mark.
 Value shown_value(Secrecy secrecy, const Value& value);
 
+// Works like hide_url_secrets() for a text that is one URL, which may lack its scheme.
+std::string hide_address_secrets(std::string_view address);
+
 // Some arguments map the names of a request's headers or parameters to values. For these, it
 // returns the test that tells from a name whether its value is a credential, and otherwise null.
 using CredentialTest = bool (*)(std::string_view name);

@@ -520,7 +520,8 @@ class Language(DoorStory):
         for path, status in ((f'"/" + {UNSET}', 401), (f'{UNSET} + "/-/"', 200), (f'string.format("/%s", {UNSET})', 401),
                              (f'string.format("%s/-/", {UNSET})', 200), (f'file.path_join("/", {UNSET})', 401),
                              (f'"/-/healthy" + {UNSET}', 200), (f'"/-/" + {UNSET}', 401), ('"/-/" + ""', 200),
-                             ("locals.root", 401)):
+                             (f'file.path_join("/-", {UNSET})', 401), (f'coalesce({UNSET}, "/-/")', 200),
+                             (f'string.format("/-/%s", {UNSET})', 401), ('"/-"', 200), ("locals.root", 401)):
             alloy.config_path.write_text(f'locals {{ root = "/" + {UNSET} }}\n' + config % path)
             alloy.child.send_signal(signal.SIGHUP)
             eventually(lambda: http(alloy.url("/-/healthy"))[0] == status, what=path)

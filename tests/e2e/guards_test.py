@@ -97,9 +97,9 @@ class Guards(Story):
 
     def test_a_filter_that_was_written_for_grafana_alloy_guards_our_own_routes(self):
         config = 'logging { level = "debug" }\n' + (PASSWORD % '"pw"').replace('"/metrics"', '"%s"')
-        alloy = self.enter(Alloy(self.folder, config % "/api/v0/web"))
+        alloy = self.enter(Alloy(self.folder, config % "/api/v0/web", ["--server.http.enable-graphql", "--stability.level=experimental"]))
         routes = eventually(lambda: re.search(r'serving routes.*paths="([^"]*)"', alloy.log()))[1].split()
-        own = [route for route in routes if route.startswith("/api/v1/") and "/ckit/" not in route]
+        own = [route for route in routes if route.startswith("/api/v1/") and "/ckit/" not in route] + ["/graphql"]
 
         def guarded():
             return {route for route in own if http(alloy.url(route), method="OPTIONS")[0] == 401}
@@ -169,6 +169,10 @@ remote.http "a" {{
             status, answer = alloy.reload(text)
             self.assertEqual(status, 400)
             self.assertNotIn("PRIVATE", answer + alloy.log())
+        alloy.reload('loki.write "w" {\nendpoint {\nurl = "http://127.0.0.1:1"\nproxy_url = "me:PRIVATE@127.0.0.1:1"\n}\n}')
+        shown = [http(alloy.url(path))[1] for path in ("/api/v1/configuration", "/api/v0/web/components/loki.write.w")]
+        self.assertIn("me:xxxxx@", shown[0])
+        self.assertNotIn("PRIVATE", f"{shown} {alloy.log()}")
         with urllib.request.urlopen(alloy.url("/-/support?duration=1"), timeout=60) as answer:
             variables = zipfile.ZipFile(io.BytesIO(answer.read())).read("alloy-support-bundle/alloy-environment.txt")
         self.assertIn(b"HTTPS_PROXY=me:xxxxx@127.0.0.1:1", variables)

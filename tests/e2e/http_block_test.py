@@ -164,6 +164,10 @@ class Auth(Story):
         self.assertEqual(set(statuses.values()), {401})
         self.assertIn("authenticate_matching_paths is null", (self.folder / "alloy.log").read_text())
 
+    def test_a_filter_whose_meaning_comes_from_an_unset_variable_exempts_nothing(self):
+        statuses = self.statuses('filter {\n paths = ["/metrics"]\n authenticate_matching_paths = to_bool(sys.env("NOT_SET_ANYWHERE"))\n }')
+        self.assertEqual(set(statuses.values()), {401})
+
     def test_only_the_paths_that_are_named(self):
         self.assertEqual(self.statuses('filter {\n paths = ["/metrics", "/-/h"]\n }'),
                          {"/-/ready": 200, "/metrics": 401, "/-/healthy": 401})

@@ -96,8 +96,9 @@ class Masker {
       const size_t size = span.end.offset + 1 - span.start.offset;
       const std::string secret = text.substr(span.start.offset, size);
       text.replace(span.start.offset, size,
-                   secrecy == Secrecy::url ? hide_url_secrets(secret)
-                                           : "\"(secret)\"" + line_ends_of(secret, lines));
+                   secrecy == Secrecy::url
+                       ? secret.substr(0, 1) + hide_address_secrets(secret.substr(1))
+                       : "\"(secret)\"" + line_ends_of(secret, lines));
     }
     return hide_url_credentials(std::move(text));
   }

@@ -113,7 +113,8 @@ Task<ServerResponse> streamed_while(std::function<bool()> is_allowed,
 // Every route of our own API counts as that of the components, so a new one can't be forgotten.
 std::string counterpart_of(const std::string& path, const std::string& base) {
   if (path == base + "/api/v1/configuration/reload") return "/-/reload";
-  return path.starts_with(base + "/api/v1/") ? base + "/api/v0/web/components/" : path;
+  const bool is_ours = path.starts_with(base + "/api/v1/") || path.starts_with(base + "/graphql");
+  return is_ours ? base + "/api/v0/web/components/" : path;
 }
 
 }  // namespace

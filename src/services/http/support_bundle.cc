@@ -11,6 +11,7 @@
 #include "base/formats/url_credentials.h"
 #include "base/mutex.h"
 #include "base/text.h"
+#include "schema/hidden.h"
 #include "services/http/http_router.h"
 #include "services/http/zip_archive.h"
 #include "services/profiling/cpu_profile.h"
@@ -72,9 +73,7 @@ std::string environment() {
         "PPROF_BLOCK_PROFILING_RATE", "PPROF_MUTEX_PROFILING_PERCENT"}) {
     const char* value = std::getenv(name);
     // Proxies may need a password, and may be written without a scheme.
-    const std::string text = value == nullptr ? "" : value;
-    const std::string scheme = text.contains("://") ? "" : "http://";
-    out += fmt::format("{}={}\n", name, hide_url_credentials(scheme + text).substr(scheme.size()));
+    out += fmt::format("{}={}\n", name, hide_address_secrets(value == nullptr ? "" : value));
   }
   return out;
 }

@@ -18,7 +18,7 @@ namespace {
 size_t size_of_spelling(std::string_view text, char wanted) {
   if (text.starts_with("\\u00") && equals_ignoring_case(text.substr(4, 2), to_hex({&wanted, 1})))
     return 6;
-  if (std::string_view("/\"").contains(wanted) && text.starts_with(std::string{'\\', wanted}))
+  if (std::string_view("/\"'\\").contains(wanted) && text.starts_with(std::string{'\\', wanted}))
     return 2;
   return text.starts_with(wanted) ? 1 : 0;
 }
@@ -34,7 +34,10 @@ void overwrite(std::string& body, std::string_view secret) {
       end += size;
       return size > 0;
     };
-    if (!std::ranges::all_of(secret, follows)) continue;
+    if (std::string_view(body).substr(at).starts_with(secret))
+      end += secret.size();
+    else if (!std::ranges::all_of(secret, follows))
+      continue;
     body.replace(at, end - at, end - at, 'x');
     at = end - 1;
   }

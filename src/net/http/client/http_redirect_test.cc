@@ -67,12 +67,16 @@ TEST_CASE("an error that quotes the request shows none of its credentials") {
 TEST_CASE("credentials are also hidden if they are escaped, have blanks or any header's name") {
   Executor executor(2);
   RunningServer server(executor, [](ServerRequest) -> Task<ServerResponse> {
-    co_return ServerResponse{.status = 400,
-                             .body = R"(ab\/cd\u002Bef\u003d, a few words, a-key-under-any-name)"};
+    co_return ServerResponse{
+        .status = 400,
+        .body =
+            R"(ab\/cd\u002Bef\u003d, a few words, a-key-under-any-name, it\'s\\mine, two\\in-a-row)"};
   });
   HttpClientOptions options;
   options.headers.add("X-Api-Key", "ab/cd+ef=");
   options.headers.add("Authorization", "Bearer a few words");
+  options.headers.add("X-Token", R"(it's\mine)");
+  options.headers.add("X-Secret", R"(two\\in-a-row)");
   options.headers.add("X-Foo", "a-key-under-any-name");
   const auto client = make_redirected(executor, options);
   CHECK(get(executor, *client, server.url("/")).value().body.find_first_not_of("x, ") ==
