@@ -12,13 +12,24 @@
 
 namespace alloy::app {
 
+bool is_converted(const SourceOptions& options, const std::string& path) {
+  std::error_code ignored;
+  return options.format != "alloy" && !std::filesystem::is_directory(path, ignored);
+}
+
 Result<runtime::ConfigSource> read_any_config(const SourceOptions& options, const std::string& path,
                                               const std::function<void(const std::string&)>& warn,
                                               StoredGuards* guards) {
   if (options.read) return options.read(warn);
-  std::error_code ignored;
   TRY(auto source, runtime::read_finished_config(path, warn));
-  if (options.format == "alloy" || std::filesystem::is_directory(path, ignored)) return source;
+  if (!is_converted(options, path)) return source;
+  return convert_config(options, source, warn, guards);
+}
+
+Result<runtime::ConfigSource> convert_config(const SourceOptions& options,
+                                             const runtime::ConfigSource& source,
+                                             const std::function<void(const std::string&)>& warn,
+                                             StoredGuards* guards) {
   TRY(auto arguments, parse_extra_arguments(options.extra_args));
   const convert::Conversion converted = convert::convert(
       options.format,
@@ -33,7 +44,7 @@ Result<runtime::ConfigSource> read_any_config(const SourceOptions& options, cons
   if (guards != nullptr)
     std::ranges::move(guards->replace(converted.guards), std::back_inserter(warnings));
   if (warn) std::ranges::for_each(warnings, warn);
-  return runtime::config_from_text(path, converted.text, source.module_path);
+  return runtime::config_from_text(source.files.front()->name, converted.text, source.module_path);
 }
 
 convert::Catalogue convertible_blocks() {

@@ -13,11 +13,18 @@
 
 namespace alloy::app {
 
+bool is_converted(const SourceOptions& options, const std::string& path);
+
 // Reads the path as --config.format and its companions say. A directory holds our own files,
 // whatever they say. Errors: those of runtime::read_config, and what the conversion refuses.
 // A program that runs the result passes the guards that it keeps.
 Result<runtime::ConfigSource> read_any_config(
     const SourceOptions& options, const std::string& path,
+    const std::function<void(const std::string&)>& warn = {}, StoredGuards* guards = nullptr);
+
+// Does the same for one file that has been read, and is in another format than ours.
+Result<runtime::ConfigSource> convert_config(
+    const SourceOptions& options, const runtime::ConfigSource& source,
     const std::function<void(const std::string&)>& warn = {}, StoredGuards* guards = nullptr);
 
 // The arguments of --config.extra-args: "-a=1 --b=2" as "-a", "1", "--b", "2".

@@ -18,7 +18,10 @@ struct Failure {
   bool needs_rebuilding = false;       // The running component is in the way of its own update.
   bool needs_senders_stopped = false;  // Nothing has changed; see BlockContext::stop_senders.
 
-  static Failure whole(std::string message) { return {.message = std::move(message)}; }
+  // An error of a request names its URL, which may have a token.
+  static Failure whole(std::string message) {
+    return {.message = hide_url_secrets(std::move(message))};
+  }
   // Creates the failure of an expression or block that could not be decoded, with its position.
   static Failure decoding(const EvaluationError& error) {
     Failure failure{.message =

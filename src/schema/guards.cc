@@ -186,21 +186,24 @@ bool lacks_last_argument(const syntax::Expression& whole, const Evaluation& eval
          turns_out_empty(*call->arguments.back(), evaluation);
 }
 
-bool joins_paths(const syntax::Expression& whole) {
-  const auto* call = syntax::as<syntax::CallExpression>(whole);
-  const auto* function = call ? syntax::as<syntax::AccessExpression>(*call->value) : nullptr;
-  return function != nullptr && function->name.name == "path_join";
+// Tells whether the expression ends its path with a name that has turned out empty, as
+// `"/folder/" + name`, `string.format("/folder/%s", name)` and `file.path_join("/folder", name)`
+// may.
+bool ends_in_empty_name(const std::string& path, const syntax::Expression& whole,
+                        const Evaluation& evaluation) {
+  if (const auto* sum = syntax::as<syntax::BinaryExpression>(whole))
+    return path.ends_with('/') && turns_out_empty(*sum->right, evaluation);
+  if (!lacks_last_argument(whole, evaluation)) return false;
+  const auto& call = *syntax::as<syntax::CallExpression>(whole);
+  const auto* function = syntax::as<syntax::AccessExpression>(*call.value);
+  const std::string format = text_of(*call.arguments.front(), evaluation);
+  return (function != nullptr && function->name.name == "path_join") || format.ends_with("/%s") ||
+         format.ends_with("/%v");
 }
 
-// Tells whether the path is what is left of `"/folder/" + name` or `file.path_join("/folder",
-// name)` without the name.
 bool lacks_last_name(const std::string& path, const syntax::Expression& whole,
                      const Evaluation& evaluation) {
-  const auto* sum = syntax::as<syntax::BinaryExpression>(whole);
-  const bool lacks_end = sum != nullptr ? turns_out_empty(*sum->right, evaluation)
-                                        : lacks_last_argument(whole, evaluation);
-  if (lacks_end && (path.ends_with('/') || joins_paths(whole)))
-    return text_of(whole, evaluation) == path;
+  if (ends_in_empty_name(path, whole, evaluation)) return text_of(whole, evaluation) == path;
   return std::ranges::any_of(syntax::parts_of(whole), [&](const syntax::Expression* part) {
     return lacks_last_name(path, *part, evaluation);
   });

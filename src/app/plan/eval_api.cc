@@ -1,14 +1,33 @@
 #include "app/plan/eval_api.h"
 
+#include "runtime/graph/searchable_scope.h"
+#include "runtime/nodes/node.h"
 #include "runtime/sketch/value_text.h"
 #include "services/pages/api_answers.h"
 #include "syntax/parser.h"
 #include "text/json_document.h"
 #include "values/evaluate.h"
+#include "values/references.h"
 #include "values/value_size.h"
 
 namespace alloy::app::plan {
 namespace {
+
+// To the evaluator, a block that has no value doesn't exist. Returns an empty text if all have one.
+std::string find_missing_value(const syntax::Expression& expression, const Scope& scope) {
+  const auto* const nodes = dynamic_cast<const runtime::SearchableScope*>(&scope);
+  if (nodes == nullptr) return "";
+  for (const Reference& reference : references(expression)) {
+    std::vector<std::string_view> path;
+    for (const syntax::Identifier& each : reference.names) path.push_back(each.name);
+    const runtime::Node* const node = nodes->node_at(path);
+    if (node == nullptr || scope.resolve(path).names > 0) continue;
+    if (const auto failure = node->failure.get())
+      return fmt::format("{} has failed: {}", node->id(), failure->health.message);
+    if (node->is_switched_off()) return fmt::format("{} is switched off", node->id());
+  }
+  return "";
+}
 
 Result<net::ServerResponse> eval_answer(pages::ClientEvaluations::Text text, Asker asker,
                                         const PlanContext& context, EvaluationBudget& budget) {
@@ -42,7 +61,10 @@ Result<std::string> evaluate_to_text(std::string_view expression, const Scope& s
       syntax::parse_expression(syntax::make_source("expression", std::string(expression)));
   if (!parsed) return std::unexpected(parsed.error().to_error());
   const auto value = evaluate(*(*parsed)->expression(), {scope, (*parsed)->name(), budget});
-  if (!value) return fail(value.error().to_string());
+  if (!value) {
+    const std::string missing = find_missing_value(*(*parsed)->expression(), scope);
+    return fail(missing.empty() ? value.error().to_string() : missing);
+  }
   // Quoting makes up to four bytes of one.
   if (!budget.take_bytes(4 * unshared_size(*value).bytes)) return fail(budget.refusal());
   std::string text = runtime::text_of(*value, runtime::Strings::shown);

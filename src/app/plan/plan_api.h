@@ -4,6 +4,7 @@
 
 #include "app/output/masked_source.h"
 #include "app/reference_mask.h"
+#include "app/run_options.h"
 #include "components/shared/outgoing/storage/stored_data.h"
 #include "runtime/controller.h"
 #include "runtime/validation/validate.h"
@@ -27,7 +28,8 @@ struct PlanContext {
   std::string storage_path;
   Executor& executor;
   const outgoing::StoredData& stored;
-  const ReferenceMask* references = nullptr;
+  const SourceOptions& source;
+  bool converts = false;  // The program's file has the format that `source` names.
 };
 
 enum class Asker : bool { anybody, owner };

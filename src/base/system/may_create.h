@@ -17,7 +17,8 @@ inline std::error_code why_no_folder(std::filesystem::path folder) {
   std::error_code error;
   if (std::filesystem::is_directory(folder, error)) return {};
   folder = std::filesystem::absolute(folder, error);
-  while (!std::filesystem::exists(folder, error) && folder.has_relative_path())
+  // A link that leads nowhere is in the way.
+  while (!exists(std::filesystem::symlink_status(folder, error)) && folder.has_relative_path())
     folder = folder.parent_path();
   return why_not_writable(folder / ".");
 }
@@ -27,7 +28,11 @@ inline std::error_code why_no_file(const std::filesystem::path& file) {
   std::error_code error;
   if (std::filesystem::is_directory(file, error))
     return std::make_error_code(std::errc::is_a_directory);
-  return why_not_writable(std::filesystem::exists(file, error) ? file : file.parent_path() / ".");
+  if (std::filesystem::exists(file, error)) return why_not_writable(file);
+  if (error) return error;  // The name is too long, or its links form a circle.
+  const std::filesystem::path target = std::filesystem::read_symlink(file, error);
+  return error ? why_not_writable(file.parent_path() / ".")
+               : why_no_file(file.parent_path() / target);
 }
 
 }  // namespace alloy

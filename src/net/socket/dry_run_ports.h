@@ -46,9 +46,12 @@ class DryRunPorts final : public boost::asio::execution_context::service {
     const MutexLock lock(mutex_);
     refused_.push_back(std::move(refused));
   }
-  void note_bound(BoundPort where) {
+  // Returns false if it has been noted before.
+  bool note_bound(BoundPort where) {
     const MutexLock lock(mutex_);
-    if (!contains(bound_, where)) bound_.push_back(std::move(where));
+    if (contains(bound_, where)) return false;
+    bound_.push_back(std::move(where));
+    return true;
   }
   // These two return what has been noted since their last call.
   std::vector<BoundPort> take_bound() {

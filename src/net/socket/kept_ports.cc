@@ -11,10 +11,13 @@
 #include <fmt/format.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/mutex.h"
+#include "base/text.h"
 #include "net/socket/kept_connections.h"
 #include "net/socket/listen.h"
 #include "net/socket/served_ports.h"
+#include "text/number_text.h"
 
 namespace alloy::net {
 namespace {
@@ -118,6 +121,23 @@ std::vector<BoundPort> served_ports() {
   for (const auto& [descriptor, where] : kept.given)
     if (listening_port_of(descriptor) == where) ports.push_back(where);
   return ports;
+}
+
+size_t count_listeners(std::string_view port) {
+  const std::string_view protocol = port.substr(0, port.find(' '));
+  const auto number = parse_integer(port.substr(protocol.size() + 1));
+  if (!number) return 0;
+  // A line has the own address and port, those of the peer, and the state.
+  const std::string own_port = fmt::format(":{:04X} 0", *number);
+  const std::string_view without_peer = protocol == "tcp" ? ":0000 0A " : ":0000 07 ";
+  size_t count = 0;
+  for (const std::string_view family : {"", "6"}) {
+    const std::string table =
+        read_file(fmt::format("/proc/net/{}{}", protocol, family)).value_or("");
+    for (const std::string_view line : split(table, '\n'))
+      count += line.contains(own_port) && line.contains(without_peer) ? 1 : 0;
+  }
+  return count;
 }
 
 KeptPorts::~KeptPorts() {

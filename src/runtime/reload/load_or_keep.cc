@@ -6,6 +6,7 @@
 
 #include "component/role.h"
 #include "net/socket/kept_ports.h"
+#include "net/socket/served_ports.h"
 #include "runtime/imports/module_lock.h"
 #include "runtime/nodes/component_node.h"
 #include "runtime/nodes/config_nodes.h"
@@ -50,6 +51,16 @@ Task<std::vector<net::DryRunPorts::RefusedBind>> ports_of(Environment* copies, s
   co_return preparation.ports.take();
 }
 
+// A server that is to listen on all addresses also needs those on which others have the same port.
+bool is_shared_with_others(const net::DryRunPorts::RefusedBind& wanted,
+                           const std::vector<Preparation::PortWish>& held) {
+  std::set<std::string_view> hosts;
+  for (const Preparation::PortWish& holder : held)
+    if (wanted.overlaps(holder.bind)) hosts.insert(holder.bind.host);
+  return wanted.host.empty() && !hosts.contains("") &&
+         net::count_listeners(wanted.port) > hosts.size();
+}
+
 // Checks that each needed port that is in use is held either by the component that needs it, or by
 // a component that is changed or removed. Holders that must give up a port are added to `yielding`.
 Task<Loaded> settle_ports(Environment* copies) {
@@ -61,7 +72,8 @@ Task<Loaded> settle_ports(Environment* copies) {
     for (auto& bind : co_await ports_of(copies, id)) held.push_back({id, std::move(bind)});
   for (const Preparation::PortWish& wish : wishes) {
     const auto overlaps = [&](const auto& other) { return wish.bind.overlaps(other.bind); };
-    if (std::ranges::count_if(wishes, overlaps) > 1 || std::ranges::none_of(held, overlaps))
+    if (std::ranges::count_if(wishes, overlaps) > 1 || std::ranges::none_of(held, overlaps) ||
+        is_shared_with_others(wish.bind, held))
       co_return refused(wish.component, wish.bind.error.message());
     for (const Preparation::PortWish& holder : held)
       if (overlaps(holder) && holder.component != wish.component)

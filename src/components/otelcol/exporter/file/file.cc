@@ -79,8 +79,10 @@ class Input final : public ExportedReceiver<otlp::Batch> {
 // A copy opens no file, since it would empty that of the component that runs.
 Result<> check_path(const Arguments& arguments) {
   if (arguments.has_groups()) return {};
+  std::error_code ignored;
   std::error_code problem = why_no_file(arguments.path);
-  if (problem == std::errc::no_such_file_or_directory && arguments.create_directory)
+  if (problem == std::errc::no_such_file_or_directory && arguments.create_directory &&
+      !std::filesystem::is_symlink(std::filesystem::symlink_status(arguments.path, ignored)))
     problem = why_no_folder(std::filesystem::path(arguments.path).parent_path());
   if (!problem) return {};
   return fail(fmt::format("open {}: {}", arguments.path, problem.message()));

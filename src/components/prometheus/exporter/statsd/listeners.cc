@@ -10,7 +10,10 @@
 #include <boost/asio/redirect_error.hpp>
 #include <fmt/format.h>
 
+#include "base/file.h"
+#include "base/system/may_create.h"
 #include "base/text.h"
+#include "net/socket/dry_run_ports.h"
 #include "net/socket/system_error.h"
 
 namespace alloy::prometheus::exporter_statsd {
@@ -224,6 +227,23 @@ Result<std::unique_ptr<Listener>> listen_tcp(Executor& executor, const std::stri
       current.get()->admission, executor, current.get()->logger);
   if (!listener) return fail("failed to start TCP listener: " + listener.error().message());
   return listener;
+}
+
+Result<> try_unixgram(Executor& executor, const std::string& path) {
+  const auto refusal = [&](int error) {
+    return fail(fmt::format("listen unixgram {}: bind: {}", path, net::errno_text(error)));
+  };
+  if (path.size() >= sizeof(sockaddr_un::sun_path)) return refusal(EINVAL);
+  const bool is_abstract = path.starts_with('@');
+  if (const auto problem = is_abstract ? std::error_code() : why_no_file(path))
+    return refusal(problem.value());
+  const bool is_taken = is_abstract
+                            ? read_file("/proc/net/unix").value_or("").contains(" " + path + "\n")
+                            : ::access(path.c_str(), F_OK) == 0;
+  net::DryRunPorts& ports = net::DryRunPorts::add_to(executor.any());
+  if (is_taken) ports.note({"unix " + path, "", refusal(EADDRINUSE).error()});
+  if (!is_taken && !ports.note_bound({"unix " + path, ""})) return refusal(EADDRINUSE);
+  return {};
 }
 
 Result<std::unique_ptr<Listener>> listen_unixgram(Executor& executor, const std::string& path,

@@ -56,6 +56,8 @@ Result<std::unique_ptr<Listener>> listen_udp(Executor& executor, const std::stri
 Result<std::unique_ptr<Listener>> listen_tcp(Executor& executor, const std::string& address,
                                              const CurrentHandler& current);
 // `mode` as chmod takes it: "755".
+// Does for the copy of a component what binding does for a port (net/socket/dry_run_ports.h).
+Result<> try_unixgram(Executor& executor, const std::string& path);
 Result<std::unique_ptr<Listener>> listen_unixgram(Executor& executor, const std::string& path,
                                                   const std::string& mode, int buffer_bytes,
                                                   const LineHandler& line_handler,

@@ -1,5 +1,4 @@
 // prometheus.exporter.statsd takes StatsD lines and exposes what they add up to as metrics.
-#include "base/system/may_create.h"
 #include "component/dry_run.h"
 #include "components/prometheus/exporter/statsd/listeners.h"
 #include "components/shared/exporter/exporter.h"
@@ -156,9 +155,9 @@ Task<Result<>> Statsd::update(Arguments arguments) {
                                            options().services.find<MemoryBudget>());
   // The ports are opened by run(), which is too late for a reload that wants to know of failures.
   if (DryRun::includes(options())) {
-    const std::string path = std::exchange(arguments.listen_unixgram, {});
-    if (const auto problem = path.empty() ? std::error_code() : why_no_file(path))
-      co_return fail("listen unixgram " + path + ": bind: " + problem.message());
+    const std::string& path = arguments.listen_unixgram;
+    if (!path.empty() && (!session_ || session_->arguments.listen_unixgram != path))
+      CO_TRY(try_unixgram(options().executor, path));
     set_handler(session, nullptr);
     CO_TRY(co_await listen(arguments));
   }

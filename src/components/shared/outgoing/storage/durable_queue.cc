@@ -181,6 +181,8 @@ void DurableQueue::keep_without_owner(const std::string& key) {
   const queue::ReaderStats left = store_->waiting_for(key);
   for (const auto& log : store_->queues_of(key)) shared_.withhold_from_others(*log, key);
   if (!move_out(key) || left.records_pending == 0) return;
+  // Another component may have had the same destination all along, and would take over at a start.
+  if (context_.stored != nullptr) context_.stored->note_orphan();
   options_.count_removed(left.pending);
   context_.logger.warn(
       "a destination is gone, and no other gets the data that waited for it; bring it back, or "
@@ -247,9 +249,7 @@ void DurableQueue::finish_moves() {
   const bool has_moves = !unmoved_keys_.empty() || orphans_seen_ != context_.stored->orphans();
   if (!has_moves || awaits_end_of_load_ || outlets().empty() || is_disk_full()) return;
   for (const std::string& key : std::exchange(unmoved_keys_, {})) {
-    if (contains(keys_in(outlets()), key)) continue;
-    keep_without_owner(key);
-    context_.stored->note_orphan();
+    if (!contains(keys_in(outlets()), key)) keep_without_owner(key);
   }
   take_over_from_relatives();
   give_logs_to_senders();

@@ -1,0 +1,124 @@
+"""What a plan or a reload under `keep` only tries takes no data, and fails where the commit would."""
+import socket
+import subprocess
+import threading
+import unittest
+
+from http_targets import Quiet, Server
+from log_sink import LogSink
+from peers import ALLOY, BUSY, Alloy, Story, eventually, free_port, http
+from safe_changes_test import KEEP, QUICK, is_open, writer
+
+
+def syslog(address):
+    return f'loki.source.syslog "in" {{\nlistener {{\naddress = "{address}"\n}}\nforward_to = []\n}}\n'
+
+
+def statsd(path, label="in"):
+    return f'prometheus.exporter.statsd "{label}" {{\nlisten_udp = ""\nlisten_tcp = ""\nlisten_unixgram = "{path}"\n}}\n'
+
+
+class Tried(Story):
+    def start(self, config, *flags):
+        self.alloy = self.enter(Alloy(self.folder, config, [*KEEP, "--stability.level=experimental", *flags]))
+
+    def command(self, name, argument):
+        ended = subprocess.run([ALLOY, name, f"--endpoint={self.alloy.url('')}", argument],
+                               capture_output=True, text=True, timeout=60 * BUSY, check=False)
+        return ended.returncode, ended.stdout + ended.stderr
+
+    def plan(self, config):
+        (self.folder / "next").write_text(config)
+        return self.command("plan", self.folder / "next")
+
+    def assert_refused(self, config, reason):
+        """Returns all that the two have said."""
+        plan, reload = self.plan(config), self.alloy.reload(config)
+        self.assertEqual((plan[0], reload[0]), (1, 400), (plan, reload))
+        self.assertIn(reason, plan[1])
+        self.assertIn("the former configuration goes on", reload[1])
+        return plan[1] + reload[1]
+
+    def test_a_port_takes_no_connection_before_the_commit(self):
+        port, outcomes, is_up = free_port(), [], threading.Event()
+
+        class Knocking(Quiet):
+            def do_GET(self):
+                with socket.socket() as client:
+                    client.settimeout(0.3)
+                    outcomes.append(client.connect_ex(("127.0.0.1", port)))
+                self.answer(200 if is_up.is_set() else 503, b"a")
+        server = self.enter(Server(Knocking))
+        # The reference makes the request wait for the copy of the listener.
+        config = (f'prometheus.exporter.statsd "in" {{\nlisten_udp = ""\nlisten_tcp = "127.0.0.1:{port}"\n}}\n'
+                  f'remote.http "r" {{\nurl = "http://{server.address}/" + prometheus.exporter.statsd.in.targets[0].job\n}}\n')
+        self.start("")
+        self.assert_refused(config, "503")
+        self.assertEqual(len(outcomes), 2)
+        self.assertNotIn(0, outcomes)
+        is_up.set()
+        self.assertEqual(self.alloy.reload(config)[0], 200)
+        self.assertTrue(is_open(port))
+
+    def test_a_listener_only_widens_if_nobody_else_has_its_port(self):
+        with socket.create_server(("127.0.0.2", 0)) as other:
+            port = other.getsockname()[1]
+            self.start(syslog(f"127.0.0.1:{port}"))
+            eventually(lambda: is_open(port))
+            self.assert_refused(syslog(f"0.0.0.0:{port}"), "address already in use")
+        self.assertEqual(self.plan(syslog(f"0.0.0.0:{port}"))[0], 0)
+
+    def test_a_unix_socket_is_tried_like_a_port(self):
+        own, taken, free = (self.folder / name for name in ("own", "taken", "free"))
+        taken.touch()
+        self.start(statsd(own))
+        eventually(own.exists)
+        for config in (statsd(taken), statsd(own) + statsd(own, "b"), statsd(free) + statsd(free, "b")):
+            self.assert_refused(config, "address already in use")
+        self.assert_refused(statsd(self.folder / ("x" * 200)), "invalid argument")
+        self.assertEqual((own.exists(), free.exists()), (True, False))
+        self.assertEqual(self.alloy.reload(statsd(own, "renamed"))[0], 200)
+        eventually(lambda: own.exists() and "started" in self.alloy.component("prometheus.exporter.statsd.renamed")["health"]["message"])
+
+    def test_a_link_that_leads_nowhere_is_no_place_for_a_file(self):
+        (self.folder / "link").symlink_to("unmounted/out")
+        self.start("")
+        for path in ("link", "link/below", "x" * 300):
+            self.assert_refused(f'otelcol.exporter.file "f" {{\npath = "{self.folder / path}"\n}}\n', "open ")
+
+    def test_an_import_that_fails_shows_no_token(self):
+        self.start("")
+        said = self.assert_refused(f'import.http "m" {{\nurl = "http://127.0.0.1:{free_port()}/?token=" + "PRIVATE"\n}}\n', "token=xxxxx")
+        self.assertNotIn("PRIVATE", said + "".join(http(self.alloy.url(f"/api/v1/{page}"))[1] for page in ("configuration", "overview")))
+
+    def test_a_plan_converts_the_file_as_the_reload_does(self):
+        config = "scrape_configs:\n- job_name: a\n  scrape_interval: %s\n"
+        self.start(config % "1m", "--config.format=prometheus")
+        self.assertEqual(self.plan(config % "60s"), (0, "No changes.\n"))
+        self.assertIn("change prometheus.scrape.a\n", self.plan(config % "2m")[1])
+
+
+class Applied(Story):
+    command = Tried.command
+
+    def test_eval_says_why_a_block_has_no_value(self):
+        self.alloy = self.enter(Alloy(self.folder, ""))
+        self.alloy.reload('locals { n = to_number("x") }\nloki.echo "e" {\nlifecycle { enabled = false }\n}\n')
+        self.assertIn("locals.n has failed", self.command("eval", "locals.n + 1")[1])
+        self.assertIn("loki.echo.e is switched off", self.command("eval", "loki.echo.e.receiver")[1])
+
+    def test_a_backlog_goes_to_a_writer_that_has_had_its_destination_all_along(self):
+        sink = self.enter(LogSink())
+        sink.status = 503
+        (self.folder / "app.log").write_text("a line\n")
+        source = (f'loki.source.file "app" {{\ntargets = [{{"__path__" = "{self.folder}/app.log"}}]\n'
+                  "forward_to = [loki.write.out.receiver]\n}\n" + writer([sink.url], "other"))
+        alloy = self.enter(Alloy(self.folder, source + writer([sink.url])))
+        eventually(lambda: alloy.metric_sum("loki_write_queue_pending_entries") == 1)
+        self.assertEqual(alloy.reload(source + writer([sink.url]).replace(QUICK, 'tenant_id = "new"'))[0], 200)
+        sink.status = 204
+        eventually(lambda: not sink.missing(["a line"]))
+
+
+if __name__ == "__main__":
+    unittest.main()
