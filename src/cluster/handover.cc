@@ -1,6 +1,7 @@
 #include "cluster/handover.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "cluster/gossip/msgpack.h"
 #include "cluster/limits.h"
@@ -97,6 +98,12 @@ void Announcements::forget_past(std::span<const Peer> peers, WallTime now) {
     return peer == peers.end() || peer->role == pending.role ||
            now >= pending.at + confirmation_max;
   });
+}
+
+std::optional<WallTime> Announcements::next_expiry() const {
+  if (pending_.empty()) return std::nullopt;
+  return std::ranges::min(pending_ | std::views::values | std::views::transform(&Pending::at)) +
+         confirmation_max;
 }
 
 bool Announcements::takes_part(const Peer& peer, WallTime when) const {

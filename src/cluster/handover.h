@@ -9,6 +9,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -51,6 +52,9 @@ class Announcements {
   const std::set<std::string, std::less<>>& unaware() const { return unaware_; }
   // Leaves out what has been in force for a while, and what is about nodes that are gone.
   void forget_past(std::span<const Peer> peers, WallTime now);
+  // Returns when forget_past() next gives up an announcement that no role has confirmed. A node
+  // that was paused reads those of processes that have long been replaced.
+  std::optional<WallTime> next_expiry() const;
 
   // Each entry says which nodes take part from a certain time on. The first one counts now.
   struct Step {

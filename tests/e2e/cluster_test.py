@@ -7,6 +7,7 @@ import shutil
 import struct
 import subprocess
 import threading
+import time
 import unittest
 
 from peers import Alloy, Certificate, Story, eventually, http as request
@@ -119,6 +120,20 @@ class ClusterStory(Story):
         eventually(lambda: sum(counts()) == 20 and all(counts()), 60, "three nodes to share them")
         self.assertEqual(nodes[0].reload("")[0], 200)
         eventually(lambda: sum(counts()[1:]) == 20, 60, "the others to take over")
+
+    def test_an_announcement_that_nothing_follows_ends_by_itself(self):
+        def count():
+            return a.metric_sum("prometheus_scrape_targets_gauge")
+
+        a = self.node("a", config=CLUSTERED)
+        eventually(lambda: count() == 20, 60, "the targets")
+        self.node("b", config=CLUSTERED, join=f"127.0.0.1:{a.port}")
+        eventually(lambda: self.participants(a) == ["a", "b"] and count() < 20, 60, "b to take its share")
+        later_ms = int(time.time() * 1000) + 5000
+        leaves = b"\x84" + raw(b"AtMs") + b"\xd3" + struct.pack(">q", later_ms) + raw(b"InMs") + b"\0" + raw(b"Node") + raw(b"b") + raw(b"Role") + b"\2"
+        self.assertEqual(self.send(a, "announce", leaves), 200)
+        eventually(lambda: count() == 20, what="a to believe it")
+        eventually(lambda: count() < 20, 60, "b to count again")
 
     def test_nodes_talk_through_tls(self):
         self.scheme = "https"

@@ -91,7 +91,9 @@ std::shared_ptr<const ClusterView> ClusterService::make_view(
     load_->set_peers(peers, taking_part);
     add_placements(*view, now);
   }
-  next_step_ = view->steps.empty() ? std::nullopt : std::optional(view->steps.front().from);
+  next_step_ = announcements_.next_expiry();
+  if (!view->steps.empty())
+    next_step_ = std::min(view->steps.front().from, next_step_.value_or(WallTime::max()));
   return view;
 }
 

@@ -19,6 +19,8 @@ constexpr Duration first_join_max = 5s;
 constexpr Duration settling_time = 1200ms;
 // A node has this long to confirm an announcement.
 constexpr Duration announcement_timeout = 600ms;
+// A node whose timers are this late has missed all attempts of an announcement.
+constexpr Duration pause_min = 3s;
 // The number of attempts if some nodes don't confirm.
 constexpr int announcement_attempts = 3;
 // In larger clusters changes are left to gossip.
@@ -120,7 +122,17 @@ Task<> ClusterService::announce_to(cluster::Peer peer, std::string body) {
   logger_.debug("failed to announce a change", {{"peer", peer.name}, {"err", known.error()}});
 }
 
+void ClusterService::notice_pause() {
+  const SteadyTime now = clock_.steady();
+  if (now - pause_min > tick_due_) resumed_ = now;
+}
+
 Result<> ClusterService::on_announcement(std::string_view content) {
+  // What has waited during a pause may come from a process that has long been replaced. One that
+  // still runs tries again.
+  notice_pause();
+  if (clock_.steady() < resumed_ + announcement_timeout)
+    return fail("this node has just been paused", ErrorKind::stopped);
   const auto announcement = cluster::decode_announcement(content);
   if (!announcement) {
     rejections_->count(Rejection::malformed);

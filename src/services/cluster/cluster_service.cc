@@ -198,9 +198,10 @@ Task<> ClusterService::run(StopToken stop) {
 
 Task<> ClusterService::tick_loop(StopToken stop) {
   while (!stop.stop_requested()) {
-    const SteadyTime next = node_->tick();
+    notice_pause();
+    tick_due_ = node_->tick();
     take_counts();
-    co_await tick_.wait(stop, std::max(next - clock_.steady(), Duration::zero()));
+    co_await tick_.wait(stop, std::max(tick_due_ - clock_.steady(), Duration::zero()));
   }
 }
 

@@ -103,6 +103,7 @@ class ClusterService final : public Cluster {
 
   Task<> open();
   Task<> tick_loop(StopToken stop);
+  void notice_pause();
   Task<> notify_loop(StopToken stop);
   Task<> join_loop(StopToken stop);
   Task<> join_once(bool is_first, StopToken stop);
@@ -159,9 +160,11 @@ class ClusterService final : public Cluster {
   std::set<std::string, std::less<>> unaware_;
   bool is_everybody_told_ = false;     // Refers to the last announcement.
   std::optional<WallTime> next_step_;  // When the work is redistributed.
-  bool is_urgent_ = false;             // Listeners must know before the next step.
-  bool has_work_moved_ = false;        // Listeners are to know when they were not called lately.
-  bool has_begun_ = false;             // We take part, or have: before that nothing is ours.
+  SteadyTime tick_due_ = SteadyTime::max();
+  SteadyTime resumed_ = SteadyTime::min();  // When the process went on after its last pause.
+  bool is_urgent_ = false;                  // Listeners must know before the next step.
+  bool has_work_moved_ = false;  // Listeners are to know when they were not called lately.
+  bool has_begun_ = false;       // We take part, or have: before that nothing is ours.
   bool are_peers_logged_ = true;
   bool has_had_peers_ = false;
   bool has_reached_all_ = false;  // In some attempt to join, no address has failed.
