@@ -198,7 +198,12 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
   if (sample.is_scraped && last.is_scraped && sample.step_ms > last.step_ms)
     begin_round(int64_t{sample.arrived_s} * 1000, sample.step_ms);
 
-  if (is_total && last.has_ended && is_silent(number, sample)) {
+  const uint32_t heard_s =
+      std::max(std::exchange(group.arrived_s, sample.arrived_s), last.arrived_s);
+  const bool senders_return =
+      !sample.is_scraped && last.time_ms != never &&
+      (int64_t{sample.arrived_s} - heard_s) * 1000 > group.step_of(last) + timing_.delay_max_ms;
+  if (senders_return || (is_total && last.has_ended && is_silent(number, sample))) {
     group.returned_s = sample.arrived_s;
     group.outage_ms = group.progress.newest_ms;
   }

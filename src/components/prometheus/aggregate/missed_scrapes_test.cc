@@ -396,4 +396,25 @@ TEST_CASE("a total waits for all its targets after they have failed together") {
   }
 }
 
+TEST_CASE("after an outage of all senders, a result waits for one that returns a little later") {
+  Bench bench{10s};
+  const int64_t begin_ms = bench.now_ms();
+  int sent_s[2] = {};
+  bench.pass(500, [&](int second) {
+    for (const int sender : {0, 1}) {
+      if (second >= 100 && second < 230 + 20 * sender) continue;
+      for (int& next_s = sent_s[sender]; next_s <= second; next_s += 5) {
+        bench.push_at(begin_ms + next_s * 1000,
+                      {{fmt::format("c_total,pod={}", sender), 10 * next_s},
+                       {fmt::format("g,pod={}", sender), next_s}});
+      }
+    }
+  });
+  const std::vector<double> rates = rates_of(bench.backend->histories.at("c_total"));
+  REQUIRE(rates.size() > 45);
+  for (const double rate : rates) CHECK(rate == doctest::Approx(20));
+  for (const auto& [time_ms, sum] : bench.backend->histories.at("g"))
+    CHECK(std::abs(sum - static_cast<double>(time_ms - begin_ms) / 500) <= 10);
+}
+
 }  // namespace alloy::prometheus::aggregate::on_bench

@@ -133,7 +133,8 @@ struct Group {
   uint32_t resets = 0;       // How often one of its counters was reset.
   uint32_t restarts = 0;     // How often the total had to begin at zero again.
   int64_t ended_ms = never;  // The time of the newest staleness marker of an input.
-  // After the last outage of all its counters, these say when the first one came back, and the time
+  uint32_t arrived_s = 0;    // When its last sample came.
+  // After the last outage of all its inputs, these say when the first one came back, and the time
   // of the newest sample before it.
   uint32_t returned_s = 0;
   int64_t outage_ms = never;
@@ -343,8 +344,9 @@ class Table {
     if (is_regular(reading, group) && !reading.has_ended && due_ms + delay_ms > new_round_.first_ms)
       due_ms = std::max(due_ms, new_round_.last_ms + std::max(step_ms, new_round_.step_ms));
     // Series that have failed together return one by one, and each brings its part of that time.
-    if (group.returned_s != 0 && reading.has_ended &&
-        reading.time_ms + 2 * step_ms > group.outage_ms)
+    const int64_t unsent_ms = reading.has_ended ? 0 : delay_ms;
+    if (group.returned_s != 0 && (reading.has_ended || !reading.is_scraped) &&
+        reading.time_ms + 2 * step_ms + unsent_ms > group.outage_ms)
       due_ms = std::max(due_ms, int64_t{group.returned_s} * 1000 + step_ms);
     return int64_t{now_s} * 1000 >= due_ms + delay_ms;
   }

@@ -302,7 +302,8 @@ TEST_CASE_FIXTURE(RunningBudget,
   REQUIRE(update("max_series = 1\nenforce = false").has_value());
   harness.start();
   CHECK(passing("a b") == "a b");
-  harness.stop();
+  SUBCASE("after a stop") { harness.stop(); }
+  SUBCASE("after a crash") {}
   RunningBudget later;
   std::filesystem::copy(harness.make_options().data_path, later.harness.make_options().data_path);
   REQUIRE(later.update("max_series = 1").has_value());

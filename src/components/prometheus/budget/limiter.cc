@@ -93,6 +93,7 @@ void Limiter::configure(const Arguments& arguments) {
   const MutexLock lock(mutex_);
   next_ = arguments.forward_to;
   is_enforced_ = arguments.enforce;
+  has_passed_excess_ = false;
   if (arguments.overflow_to.empty()) shares_targets_ = false;
   stale_after_ = arguments.stale_after;
   is_stored_ = false;
@@ -156,6 +157,9 @@ Result<> Limiter::take(const MetricBatch& batch) {
       all_fit ? std::vector<Sample>()
               : ledger_.note_way(batch, is_enforced_ ? diverted : passing,
                                  follows_restart ? ledger_.stored_way() : none, move_test());
+  // After a crash, a start that enforces the budget has to know that these series need markers.
+  if (!all_fit && !is_enforced_ && !std::exchange(has_passed_excess_, true))
+    append_note(note_of_all());
   if (all_fit || !is_enforced_) {
     lock.unlock();
     markers.insert(markers.end(), switched.begin(), switched.end());
@@ -291,9 +295,13 @@ void Limiter::store_new_places() {
   std::string places = ledger_.new_places();
   if (places.empty()) return;
   const std::string note = Note{now_ms(), std::move(places)}.encode();
+  append_note(note);
+  if (!copy_further(note)) copy_all(note_of_all());
+}
+
+void Limiter::append_note(const std::string& note) {
   if (!file_.append(note)) is_stored_ = false;
   if (later_notes_) *later_notes_ += note;
-  if (!copy_further(note)) copy_all(note_of_all());
 }
 
 void Limiter::copy_all(const std::string& note) {

@@ -100,6 +100,7 @@ class Limiter final : public outgoing::SamplesRelay, public remote_write::KnowsA
   void join_copies() REQUIRES(mutex_);
   bool add_places(std::span<const Note> notes, int64_t until_ms) REQUIRES(mutex_);
   void store_new_places() REQUIRES(mutex_);
+  void append_note(const std::string& note) REQUIRES(mutex_);
   void copy_all(const std::string& note) REQUIRES(mutex_);
   bool copy_further(const std::string& note) REQUIRES(mutex_);
   Ledger::MoveTest move_test() REQUIRES(mutex_);
@@ -132,7 +133,8 @@ class Limiter final : public outgoing::SamplesRelay, public remote_write::KnowsA
   MovedSeries moved_ GUARDED_BY(mutex_);
   SteadyTime taken_ GUARDED_BY(mutex_) = SteadyTime::min();  // When the last batch was taken.
   SteadyTime saved_ GUARDED_BY(mutex_) = SteadyTime::min();
-  bool is_stored_ GUARDED_BY(mutex_) = false;  // The file has each place.
+  bool has_passed_excess_ GUARDED_BY(mutex_) = false;  // It has done so since the last update.
+  bool is_stored_ GUARDED_BY(mutex_) = false;          // The file has each place.
   // During save(), this has the notes that the new file lacks.
   std::optional<std::string> later_notes_ GUARDED_BY(mutex_);
 };
