@@ -30,6 +30,7 @@ ParsingCost parsing_cost(std::string_view source) {
   constexpr uint64_t folded_range_steps = 500;
   const bool may_fold_case = source.contains("(?") && source.contains('i');
   ParsingCost cost{.bytes = source.size() * node_bytes};
+  size_t name_end = 0;
   for (size_t i = 0; i + 1 < source.size(); ++i) {
     const char next = source[i + 1];
     if (source[i] == '\\' && (next == 'p' || next == 'P')) {
@@ -38,6 +39,10 @@ ParsingCost parsing_cost(std::string_view source) {
       uint64_t count = 0;
       std::from_chars(source.data() + i + 1, source.data() + source.size(), count);
       cost.bytes += std::min(count, repeat_max) * node_bytes;
+    } else if (source[i] == '[' && next == ':') {
+      // This may begin a class such as [:alpha:], and RE2 searches for its end each time.
+      if (name_end < i + 2) name_end = std::min(source.find(":]", i + 2), source.size());
+      cost.steps += (name_end - i) / EvaluationBudget::bytes_per_step;
     } else if (source[i] == '-' && may_fold_case && (next == '\\' || (next & 0x80) != 0)) {
       cost.steps += folded_range_steps;
     }

@@ -5,6 +5,7 @@
 
 #include <doctest/doctest.h>
 
+#include "text/patterns/compile_pattern.h"
 #include "text/patterns/search_expression.h"
 
 namespace alloy {
@@ -16,6 +17,16 @@ Result<bool> matches_data_pattern(const std::string& source, std::string_view te
   const bool is_found = pattern.matches(text);
   TRY(budget.check());
   return is_found;
+}
+
+TEST_CASE("a pattern pays for each search for the end of a named class") {
+  for (const std::string_view piece : {"[[:a", "[[:digit:]]"}) {
+    std::string source;
+    for (int i = 0; i < 40'000; ++i) source += piece;
+    EvaluationBudget budget({.steps = 5'000'000});
+    const ThreadBudget charged(&budget);
+    CHECK(compile_pattern(source).has_value() == piece.ends_with(']'));
+  }
 }
 
 TEST_CASE("a search with a pattern from data fails if it could take long") {
