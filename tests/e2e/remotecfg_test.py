@@ -8,6 +8,7 @@ import unittest
 import urllib.request
 import zipfile
 
+from http_targets import Server
 from peers import Alloy, Story, eventually, free_port, http as ask
 
 GOOD = 'local.file "remote" {\n  filename = "/etc/hostname"\n}\n'
@@ -105,6 +106,29 @@ class RemoteConfiguration(Story):
                 eventually(lambda: any(name.startswith("remotecfg_refused_hash") for name in self.alloy.metrics()),
                            what="the failed one to be named")
         self.assertEqual(self.alloy.stop(), 0)
+
+    def test_a_cached_configuration_ends_only_two_starts(self):
+        is_deadly = threading.Event()
+
+        class Deadly(Collector):
+            def do_GET(self):
+                if is_deadly.is_set():
+                    return alloy.child.kill()
+                self.send_response(200)
+                self.end_headers()
+        target = self.enter(Server(Deadly))
+        self.serve(f'remote.http "r" {{\n  url = "http://{target.address}/"\n}}\n')
+        alloy = self.alloy = self.enter(Alloy(self.folder, self.config(), ["--config.on-failure=keep"]))
+        eventually(lambda: any((alloy.storage / "remotecfg").glob("????????")), what="the configuration to be stored")
+        self.assertEqual(alloy.stop(), 0)
+        is_deadly.set()
+        self.server.content = GOOD
+        for _ in range(2):
+            alloy.start_only()
+            eventually(lambda: not alloy.alive(), what="the start to end")
+        alloy.start()
+        eventually(self.is_healthy, what="the server's configuration to run")
+        self.assertIn("so that is set aside", alloy.log())
 
     def test_with_keep_a_failed_configuration_is_refused_once_and_named(self):
         self.serve(GOOD)

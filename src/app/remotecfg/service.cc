@@ -21,6 +21,7 @@ constexpr Duration poll_frequency_min = 10s;
 constexpr int64_t jitter_milliseconds = 100;
 // Each attempt interrupts the configuration that runs, so they become rarer up to this.
 constexpr Duration retry_pause_max = 1h;
+constexpr size_t unfinished_loads_max = 2;
 constexpr std::string_view hash_name = "remotecfg_hash";
 constexpr std::string_view refused_name = "remotecfg_refused_hash";
 
@@ -394,7 +395,25 @@ Task<> Service::use_cache(std::shared_ptr<Connection> connection) {
                           {{"cache_path", connection->cache_path}, {"err", content.error()}});
     co_return;
   }
-  if (const auto loaded = co_await load(*content); !loaded) {
+  // A load runs on many threads, so every end of the process during it counts against it.
+  const std::string note_path = connection->cache_path + ".loading";
+  const std::string attempts = read_file(note_path).value_or("");
+  std::error_code ignored;
+  if (attempts.size() >= unfinished_loads_max) {
+    const std::string aside = connection->cache_path + ".refused";
+    std::filesystem::rename(connection->cache_path, aside, ignored);
+    std::filesystem::remove(note_path, ignored);
+    metrics_.failures.add();
+    options_.logger.error(
+        "the program has ended twice while it loaded the cached configuration, so that is set "
+        "aside",
+        {{"config_hash", short_hash(*content)}, {"path", aside}});
+    co_return;
+  }
+  (void)replace_private_file(note_path, attempts + '.');
+  const Result<> loaded = co_await load(*content);
+  std::filesystem::remove(note_path, ignored);
+  if (!loaded) {
     options_.logger.error("failed to load from cache",
                           {{"cache_path", connection->cache_path}, {"err", loaded.error()}});
     co_return;
