@@ -185,6 +185,14 @@ class CostlyWork(Story):
         eventually(lambda: "which the memory limit has no room for" in alloy.log())
         self.assertLess(peak_bytes(alloy.child.pid), 256 << 20)
 
+    def test_a_plan_for_a_long_text_stays_near_the_memory_limit(self):
+        alloy = self.enter(Alloy(self.folder, "", wrap=["env", "GOMEMLIMIT=128MiB"]))
+        text = "".join(f'loki.echo "e{i}" {{ }}\n' for i in range(250_000))
+        with self.assertRaises(urllib.error.HTTPError) as refusal:
+            urllib.request.urlopen(alloy.url("/-/reload/plan"), json.dumps({"files": [{"name": "a", "text": text}]}).encode(), 60 * BUSY)
+        self.assertEqual((refusal.exception.code, b"the memory limit" in refusal.exception.read()), (503, True))
+        self.assertLess(peak_bytes(alloy.child.pid), 192 << 20)
+
     def test_an_answer_of_very_many_elements_is_refused(self):
         class Applications(Quiet):
             def do_GET(self):

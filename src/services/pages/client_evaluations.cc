@@ -22,6 +22,13 @@ EvaluationLimits within_memory_limit(EvaluationLimits limits) {
   return limits;
 }
 
+// A budget grows with its text, and doesn't see the syntax tree or the answer.
+uint64_t room_for_request() {
+  constexpr uint64_t bytes_min = 32 << 20;
+  const uint64_t limit = program_memory_limit();
+  return limit == 0 ? UINT64_MAX : std::max(limit - std::min(limit, resident_bytes()), bytes_min);
+}
+
 struct EvaluatingRoute {
   ClientEvaluations evaluations;
   ClientEvaluations::Rules rules;
@@ -33,7 +40,11 @@ struct EvaluatingRoute {
     budget.limit_time(evaluations.clock, rules.time_max);
     if (!budget.look()) return error_answer(400, budget.refusal());
     const ThreadBudget charged(&budget);
-    Result<net::ServerResponse> result = work(text, budget);
+    auto worked = under_ceiling(room_for_request(), [&] { return work(text, budget); });
+    if (!worked)
+      return error_answer(503,
+                          worked.error().message() + ", which is all that the memory limit leaves");
+    Result<net::ServerResponse>& result = *worked;
     if (!result) return error_answer(400, result.error().message());
     if (budget.is_spent() && !rules.reports_refusal) return error_answer(400, budget.refusal());
     return *std::move(result);
