@@ -5,12 +5,31 @@
 
 #include <fmt/format.h>
 
+#include "app/collector_config.h"
+#include "app/reference_mask.h"
 #include "app/service_blocks.h"
 #include "component/registry.h"
 #include "convert/convert.h"
 #include "runtime/graph/blocks.h"
 
 namespace alloy::app {
+
+namespace {
+
+// The converted text has the names of the variables, but components show their values.
+void hide_values_of_variables(const std::string& yaml, std::string_view converted,
+                              ReferenceMask& mask) {
+  auto merged = read_collector_sources({.locations = {"yaml:" + yaml}});
+  if (!merged) return;
+  merged->forget_values_in(converted);
+  mask.add(merged->replacements);
+}
+
+}  // namespace
+
+bool is_collector_format(const SourceOptions& options) {
+  return options.format.starts_with("otel");
+}
 
 bool is_converted(const SourceOptions& options, const std::string& path) {
   std::error_code ignored;
@@ -40,6 +59,8 @@ Result<runtime::ConfigSource> convert_config(const SourceOptions& options,
        .former_guards = guards != nullptr ? std::optional(guards->names()) : std::nullopt});
   if (converted.diagnostics.forbid_output(options.bypass_conversion_errors))
     return fail(converted.diagnostics.text_with_lines(), ErrorKind::invalid);
+  if (options.references != nullptr)
+    hide_values_of_variables(source.files.front()->text, converted.text, *options.references);
   std::vector<std::string> warnings = converted.diagnostics.losses();
   if (guards != nullptr)
     std::ranges::move(guards->replace(converted.guards), std::back_inserter(warnings));

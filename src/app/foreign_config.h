@@ -13,6 +13,7 @@
 
 namespace alloy::app {
 
+bool is_collector_format(const SourceOptions& options);
 bool is_converted(const SourceOptions& options, const std::string& path);
 
 // Reads the path as --config.format and its companions say. A directory holds our own files,

@@ -36,8 +36,8 @@ struct SourceOptions {
       read = {};
   // Rewrites the errors of a load for a user who has never seen the text that `read` returned.
   std::function<void(runtime::LoadFailure& failure)> restate = {};
-  // Hides the values that `read` has put into its text. It is null if there are none.
-  const ReferenceMask* references = nullptr;
+  // Hides the values of the references in a Collector's file. It is null for other files.
+  ReferenceMask* references = nullptr;
 
   std::string warning_prefix() const {
     return read || format != "alloy" ? "converting the configuration: " : "";

@@ -159,14 +159,6 @@ void shut_block(const Schema& schema, const std::function<void*()>& outer,
   }
 }
 
-bool turns_out_empty(const syntax::Expression& part, const Evaluation& evaluation) {
-  if (part.kind == syntax::ExpressionKind::literal) return false;
-  const auto value = evaluate(part, evaluation);
-  if (!value) return false;
-  if (const SecretText* secret = value->secret()) return secret->text().empty();
-  return value->is_string() && value->as_string().empty();
-}
-
 bool has_empty_part(const syntax::Expression& whole, const Evaluation& evaluation) {
   return std::ranges::any_of(syntax::parts_of(whole), [&](const syntax::Expression* part) {
     return turns_out_empty(*part, evaluation) || has_empty_part(*part, evaluation);
@@ -256,6 +248,14 @@ size_t count_chosen_quotations(const syntax::Expression& whole, const Evaluation
 }
 
 }  // namespace
+
+bool turns_out_empty(const syntax::Expression& part, const Evaluation& evaluation) {
+  if (part.kind == syntax::ExpressionKind::literal) return false;
+  const auto value = evaluate(part, evaluation);
+  if (!value) return false;
+  if (const SecretText* secret = value->secret()) return secret->text().empty();
+  return value->is_string() && value->as_string().empty();
+}
 
 bool has_empty_quotation(const syntax::Expression& text, const Evaluation& evaluation) {
   const size_t count = count_empty_quotations(text_of(text, evaluation));

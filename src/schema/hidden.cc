@@ -93,9 +93,17 @@ CredentialTest credential_test_of(const Field& field) {
 Value shown_value(const Field& field, const Value& value) {
   if (is_request_body(field) && value.is_string() && has_name_of_credentials(value.as_string()))
     return shown_value(Secrecy::whole, value);
+  if (field.secrecy == Secrecy::none && value.is_string() &&
+      is_login_without_scheme(field.name, value.as_string()))
+    return shown_value(Secrecy::url, value);
   const CredentialTest test = value.is_object() ? credential_test_of(field) : nullptr;
   return shown_part(field.type, field.secrecy,
                     test != nullptr ? hide_credentials(*value.as_object(), test) : value);
+}
+
+bool is_login_without_scheme(std::string_view attribute, std::string_view text) {
+  return (attribute.ends_with("url") || attribute.ends_with("endpoint")) && !text.contains("://") &&
+         text.contains('@') && text.find(':') < text.rfind('@');
 }
 
 std::string hide_address_secrets(std::string_view address) {

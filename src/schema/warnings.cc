@@ -39,9 +39,28 @@ bool has_own_variables(std::string_view attribute) {
   return std::ranges::any_of(endings, [&](std::string_view e) { return attribute.ends_with(e); });
 }
 
+// Tells whether a sum of texts has parts from elsewhere, which are all empty.
+bool has_only_written_parts(const syntax::Expression& whole, const Evaluation& evaluation) {
+  std::vector<const syntax::Expression*> parts = {&whole};
+  while (const auto* sum = syntax::as<syntax::BinaryExpression>(*parts.front())) {
+    parts.front() = sum->left;
+    parts.push_back(sum->right);
+  }
+  const size_t literals = std::erase_if(parts, [](const syntax::Expression* part) {
+    return part->kind == syntax::ExpressionKind::literal;
+  });
+  return literals > 0 && !parts.empty() &&
+         std::ranges::all_of(parts, [&](const syntax::Expression* part) {
+           return turns_out_empty(*part, evaluation);
+         });
+}
+
 class WarningFinder {
  public:
-  WarningFinder(std::string_view file, const Scope* scope) : file_(file), scope_(scope) {}
+  WarningFinder(std::string_view file, const Evaluation* evaluation)
+      : file_(file),
+        evaluation_(evaluation),
+        scope_(evaluation != nullptr ? &evaluation->scope : nullptr) {}
 
   syntax::Diagnostics take() { return std::move(found_); }
 
@@ -65,6 +84,15 @@ class WarningFinder {
     }
     if (found.field->is_guard && empty_choice_of(*attribute.value, scope_) == EmptyChoice::literal)
       return warn(attribute.span(), fmt::format("{} is empty, so it keeps nobody out", name));
+    const bool is_secret = without_optional(*found.field->type).kind == MemberKind::secret ||
+                           found.field->secrecy == Secrecy::whole;
+    if (is_secret && evaluation_ != nullptr &&
+        has_only_written_parts(*attribute.value, *evaluation_)) {
+      return warn(
+          attribute.span(),
+          fmt::format("{} is only what is written here, since all its other parts are empty",
+                      name));
+    }
     if (!has_own_variables(name)) find_variables(*attribute.value);
   }
 
@@ -104,8 +132,9 @@ class WarningFinder {
                 .notes = std::move(notes)});
   }
 
-  std::string_view file_;  // The caller of find_warnings() owns it.
-  const Scope* scope_;     // It is null if nothing runs.
+  std::string_view file_;         // The caller of find_warnings() owns it.
+  const Evaluation* evaluation_;  // These two are null if nothing runs.
+  const Scope* scope_;
   syntax::Diagnostics found_;
 };
 
@@ -117,14 +146,14 @@ syntax::Diagnostics find_warnings(const Schema& schema, syntax::Body body, std::
   return finder.take();
 }
 
-void log_warnings(const Schema& schema, syntax::Body body, std::string_view file,
-                  const Scope& scope, const Logger& logger) {
-  WarningFinder finder(file, &scope);
+void log_warnings(const Schema& schema, syntax::Body body, const Evaluation& evaluation,
+                  const Logger& logger) {
+  WarningFinder finder(evaluation.file, &evaluation);
   finder.visit(schema, body);
   for (const syntax::Diagnostic& warning : finder.take()) {
     std::string message = warning.message;
     for (const std::string& note : warning.notes) message += "; " + note;
-    logger.warn(message, {{"position", syntax::to_string(file, warning.range.start)}});
+    logger.warn(message, {{"position", syntax::to_string(evaluation.file, warning.range.start)}});
   }
 }
 

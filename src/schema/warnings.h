@@ -8,7 +8,7 @@
 #include "schema/fields.h"
 #include "syntax/ast.h"
 #include "syntax/diagnostics.h"
-#include "values/scope.h"
+#include "values/evaluate.h"
 
 namespace alloy {
 
@@ -16,7 +16,9 @@ namespace alloy {
 // "${NAME}", which nothing expands. It evaluates nothing.
 syntax::Diagnostics find_warnings(const Schema& schema, syntax::Body body, std::string_view file);
 
-void log_warnings(const Schema& schema, syntax::Body body, std::string_view file,
-                  const Scope& scope, const Logger& logger);
+// It also warns of a secret of which only the written part is left, as of "team-" +
+// sys.env("UNSET").
+void log_warnings(const Schema& schema, syntax::Body body, const Evaluation& evaluation,
+                  const Logger& logger);
 
 }  // namespace alloy

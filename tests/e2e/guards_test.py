@@ -169,7 +169,7 @@ remote.http "a" {{
             status, answer = alloy.reload(text)
             self.assertEqual(status, 400)
             self.assertNotIn("PRIVATE", answer + alloy.log())
-        alloy.reload('loki.write "w" {\nendpoint {\nurl = "http://127.0.0.1:1"\nproxy_url = "me:PRIVATE@127.0.0.1:1"\n}\n}')
+        alloy.reload('loki.write "w" {\nendpoint {\nurl = "you:PRIVATE@127.0.0.1:1"\nproxy_url = "me:PRIVATE@127.0.0.1:1"\n}\n}')
         shown = [http(alloy.url(path))[1] for path in ("/api/v1/configuration", "/api/v0/web/components/loki.write.w")]
         self.assertIn("me:xxxxx@", shown[0])
         self.assertNotIn("PRIVATE", f"{shown} {alloy.log()}")
@@ -190,6 +190,11 @@ remote.http "a" {{
                                                        "--config.bypass-conversion-errors"]))
         for name in ("syslog.logs_a_j0", "api.logs_a_j1", "api.logs_a_j2"):
             self.assertIn("every client is refused", alloy.component("loki.source." + name)["health"]["message"])
+
+    def test_a_secret_of_which_only_the_written_part_is_left_gets_a_warning(self):
+        config = 'otelcol.auth.bearer "%s" { token = "team-" + sys.env("%s") }\n'
+        alloy = self.enter(Alloy(self.folder, config % ("hollow", "NOT_SET_ANYWHERE") + config % ("whole", "PATH")))
+        self.assertEqual(re.findall(r"token is only what is written here.*bearer\.(\w+)", alloy.log()), ["hollow"])
 
     def test_a_udp_listener_whose_guard_is_empty_does_not_listen(self):
         alloy = self.enter(Alloy(self.folder, f'loki.source.syslog "s" {{\nforward_to = []\nlistener {{\nprotocol = "udp"\n'

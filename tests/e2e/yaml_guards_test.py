@@ -1,6 +1,8 @@
 """Each command that runs a Collector's file has the same rules for guards that are cut off or hollow."""
+import json
 import signal
 import unittest
+import urllib.request
 
 from peers import ALLOY, Process, Story, eventually, free_port, http
 
@@ -19,14 +21,15 @@ class Otel(Story):
     def setUp(self):
         super().setUp()
         self.port, self.file = free_port(), self.folder / "c.yaml"
-        self.receiver = RECEIVER % self.port
+        self.receiver, self.address = RECEIVER % self.port, f"127.0.0.1:{free_port()}"
 
     def command(self):
         return ["otel", f"--config={self.file}"]
 
     def start(self, text):
         self.file.write_text(text)
-        argv = ["env", "SET=red", ALLOY, *self.command(), f"--storage.path={self.folder}/data", "--disable-reporting"]
+        argv = ["env", "SET=red", "KEY=privatevalue", ALLOY, *self.command(), f"--server.http.listen-addr={self.address}",
+                f"--storage.path={self.folder}/data", "--disable-reporting"]
         self.program = self.enter(Process(argv, self.folder, f"p{free_port()}"))
         eventually(lambda: "Alloy is running" in self.program.log(), 60)
 
@@ -48,6 +51,17 @@ class Otel(Story):
         for reference, value in (("${env:SET}", "red"), ("${env:NOT_SET_ANYWHERE:-}", ""), ("${env:NOT_SET_ANYWHERE:-b}", "b")):
             self.reload(text % reference)
             self.assertTrue(self.accepts("team-" + value), reference)
+
+    def test_the_value_of_a_variable_is_shown_as_its_reference(self):
+        exporter = f"otlphttp: {{endpoint: 'http://127.0.0.1:{free_port()}/${{env:KEY}}'}}"
+        self.start(SERVICE.replace("debug: {}", exporter).replace("[debug]", "[otlphttp]") + TOKEN + "a\n" + self.receiver)
+        record = {"resourceLogs": [{"scopeLogs": [{"logRecords": [{"body": {"stringValue": "a"}}]}]}]}
+        eventually(lambda: urllib.request.urlopen(urllib.request.Request(
+            f"http://127.0.0.1:{self.port}/v1/logs", json.dumps(record).encode(), {"Content-Type": "application/json"})).read())
+        eventually(lambda: "/${env:KEY}" in self.program.log())
+        pages = [http(f"http://{self.address}/api/v1/{page}")[1] for page in ("components/otelcol.exporter.otlphttp.default?with=values", "overview")]
+        self.assertIn("/${env:KEY}", pages[0])
+        self.assertNotIn("privatevalue", f"{pages} {self.program.log()}")
 
     def test_a_file_that_ends_before_its_guard_opens_nothing(self):
         beginning = SERVICE + TOKEN + "abcdefgh\n" + self.receiver
@@ -74,8 +88,7 @@ class RunAsGrafanaAlloyConverts(Otel):
     FORMAT = "otelcol"
 
     def command(self):
-        return ["run", self.file, f"--config.format={self.FORMAT}", "--stability.level=experimental",
-                f"--server.http.listen-addr=127.0.0.1:{free_port()}"]
+        return ["run", self.file, f"--config.format={self.FORMAT}", "--stability.level=experimental"]
 
 
 class RunAsTheCollector(RunAsGrafanaAlloyConverts):

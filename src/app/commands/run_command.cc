@@ -1,16 +1,25 @@
 // `alloy run`: everything from the command line to the exit status.
 #include <fmt/format.h>
 
+#include "app/collector/log_outputs.h"
 #include "app/commands/commands.h"
+#include "app/foreign_config.h"
 #include "app/program/run_program.h"
+#include "app/reference_mask.h"
 #include "app/run_options.h"
 
 namespace alloy::app {
 namespace {
 
-Result<int> run(const RunOptions& options, const Invocation& call) {
+Result<int> run(RunOptions options, const Invocation& call) {
   if (call.arguments[0].empty()) return fail("path argument not provided", ErrorKind::invalid);
   TRY(check_options(options));
+  ReferenceMask references;
+  LogOutputs log;
+  if (is_collector_format(options.source)) {
+    options.source.references = &references;
+    options.write_log = [&](std::string_view line) { log.write(references.apply_to_log(line)); };
+  }
   return run_program(options, call.arguments[0], call.console);
 }
 

@@ -134,9 +134,11 @@ class Masker {
     for (const auto* statement : body) {
       if (const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement)) {
         const Field* field = schema ? find_field(schema->fields, attribute->name.name) : nullptr;
+        const auto* literal = syntax::as<syntax::LiteralExpression>(*attribute->value);
         if (field == nullptr || may_be_secret(*field)) {
           mask(*attribute->value);
-        } else if (field->secrecy == Secrecy::url) {
+        } else if (field->secrecy == Secrecy::url ||
+                   (literal != nullptr && is_login_without_scheme(field->name, literal->text))) {
           mask_url(*attribute->value);
         } else if (const CredentialTest test = credential_test_of(*field)) {
           mask_credentials(*attribute->value, test);

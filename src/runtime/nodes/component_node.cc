@@ -131,8 +131,7 @@ Task<Outcome> ComponentNode::apply(BlockContext context, Arguments arguments) {
     before_update_ = std::make_unique<const Shown>(shown());
   }
   if (instance == nullptr || context.occasion == Occasion::load)
-    log_warnings(*type_.arguments, context.block->body, context.file->name(), *context.scope,
-                 make_logger());
+    log_warnings(*type_.arguments, context.block->body, context.evaluation(), make_logger());
   warn_of_removed_guards(running.get(), arguments.get());
   if (instance == nullptr)
     co_return outcome_of("building", co_await build_instance(std::move(arguments)));

@@ -153,7 +153,7 @@ Task<Outcome> ServiceNode::evaluate(BlockContext context) {
   } else {
     guards_in_text_.note(*schema, context.block->body, context.evaluation());
     if (context.occasion == Occasion::load)
-      log_warnings(*schema, context.block->body, context.file->name(), *context.scope, logger_);
+      log_warnings(*schema, context.block->body, context.evaluation(), logger_);
   }
   co_return co_await configure(*std::move(decoded));
 }
