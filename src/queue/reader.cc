@@ -14,13 +14,13 @@ constexpr size_t spare_bytes_max = size_t{16} << 20;
 
 }  // namespace
 
-Result<std::optional<Record>> Reader::next() {
+Result<std::optional<Record>> Reader::next(uint64_t bytes_max) {
   while (true) {
     if (is_removed()) return std::optional<Record>();
     if (auto record = take_from_memory()) return record;
     const auto place = find_place();
     if (!place) return std::optional<Record>();
-    auto record = read_at(*place);
+    auto record = read_at(*place, bytes_max);
     if (!record) {
       const bool is_missing = record.error().kind() == ErrorKind::not_found;
       if (is_missing && !log_->has_lost(place->segment)) continue;  // It was just removed.
@@ -183,7 +183,7 @@ Result<> Reader::open_segment(const Place& place) {
 
 // Returns an empty result if something was skipped, so that the caller must look up the position
 // again.
-Result<std::optional<Record>> Reader::read_at(const Place& place) {
+Result<std::optional<Record>> Reader::read_at(const Place& place, uint64_t bytes_max) {
   const std::optional<Record> nothing;
   TRY(open_segment(place));
   TRY(const auto found, find_record(*file_, offset_, place.limit));
@@ -195,7 +195,9 @@ Result<std::optional<Record>> Reader::read_at(const Place& place) {
   damaged_ |= found->payload_offset - record_header_bytes != offset_;
   const RecordHeader& header = found->header;
   std::optional<std::string> payload;
-  if (header.sequence >= place.wanted) {
+  if (header.payload_bytes > bytes_max) {
+    payload.emplace();
+  } else if (header.sequence >= place.wanted) {
     TRY(payload, read_payload(*file_, *found, take_buffer()));
   }
   offset_ = found->end();  // After a failed read, the next one begins at the same record.

@@ -16,7 +16,8 @@ class Reader {
   // Returns the next record, or nothing at the end of the log. Several may be unacknowledged at
   // once. A disk error may be retried; after a few failures the rest of that segment is given up as
   // damaged. A record without a payload was already finished when it was written.
-  Result<std::optional<Record>> next();
+  // A payload above `bytes_max` that is on disk stays there, until again() reads it.
+  Result<std::optional<Record>> next(uint64_t bytes_max = UINT64_MAX);
 
   // Takes a buffer to reuse for later payloads, because new pages cost more than reading into them.
   void reuse(std::string buffer);
@@ -63,7 +64,7 @@ class Reader {
   std::optional<Place> find_place();
   Place find_place_in(const Log::Segment& segment, size_t index) const REQUIRES(log_->mutex_);
   Result<> open_segment(const Place& place);
-  Result<std::optional<Record>> read_at(const Place& place);
+  Result<std::optional<Record>> read_at(const Place& place, uint64_t bytes_max);
   Result<std::optional<Record>> read_again(uint64_t sequence, uint64_t offset);
   bool hand_out(const RecordHeader& header);
   // Passes over everything before `behind`.

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "base/memory/memory_ceiling.h"
 #include "queue/memory_file_system.h"
 
 namespace alloy::queue {
@@ -29,6 +30,24 @@ TEST_CASE("a record can be read by its number until it is acknowledged, in any o
   reader->acknowledge(second);
   CHECK(payload(second) == "none");
   CHECK(payload(second - 1) == "one");
+}
+
+TEST_CASE("a large payload is only read on request, also when its log is opened") {
+  MemoryFileSystem files;
+  ManualClock clock;
+  const auto open = [&] {
+    return Log::open({.folder = "q", .files = &files, .clock = &clock}).value();
+  };
+  const std::string large(9 << 20, 'a');
+  {
+    const auto log = open();
+    log->add_reader("a");
+    log->append({}, large);
+  }
+  const auto reader = under_ceiling(4 << 20, open).value()->reader("a");
+  const Record unread = reader->next(1 << 20).value().value();
+  CHECK(unread.payload.empty());
+  CHECK((reader->again(unread.header, unread.offset).value().value().payload == large));
 }
 
 TEST_CASE("an earlier handle of a reader doesn't move the position under its successor") {

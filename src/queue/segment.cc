@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <charconv>
+#include <memory>
+#include <xxhash.h>
 
 #include <fmt/format.h>
 
@@ -11,6 +13,35 @@ namespace {
 constexpr std::string_view segment_suffix = ".segment";
 constexpr size_t name_digits = 16;
 constexpr size_t search_bytes = 64 << 10;
+// A signal waits for the end of a read, and a CrashNote needs one to see that memory runs out.
+constexpr size_t piece_bytes = 1 << 20;
+
+// Returns the number of bytes that it has read.
+Result<size_t> read_in_pieces(File& file, uint64_t offset, std::span<char> out) {
+  size_t done = 0;
+  while (done < out.size()) {
+    const std::span<char> piece = out.subspan(done, std::min(piece_bytes, out.size() - done));
+    TRY(const size_t size, file.read_at(offset + done, piece));
+    done += size;
+    if (size < piece.size()) break;
+  }
+  return done;
+}
+
+// It holds only a piece at a time, since a payload may not fit into the memory of this process.
+Result<bool> has_whole_payload(File& file, const FoundRecord& record) {
+  const std::unique_ptr<XXH3_state_t, decltype(&XXH3_freeState)> state(XXH3_createState(),
+                                                                       &XXH3_freeState);
+  XXH3_64bits_reset(state.get());
+  std::string piece;
+  for (uint64_t offset = record.payload_offset; offset < record.end(); offset += piece.size()) {
+    piece.resize(std::min<uint64_t>(piece_bytes, record.end() - offset));
+    TRY(const size_t size, file.read_at(offset, piece));
+    if (size < piece.size()) return false;
+    XXH3_64bits_update(state.get(), piece.data(), size);
+  }
+  return XXH3_64bits_digest(state.get()) == record.header.payload_checksum;
+}
 
 Result<std::optional<FoundRecord>> read_header(File& file, uint64_t offset, uint64_t limit) {
   std::optional<FoundRecord> found;
@@ -47,8 +78,8 @@ Result<std::optional<FoundRecord>> find_last_whole(File& file, uint64_t offset, 
   while (true) {
     TRY(const auto found, find_record(file, offset, limit));
     if (!found) return last;
-    TRY(const auto payload, read_payload(file, *found));
-    if (payload) last = found;
+    TRY(const bool is_whole, has_whole_payload(file, *found));
+    if (is_whole) last = found;
     offset = found->end();
   }
 }
@@ -85,7 +116,8 @@ Result<std::optional<std::string>> read_payload(File& file, const FoundRecord& r
   buffer.clear();
   // The size parameter is ignored, because GCC 12's library passes the capacity instead.
   buffer.resize_and_overwrite(record.header.payload_bytes, [&](char* bytes, size_t) {
-    read = file.read_at(record.payload_offset, std::span(bytes, record.header.payload_bytes));
+    read =
+        read_in_pieces(file, record.payload_offset, std::span(bytes, record.header.payload_bytes));
     return read.value_or(0);
   });
   TRY(const size_t size, read);
@@ -120,8 +152,8 @@ Result<SegmentSummary> summarize_segment(File& file, uint64_t first_sequence) {
     offset = found->end();
   }
   for (; !tail.empty() && !summary.last; tail.pop_back()) {
-    TRY(const auto payload, read_payload(file, tail.back()));
-    if (payload) summary.last = tail.back();
+    TRY(const bool is_whole, has_whole_payload(file, tail.back()));
+    if (is_whole) summary.last = tail.back();
   }
   if (summary.first && !summary.last) {
     TRY(summary.last, find_last_whole(file, begin, summary.end));

@@ -247,7 +247,7 @@ Result<bool> Sender::read_from(const QueuePointer& source) {
   const std::shared_ptr<queue::Reader> reader = source->reader;  // Only this task sets the reader.
   std::optional<queue::Record> record;
   try {
-    TRY(record, reader->next());
+    TRY(record, reader->next(large_request_bytes()));
   } catch (const std::bad_alloc&) {
     return fail("there is no memory for the next request");
   }
@@ -263,8 +263,12 @@ Result<bool> Sender::read_from(const QueuePointer& source) {
   request->source = source;
   request->reader = reader;
   request->record = *std::move(record);
+  request->is_loaded = !request->record.payload.empty() || !request->record.shared.empty();
   watch(*request);
-  request->tenant = way->listener().tenant(request->record);
+  if (request->is_loaded)
+    request->tenant = way->listener().tenant(request->record);
+  else
+    find_tenant_of_large(*request);
   request->is_ordered = way->keeps_order && request->record.header.info.lanes > 0;
   MutexLock lock(mutex_);
   ++source->requests;

@@ -111,6 +111,9 @@ class Sender final {
   // The following functions are defined in sender_attempts.cc.
   enum class Outcome : unsigned char { settled, retried, stopped };
   void watch(Request& request);
+  uint64_t large_request_bytes() const;
+  bool is_large(const Request& request) const;
+  void find_tenant_of_large(Request& request);
   void find_order_keys(Request& request);
   Task<> deliver(RequestPointer request, Room room, StopToken stop);
   Task<Outcome> send_parts(RequestPointer request, HandoverGate::Pass* pass, StopToken stop);

@@ -108,15 +108,37 @@ void Sender::watch(Request& request) {
   MutexLock lock(mutex_);
   const std::string key = key_;
   lock.unlock();
-  const std::string_view parts[] = {options_.component_id, key, record.payload, record.shared};
+  const std::string unread = std::to_string(record.header.payload_checksum);
+  const std::string_view parts[] = {options_.component_id, key,
+                                    request.is_loaded ? record.payload : unread, record.shared};
   uint64_t growth = growth_bytes_min + (growth_per_byte * record.header.info.unpacked_bytes);
   growth = bytes_of_share(options_.memory, {.parts = 4, .bytes_max = growth});
   request.note = std::make_shared<CrashNote>(options_.crash_folder, queue::checksum(parts), growth);
 }
 
+// Only reading a larger request may end the program, if it was stored under a higher memory limit.
+// So its note watches that too, and it only stays in memory while it is sent.
+uint64_t Sender::large_request_bytes() const {
+  return bytes_of_share(options_.memory, {.parts = 8});
+}
+
+bool Sender::is_large(const Request& request) const {
+  return request.record.header.payload_bytes > large_request_bytes();
+}
+
+void Sender::find_tenant_of_large(Request& request) {
+  if (has_crashed_too_often(request)) return;
+  const auto find = [&] {
+    if (load(request).value_or(false))
+      request.tenant = transport()->listener().tenant(request.record);
+    request.unload();
+  };
+  request.note ? request.note->watch(find) : find();
+}
+
 // If decoding fails, the request is ordered by its lane, and the attempt to send reports the error.
 void Sender::find_order_keys(Request& request) {
-  if (has_crashed_too_often(request) || !load(request).value_or(false)) return;
+  if (has_crashed_too_often(request) || is_large(request) || !load(request).value_or(false)) return;
   const auto find = [&] {
     request.order_keys = transport()->listener().order_keys(request.record, scratch_);
   };
@@ -186,7 +208,8 @@ Task<Sender::Outcome> Sender::send_parts(RequestPointer request, HandoverGate::P
       continue;
     }
     if (request->source && request->reader->is_removed()) co_return Outcome::settled;
-    const Result<bool> is_there = load(*request);
+    const bool stays_unread = is_large(*request) && has_crashed_too_often(*request);
+    const Result<bool> is_there = stays_unread ? true : load(*request);
     if (is_there && !*is_there) co_return Outcome::settled;
     std::optional<Answer> answer;
     if (is_there) {

@@ -11,6 +11,7 @@
 
 #include "base/executor.h"
 #include "base/file.h"
+#include "base/memory/memory_budget.h"
 #include "components/shared/outgoing/sender.h"
 
 namespace alloy::outgoing {
@@ -70,9 +71,12 @@ struct CrashFixture {
       transport->after_refusal = [&] { boost::asio::post(executor.any(), [] { std::abort(); }); };
     transport->keeps_order = false;
     transport->concurrency.usual = 3;
-    const auto sender = std::make_shared<Sender>(
-        Sender::Options{.clock = real_clock(), .executor = executor.any(), .crash_folder = notes()},
-        "e");
+    MemoryBudget memory(memory_limit, real_clock(), [] { return 0; });
+    const auto sender = std::make_shared<Sender>(Sender::Options{.clock = real_clock(),
+                                                                 .executor = executor.any(),
+                                                                 .memory = &memory,
+                                                                 .crash_folder = notes()},
+                                                 "e");
     sender->set_destination(transport);
     sender->set_queues({open()});
     if (comes_from_source) sender->send_unqueued({.payload = "bad"});
@@ -98,6 +102,7 @@ struct CrashFixture {
   }
 
   std::string folder = std::filesystem::temp_directory_path() / "alloy-crashes-XXXXXX";
+  uint64_t memory_limit = 0;
   bool comes_from_source = false;
   bool dies_after_refusal = false;  // The next work on the same thread ends the process.
 };
@@ -115,6 +120,14 @@ TEST_CASE_FIXTURE(CrashFixture, "a record that crashes two starts is given up, a
   store({"before", "bad", "after"});
   CHECK(count_deaths([] { std::abort(); }) == 2);
   CHECK(refused() == "bad");
+}
+
+TEST_CASE_FIXTURE(CrashFixture,
+                  "a record that is large for the memory limit isn't read a third time") {
+  memory_limit = 16;
+  store({"bad"});
+  CHECK(count_deaths([] { std::abort(); }) == 2);
+  CHECK(read_file(folder + "/refused") == "");
 }
 
 TEST_CASE_FIXTURE(CrashFixture, "a record that its source brings at each start ends only two") {
