@@ -35,6 +35,8 @@ constexpr uint64_t watched_requests_max = 128;
 // size.
 constexpr uint64_t growth_bytes_min = 32 << 20;
 constexpr uint64_t growth_per_byte = 8;
+// A request of this size is sent whole under any memory limit.
+constexpr uint64_t fitting_bytes_min = 2 << 20;
 // This delay gives the source of a record time to learn that the record is stored.
 constexpr Duration handover_time = 20ms;
 constexpr Duration held_poll = 20ms;
@@ -108,9 +110,10 @@ void Sender::watch(Request& request) {
   MutexLock lock(mutex_);
   const std::string key = key_;
   lock.unlock();
-  const std::string unread = std::to_string(record.header.payload_checksum);
-  const std::string_view parts[] = {options_.component_id, key,
-                                    request.is_loaded ? record.payload : unread, record.shared};
+  const std::string_view payload[] = {record.payload, record.shared};
+  const std::string content =
+      std::to_string(request.is_loaded ? queue::checksum(payload) : record.header.payload_checksum);
+  const std::string_view parts[] = {options_.component_id, key, content};
   uint64_t growth = growth_bytes_min + (growth_per_byte * record.header.info.unpacked_bytes);
   growth = bytes_of_share(options_.memory, {.parts = 4, .bytes_max = growth});
   request.note = std::make_shared<CrashNote>(options_.crash_folder, queue::checksum(parts), growth);
@@ -208,7 +211,10 @@ Task<Sender::Outcome> Sender::send_parts(RequestPointer request, HandoverGate::P
       continue;
     }
     if (request->source && request->reader->is_removed()) co_return Outcome::settled;
-    const bool stays_unread = is_large(*request) && has_crashed_too_often(*request);
+    // Setting a request aside copies it twice.
+    const bool stays_unread =
+        has_crashed_too_often(*request) &&
+        request->record.header.payload_bytes > bytes_of_share(options_.memory, {.parts = 3});
     const Result<bool> is_there = stays_unread ? true : load(*request);
     if (is_there && !*is_there) co_return Outcome::settled;
     std::optional<Answer> answer;
@@ -249,6 +255,18 @@ Task<std::optional<Answer>> Sender::try_part(Request* request, const Transport* 
       const auto note = halving_note_of(*request, *way, options_.crash_folder, key_);
       lock.unlock();
       if (note) follow_note(*note, *request, *way);
+    }
+    // A transport may need many times the size of a request, which has been stored under a higher
+    // limit.
+    const uint64_t fitting_bytes =
+        std::max(bytes_of_share(options_.memory, {.parts = 32}), fitting_bytes_min);
+    if (request->source && request->attempts == 0 &&
+        request->record.payload.size() > fitting_bytes &&
+        request->reader->is_of_earlier_process(request->record.header.sequence)) {
+      Answer too_large{.verdict = again_at_once,
+                       .error = "it is too large for the memory limit",
+                       .is_too_large = true};
+      if (halve(*request, too_large, *way)) co_return too_large;
     }
     const queue::RecordInfo before = request->record.header.info;
     if (way->listener().drop_outdated(request->record)) co_return std::nullopt;

@@ -124,7 +124,7 @@ TEST_CASE_FIXTURE(CrashFixture, "a record that crashes two starts is given up, a
 
 TEST_CASE_FIXTURE(CrashFixture,
                   "a record that is large for the memory limit isn't read a third time") {
-  memory_limit = 16;
+  memory_limit = 8;
   store({"bad"});
   CHECK(count_deaths([] { std::abort(); }) == 2);
   CHECK(read_file(folder + "/refused") == "");
