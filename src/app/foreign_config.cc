@@ -1,11 +1,11 @@
 #include "app/foreign_config.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 
 #include <fmt/format.h>
 
-#include "app/collector_config.h"
 #include "app/reference_mask.h"
 #include "app/service_blocks.h"
 #include "component/registry.h"
@@ -16,10 +16,31 @@ namespace alloy::app {
 
 namespace {
 
+Result<convert::Conversion> convert_file(const SourceOptions& options, const std::string& text,
+                                         const StoredGuards* guards) {
+  TRY(auto arguments, parse_extra_arguments(options.extra_args));
+  convert::Conversion converted = convert::convert(
+      options.format,
+      {.text = text,
+       .extra_arguments = std::move(arguments),
+       .catalogue = convertible_blocks(),
+       .purpose = convert::Purpose::run,
+       .former_guards = guards != nullptr ? std::optional(guards->names()) : std::nullopt});
+  if (converted.diagnostics.forbid_output(options.bypass_conversion_errors))
+    return fail(converted.diagnostics.text_with_lines(), ErrorKind::invalid);
+  return converted;
+}
+
 // The converted text has the names of the variables, but components show their values.
 void hide_values_of_variables(const std::string& yaml, std::string_view converted,
                               ReferenceMask& mask) {
-  auto merged = read_collector_sources({.locations = {"yaml:" + yaml}});
+  const auto variable = [](const std::string& name) -> std::optional<std::string> {
+    const char* const value = std::getenv(name.c_str());
+    return value != nullptr ? value : "";
+  };
+  const auto nothing = [](const std::string&) -> Result<std::string> { return ""; };
+  const std::string location = "yaml:" + yaml;
+  auto merged = convert::otelcol::merge_sources({&location, 1}, {}, {variable, nothing, nothing});
   if (!merged) return;
   merged->forget_values_in(converted);
   mask.add(merged->replacements);
@@ -42,30 +63,21 @@ Result<runtime::ConfigSource> read_any_config(const SourceOptions& options, cons
   if (options.read) return options.read(warn);
   TRY(auto source, runtime::read_finished_config(path, warn));
   if (!is_converted(options, path)) return source;
-  return convert_config(options, source, warn, guards);
-}
-
-Result<runtime::ConfigSource> convert_config(const SourceOptions& options,
-                                             const runtime::ConfigSource& source,
-                                             const std::function<void(const std::string&)>& warn,
-                                             StoredGuards* guards) {
-  TRY(auto arguments, parse_extra_arguments(options.extra_args));
-  const convert::Conversion converted = convert::convert(
-      options.format,
-      {.text = source.files.front()->text,
-       .extra_arguments = std::move(arguments),
-       .catalogue = convertible_blocks(),
-       .purpose = convert::Purpose::run,
-       .former_guards = guards != nullptr ? std::optional(guards->names()) : std::nullopt});
-  if (converted.diagnostics.forbid_output(options.bypass_conversion_errors))
-    return fail(converted.diagnostics.text_with_lines(), ErrorKind::invalid);
+  TRY(const auto converted, convert_file(options, source.files.front()->text, guards));
   if (options.references != nullptr)
     hide_values_of_variables(source.files.front()->text, converted.text, *options.references);
   std::vector<std::string> warnings = converted.diagnostics.losses();
   if (guards != nullptr)
     std::ranges::move(guards->replace(converted.guards), std::back_inserter(warnings));
   if (warn) std::ranges::for_each(warnings, warn);
-  return runtime::config_from_text(source.files.front()->name, converted.text, source.module_path);
+  return runtime::config_from_text(path, converted.text, source.module_path);
+}
+
+Result<runtime::ConfigSource> convert_for_plan(const SourceOptions& options,
+                                               const syntax::Source& file,
+                                               const StoredGuards& guards) {
+  TRY(const auto converted, convert_file(options, file.text, &guards));
+  return runtime::config_from_text(file.name, converted.text);
 }
 
 convert::Catalogue convertible_blocks() {

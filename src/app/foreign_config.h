@@ -23,10 +23,10 @@ Result<runtime::ConfigSource> read_any_config(
     const SourceOptions& options, const std::string& path,
     const std::function<void(const std::string&)>& warn = {}, StoredGuards* guards = nullptr);
 
-// Does the same for one file that has been read, and is in another format than ours.
-Result<runtime::ConfigSource> convert_config(
-    const SourceOptions& options, const runtime::ConfigSource& source,
-    const std::function<void(const std::string&)>& warn = {}, StoredGuards* guards = nullptr);
+// Converts a file as a load would, but leaves no trace.
+Result<runtime::ConfigSource> convert_for_plan(const SourceOptions& options,
+                                               const syntax::Source& file,
+                                               const StoredGuards& guards);
 
 // The arguments of --config.extra-args: "-a=1 --b=2" as "-a", "1", "--b", "2".
 Result<std::vector<std::string>> parse_extra_arguments(std::string_view text);

@@ -57,15 +57,16 @@ bool has_only_written_parts(const syntax::Expression& whole, const Evaluation& e
 
 class WarningFinder {
  public:
-  WarningFinder(std::string_view file, const Evaluation* evaluation)
+  WarningFinder(std::string_view file, const Evaluation* evaluation, WarnOf what)
       : file_(file),
         evaluation_(evaluation),
-        scope_(evaluation != nullptr ? &evaluation->scope : nullptr) {}
+        scope_(evaluation != nullptr ? &evaluation->scope : nullptr),
+        warns_of_text_(what == WarnOf::everything) {}
 
   syntax::Diagnostics take() { return std::move(found_); }
 
   void visit(const Schema& schema, syntax::Body body) {
-    found_.merge(find_changed_meanings(schema, body, file_));
+    if (warns_of_text_) found_.merge(find_changed_meanings(schema, body, file_));
     for (const syntax::Statement* statement : body)
       syntax::visit(*statement, [&](const auto& node) { visit(schema, node); });
   }
@@ -75,15 +76,6 @@ class WarningFinder {
     const std::string_view name = attribute.name.name;
     const FoundField found = find_field(schema, nullptr, name);
     if (!found) return;
-    if (found.field->support == Support::ignored) {
-      // The user can't leave out a required attribute, so an empty one gets no warning.
-      if (found.field->presence == Presence::required &&
-          empty_choice_of(*attribute.value, scope_) == EmptyChoice::literal)
-        return;
-      return warn(attribute.span(), unsupported_message(*found.field, name));
-    }
-    if (found.field->is_guard && empty_choice_of(*attribute.value, scope_) == EmptyChoice::literal)
-      return warn(attribute.span(), fmt::format("{} is empty, so it keeps nobody out", name));
     const bool is_secret = without_optional(*found.field->type).kind == MemberKind::secret ||
                            found.field->secrecy == Secrecy::whole;
     if (is_secret && evaluation_ != nullptr &&
@@ -93,6 +85,16 @@ class WarningFinder {
           fmt::format("{} is only what is written here, since all its other parts are empty",
                       name));
     }
+    if (!warns_of_text_) return;
+    if (found.field->support == Support::ignored) {
+      // The user can't leave out a required attribute, so an empty one gets no warning.
+      if (found.field->presence == Presence::required &&
+          empty_choice_of(*attribute.value, scope_) == EmptyChoice::literal)
+        return;
+      return warn(attribute.span(), unsupported_message(*found.field, name));
+    }
+    if (found.field->is_guard && empty_choice_of(*attribute.value, scope_) == EmptyChoice::literal)
+      return warn(attribute.span(), fmt::format("{} is empty, so it keeps nobody out", name));
     if (!has_own_variables(name)) find_variables(*attribute.value);
   }
 
@@ -105,6 +107,7 @@ class WarningFinder {
     const FoundField found = find_field(schema, nullptr, block.name);
     if (!found) return;
     const Field& field = found.alternative != nullptr ? *found.alternative : *found.field;
+    if (field.support == Support::ignored && !warns_of_text_) return;
     if (field.support == Support::ignored)
       return warn(block.header_span(), unsupported_message(field, block.name));
     if (const Schema* inner = schema_inside(field)) visit(*inner, block.body);
@@ -135,20 +138,21 @@ class WarningFinder {
   std::string_view file_;         // The caller of find_warnings() owns it.
   const Evaluation* evaluation_;  // These two are null if nothing runs.
   const Scope* scope_;
+  const bool warns_of_text_;
   syntax::Diagnostics found_;
 };
 
 }  // namespace
 
 syntax::Diagnostics find_warnings(const Schema& schema, syntax::Body body, std::string_view file) {
-  WarningFinder finder(file, nullptr);
+  WarningFinder finder(file, nullptr, WarnOf::everything);
   finder.visit(schema, body);
   return finder.take();
 }
 
 void log_warnings(const Schema& schema, syntax::Body body, const Evaluation& evaluation,
-                  const Logger& logger) {
-  WarningFinder finder(evaluation.file, &evaluation);
+                  WarnOf what, const Logger& logger) {
+  WarningFinder finder(evaluation.file, &evaluation, what);
   finder.visit(schema, body);
   for (const syntax::Diagnostic& warning : finder.take()) {
     std::string message = warning.message;

@@ -16,9 +16,10 @@ namespace alloy {
 // "${NAME}", which nothing expands. It evaluates nothing.
 syntax::Diagnostics find_warnings(const Schema& schema, syntax::Body body, std::string_view file);
 
-// It also warns of a secret of which only the written part is left, as of "team-" +
-// sys.env("UNSET").
+// A block whose text is known only gets the warnings that depend on values: that of a secret of
+// which only the written part is left, as of "team-" + sys.env("UNSET").
+enum class WarnOf : bool { values, everything };
 void log_warnings(const Schema& schema, syntax::Body body, const Evaluation& evaluation,
-                  const Logger& logger);
+                  WarnOf what, const Logger& logger);
 
 }  // namespace alloy

@@ -290,7 +290,9 @@ Result<> check_tag_directives(std::string_view text) {
   constexpr size_t directive_bytes_max = 1024;
   size_t bytes = 0;
   for (size_t at = text.find("%TAG"); at != text.npos; at = text.find("%TAG", at + 1)) {
-    if (at > 0 && text[at - 1] != '\n' && text[at - 1] != '\r') continue;
+    // Unicode has further line ends, and a byte order mark may come first.
+    const auto before = static_cast<unsigned char>(at > 0 ? text[at - 1] : '\n');
+    if (before != '\n' && before != '\r' && before < 0x80) continue;
     bytes += std::min(text.find_first_of("\r\n", at), text.size()) - at;
     if (bytes > directive_bytes_max) return yaml_error("the %TAG directives have more than 1 KiB");
   }

@@ -195,6 +195,22 @@ remote.http "a" {{
         config = 'otelcol.auth.bearer "%s" { token = "team-" + sys.env("%s") }\n'
         alloy = self.enter(Alloy(self.folder, config % ("hollow", "NOT_SET_ANYWHERE") + config % ("whole", "PATH")))
         self.assertEqual(re.findall(r"token is only what is written here.*bearer\.(\w+)", alloy.log()), ["hollow"])
+        (file := self.folder / "rest").write_text("a")
+        alloy.reload(f'local.file "f" {{ filename = "{file}" }}\notelcol.auth.bearer "emptied" {{ token = "team-" + local.file.f.content }}')
+        file.write_text("")
+        eventually(lambda: re.search(r"token is only what is written here.*bearer.emptied", alloy.log()))
+
+    def test_a_start_waits_for_the_writer_of_a_secret(self):
+        alloy = Alloy(self.folder, f'local.file "t" {{\nfilename = "{self.folder}/token"\nis_secret = true\n}}\n'
+                                   'discovery.relabel "shown" { targets = [{token = convert.nonsensitive(local.file.t.content)}] }')
+        with open(self.folder / "token", "wb", buffering=0) as writer:
+            writer.write(b"half")
+            self.enter(alloy.start_only())
+            eventually(lambda: "starting complete graph evaluation" in alloy.log(), step=0.01)
+            with self.assertRaises(AssertionError):
+                eventually(lambda: "Alloy is running" in alloy.log(), 0.5 / BUSY)
+            writer.write(b" and half")
+        eventually(lambda: "half and half" in json.dumps(alloy.component("discovery.relabel.shown")))
 
     def test_a_udp_listener_whose_guard_is_empty_does_not_listen(self):
         alloy = self.enter(Alloy(self.folder, f'loki.source.syslog "s" {{\nforward_to = []\nlistener {{\nprotocol = "udp"\n'

@@ -281,8 +281,11 @@ class Routes(Story):
                      'otelcol.processor.transform "t" {\nstatements { log = ["set(log.body, {" + %s + "})"] }\noutput { }\n}' % members,
                      'otelcol.receiver.filelog "f" {\ninclude = ["a"]\noperators = [for i in range(30000) : {type = "noop"}]\noutput { }\n}'):
             self.assertIn('"diagnostics"', self.ask("/api/v1/configuration/check", text))
-        directives = "encoding.from_yaml(%s)" % joined("%%TAG !k%d! a\n")
-        self.assertIn("directives have more than 1 KiB", self.evaluate("/api/v1/configuration/check", directives))
+        unclosed = process % 'stage.regex { expression = string.join([for i in range(1000) : "%s"], "") }' % ("[[:a" * 100)
+        self.assertRegex(self.ask("/api/v1/configuration/check", unclosed), LIMIT)
+        for directive in ("%%TAG !k%d! a\n", "\u0085%%TAG !k%d! a"):
+            directives = "encoding.from_yaml(%s)" % joined(directive)
+            self.assertIn("directives have more than 1 KiB", self.evaluate("/api/v1/configuration/check", directives))
 
     def test_the_json_of_a_request_is_charged(self):
         values = "[" + "0," * 2_000_000 + "0]"

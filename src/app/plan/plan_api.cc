@@ -1,6 +1,5 @@
 #include "app/plan/plan_api.h"
 
-#include "app/foreign_config.h"
 #include "app/output/masked_source.h"
 #include "app/plan/eval_api.h"
 #include "app/plan/owner_proof.h"
@@ -89,12 +88,12 @@ Result<net::ServerResponse> plan_for(pages::ClientEvaluations::Text text, Asker 
   constexpr size_t name_bytes_max = 1024;
   for (const syntax::SourcePointer& file : next.files)
     if (file->name.size() > name_bytes_max) return fail("the name of a file is longer than 1 KiB");
-  if (context.converts && next.files.size() == 1) {
+  if (context.convert && next.files.size() == 1) {
     // A conversion may read the environment, and has a budget of its own.
     if (asker != Asker::owner)
       return fail(
           "with --config.format, run this on the program's machine, as its user or as root");
-    TRY(next, convert_config(context.source, next));
+    TRY(next, context.convert(*next.files.front()));
   }
   syntax::Diagnostics errors;
   runtime::ValidateOptions validation = context.validation;
@@ -107,7 +106,7 @@ Result<net::ServerResponse> plan_for(pages::ClientEvaluations::Text text, Asker 
                 render_masked(errors, next.files, context.find_schema, syntax::Colour::off));
   }
   runtime::Controller& controller = *context.controller;
-  const auto in_force = masked(context.source.references, controller.sources());
+  const auto in_force = masked(context.references, controller.sources());
   for (const syntax::SourcePointer& source : in_force) budget.allow_for_input(source->text.size());
   Settings before;
   Settings after;
@@ -143,7 +142,7 @@ net::Handler owner_handler(const PlanContext& context, const pages::ClientEvalua
     if (result && budget.is_spent()) return fail(budget.refusal());
     if (!result) result = pages::error_answer(400, result.error().message());
     TRY(leave_answer(context.storage_path, text.body,
-                     masked(context.source.references, std::move(result->body))));
+                     masked(context.references, std::move(result->body))));
     return pages::error_answer(202, "the answer is in the program's storage folder");
   };
   return evaluations.handler(plan_rules, answer);

@@ -4,7 +4,6 @@
 
 #include "app/output/masked_source.h"
 #include "app/reference_mask.h"
-#include "app/run_options.h"
 #include "components/shared/outgoing/storage/stored_data.h"
 #include "runtime/controller.h"
 #include "runtime/validation/validate.h"
@@ -28,8 +27,9 @@ struct PlanContext {
   std::string storage_path;
   Executor& executor;
   const outgoing::StoredData& stored;
-  const SourceOptions& source;
-  bool converts = false;  // The program's file has the format that `source` names.
+  const ReferenceMask* references = nullptr;
+  // It is null unless the program's file has another format than ours.
+  std::function<Result<runtime::ConfigSource>(const syntax::Source&)> convert = nullptr;
 };
 
 enum class Asker : bool { anybody, owner };

@@ -158,10 +158,15 @@ HttpService Program::make_http_service() {
              cost::add_routes(router, api, cost_meter_, cluster_costs_, clients_);
              add_trial_routes(router, api, series_, clients_);
              add_refused_route(router, api, options_.storage_path, clients_, masking(references_));
-             plan::add_routes(
-                 router, clients_,
-                 {controller_, schema_of_block, validation_, options_.storage_path, executor_,
-                  stored_data_, options_.source, is_converted(options_.source, config_path_)});
+             decltype(plan::PlanContext::convert) convert;
+             if (is_converted(options_.source, config_path_)) {
+               convert = [this](const syntax::Source& file) {
+                 return convert_for_plan(options_.source, file, converted_guards_);
+               };
+             }
+             plan::add_routes(router, clients_,
+                              {controller_, schema_of_block, validation_, options_.storage_path,
+                               executor_, stored_data_, references_, convert});
            }});
 }
 

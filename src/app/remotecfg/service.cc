@@ -21,6 +21,8 @@ constexpr Duration poll_frequency_min = 10s;
 constexpr int64_t jitter_milliseconds = 100;
 // Each attempt interrupts the configuration that runs, so they become rarer up to this.
 constexpr Duration retry_pause_max = 1h;
+// Such a file has a byte for each load of the cached configuration that has not come to its end.
+constexpr const char* loading_suffix = ".loading";
 constexpr size_t unfinished_loads_max = 2;
 constexpr std::string_view hash_name = "remotecfg_hash";
 constexpr std::string_view refused_name = "remotecfg_refused_hash";
@@ -371,6 +373,8 @@ void Service::confirm(Connection& connection) {
 }
 
 void Service::keep(const Connection& connection) {
+  std::error_code ignored;
+  std::filesystem::remove(connection.cache_path + loading_suffix, ignored);
   if (const auto kept = write_cache(connection.cache_path, loaded_); !kept)
     options_.logger.error("failed to flush remote configuration contents the on-disk cache",
                           {{"err", kept.error()}});
@@ -396,7 +400,7 @@ Task<> Service::use_cache(std::shared_ptr<Connection> connection) {
     co_return;
   }
   // A load runs on many threads, so every end of the process during it counts against it.
-  const std::string note_path = connection->cache_path + ".loading";
+  const std::string note_path = connection->cache_path + loading_suffix;
   const std::string attempts = read_file(note_path).value_or("");
   std::error_code ignored;
   if (attempts.size() >= unfinished_loads_max) {

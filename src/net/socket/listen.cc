@@ -2,7 +2,6 @@
 
 #include <charconv>
 #include <filesystem>
-#include <linux/filter.h>
 #include <netinet/tcp.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -10,6 +9,7 @@
 #include <boost/asio/ip/v6_only.hpp>
 #include <fmt/format.h>
 
+#include "base/linux/socket_seal.h"
 #include "base/system/may_create.h"
 #include "net/address.h"
 #include "net/socket/dry_run_ports.h"
@@ -80,19 +80,6 @@ Result<std::vector<typename Protocol::endpoint>> endpoints_of(const AnyExecutor&
   return std::vector{found.begin()->endpoint()};
 }
 
-// A port that is only tried must not take connections, since a refusal would lose what their
-// clients have sent. Their attempts are ignored, and succeed once a server has taken the socket.
-void ignore_clients(int socket) {
-  sock_filter drop_all = BPF_STMT(BPF_RET | BPF_K, 0);
-  const sock_fprog program = {.len = 1, .filter = &drop_all};
-  ::setsockopt(socket, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program);
-}
-
-void hear_clients(int socket) {
-  const int unused = 0;
-  ::setsockopt(socket, SOL_SOCKET, SO_DETACH_FILTER, &unused, sizeof unused);
-}
-
 template <class Protocol, class Socket>
 Result<> bind_to(Socket& socket, const typename Protocol::endpoint& endpoint,
                  std::string_view text) {
@@ -111,7 +98,9 @@ Result<> bind_to(Socket& socket, const typename Protocol::endpoint& endpoint,
   TRY(step("bind"));
   if constexpr (std::is_same_v<Protocol, tcp>) {
     keep_alive(socket.native_handle());  // Accepted sockets inherit it.
-    if (DryRunPorts::of(socket.get_executor()) != nullptr) ignore_clients(socket.native_handle());
+    // A refused reload would lose what clients have sent. They connect once a server has the
+    // socket.
+    if (DryRunPorts::of(socket.get_executor()) != nullptr) seal_socket(socket.native_handle());
     socket.listen(asio::socket_base::max_listen_connections, error);
     TRY(step("listen"));
   }
@@ -140,7 +129,7 @@ Result<Socket> open(const AnyExecutor& executor, const std::string& address) {
   if (const int kept = dry_run == nullptr ? KeptPorts::take(where) : -1; kept >= 0) {
     Socket socket(executor);
     error_code error;
-    hear_clients(kept);
+    unseal_socket(kept);
     socket.assign(endpoints.front().protocol(), kept, error);
     if (!error) return give(std::move(socket));
     ::close(kept);

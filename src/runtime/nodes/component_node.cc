@@ -130,8 +130,9 @@ Task<Outcome> ComponentNode::apply(BlockContext context, Arguments arguments) {
       co_return Outcome();
     before_update_ = std::make_unique<const Shown>(shown());
   }
-  if (instance == nullptr || context.occasion == Occasion::load)
-    log_warnings(*type_.arguments, context.block->body, context.evaluation(), make_logger());
+  const bool is_loaded = instance == nullptr || context.occasion == Occasion::load;
+  log_warnings(*type_.arguments, context.block->body, context.evaluation(),
+               is_loaded ? WarnOf::everything : WarnOf::values, make_logger());
   warn_of_removed_guards(running.get(), arguments.get());
   if (instance == nullptr)
     co_return outcome_of("building", co_await build_instance(std::move(arguments)));

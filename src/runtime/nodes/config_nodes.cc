@@ -152,8 +152,8 @@ Task<Outcome> ServiceNode::evaluate(BlockContext context) {
     guards_in_text_.note_empty();
   } else {
     guards_in_text_.note(*schema, context.block->body, context.evaluation());
-    if (context.occasion == Occasion::load)
-      log_warnings(*schema, context.block->body, context.evaluation(), logger_);
+    log_warnings(*schema, context.block->body, context.evaluation(),
+                 context.occasion == Occasion::load ? WarnOf::everything : WarnOf::values, logger_);
   }
   co_return co_await configure(*std::move(decoded));
 }

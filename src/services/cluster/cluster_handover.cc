@@ -128,16 +128,16 @@ void ClusterService::notice_pause() {
 }
 
 Result<> ClusterService::on_announcement(std::string_view content) {
-  // What has waited during a pause may come from a process that has long been replaced. One that
-  // still runs tries again.
-  notice_pause();
-  if (clock_.steady() < resumed_ + announcement_timeout)
-    return fail("this node has just been paused", ErrorKind::stopped);
   const auto announcement = cluster::decode_announcement(content);
   if (!announcement) {
     rejections_->count(Rejection::malformed);
     return std::unexpected(announcement.error());
   }
+  // What has waited during a pause may come from a process that has long been replaced.
+  notice_pause();
+  if (clock_.steady() < resumed_ + pause_min &&
+      announcement->at_ms < to_unix_milliseconds(clock_.wall()))
+    return fail("the announcement has waited during a pause", ErrorKind::stopped);
   const bool is_replayed = announcements_.is_replayed(*announcement);
   // No other node can change our role.
   if (announcement->node == options_.node_name ||

@@ -14,6 +14,9 @@
 namespace alloy::pages {
 namespace {
 
+// An answer may take this much, and also copy what the program holds.
+constexpr uint64_t answering_bytes_base = uint64_t{512} << 20;
+
 // A text or list that grows takes twice its size for a moment, and the pipelines need the rest.
 EvaluationLimits within_memory_limit(EvaluationLimits limits) {
   constexpr uint64_t bytes_min = 16 << 20;
@@ -40,11 +43,14 @@ struct EvaluatingRoute {
     budget.limit_time(evaluations.clock, rules.time_max);
     if (!budget.look()) return error_answer(400, budget.refusal());
     const ThreadBudget charged(&budget);
-    auto worked = under_ceiling(room_for_request(), [&] { return work(text, budget); });
-    if (!worked)
+    Result<net::ServerResponse> result;
+    const auto evaluate = [&] { result = work(text, budget); };
+    if (const uint64_t room = room_for_request(); room >= answering_bytes_base) {
+      evaluate();
+    } else if (const Result<> fits = under_ceiling(room, evaluate); !fits) {
       return error_answer(503,
-                          worked.error().message() + ", which is all that the memory limit leaves");
-    Result<net::ServerResponse>& result = *worked;
+                          fits.error().message() + ", which is all that the memory limit leaves");
+    }
     if (!result) return error_answer(400, result.error().message());
     if (budget.is_spent() && !rules.reports_refusal) return error_answer(400, budget.refusal());
     return *std::move(result);
@@ -59,8 +65,6 @@ Task<> stop_when_client_leaves(const net::ServerRequest* request, Duration watch
 }
 
 net::ServerResponse answer_under_ceiling(const std::function<net::ServerResponse()>& work) {
-  // A page may copy what the program holds.
-  constexpr uint64_t answering_bytes_base = uint64_t{512} << 20;
   // The caller has tasks to wait for, so the failure of an allocation can't be left to the server.
   try {
     auto response = under_ceiling(answering_bytes_base + resident_bytes(), std::cref(work));

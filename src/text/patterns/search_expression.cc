@@ -79,6 +79,7 @@ Result<std::string> as_re2(std::string_view source, std::vector<std::string>& na
   std::string out;
   std::set<std::string_view> known;
   bool in_class = false;
+  const size_t last_name_end = source.contains(":]") ? source.rfind(":]") : 0;
   names.assign(1, {});
   for (size_t i = 0; i < source.size();) {
     const std::string_view rest = source.substr(i);
@@ -90,10 +91,7 @@ Result<std::string> as_re2(std::string_view source, std::vector<std::string>& na
       size = std::min<size_t>(rest.size(), 2);
     } else if (in_class) {
       if (rest[0] == ']') in_class = false;
-      if (rest.starts_with("[:")) {
-        const size_t end = rest.find(":]");
-        if (end != std::string_view::npos) size = end + 2;
-      }
+      if (rest.starts_with("[:") && i < last_name_end) size = rest.find(":]") + 2;
     } else if (rest[0] == '[') {
       in_class = true;
       // A bracket at the front is one of the class.

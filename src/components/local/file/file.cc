@@ -8,6 +8,7 @@
 #include "base/mutex.h"
 #include "base/text.h"
 #include "component/component.h"
+#include "component/load_stop.h"
 #include "component/prepared_exports.h"
 #include "component/reads_again.h"
 
@@ -54,6 +55,7 @@ constexpr int settle_rounds_max = 10;
 // longer.
 constexpr Duration writer_wait_max = 2s;
 constexpr Duration secret_writer_wait_max = 1min;
+constexpr Duration load_writer_wait_max = 5s;
 
 Result<> check_frequency(const Arguments& arguments) {
   if (arguments.poll_frequency > Duration::zero()) return {};
@@ -74,7 +76,7 @@ class File final : public AwaitingComponentWith<Arguments, Exports>, public Read
   void notice(Result<std::string> content);
   std::pair<std::shared_ptr<const void>, FileSnapshotPointer> take_request();
   Task<bool> is_swapped(FileSnapshotPointer files);
-  Task<> wait_for_writer(StopToken stop);
+  Task<> wait_for_writer(std::string filename, Duration wait_max, StopToken stop);
   Task<> follow(StopToken stop);
   Task<> poll(Duration frequency, StopToken stop);
   Task<> watch(std::string filename, Duration frequency, StopToken stop);
@@ -104,6 +106,10 @@ Task<Result<>> File::update(Arguments arguments) {
   const auto prepared = take_prepared_exports<Exports>(options().host);
   std::string content = prepared != nullptr ? prepared->content.value : "";
   if (prepared == nullptr) {
+    // The first letters of a token must not become valid, but a load can't wait for long.
+    if (arguments.is_secret)
+      co_await wait_for_writer(arguments.filename, load_writer_wait_max,
+                               LoadStop::of(options().services));
     CO_TRY(content, co_await read(arguments.filename, files_of_load(options().host)));
   }
   arguments_ = std::move(arguments);
@@ -189,13 +195,12 @@ Task<bool> File::is_swapped(FileSnapshotPointer files) {
   co_return std::exchange(behind_links_, path) != path;
 }
 
-Task<> File::wait_for_writer(StopToken stop) {
+Task<> File::wait_for_writer(std::string filename, Duration wait_max, StopToken stop) {
   constexpr Duration pause = 100ms;
   const int updates = updates_;
-  const Duration wait_max = arguments_.is_secret ? secret_writer_wait_max : writer_wait_max;
   for (Duration waited{}; waited < wait_max && updates == updates_; waited += pause) {
     if (!co_await run_blocking(options().executor.blocking(),
-                               [name = arguments_.filename] { return is_being_written(name); }))
+                               [&] { return is_being_written(filename); }))
       co_return;
     if (co_await Event().wait(stop, pause) == Wake::stopped) co_return;
   }
@@ -207,7 +212,8 @@ Task<> File::follow(StopToken stop) {
   while (co_await changed_.wait(stop) == Wake::notified) {
     for (int round = 0; round < settle_rounds_max; ++round)
       if (co_await changed_.wait(stop, settle_time) != Wake::notified) break;
-    co_await wait_for_writer(stop);
+    co_await wait_for_writer(arguments_.filename,
+                             arguments_.is_secret ? secret_writer_wait_max : writer_wait_max, stop);
     if (updates != updates_) changed_.notify();  // The next call owes the poll that is due.
     if (updates != updates_ || stop.stop_requested()) co_return;
     const auto [hold, files] = take_request();
