@@ -357,6 +357,11 @@ Result<size_t> check_and_count(Signal signal, std::string_view encoded) {
 
 Result<size_t> check_and_repair(Signal signal, std::string& encoded) {
   TRY(const Tally found, examine(signal, encoded));
+  // Whoever decodes a push has all its items at once. Only a nearly empty one is below 16 bytes.
+  if (const uint64_t limit = RequestBudget::memory_limit();
+      limit > 0 && found.items > limit / 1024 + encoded.size() / 16)
+    return std::unexpected(Error::too_large(
+        "the request is too large to process: it has too many items for the memory limit"));
   if (!found.are_texts_valid) encoded = with_valid_texts(shape_of(signal), encoded);
   return found.items;
 }

@@ -5,6 +5,7 @@
 #include "base/protobuf.h"
 #include "signals/otlp/bucket_limit.h"
 #include "signals/otlp/messages.h"
+#include "signals/otlp/request_budget.h"
 
 namespace alloy::otlp {
 namespace {
@@ -118,6 +119,23 @@ TEST_CASE("otlp: the buckets of each exponential histogram have a limit, in any 
     REQUIRE(!checked);
     CHECK(checked.error().is_too_large());
   }
+}
+
+TEST_CASE("otlp: a small memory limit allows fewer items that are nearly empty") {
+  const auto is_taken = [](std::string_view record) {
+    std::string encoded;
+    for (int i = 0; i < 100'000; ++i) protobuf::append_bytes_field(encoded, 2, record);
+    for (const uint32_t field : {2U, 1U})
+      protobuf::append_bytes_field(encoded, field, std::exchange(encoded, {}));
+    return check_and_repair(Signal::logs, encoded).has_value();
+  };
+  CHECK(is_taken(""));
+  RequestBudget::set_memory_limit(64 << 20);
+  CHECK_FALSE(is_taken(""));
+  CHECK(
+      is_taken("\x1a\x0c"
+               "twelve bytes"));
+  RequestBudget::set_memory_limit(0);
 }
 
 TEST_CASE("otlp: a batch is cut into parts that have all items once and in order") {
