@@ -28,6 +28,15 @@ bool leaps_ahead(const Reading& last, const Reading& sample, const Timing& timin
          lead_ms(sample) - std::max(lead_ms(last), 0LL) > timing.delay_max_ms + 1000;
 }
 
+// Two nodes may scrape a target for a moment, as after a pause. The scrape that has begun later may
+// then have been answered first, and a reset would add the whole value of the counter.
+bool is_overtaken_scrape(const Reading& last, double former, const Reading& sample,
+                         double present) {
+  return sample.is_scraped && last.is_scraped && last.time_ms != never && present < former &&
+         present >= former / 2 &&
+         sample.time_ms - last.time_ms < std::min<int64_t>(sample.step_ms, last.step_ms) * 9 / 10;
+}
+
 // Tells whether a gauge's last reading is dated ahead of the sample, to the time of its move.
 bool precedes_move(const Reading& sample, const Reading& last, const Timing& timing) {
   const int64_t move_ms = last.time_ms + (last.has_ended ? 1 : 0);
@@ -189,6 +198,11 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
   if (histogram != nullptr) group.take_form_of(*histogram);
   const bool is_total = group.is_total();
   if (is_total && std::isinf(sample.value)) return Counted::invalid;
+  const Buckets* const before = histogram != nullptr ? histogram_of(number) : nullptr;
+  if (is_total &&
+      (before != nullptr ? is_overtaken_scrape(last, before->count, sample, histogram->count)
+                         : is_overtaken_scrape(last, last.value, sample, sample.value)))
+    return Counted::duplicate;
   if (last.is_first && is_total && looks_like_start(last, histogram_of(number), sample))
     last.is_start = true;
 

@@ -396,6 +396,18 @@ TEST_CASE("a total waits for all its targets after they have failed together") {
   }
 }
 
+TEST_CASE_FIXTURE(Targets, "a scrape that another node's has overtaken is no reset") {
+  scrape_for(400);
+  for (const auto& [late_ms, value] : {std::pair{1, 400.001}, {2, 399.999}}) {
+    const Sample report{up.get(), bench.now_ms() + late_ms, 1};
+    const BatchTargetScope scope(nullptr, nullptr,
+                                 {.reports = {&report, 1}, .scrape_interval = interval_s * 1s});
+    bench.push_at(report.timestamp_ms, {{"c_total,pod=3", value}});
+  }
+  scrape_for(400);
+  check_results();
+}
+
 TEST_CASE("after an outage of all senders, a result waits for one that returns a little later") {
   Bench bench{10s};
   const int64_t begin_ms = bench.now_ms();
