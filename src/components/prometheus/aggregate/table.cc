@@ -261,7 +261,15 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
   if (group.head.declared == Kind::unknown) declare(group, record.head.declared, now_ms);
   const Progress& theirs = *record.progress;
   group.has_lost_owner = theirs.is_copy && !group.has_state;
-  if (theirs.is_copy && !needs_copy(group, theirs)) return true;
+  if (theirs.is_copy && !needs_copy(group, theirs)) {
+    // The failed owner has left its sum open, and without the rule nothing may come that ends it.
+    if (!group.is_total() && theirs.is_open && group.progress.sent_ms == never &&
+        !rules_.with_key(record.head.rule_key)) {
+      for (const SeriesRef& series : group.outputs) ended_.push_back({series, theirs.sent_ms + 1});
+      group.progress.sent_ms = theirs.sent_ms + 1;
+    }
+    return true;
+  }
   if (group.progress.is_copy && !(theirs.is_copy && theirs.written_ms == group.progress.written_ms))
     group.progress = {};
   group.has_state = true;

@@ -183,6 +183,29 @@ TEST_CASE_FIXTURE(Fixture, "the totals of a node that fails go on from their cop
   check_totals();
 }
 
+TEST_CASE_FIXTURE(Fixture, "a failed node's sums of gauges end, though their rule is gone") {
+  const std::string config = std::string(sharing_config) + std::string(sharing_rule);
+  for (AggregateNode& node : nodes)
+    REQUIRE(node.harness.update(config + "\nrule {\nmatch = \"g\"\nby = [\"job\"]\n}\n"));
+  for (int second = 0; second < 40; ++second, pass(1)) {
+    const Sample report{nullptr, began_ms + age() / 1ms, 1};
+    const BatchTargetScope scope(nullptr, nullptr,
+                                 {.reports = {&report, 1}, .scrape_interval = 1s});
+    for (size_t job = 0; job < jobs; ++job)
+      CHECK(sample_text::send(*receiver_of(nodes.back().harness), nodes.back().store,
+                              report.timestamp_ms, {{fmt::format("g,job={},pod=c", job), 1}}));
+  }
+  set_unreachable({"c"});
+  nodes.pop_back();
+  for (AggregateNode& node : nodes) REQUIRE(node.harness.update(config));
+  pass(10);
+  set_members({"a", "b"});
+  pass(40);
+  const MutexLock lock(network.mutex);
+  for (size_t job = 0; job < jobs; ++job)
+    CHECK(network.ended.contains(fmt::format("g,job={}", job)));
+}
+
 TEST_CASE_FIXTURE(Fixture, "a node sends nothing in a split that only the other side has noticed") {
   set_unreachable({"c"});
   pass(25);

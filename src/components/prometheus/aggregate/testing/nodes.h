@@ -37,6 +37,7 @@ struct AggregateNetwork {
   bool loses_answers GUARDED_BY(mutex) = false;
   // The backend keeps the first value for each time, and none that is older than its last one.
   std::map<std::string, std::map<int64_t, double>> backend GUARDED_BY(mutex);
+  std::set<std::string> ended GUARDED_BY(mutex);  // These series have had a staleness marker.
   int refused GUARDED_BY(mutex) = 0;
 };
 
@@ -49,7 +50,9 @@ struct AggregateNode final : Cluster, ClusterCalls {
         auto& points = network.backend[sample_text::name_of(store, *series)];
         if (!points.empty() && points.rbegin()->first >= time_ms) {
           ++network.refused;
-        } else if (!is_stale_marker(value)) {
+        } else if (is_stale_marker(value)) {
+          network.ended.insert(sample_text::name_of(store, *series));
+        } else {
           points[time_ms] = value;
         }
       }
