@@ -111,7 +111,7 @@ TEST_CASE("sizes of log lines keep the Collector's units") {
 }
 
 TEST_CASE("settings of HTTP clients that ours don't have are left out, and named") {
-  const auto [text, diagnostics] = converted(
+  const auto [text, diagnostics, guards] = converted(
       "tcplog:", "splunk_hec: {tls: {insecure: true, ca_file: x}, headers: {a: b}, auth: {}}");
   CHECK(text.contains("insecure_skip_verify"));
   CHECK_FALSE(diagnostics.has(Severity::critical));
@@ -122,7 +122,7 @@ TEST_CASE("settings of HTTP clients that ours don't have are left out, and named
 }
 
 TEST_CASE("how the Collector collects garbage doesn't matter to ours") {
-  const auto [text, diagnostics] = convert(
+  const auto [text, diagnostics, guards] = convert(
       {.text = "receivers: {tcplog: }\nexporters: {splunk_hec: }\n"
                "processors: {memory_limiter: {min_gc_interval_when_soft_limited: 1s}}\n"
                "service: {pipelines: {logs: {receivers: [tcplog], processors: [memory_limiter], "
