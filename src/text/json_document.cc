@@ -11,6 +11,7 @@
 
 #include "base/ascii.h"
 #include "base/formats/unicode.h"
+#include "base/memory/memory_ceiling.h"
 #include "base/memory/memory_claim.h"
 #include "base/memory/memory_limit.h"
 #include "base/text.h"
@@ -281,6 +282,8 @@ Result<JsonDocument> JsonDocument::parse(std::string_view text) {
   if (error == simdjson::STRING_ERROR) error = parse(with_whole_characters(text));
   if (error == simdjson::NUMBER_ERROR)
     error = parse(with_usual_numbers(with_whole_characters(text)));
+  // The library has caught the refusal, which is no mistake of the text.
+  if (error == simdjson::MEMALLOC && MemoryCeiling::is_set()) throw MemoryCeiling::Reached();
   if (error != simdjson::SUCCESS)
     return fail(fmt::format("cannot parse JSON: {}", simdjson::error_message(error)),
                 ErrorKind::invalid);

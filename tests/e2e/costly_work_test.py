@@ -191,7 +191,7 @@ class CostlyWork(Story):
         with self.assertRaises(urllib.error.HTTPError) as refusal:
             urllib.request.urlopen(alloy.url("/-/reload/plan"), json.dumps({"files": [{"name": "a", "text": text}]}).encode(), 60 * BUSY)
         self.assertEqual((refusal.exception.code, b"the memory limit" in refusal.exception.read()), (503, True))
-        self.assertLess(peak_bytes(alloy.child.pid), 192 << 20)
+        self.assertLess(peak_bytes(alloy.child.pid), 140 << 20)
 
     def test_an_answer_of_very_many_elements_is_refused(self):
         class Applications(Quiet):

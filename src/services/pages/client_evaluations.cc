@@ -25,11 +25,13 @@ EvaluationLimits within_memory_limit(EvaluationLimits limits) {
   return limits;
 }
 
-// A budget grows with its text, and doesn't see the syntax tree or the answer.
+// A budget grows with its text, and doesn't see the syntax tree or the answer. What a growing list
+// has freed stays resident for a while, so the work may hold only half of what is left.
 uint64_t room_for_request() {
-  constexpr uint64_t bytes_min = 32 << 20;
+  constexpr uint64_t bytes_min = 16 << 20;
   const uint64_t limit = program_memory_limit();
-  return limit == 0 ? UINT64_MAX : std::max(limit - std::min(limit, resident_bytes()), bytes_min);
+  return limit == 0 ? UINT64_MAX
+                    : std::max((limit - std::min(limit, resident_bytes())) / 2, bytes_min);
 }
 
 struct EvaluatingRoute {
@@ -48,8 +50,7 @@ struct EvaluatingRoute {
     if (const uint64_t room = room_for_request(); room >= answering_bytes_base) {
       evaluate();
     } else if (const Result<> fits = under_ceiling(room, evaluate); !fits) {
-      return error_answer(503,
-                          fits.error().message() + ", which is all that the memory limit leaves");
+      return error_answer(503, fits.error().message() + ", which is its share of the memory limit");
     }
     if (!result) return error_answer(400, result.error().message());
     if (budget.is_spent() && !rules.reports_refusal) return error_answer(400, budget.refusal());

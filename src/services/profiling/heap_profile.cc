@@ -172,20 +172,35 @@ std::string heap_profile() {
 #endif
 #if !__has_feature(address_sanitizer) && !__has_feature(thread_sanitizer)
 
-void* operator new(size_t bytes) {
+namespace {
+
+// The sampler expects a fixed number of frames above it.
+[[gnu::always_inline]] inline void* allocate_counted(size_t bytes, size_t alignment) {
   using alloy::MemoryCeiling;
   using alloy::MemoryClaim;
   const bool has_claim = MemoryClaim::is_set();
   if (has_claim && !alloy::thread_state.is_sampling) MemoryClaim::require(bytes);
   const bool has_ceiling = MemoryCeiling::is_set();
   if (has_ceiling && !alloy::thread_state.is_sampling) MemoryCeiling::require(bytes);
-  void* memory = std::malloc(bytes > 0 ? bytes : 1);
+  bytes = std::max<size_t>(bytes, 1);
+  void* memory = alignment <= alignof(std::max_align_t)
+                     ? std::malloc(bytes)
+                     : std::aligned_alloc(alignment, bytes + (-bytes & (alignment - 1)));
   if (memory == nullptr) throw std::bad_alloc();
   if (has_ceiling) MemoryCeiling::count(alloy::heap_block_bytes(memory));
   if (has_claim) MemoryClaim::count(alloy::heap_block_bytes(memory));
   if ((alloy::thread_state.bytes_left -= static_cast<int64_t>(bytes)) < 0) [[unlikely]]
     alloy::take_sample(memory, bytes);
   return memory;
+}
+
+}  // namespace
+
+void* operator new(size_t bytes) { return allocate_counted(bytes, 1); }
+
+// Arenas of std::pmr, such as that of a syntax tree, take their memory in this way.
+void* operator new(size_t bytes, std::align_val_t alignment) {
+  return allocate_counted(bytes, static_cast<size_t>(alignment));
 }
 
 void operator delete(void* memory) noexcept {
@@ -197,5 +212,7 @@ void operator delete(void* memory) noexcept {
 }
 
 void operator delete(void* memory, size_t) noexcept { ::operator delete(memory); }
+void operator delete(void* memory, std::align_val_t) noexcept { ::operator delete(memory); }
+void operator delete(void* memory, size_t, std::align_val_t) noexcept { ::operator delete(memory); }
 
 #endif
