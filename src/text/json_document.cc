@@ -27,6 +27,11 @@ static_assert(sizeof(element) == sizeof(std::array<std::byte, 16>) &&
               std::is_trivially_copyable_v<element>);
 
 struct JsonNode::State {
+  ~State() {
+    if (MemoryCeiling::is_set()) MemoryCeiling::count(untouched_bytes);
+  }
+
+  int64_t untouched_bytes = 0;  // This part of the parser's memory doesn't count for a ceiling.
   simdjson::dom::parser parser;
   element root;
   mutable std::string problem;  // The first wrong type that was met.
@@ -263,6 +268,15 @@ Result<> check_memory_for(std::string_view text) {
               ErrorKind::invalid);
 }
 
+// The library allocates 12 bytes for each byte of a text, in case it has nothing but tiny values.
+int64_t untouched_bytes_for(std::string_view text) {
+  constexpr size_t long_text_bytes = 64 << 10;
+  if (text.size() < long_text_bytes) return 0;
+  const size_t allocated = 12 * text.size();
+  const size_t touched = count_json_values(text) * value_bytes;
+  return static_cast<int64_t>(allocated - std::min(allocated, touched));
+}
+
 }  // namespace
 
 Result<JsonDocument> JsonDocument::parse(std::string_view text) {
@@ -271,11 +285,17 @@ Result<JsonDocument> JsonDocument::parse(std::string_view text) {
   if (budget != nullptr && !budget->require_bytes(count_json_values(text) * value_bytes))
     return fail(budget->refusal(), ErrorKind::invalid);
   auto state = std::make_unique<JsonNode::State>();
+  if (MemoryCeiling::is_set()) {
+    state->untouched_bytes = untouched_bytes_for(text);
+    MemoryCeiling::count(-state->untouched_bytes);
+  }
   const auto parse = [&](std::string_view json) {
     // The library takes a failed allocation for a mistake, and uses only a part of what it
     // allocates.
     const MemoryClaim::Shield shield;
-    return state->parser.parse(simdjson::padded_string(json)).get(state->root);
+    const simdjson::padded_string padded(json);
+    if (padded.size() != json.size()) return simdjson::MEMALLOC;
+    return state->parser.parse(padded).get(state->root);
   };
   auto error = parse(text);
   if (error == simdjson::UTF8_ERROR) error = parse(valid_utf8(text));

@@ -193,6 +193,12 @@ class CostlyWork(Story):
         self.assertEqual((refusal.exception.code, b"the memory limit" in refusal.exception.read()), (503, True))
         self.assertLess(peak_bytes(alloy.child.pid), 140 << 20)
 
+    def test_a_plan_for_a_long_text_that_fits_the_memory_limit_is_made(self):
+        alloy = self.enter(Alloy(self.folder, "", wrap=["env", "GOMEMLIMIT=128MiB"]))
+        text = 'loki.echo "e" { }\n' + ("// " + "x" * 996 + "\n") * 4500
+        with urllib.request.urlopen(alloy.url("/-/reload/plan"), json.dumps({"files": [{"name": "a", "text": text}]}).encode(), 60 * BUSY) as plan:
+            self.assertIn(b"loki.echo.e", plan.read())
+
     def test_an_answer_of_very_many_elements_is_refused(self):
         class Applications(Quiet):
             def do_GET(self):
