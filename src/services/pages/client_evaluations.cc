@@ -26,12 +26,13 @@ EvaluationLimits within_memory_limit(EvaluationLimits limits) {
 }
 
 // A budget grows with its text, and doesn't see the syntax tree or the answer. What a growing list
-// has freed stays resident for a while, so the work may hold only half of what is left.
+// has freed stays resident for a while, so the work may hold only half of the limit. That is twice
+// the budget, which should be met first, since its refusal names the place.
 uint64_t room_for_request() {
-  constexpr uint64_t bytes_min = 16 << 20;
+  constexpr uint64_t bytes_min = 32 << 20;
   const uint64_t limit = program_memory_limit();
-  return limit == 0 ? UINT64_MAX
-                    : std::max((limit - std::min(limit, resident_bytes())) / 2, bytes_min);
+  if (limit == 0) return UINT64_MAX;
+  return std::max(std::min(limit / 2, limit - std::min(limit, resident_bytes())), bytes_min);
 }
 
 struct EvaluatingRoute {

@@ -89,6 +89,13 @@ CallResult split_function(Texts arguments, EvaluationBudget& budget) {
 CallResult replace(Texts arguments, EvaluationBudget& budget) {
   const std::string_view replacement = arguments[2];
   const bool is_around = arguments[1].empty();
+  // A text that outgrows the budget would first take three times as much memory.
+  uint64_t bytes = 0;
+  if (replacement.size() > arguments[1].size()) {
+    for_each_part(arguments[0], arguments[1], [&](std::string_view part) {
+      return budget.require_bytes(std::exchange(bytes, bytes + part.size() + replacement.size()));
+    });
+  }
   TextBuilder out(budget);
   bool is_first = !is_around;
   for_each_part(arguments[0], arguments[1], [&](std::string_view part) {
