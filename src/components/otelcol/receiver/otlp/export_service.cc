@@ -180,7 +180,8 @@ class ExportService final : public HttpService {
     }
     const auto items = otlp::check_and_repair(*signal, encoded);
     if (!items) {
-      co_return refuse(400, StatusCode::invalid_argument, items.error().message(), *encoding);
+      co_return refuse(items.error().is_too_large() ? 413 : 400, StatusCode::invalid_argument,
+                       items.error().message(), *encoding);
     }
     const auto refusal = co_await forwarder_->take_whole(*signal, std::move(encoded), *items,
                                                          admitted->client, "http", request.stop);
