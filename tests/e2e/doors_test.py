@@ -564,13 +564,15 @@ class Language(DoorStory):
         authority = (tls + 'client_auth_type = "RequireAndVerifyClientCert"\n}', UNSET, '""')
         cases = {"client_ca_file": authority, "client_ca_pem": authority, "client_auth_type": (tls + "}", "[null][0]", "null"),
                  "password": (basic + "%s = %s\n}\n}", UNSET, '""'),
-                 "paths": (basic + 'password = "a"\n}\nfilter { %s = %s }\n}', f'[for p in [{UNSET}] : p if p != ""]', "[]")}
+                 "paths": (basic + 'password = "a"\n}\nfilter { %s = %s }\n}', f'[for p in [{UNSET}] : p if p != ""]', "[]"),
+                 "authenticate_matching_paths": (basic + 'password = "a"\n}\nfilter {\n paths = ["/"]\n%s = %s\n}\n}',
+                                                 f"to_bool({UNSET})", "false")}
         client = ssl._create_unverified_context()
         client.maximum_version = ssl.TLSVersion.TLSv1_2
         client.load_cert_chain(self.certificate.cert, self.certificate.key)
 
         def is_open(alloy, guard):
-            if guard in ("password", "paths"):
+            if guard in ("password", "paths", "authenticate_matching_paths"):
                 return http(alloy.url("/metrics"), auth=("me", ""))[0] == 200
             with socket.create_connection(("127.0.0.1", alloy.port), 30 * BUSY) as plain:
                 try:
@@ -580,8 +582,11 @@ class Language(DoorStory):
             return True
         for guard in [path.split("/")[-1] for path in PATHS if path.startswith("http/")]:
             block, accident, choice = cases[guard]
-            chosen = "is empty, so " + ("no path needs credentials" if guard == "paths" else "it keeps nobody out")
-            for value, said in ((accident, "is set but empty"), (choice, chosen)):
+            lost = f"{guard} is set but empty"
+            chosen = f"{guard} is empty, so " + ("no path needs credentials" if guard == "paths" else "it keeps nobody out")
+            if guard == "authenticate_matching_paths":
+                lost, chosen = f"{guard} is null or lacks its variable", 'exempts "/", so no path needs credentials'
+            for value, said in ((accident, lost), (choice, chosen)):
                 # Without an authority of its own, the server trusts those of the system.
                 alloy = Alloy(self.folder, f"http {{\n{block % (guard, value)}\n}}\n",
                               wrap=["env", f"SSL_CERT_FILE={self.certificate.cert}"])
@@ -589,7 +594,7 @@ class Language(DoorStory):
                 with self.subTest(guard, value=value), alloy.start_only():
                     eventually(lambda: "Alloy is running" in alloy.log())
                     self.assertEqual(is_open(alloy, guard), value == choice)
-                    self.assertIn(f"{guard} {said}", alloy.log())
+                    self.assertIn(said, alloy.log().replace('\\"', '"'))
 
 
 class Yaml(DoorStory):
