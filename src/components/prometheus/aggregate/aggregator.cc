@@ -35,7 +35,7 @@ Aggregator::Aggregator(const Options& options)
                                         flow::left_out(flow::metrics, "aggregated"))),
       duplicates_(options.metrics.counter(
           "alloy_prometheus_aggregate_duplicate_samples_total",
-          "Samples that didn't count, because those of another replica did.")),
+          "Samples that didn't count, because those of another replica or node did.")),
       late_(dropped_counter(options.metrics, "late")),
       invalid_(dropped_counter(options.metrics, "invalid")),
       refused_(dropped_counter(options.metrics, "too_many_series")),
