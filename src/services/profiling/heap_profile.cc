@@ -6,7 +6,6 @@
 #include <cmath>
 #include <cstdlib>
 #include <execinfo.h>
-#include <malloc.h>
 #include <new>
 #include <unordered_map>
 #include <utility>
@@ -184,8 +183,12 @@ namespace {
   const bool has_ceiling = MemoryCeiling::is_set();
   if (has_ceiling && !alloy::thread_state.is_sampling) MemoryCeiling::require(bytes);
   bytes = std::max<size_t>(bytes, 1);
-  void* memory =
-      alignment <= alignof(std::max_align_t) ? std::malloc(bytes) : ::memalign(alignment, bytes);
+  void* memory = nullptr;
+  if (alignment <= alignof(std::max_align_t)) {
+    memory = std::malloc(bytes);
+  } else if (::posix_memalign(&memory, alignment, bytes) != 0) {
+    memory = nullptr;
+  }
   if (memory == nullptr) throw std::bad_alloc();
   if (has_ceiling) MemoryCeiling::count(alloy::heap_block_bytes(memory));
   if (has_claim) MemoryClaim::count(alloy::heap_block_bytes(memory));

@@ -67,10 +67,9 @@ TEST_CASE("an error that quotes the request shows none of its credentials") {
 TEST_CASE("credentials are also hidden if they are escaped, have blanks or any header's name") {
   Executor executor(2);
   RunningServer server(executor, [](ServerRequest) -> Task<ServerResponse> {
-    co_return ServerResponse{
-        .status = 400,
-        .body =
-            R"(ab\/cd\u002Bef\u003d, a few words, a-key-under-any-name, it\'s\\mine, two\\in-a-row)"};
+    co_return ServerResponse{.status = 400,
+                             .body = R"(ab\/cd\u002Bef\u003d, a few words, a-key-under-any-name, )"
+                                     R"(it\'s\\mine, two\\in-a-row)"};
   });
   HttpClientOptions options;
   options.headers.add("X-Api-Key", "ab/cd+ef=");
