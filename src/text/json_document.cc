@@ -273,7 +273,10 @@ int64_t untouched_bytes_for(std::string_view text) {
   constexpr size_t long_text_bytes = 64 << 10;
   if (text.size() < long_text_bytes) return 0;
   const size_t allocated = 12 * text.size();
-  const size_t touched = count_json_values(text) * value_bytes;
+  // Nested objects have no commas, so their marks count too.
+  constexpr size_t mark_bytes = 24;
+  const size_t marks = std::ranges::count(text, '{') + std::ranges::count(text, ':');
+  const size_t touched = count_json_values(text) * value_bytes + marks * mark_bytes;
   return static_cast<int64_t>(allocated - std::min(allocated, touched));
 }
 
