@@ -133,7 +133,7 @@ Result<> ClusterService::on_announcement(std::string_view content) {
     rejections_->count(Rejection::malformed);
     return std::unexpected(announcement.error());
   }
-  // What has waited during a pause may come from a process that has long been replaced.
+  // We refuse an announcement that has waited during our pause, since its sender may be long gone.
   notice_pause();
   if (clock_.steady() < resumed_ + pause_min &&
       announcement->at_ms < to_unix_milliseconds(clock_.wall()))
