@@ -24,7 +24,10 @@ Result<std::optional<Record>> Reader::next(uint64_t bytes_max) {
     if (!record) {
       const bool is_missing = record.error().kind() == ErrorKind::not_found;
       if (is_missing && !log_->has_lost(place->segment)) continue;  // It was just removed.
+      // A file that is there but can't be opened isn't damaged: descriptors or rights may return.
+      if (!is_missing && file_ == nullptr) return record;
       if (++failures_ < read_attempts_max) return record;
+      if (!is_missing) failures_ = 0;  // The disk may have recovered for the next segment.
       log_->options_.logger.error("giving up an unreadable queue segment",
                                   {{"file", place->path}, {"err", record.error()}});
       skip_to(place->behind, DropReason::damaged);
@@ -174,6 +177,8 @@ Result<> Reader::open_segment(const Place& place) {
   file_.reset();
   TRY(file_, log_->options_.files->open(place.path, OpenMode::read_only));
   segment_ = place.segment;
+  offset_ = segment_header_bytes;  // If the header can't be read, the next attempt begins here.
+  damaged_ = false;
   std::array<char, segment_header_bytes> bytes;
   TRY(const size_t size, file_->read_at(0, bytes));
   damaged_ = !decode_segment_header({bytes.data(), size});
