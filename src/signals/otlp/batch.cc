@@ -219,6 +219,16 @@ Result<Tally> examine(Signal signal, std::string_view encoded) {
   return tally;
 }
 
+// Whoever decodes a request has all its items at once. Only a nearly empty one is below 16 bytes.
+Result<Tally> examine_incoming(Signal signal, std::string_view encoded) {
+  TRY(const Tally found, examine(signal, encoded));
+  if (const uint64_t limit = RequestBudget::memory_limit();
+      limit > 0 && found.items > limit / 1024 + encoded.size() / 16)
+    return std::unexpected(Error::too_large(
+        "the request is too large to process: it has too many items for the memory limit"));
+  return found;
+}
+
 // Returns a message that was checked, with U+FFFD for the bytes of its texts that are no UTF-8.
 std::string with_valid_texts(Shape shape, std::string_view message) {
   std::string repaired;
@@ -351,17 +361,17 @@ std::string_view items_name_of(Signal signal) {
 }
 
 Result<size_t> check_and_count(Signal signal, std::string_view encoded) {
+  TRY(const Tally found, examine_incoming(signal, encoded));
+  return found.items;
+}
+
+Result<size_t> check_accepted(Signal signal, std::string_view encoded) {
   TRY(const Tally found, examine(signal, encoded));
   return found.items;
 }
 
 Result<size_t> check_and_repair(Signal signal, std::string& encoded) {
-  TRY(const Tally found, examine(signal, encoded));
-  // Whoever decodes a push has all its items at once. Only a nearly empty one is below 16 bytes.
-  if (const uint64_t limit = RequestBudget::memory_limit();
-      limit > 0 && found.items > limit / 1024 + encoded.size() / 16)
-    return std::unexpected(Error::too_large(
-        "the request is too large to process: it has too many items for the memory limit"));
+  TRY(const Tally found, examine_incoming(signal, encoded));
   if (!found.are_texts_valid) encoded = with_valid_texts(shape_of(signal), encoded);
   return found.items;
 }

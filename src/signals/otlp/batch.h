@@ -69,6 +69,9 @@ Result<size_t> check_and_count(Signal signal, std::string_view encoded);
 // The same for receivers. It also replaces the bytes of texts that are no UTF-8 by U+FFFD, because
 // a strict backend would refuse the whole request for one of them.
 Result<size_t> check_and_repair(Signal signal, std::string& encoded);
+// Checks a message that an earlier run or another node has accepted, perhaps under a higher memory
+// limit. It must not be lost for the number of its items.
+Result<size_t> check_accepted(Signal signal, std::string_view encoded);
 // Returns the message with such bytes replaced, or nothing if it has none.
 std::optional<std::string> repair_texts(Signal signal, std::string_view encoded);
 // The items of a message that was checked.

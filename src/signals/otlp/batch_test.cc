@@ -127,7 +127,10 @@ TEST_CASE("otlp: a small memory limit allows fewer items that are nearly empty")
     for (int i = 0; i < 100'000; ++i) protobuf::append_bytes_field(encoded, 2, record);
     for (const uint32_t field : {2U, 1U})
       protobuf::append_bytes_field(encoded, field, std::exchange(encoded, {}));
-    return check_and_repair(Signal::logs, encoded).has_value();
+    CHECK(check_accepted(Signal::logs, encoded) == 100'000);
+    const bool is_fetched = check_and_count(Signal::logs, encoded).has_value();
+    CHECK(check_and_repair(Signal::logs, encoded).has_value() == is_fetched);
+    return is_fetched;
   };
   CHECK(is_taken(""));
   RequestBudget::set_memory_limit(64 << 20);

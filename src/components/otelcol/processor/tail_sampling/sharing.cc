@@ -273,7 +273,7 @@ std::string Sharing::message_of(const std::vector<Store::Part>& parts) {
 }
 
 Result<> Sharing::take_spans(std::string_view encoded, std::string_view sender, uint8_t hops) {
-  TRY(const size_t spans, otlp::check_and_count(otlp::Signal::traces, encoded));
+  TRY(const size_t spans, otlp::check_accepted(otlp::Signal::traces, encoded));
   TRY(store_.take_in({.signal = otlp::Signal::traces,
                       .encoded = encoded,
                       .items = spans,

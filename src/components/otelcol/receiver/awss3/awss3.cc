@@ -206,7 +206,8 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
     const Result<size_t> items =
         data ? otlp::check_and_count(signal, *data) : std::unexpected(data.error());
     if (!items) {
-      drop(name, signal, "malformed", items.error().message());
+      drop(name, signal, items.error().is_too_large() ? "too_large" : "malformed",
+           items.error().message());
       co_return true;
     }
     co_return co_await pass_on(signal, *data, *items, "s3", std::move(stop));

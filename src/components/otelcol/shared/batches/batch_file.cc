@@ -146,7 +146,7 @@ queue::FinishBatch finish_batch_file(otlp::Signal signal) {
     const std::string_view all(bytes.data() + head_bytes, bytes.size() - head_bytes);
     const QueueRecord content{all.substr(0, info.kind), all.substr(info.kind)};
     // The end of the machine may have left anything.
-    const auto items = otlp::check_and_count(signal, content.encoded);
+    const auto items = otlp::check_accepted(signal, content.encoded);
     if (!items) return false;
     const size_t joined = std::min<size_t>(info.counts[record_joined_count], *items);
     info = queue_record_info(*items, content.encoded.size(), joined + 1);
