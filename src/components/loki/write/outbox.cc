@@ -73,6 +73,10 @@ void Outbox::write(const LogBatch& batch) {
   const int64_t read_at_ns =
       batch.read_at_ns != 0 ? batch.read_at_ns : clock().wall().time_since_epoch().count();
   group(batch);
+  if (is_crowded())
+    std::ranges::sort(streams_of_batch_, {}, [](const Stream* stream) {
+      return std::pair(stream->tenant.get(), stream->first);
+    });
   for (Stream* stream : streams_of_batch_) {
     if (stream->refusal.empty()) {
       write(batch, *stream, read_at_ns / 1000);

@@ -292,25 +292,41 @@ void Outbox::write_batch(const MetricBatch& batch, Encoded* encoded) {
   });
 }
 
-void Outbox::add_samples(const MetricBatch& batch) {
-  // Series lie all over the memory: fetched some samples ahead.
+// The items keep their order, except that those of a crowded outbox are grouped by tenant.
+template <class Item, class Add>
+void Outbox::add_each(std::span<const Item> items, Add add) {
+  // Series lie all over the memory, so they are fetched some items ahead.
   constexpr size_t ahead = 8;
-  for (size_t i = 0; i < batch.samples.size(); ++i) {
-    const Sample& sample = batch.samples[i];
-    if (i + ahead < batch.samples.size()) {
-      const auto* next = reinterpret_cast<const char*>(batch.samples[i + ahead].series);
+  for (; !items.empty() && !(tenants_ && is_crowded()); items = items.subspan(1)) {
+    if (ahead < items.size()) {
+      const auto* next = reinterpret_cast<const char*>(items[ahead].series);
       __builtin_prefetch(next);
       __builtin_prefetch(next + 64);
     }
+    add(items.front());
+  }
+  std::vector<std::pair<const outgoing::Tenant*, const Item*>> rest;
+  for (const Item& item : items) {
+    const Series* const series = transforms_ ? cache_.find(*item.series) : item.series;
+    const auto found = series != nullptr ? tenants_->find(*series) : std::nullopt;
+    rest.emplace_back(found ? found->tenant->get() : nullptr, &item);
+  }
+  std::ranges::sort(rest);
+  for (const auto& [tenant, item] : rest) add(*item);
+}
+
+void Outbox::add_samples(const MetricBatch& batch) {
+  add_each(batch.samples, [this](const Sample& sample) {
+    mutex_.assume_held();
     const outgoing::TenantPointer* tenant = nullptr;
     const Series* series = transform(*sample.series, samples_count, tenant);
-    if (series == nullptr) continue;
+    if (series == nullptr) return;
     write(samples_count, sample, *series, *tenant,
           extras_.find(*sample.series, sample.timestamp_ms));
-    if (!is_stale_marker(sample.value)) continue;
+    if (!is_stale_marker(sample.value)) return;
     if (tenants_) tenants_->forget(transforms_ ? *cache_.find(*sample.series) : *sample.series);
     if (transforms_) cache_.forget(*sample.series);
-  }
+  });
 }
 
 void Outbox::write_runs(std::span<const Sample> samples, Encoded& encoded) {
@@ -369,10 +385,11 @@ bool Outbox::join(Lane& lane, const SeriesRun& run, const EncodedRun& encoded) {
 
 void Outbox::add_histograms(const MetricBatch& batch) {
   if (!settings_.send_native_histograms) return;
-  for (const HistogramSample& sample : batch.histograms) {
+  add_each(batch.histograms, [this](const HistogramSample& sample) {
+    mutex_.assume_held();
     const outgoing::TenantPointer* tenant = nullptr;
     const Series* series = transform(*sample.series, histograms_count, tenant);
-    if (series == nullptr) continue;
+    if (series == nullptr) return;
     if (settings_.protocol == Protocol::v1 && !settings_.send_custom_buckets &&
         sample.histogram->uses_custom_buckets()) {
       ++dropped_.custom_bucket_histograms;
@@ -380,7 +397,7 @@ void Outbox::add_histograms(const MetricBatch& batch) {
       write(histograms_count, sample, *series, *tenant,
             extras_.find(*sample.series, sample.timestamp_ms));
     }
-  }
+  });
 }
 
 void Outbox::add_exemplars(const MetricBatch& batch) {
@@ -394,7 +411,7 @@ void Outbox::add_exemplars(const MetricBatch& batch) {
   if (settings_.protocol == Protocol::v2) {
     for (const Exemplar* exemplar : extras_.left_over()) add(*exemplar);
   } else {
-    for (const Exemplar& exemplar : batch.exemplars) add(exemplar);
+    add_each(batch.exemplars, add);
   }
 }
 

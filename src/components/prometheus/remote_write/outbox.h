@@ -61,6 +61,8 @@ class Outbox final : public outgoing::Outbox {
   Encoded encode(const MetricBatch& batch, SourceRuns& source);
   bool encode_run(SeriesRun& run, std::span<const Sample> samples, Encoded& encoded);
   void write_batch(const MetricBatch& batch, Encoded* encoded);
+  template <class Item, class Add>
+  void add_each(std::span<const Item> items, Add add) REQUIRES(mutex_);
   void add_samples(const MetricBatch& batch) REQUIRES(mutex_);
   void write_runs(std::span<const Sample> samples, Encoded& encoded) REQUIRES(mutex_);
   void write_run(SeriesRun& run, std::span<const Sample> samples, const EncodedRun& encoded)

@@ -191,4 +191,29 @@ TEST_CASE("thousands of tenants at once have few requests open, and lose nothing
   CHECK(std::ranges::all_of(tenants, [](const auto& tenant) { return tenant.second == 2; }));
 }
 
+TEST_CASE("a batch in which many tenants take turns doesn't become a request for each sample") {
+  Fixture f;
+  f.open();
+  constexpr size_t tenants = 300;
+  std::vector<SeriesRef> series;
+  std::vector<Sample> samples;
+  for (size_t i = 0; i < 20 * tenants; ++i) {
+    const std::string name = fmt::format("m{:02}", i / tenants);
+    const std::string tenant = fmt::format("t{}", i % tenants);
+    series.push_back(f.store.intern(std::vector<Label>{{"__name__", name}, {"tenant", tenant}}));
+    samples.push_back({series.back().get(), 1'700'000'000'000, 1});
+  }
+  f.outbox->receive({.samples = samples});
+  f.outbox->seal();
+  const std::vector<Sent> sent = f.sent();
+  CHECK(sent.size() <= 2 * tenants);
+  std::map<std::string, size_t> counts;
+  for (const Sent& one : sent) {
+    counts[one.tenant] += one.series.size();
+    CHECK(std::ranges::is_sorted(one.series));
+  }
+  CHECK(counts.size() == tenants);
+  CHECK(std::ranges::all_of(counts, [](const auto& tenant) { return tenant.second == 20; }));
+}
+
 }  // namespace alloy::prometheus::remote_write

@@ -33,10 +33,10 @@ queue::OpenBatch::Options Outbox::next_file() {
 }
 
 OpenRequest& Outbox::open(const TenantPointer& tenant, size_t lane) {
-  if (open_.size() < std::max(open_requests_max, lane_count_)) {
-    open_.push_back(make_request(next_file()));
-  } else {
+  if (is_crowded()) {
     take_oldest();
+  } else {
+    open_.push_back(make_request(next_file()));
   }
   OpenRequest& request = *open_.back();
   request.tenant_ = tenant;
@@ -175,6 +175,8 @@ void Outbox::set_lanes(size_t lanes) {
 }
 
 bool Outbox::has_room_for_lanes() const { return 2 * open_.size() <= open_requests_max; }
+
+bool Outbox::is_crowded() const { return open_.size() >= std::max(open_requests_max, lane_count_); }
 
 // Requests that stay empty release their file, because their tenant may be gone.
 void Outbox::sweep_all() {

@@ -88,6 +88,9 @@ class Outbox {
   void begin_generation() REQUIRES(mutex_) { ++generation_; }
   // Tells whether the number of open requests could double without exceeding the limit.
   bool has_room_for_lanes() const REQUIRES(mutex_);
+  // Tells whether a further tenant takes another one's open request. The items of a batch must then
+  // be written tenant by tenant, or each would become a request of its own.
+  bool is_crowded() const REQUIRES(mutex_);
 
   Clock& clock() const { return options_.clock; }
   const Logger& logger() const { return options_.logger; }
