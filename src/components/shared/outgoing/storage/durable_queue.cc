@@ -181,8 +181,11 @@ void DurableQueue::keep_without_owner(const std::string& key) {
   const queue::ReaderStats left = store_->waiting_for(key);
   for (const auto& log : store_->queues_of(key)) shared_.withhold_from_others(*log, key);
   if (!move_out(key) || left.records_pending == 0) return;
-  // Another component may have had the same destination all along, and would take over at a start.
-  if (context_.stored != nullptr) context_.stored->note_orphan();
+  // Another component may have had the same destination all along, and takes over.
+  if (context_.stored != nullptr) {
+    context_.stored->note_orphan();
+    if (!leads_to_components_ && context_.stored->has_other_owner(place_, key)) return;
+  }
   options_.count_removed(left.pending);
   context_.logger.warn(
       "a destination is gone, and no other gets the data that waited for it; bring it back, or "

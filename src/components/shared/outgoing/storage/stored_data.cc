@@ -177,6 +177,16 @@ void StoredData::note_outputs(Claim& claim, const QueuePlace& place, Keys keys) 
   if (is_loading() && !claim.keys_before_load_) claim.keys_before_load_ = std::move(keys.former);
 }
 
+bool StoredData::has_other_owner(const QueuePlace& place, const std::string& key) const {
+  const std::string family = family_of(place.component);
+  const MutexLock lock(mutex_);
+  return std::ranges::any_of(claims_ | std::views::values, [&](const auto& claim) {
+    const QueuePlace& other = claim->place_;
+    return !claim->has_ended_ && other.component != place.component && other.inner == place.inner &&
+           family_of(other.component) == family && is_served_by(key, claim->keys_);
+  });
+}
+
 // A component that had the destinations before the load doesn't count as a new owner.
 bool StoredData::has_new_owner(const QueuePlace& place, const std::string& key) const {
   const std::string family = family_of(place.component);

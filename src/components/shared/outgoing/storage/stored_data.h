@@ -94,6 +94,8 @@ class StoredData final : public LoadObserver {
     std::vector<std::string> next;
   };
   void note_outputs(Claim& claim, const QueuePlace& place, Keys keys);
+  // Tells whether another component of the same family has the destinations of a reader.
+  bool has_other_owner(const QueuePlace& place, const std::string& key) const;
   // Tells whether the present load has given the destinations of a reader to another component.
   bool has_new_owner(const QueuePlace& place, const std::string& key) const;
   // Tells whether the present load has taken a reader's destinations from another, remaining
