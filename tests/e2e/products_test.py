@@ -15,7 +15,7 @@ import unittest
 from kubernetes_api import KubernetesApi
 from lsp_test import Editor
 from peers import Alloy, Story, eventually
-from scraping_receivers_test import ReceiverStory
+from scraping_receivers_test import Engine, ReceiverStory
 
 MIB = 1 << 20
 
@@ -98,6 +98,28 @@ class Answers(ReceiverStory):
             reader.read()
         self.collect_once("redis", talk)
         self.wait_for_health("unhealthy", "the answer to INFO is larger than 16 MiB")
+
+    def collect_containers(self, count, hostname_bytes):
+        about = json.dumps({"Config": {"Hostname": "h" * hostname_bytes}}).encode()
+
+        class Crowded(Engine):
+            def do_GET(self):
+                listed = [{"Id": str(i)} for i in range(count)] if self.path.endswith("/containers/json") else None
+                self.answer(200, json.dumps(listed or self.STATS).encode() if listed or "/stats" in self.path else about)
+
+        class Server(socketserver.ThreadingUnixStreamServer):
+            request_queue_size = 512
+        engine = self.serve(Server(str(self.folder / "engine.sock"), Crowded))
+        self.collect("docker_stats", {"endpoint": f"unix://{engine.server_address}", "collection_interval": "1h"})
+
+    def test_many_containers_with_long_names(self):
+        self.collect_containers(20_000, MIB // 4)
+        self.wait_for_health("unhealthy", "the limit of 2000000 points or 256 MiB")
+        self.assertLess(peak_bytes(self.collector.child.pid), 1200 * MIB)
+
+    def test_a_container_with_a_huge_description(self):
+        self.collect_containers(1, 9 * MIB)
+        self.wait_for_health("unhealthy", "container 0")
 
     def test_a_pod_with_a_long_name_and_many_containers(self):
         api = self.enter(PodsApi())

@@ -101,8 +101,12 @@ Task<Result<std::string>> DockerEngine::url_of(std::string path, StopToken stop)
 }
 
 Task<Result<JsonDocument>> DockerEngine::get(std::string path, StopToken stop) {
-  CO_TRY(std::string url, co_await url_of(std::move(path), stop));
+  CO_TRY(std::string url, co_await url_of(path, stop));
   net::Request request{.url = std::move(url), .timeout = timeout_};
+  // Hundreds of containers may be asked at once.
+  constexpr size_t container_answer_bytes_max = 8 << 20;
+  if (path.starts_with("/containers/") && !path.starts_with("/containers/json"))
+    request.body_size_max = container_answer_bytes_max;
   CO_TRY(const auto response, co_await client_->fetch(std::move(request), std::move(stop)));
   if (response.status != 200)
     co_return std::unexpected(

@@ -119,7 +119,10 @@ class DockerScraper {
   }
 
   Task<> report(std::string id, Scraped* scraped, StopToken stop) {
+    // A collection that has reached its limit is dropped, so it needs no further container.
+    if (!check_collection_size(scraped->metrics)) co_return;
     const auto part = co_await measure(id, std::move(stop));
+    if (!check_collection_size(scraped->metrics)) co_return;
     if (part) {
       scraped->metrics.encoded += part->encoded;
       scraped->metrics.items += part->items;
