@@ -2,10 +2,13 @@
 // ways part and meet again, their number is exponential in the number of components.
 #pragma once
 
+#include <future>
 #include <map>
 #include <memory>
 #include <type_traits>
 #include <utility>
+
+#include "base/system/stack_room.h"
 
 namespace alloy {
 
@@ -26,7 +29,13 @@ std::invoke_result_t<Query> ask_once(std::shared_ptr<const void> receiver, Query
     return query();
   }
   if (const auto found = known->find(key); found != known->end()) return found->second;
-  return known->emplace(std::move(key), query()).first->second;
+  if (!is_stack_nearly_full()) return known->emplace(std::move(key), query()).first->second;
+  // The rest of a very long chain is asked on the fresh stack of another thread.
+  auto answer = std::async(std::launch::async, [&query, answers = known] {
+    known = answers;
+    return query();
+  });
+  return known->emplace(std::move(key), answer.get()).first->second;
 }
 
 }  // namespace alloy

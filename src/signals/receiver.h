@@ -15,6 +15,7 @@
 
 #include "base/error.h"
 #include "base/mutex.h"
+#include "base/system/stack_room.h"
 #include "signals/delivery.h"
 #include "values/capsule.h"
 
@@ -230,6 +231,8 @@ Result<> Fanout<Batch>::offer(const Batch& batch, const Receivers& receivers, De
 
 template <class Batch>
 Result<> ExportedReceiver<Batch>::receive(const Batch& batch) {
+  // Each component calls the next one, so a long chain is a deep recursion.
+  if (is_stack_nearly_full()) return fail("too many components in a row lead to " + name_);
   while (true) {
     {
       const ReadLock inside(door_.inside_);

@@ -1,8 +1,9 @@
 """Tests ladders, in which each component forwards to both of the next rung. No walk can follow all their ways."""
 import unittest
+from http.client import HTTPConnection
 
 from entrance_test import post
-from peers import Alloy, Story, eventually, free_port
+from peers import BUSY, Alloy, Story, eventually, free_port
 
 RUNGS = 40
 FORWARD = "forward_to = [NEXT]"
@@ -50,6 +51,25 @@ class Ladders(Story):
 
     def test_routes(self):
         self.load_otelcol("otelcol.connector.routing", f'route {{\ncondition = "true"\n{OUTPUT}\n}}')
+
+    def test_a_chain_that_is_too_long_for_the_stack_refuses_its_data(self):
+        port, length = free_port(), 3000
+        chain = "".join(f'otelcol.processor.attributes "a{i}" {{\naction {{\nkey = "k"\naction = "delete"\n}}\n'
+                        f'output {{ logs = [otelcol.processor.attributes.a{i + 1}.input] }}\n}}\n' for i in range(length))
+        chain = chain.replace(f"otelcol.processor.attributes.a{length}.", "otelcol.exporter.nop.end.")
+        config = (f'otelcol.receiver.otlp "in" {{\nhttp {{ endpoint = "127.0.0.1:{port}" }}\n'
+                  'output { logs = [otelcol.processor.attributes.a0.input] }\n}\notelcol.exporter.nop "end" { }\n' +
+                  batch_before("otelcol.processor.attributes.a0.input").replace("metrics", "logs") + chain)
+        alloy = self.enter(Alloy(self.folder, config, ["--stability.level=experimental"], wrap=["prlimit", "--stack=524288"]))
+        record = b'{"resourceLogs":[{"scopeLogs":[{"logRecords":[{"body":{"stringValue":"a"}}]}]}]}'
+        client = HTTPConnection("127.0.0.1", port, timeout=60 * BUSY)
+        self.addCleanup(client.close)
+        eventually(lambda: client.connect() is None)
+        client.request("POST", "/v1/logs", record, {"Content-Type": "application/json"})
+        answer = client.getresponse()
+        self.assertEqual(answer.status, 503)
+        self.assertIn(b"too many components in a row", answer.read())
+        self.assertEqual(alloy.stop(), 0)
 
     def test_profiles(self):
         port = free_port()
