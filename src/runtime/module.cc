@@ -364,8 +364,9 @@ Task<Outcome> Module::evaluate_block(StructurePointer structure, uint32_t index,
   const bool has_lifecycle =
       node->is_component() && std::ranges::any_of(context.block->body, is_lifecycle);
   const auto attempt = [&] {
-    return has_lifecycle || node->is_switched_off() ? evaluate_with_lifecycle(node, context, extent)
-                                                    : node->evaluate(context);
+    return has_lifecycle || node->is_switched_off()
+               ? evaluate_with_lifecycle(structure->members[index], context, extent)
+               : node->evaluate(context);
   };
   const bool was_switched_off = node->is_switched_off();
   const Outcome outcome = co_await attempt();
@@ -375,9 +376,9 @@ Task<Outcome> Module::evaluate_block(StructurePointer structure, uint32_t index,
   co_return co_await attempt();
 }
 
-// The arguments of a component that is switched off aren't evaluated.
-Task<Outcome> Module::evaluate_with_lifecycle(NodePointer node, BlockContext context,
-                                              Extent extent) {
+// The arguments of a component that is switched off are only evaluated by the trial of a singleton.
+Task<Outcome> Module::evaluate_with_lifecycle(Member member, BlockContext context, Extent extent) {
+  const NodePointer& node = member.node;
   const auto lifecycle = decode_lifecycle(context.block->body, context.evaluation());
   if (!lifecycle) co_return std::unexpected(Failure::decoding(lifecycle.error()));
   const bool is_candidate =
@@ -393,15 +394,17 @@ Task<Outcome> Module::evaluate_with_lifecycle(NodePointer node, BlockContext con
     if (!runs) announce_removal(*node);
     node->toggle_switch();
   }
-  if (!runs) {
-    if (auto* const component = dynamic_cast<ComponentNode*>(node.get()))
-      component->note_guards(context);
-    co_return Outcome();
-  }
+  auto* const component = dynamic_cast<ComponentNode*>(node.get());
+  if (!runs && component != nullptr) component->note_guards(context);
   const auto own_statements = without_lifecycle(context.block->body);
   syntax::BlockStatement block = *context.block;
   block.body = own_statements;
   context.block = &block;
+  // A node that stands by would otherwise accept a singleton that it can't run when its turn comes.
+  if (!runs && is_candidate && component != nullptr && environment_.preparation != nullptr &&
+      !environment_.preparation->stands_by_unchanged(join_path(id(), node->id()), member))
+    co_return component->check_standby(context);
+  if (!runs) co_return Outcome();
   if (lifecycle->is_singleton) context.singleton.is_inside = true;
   co_return co_await node->evaluate(std::move(context));
 }

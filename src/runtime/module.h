@@ -122,7 +122,7 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
                          Extent extent);
   Task<Outcome> evaluate_block(StructurePointer structure, uint32_t index, BlockContext context,
                                Extent extent);
-  Task<Outcome> evaluate_with_lifecycle(NodePointer node, BlockContext context, Extent extent);
+  Task<Outcome> evaluate_with_lifecycle(Member member, BlockContext context, Extent extent);
   Span start_span(std::string_view name, const TraceContext* parent) const;
   static void end_span(Span span, const Node& node, const Outcome& outcome);
   void report(const Member& member, const Failure& failure, syntax::Diagnostics& into) const;

@@ -60,6 +60,23 @@ class Singletons(Story):
             self.assertEqual(node.reload(config)[0], 200)
         eventually(are_placed, 60, "the singletons to return", step=0.5)
 
+    def test_a_node_that_stands_by_refuses_a_singleton_that_it_could_not_run(self):
+        user = relabel("second", "discovery.relabel.first.output")
+        self.start(relabel("first") + user, "--config.on-failure=keep")
+        eventually(lambda: self.runner("discovery.relabel.first"), 60, "one node to run it", step=0.5)
+        for node in self.nodes.values():
+            self.assertEqual(node.reload(relabel("first", more=SINGLETON + '\nrule { regex = "(" }') + user)[0], 400)
+            self.assertEqual(node.reload(relabel("first", "[]") + user)[0], 200)
+
+    def test_a_singleton_that_was_wrong_before_refuses_no_reload_of_a_node_that_stands_by(self):
+        wrong = relabel("first", more=SINGLETON + '\nrule { regex = "(" }')
+        # A node that waits for a second one takes no work, and so never runs the singleton.
+        node = Alloy(self.folder, wrong, [EXPERIMENTAL, "--config.on-failure=keep", "--cluster.enabled", "--cluster.wait-for-size=2"])
+        node._argv.append(f"--cluster.advertise-address=127.0.0.1:{node.port}")
+        self.enter(node)
+        self.assertEqual(node.reload(wrong + relabel("other", more=""))[0], 200)
+        self.assertEqual(node.reload(wrong.replace('"("', '"(("'))[0], 400)
+
     def test_the_node_of_a_large_singleton_gets_fewer_targets(self):
         pages = self.enter(Pages(lambda pod: "".join(f"m{i} 1\n" for i in range(100 if pod == "large" else 2))))
         self.start(scrape("large", pages.targets(["large"])) +

@@ -366,7 +366,8 @@ class Routes(Story):
             self.assertNotIn('"error"', self.ask(path, body))
 
     def test_ordinary_texts_fit(self):
-        self.assertNotIn('"error"', self.evaluate("/api/v1/configuration/check", '"a" + ' * 100_000 + '"a"'))
+        resource.prlimit(self.alloy.child.pid, resource.RLIMIT_CPU, (5, 5))
+        self.assertNotIn('"error"', self.evaluate("/api/v1/configuration/check", '"a" + ' * 300_000 + '"a"'))
         generated = 'dynamic "stage.cri" {\nfor_each = [1]\ncontent { }\n}'
         self.assertEqual(json.loads(self.ask("/api/v1/logs/try", stages(generated)))["stages"], ["cri"])
         self.assertIn('[for a in [sys.env(\\"A\\")] : a]', self.evaluate("/-/reload/plan", '[for a in [sys.env("A")] : a]'))
@@ -550,6 +551,13 @@ class Commands(Story):
 
     def test_a_load_stops_when_the_program_ends(self):
         alloy = Alloy(self.folder, "locals {\n" + "".join(f"a{i} = {ENDLESS}\n" for i in range(500)) + "}")
+        self.enter(alloy.start_only())
+        eventually(lambda: socket.create_connection(("127.0.0.1", alloy.port)).close() is None)
+        self.assertEqual(alloy.stop(), 0)
+
+    def test_a_load_stops_amid_the_patterns_of_its_rules(self):
+        rules = "".join(f"rule {{ regex = `\\pL{{400}}{i}` }}\n" for i in range(600))
+        alloy = Alloy(self.folder, f'discovery.relabel "r" {{\ntargets = []\n{rules}}}\n')
         self.enter(alloy.start_only())
         eventually(lambda: socket.create_connection(("127.0.0.1", alloy.port)).close() is None)
         self.assertEqual(alloy.stop(), 0)

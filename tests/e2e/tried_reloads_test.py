@@ -6,7 +6,7 @@ import unittest
 
 from http_targets import Quiet, Server
 from log_sink import LogSink
-from peers import ALLOY, BUSY, Alloy, Story, eventually, free_port, http
+from peers import ALLOY, BUSY, Alloy, Certificate, Story, eventually, free_port, http
 from safe_changes_test import KEEP, QUICK, is_open, writer
 
 
@@ -16,6 +16,14 @@ def syslog(address):
 
 def statsd(path, label="in"):
     return f'prometheus.exporter.statsd "{label}" {{\nlisten_udp = ""\nlisten_tcp = ""\nlisten_unixgram = "{path}"\n}}\n'
+
+
+NOWHERE = 'otelcol.exporter.nop "n" { }\n'
+
+
+def otlp(label, more="", **ports):
+    servers = "".join(f'{name} {{\nendpoint = "127.0.0.1:{port}"\n{more}}}\n' for name, port in ports.items())
+    return f'otelcol.receiver.otlp "{label}" {{\n{servers}output {{ logs = [otelcol.exporter.nop.n.input] }}\n}}\n'
 
 
 class Tried(Story):
@@ -97,6 +105,36 @@ class Tried(Story):
         self.assertEqual(self.plan(config % "60s"), (0, "No changes.\n"))
         self.assertIn("change prometheus.scrape.a\n", self.plan(config % "2m")[1])
 
+    def test_a_plan_names_the_backlog_of_an_item_that_goes(self):
+        sink = self.enter(LogSink())
+        sink.status = 503
+        (self.folder / "a.log").write_text("a line\n")
+        config = (f'foreach "all" {{\ncollection = ITEMS\nvar = "each"\nenable_metrics = true\ntemplate {{\nloki.source.file "app" {{\n'
+                  f'targets = [{{"__path__" = "{self.folder}/" + each + ".log"}}]\n'
+                  f"forward_to = [loki.write.out.receiver]\n}}\n{writer([sink.url])}}}\n}}\n")
+        self.start(config.replace("ITEMS", '["a", "b"]'))
+        eventually(lambda: self.alloy.metric_sum("loki_write_queue_pending_entries") == 1)
+        self.assertIn("loses its owner", self.plan(config.replace("ITEMS", '["b"]'))[1])
+        self.assertNotIn("loses its owner", self.plan(config.replace("ITEMS", '["b", "c"]'))[1])
+
+    def test_a_receiver_that_never_got_its_port_has_none_to_hand_over(self):
+        taken, own = self.enter(socket.create_server(("127.0.0.1", 0))).getsockname()[1], free_port()
+        self.start(NOWHERE + otlp("a", grpc=own) + otlp("b", http=taken))
+        eventually(lambda: "failed to start receiver" in self.alloy.log() and is_open(own))
+        self.assert_refused(NOWHERE + otlp("c", grpc=own, http=taken), "address already in use")
+        self.assertTrue(is_open(own))
+
+    def test_a_receiver_keeps_its_port_when_its_former_certificate_is_gone(self):
+        old, new, port = Certificate(self.folder, "old"), Certificate(self.folder, "new"), free_port()
+
+        def config(issued):
+            return NOWHERE + otlp("a", f'tls {{\ncert_file = "{issued.cert}"\nkey_file = "{issued.key}"\n}}\n', http=port)
+        self.start(config(old))
+        eventually(lambda: is_open(port))
+        old.cert.unlink()
+        self.assertEqual(self.alloy.reload(config(new))[0], 200)
+        self.assertTrue(is_open(port))
+
 
 class Applied(Story):
     command = Tried.command
@@ -118,6 +156,8 @@ class Applied(Story):
         self.assertEqual(alloy.reload(source + writer([sink.url]).replace(QUICK, 'tenant_id = "new"'))[0], 200)
         sink.status = 204
         eventually(lambda: not sink.missing(["a line"]))
+        self.assertEqual(alloy.metric_sum("loki_write_dropped_entries_total"), 0)
+        self.assertNotIn("no other gets the data", alloy.log())
 
 
 if __name__ == "__main__":

@@ -111,6 +111,13 @@ bool has_own_backends(const std::string& id) {
   return type != nullptr && role_of(*type) == Role::destination;
 }
 
+// Returns the items of foreach blocks that a component is in.
+std::vector<std::string_view> items_above(std::string_view global_id) {
+  std::vector<std::string_view> parts = split(global_id, '/');
+  std::erase_if(parts, [](std::string_view part) { return !part.starts_with("foreach_"); });
+  return parts;
+}
+
 // Returns the readers of a writer or an exporter that get no heir, by the rules of the queues.
 std::vector<std::string> orphans_of(const std::string& id, const Running& running,
                                     const runtime::ReloadEffects& effects) {
@@ -120,6 +127,8 @@ std::vector<std::string> orphans_of(const std::string& id, const Running& runnin
   std::vector<std::string> of_family;
   for (const auto& [other, effect] : effects) {
     if (name_in(other) != name_in(id)) continue;
+    // Only a new item succeeds another one.
+    if (effect.action != Action::add && items_above(other) != items_above(id)) continue;
     const bool is_kept = effect.action == Action::keep && running.contains(other);
     for (const std::string& key : is_kept ? running.at(other).reader_keys : effect.reader_keys) {
       of_family.push_back(key);

@@ -1,6 +1,7 @@
 // A component's node uses these functions when it is a copy, in a trial or a forecast of ports.
 #include "component/role.h"
 #include "runtime/nodes/component_node.h"
+#include "runtime/nodes/node_scope.h"
 #include "runtime/reload/preparation.h"
 #include "schema/encode.h"
 #include "schema/find_field.h"
@@ -116,9 +117,7 @@ Task<Outcome> ComponentNode::prepare(Arguments arguments, Arguments running_argu
     co_return Outcome();
   }
   preparation.note_changed_guard(*type_.arguments, running_arguments.get(), arguments.get());
-  Result<> accepted = check_guards(*type_.arguments, arguments.get());
-  if (accepted && type_.check_start != nullptr)
-    accepted = type_.check_start(arguments.get(), environment_.options.stability_min);
+  Result<> accepted = check_without_building(arguments.get());
   if (accepted) accepted = co_await build_instance(arguments);
   // A reader that has got no text still has the exports of the running node.
   if (accepted && exports_only_texts(type_) && health_state() != HealthState::unhealthy) {
@@ -133,6 +132,21 @@ Task<Outcome> ComponentNode::prepare(Arguments arguments, Arguments running_argu
   // copied.
   if (running_exports && takes_telemetry(type_)) set_exports(std::move(running_exports));
   co_return outcome_of(running_arguments ? "updating" : "building", accepted);
+}
+
+Outcome ComponentNode::check_standby(const BlockContext& context) const {
+  auto arguments = decode_arguments(context);
+  // The exports of other singletons are unknown here.
+  const auto* const scope = dynamic_cast<const NodeScope*>(context.scope.get());
+  if (scope != nullptr && !scope->lacking_path().empty()) return {};
+  if (!arguments) return std::unexpected(std::move(arguments).error());
+  return outcome_of("building", check_without_building(arguments->get()));
+}
+
+Result<> ComponentNode::check_without_building(const void* arguments) const {
+  TRY(check_guards(*type_.arguments, arguments));
+  if (type_.check_start == nullptr) return {};
+  return type_.check_start(arguments, environment_.options.stability_min);
 }
 
 Task<> ComponentNode::build_copy(Environment* copies) const {

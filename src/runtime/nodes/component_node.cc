@@ -16,6 +16,7 @@
 #include "schema/guards.h"
 #include "schema/json.h"
 #include "schema/warnings.h"
+#include "text/patterns/compile_pattern.h"
 
 namespace alloy::runtime {
 namespace {
@@ -59,15 +60,27 @@ Outcome ComponentNode::outcome_of(std::string_view doing, const Result<>& result
       Failure{.message = fmt::format("{} component: {}", doing, reason), .may_pass = may_pass});
 }
 
+// Decoding compiles the patterns of rules, which may take much time and memory.
+std::expected<ComponentNode::Arguments, Failure> ComponentNode::decode_arguments(
+    const BlockContext& context) const {
+  try {
+    const CompilationStop compilation_stop(environment_.options.stop);
+    auto decoded = under_ceiling(component_ceiling_bytes(environment_), [&] {
+      return decode(*type_.arguments, context.block->body, context.evaluation());
+    });
+    if (!decoded) return failed("decoding configuration: " + component_ceiling_error().message());
+    if (!*decoded) return std::unexpected(Failure::decoding(decoded->error()));
+    return **std::move(decoded);
+  } catch (const std::runtime_error& thrown) {
+    return failed(fmt::format("decoding configuration: {}", thrown.what()));
+  }
+}
+
 Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   // A running component keeps its exports when its block fails, so its copy does too.
   const Arguments borrowed = environment_.preparation != nullptr ? borrow_from_running() : nullptr;
-  auto bounded = under_ceiling(component_ceiling_bytes(environment_), [&] {
-    return decode(*type_.arguments, context.block->body, context.evaluation());
-  });
-  if (!bounded) co_return failed("decoding configuration: " + component_ceiling_error().message());
-  auto decoded = *std::move(bounded);
-  if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
+  auto decoded = decode_arguments(context);
+  if (!decoded) co_return std::unexpected(std::move(decoded).error());
   is_singleton_ = context.singleton.is_inside;
   if (environment_.forecast_of != nullptr) co_return forecast(*std::move(decoded));
   files_of_load = context.files;

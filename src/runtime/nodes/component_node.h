@@ -27,6 +27,9 @@ class ComponentNode final : public Node, public SingletonHost, public PreparedHo
   std::optional<ComponentValues> values() const;
   // Builds a trial copy of the component with its current arguments in `copies`, and destroys it.
   Task<> build_copy(Environment* copies) const;
+  // Checks the arguments of a singleton that runs on another node, without building it.
+  Outcome check_standby(const BlockContext& context) const;
+  bool has_ended() const { return has_task() && !is_running_; }
   // Tells whether the component must be closed and rebuilt after a failed update: its old port must
   // not keep serving with the key, labels or outputs that were meant for the new port, nor without
   // a guard that it was meant to get.
@@ -85,6 +88,8 @@ class ComponentNode final : public Node, public SingletonHost, public PreparedHo
   };
 
   Shown shown() const REQUIRES(mutex_);
+  std::expected<Arguments, Failure> decode_arguments(const BlockContext& context) const;
+  Result<> check_without_building(const void* arguments) const;
   Task<Outcome> apply(BlockContext context, Arguments arguments);
   void warn_of_removed_guards(const void* before, const void* after);
   static Outcome outcome_of(std::string_view doing, const Result<>& result);

@@ -40,15 +40,41 @@ std::string make_folder_for_copies(const ControllerOptions& running) {
   return !problem && ::mkdtemp(other.data()) != nullptr ? other : usual;
 }
 
-// Finds the ports that a running component holds, by building a copy with the same arguments and
-// noting which of its binds fail.
-Task<std::vector<net::DryRunPorts::RefusedBind>> ports_of(Environment* copies, std::string id) {
+// Finds the ports that the components which are changed or removed hold now. A port of the process
+// belongs to the running component whose arguments name its number. Unix sockets, and numbers that
+// several components or sockets have, are told apart by the binds that fail for a copy.
+Task<std::vector<Preparation::PortWish>> find_held_ports(Environment* copies) {
   Preparation& preparation = *copies->preparation;
-  const auto* component = preparation.find_running<ComponentNode>(id);
-  if (component != nullptr && !preparation.keeps(id) && listens(component->type()))
+  std::map<std::string, const ComponentNode*> listeners;
+  std::multiset<std::string> named;
+  for (const std::string& id : preparation.running | std::views::keys) {
+    const auto* const component = preparation.find_running<ComponentNode>(id);
+    if (component == nullptr || !listens(component->type()) || component->has_ended()) continue;
+    named.merge(component->ports());
+    if (!preparation.keeps(id)) listeners[id] = component;
+  }
+  const std::vector<net::BoundPort> served = net::served_ports();
+  const auto number_of = [](const net::BoundPort& bound) {
+    return bound.port.substr(bound.port.find(' ') + 1);
+  };
+  std::vector<Preparation::PortWish> held;
+  for (const auto& [id, component] : listeners) {
     co_await component->build_copy(copies);
-  preparation.ports.take_bound();
-  co_return preparation.ports.take();
+    preparation.ports.take_bound();
+    const std::vector<net::DryRunPorts::RefusedBind> refused = preparation.ports.take();
+    for (const auto& bind : refused)
+      if (bind.port.starts_with("unix ")) held.push_back({id, bind});
+    const std::set<std::string> numbers = component->ports();
+    for (const net::BoundPort& bound : served) {
+      const net::DryRunPorts::RefusedBind bind{bound.port, bound.host, Error("")};
+      const std::string number = number_of(bound);
+      if ((numbers.contains(number) && named.count(number) == 1 &&
+           std::ranges::count(served, number, number_of) == 1) ||
+          std::ranges::any_of(refused, [&](const auto& each) { return each.overlaps(bind); }))
+        held.push_back({id, bind});
+    }
+  }
+  co_return held;
 }
 
 // A server that is to listen on all addresses also needs those on which others have the same port.
@@ -67,9 +93,7 @@ Task<Loaded> settle_ports(Environment* copies) {
   Preparation& preparation = *copies->preparation;
   const std::vector<Preparation::PortWish>& wishes = preparation.port_wishes;
   if (wishes.empty()) co_return Loaded();
-  std::vector<Preparation::PortWish> held;
-  for (const std::string& id : preparation.running | std::views::keys)
-    for (auto& bind : co_await ports_of(copies, id)) held.push_back({id, std::move(bind)});
+  const std::vector<Preparation::PortWish> held = co_await find_held_ports(copies);
   for (const Preparation::PortWish& wish : wishes) {
     const auto overlaps = [&](const auto& other) { return wish.bind.overlaps(other.bind); };
     if (std::ranges::count_if(wishes, overlaps) > 1 || std::ranges::none_of(held, overlaps) ||
@@ -180,6 +204,7 @@ Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_once(std::shared_ptr<Module> root
   }
   std::unique_ptr<Preparation> preparation(new Preparation{
       .running = nodes_of(root),
+      .switched_off = switched_off_nodes_of(root),
       .services = std::make_unique<CopyServices>(options.services, options.storage_path,
                                                  next.stop.value_or(options.stop)),
       .ports = net::DryRunPorts::add_to(executor_->any()),

@@ -166,6 +166,18 @@ RunningNodes nodes_of(const std::shared_ptr<Module>& root) {
   return nodes;
 }
 
+RunningNodes switched_off_nodes_of(const std::shared_ptr<Module>& root) {
+  RunningNodes nodes;
+  const StructurePointer structure = root != nullptr ? root->structure() : nullptr;
+  if (structure == nullptr) return nodes;
+  for (const Member& member : structure->members) {
+    if (member.node->is_switched_off())
+      nodes.emplace(join_path(root->id(), member.node->id()), RunningNode{root, member});
+    for (const auto& inner : member.node->modules()) nodes.merge(switched_off_nodes_of(inner));
+  }
+  return nodes;
+}
+
 std::set<std::string> with_their_modules(std::set<std::string> ids) {
   for (const std::string& id : std::set(ids)) {
     for (size_t end = 0; (end = id.find('/', end + 1)) != std::string::npos;)
@@ -192,6 +204,14 @@ bool Preparation::excuse(const std::string& global_id, const Member& copy) {
   excused.insert(global_id);
   if (copy.node->failure.get() != nullptr) effects[global_id] = {Action::keep};
   return true;
+}
+
+bool Preparation::stands_by_unchanged(const std::string& global_id, const Member& copy) const {
+  const auto found = switched_off.find(global_id);
+  if (found == switched_off.end()) return false;
+  const Binding& binding = *found->second.member.binding;
+  return binding.text.text() == copy.binding->text.text() &&
+         uses_same_values(binding, *copy.binding);
 }
 
 bool Preparation::compare(const std::string& global_id, const ComponentType& type,

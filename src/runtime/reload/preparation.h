@@ -33,6 +33,9 @@ Kind* find_node(const RunningNodes& nodes, const std::string& global_id) {
 // and haven't failed.
 RunningNodes nodes_of(const std::shared_ptr<Module>& root);
 
+// Returns the nodes that are switched off, also in modules.
+RunningNodes switched_off_nodes_of(const std::shared_ptr<Module>& root);
+
 // Adds the ids of the enclosing modules, because a module only notices the failure of one of its
 // nodes when it is loaded.
 std::set<std::string> with_their_modules(std::set<std::string> ids);
@@ -67,6 +70,7 @@ struct Preparation {
   };
 
   const RunningNodes running;
+  const RunningNodes switched_off = {};
   const std::unique_ptr<CopyServices> services;
   net::DryRunPorts& ports;
   std::unique_ptr<const PreparationFolder> folder;
@@ -100,6 +104,9 @@ struct Preparation {
   // Returns true if the running node has already failed with the same text and values, so the load
   // isn't to blame. The ports that the node asks for are then ignored too.
   bool excuse(const std::string& global_id, const Member& copy);
+  // Tells whether the running graph has the node switched off, with the same text and values. If
+  // these are wrong, the load isn't to blame.
+  bool stands_by_unchanged(const std::string& global_id, const Member& copy) const;
   // Notes how the arguments of a running component would change. Returns whether they do.
   bool compare(const std::string& global_id, const ComponentType& type, const void* before,
                const void* after);
