@@ -59,10 +59,15 @@ Typing typing_of(const MemberType& type) {
 }
 
 // Nothing marks the secrets among a module's arguments, so their names have to.
+bool is_secret_name(std::string_view name) { return name != "key" && carries_credentials(name); }
+
 Value shown_under(std::string_view name, const Value& value, Typing typing) {
-  const bool is_credential = typing == Typing::none && name != "key" && carries_credentials(name);
-  // The members of an object have names of their own.
-  return is_credential && !value.is_object() ? shown_value(Secrecy::whole, value) : value;
+  if (typing != Typing::none || !is_secret_name(name)) return value;
+  // A login names its secret member itself, unlike a table of tokens.
+  const auto is_secret = [](const Object::Member& each) { return is_secret_name(each.key); };
+  const bool is_login =
+      value.is_object() && std::ranges::any_of(value.as_object()->members(), is_secret);
+  return is_login ? value : shown_value(Secrecy::whole, value);
 }
 
 // With the characters escaped that mean something to HTML, as Go's encoder does.

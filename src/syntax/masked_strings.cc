@@ -17,9 +17,10 @@ std::string mask_strings(const std::string& expression) {
   size_t copied = 0;
   Token token;
   for (scanner.next(token); token.kind != TokenKind::end_of_file; scanner.next(token)) {
-    if (token.kind != TokenKind::string) continue;
+    const bool is_long_number = token.kind == TokenKind::number && token.text.size() >= 4;
+    if (token.kind != TokenKind::string && !is_long_number) continue;
     masked.append(expression, copied, token.position.offset - copied);
-    masked += masked.ends_with("env(") ? token.text : "\"(secret)\"";
+    masked += masked.ends_with("env(") ? token.text : is_long_number ? "(secret)" : "\"(secret)\"";
     copied = std::min(token.position.offset + token.text.size(), expression.size());
   }
   return masked.append(expression, copied);

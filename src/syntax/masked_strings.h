@@ -5,7 +5,8 @@
 
 namespace alloy::syntax {
 
-// Replaces each string by "(secret)", as the pages do. Names of variables in env("...") stay.
+// Replaces each string by "(secret)", as the pages do, and so each number that may be a password
+// without its quotation marks. Names of variables in env("...") stay.
 std::string mask_strings(const std::string& expression);
 
 }  // namespace alloy::syntax

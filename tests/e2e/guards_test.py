@@ -4,12 +4,13 @@ import hashlib
 import io
 import json
 import re
+import subprocess
 import unittest
 import urllib.error
 import urllib.request
 import zipfile
 
-from peers import BUSY, Alloy, Certificate, Story, eventually, free_port, http
+from peers import ALLOY, BUSY, Alloy, Certificate, Story, eventually, free_port, http
 
 RECEIVER = """
 otelcol.receiver.otlp "in" {
@@ -142,6 +143,49 @@ remote.http "a" {{
                 self.assertEqual(alloy.child.wait(60 * BUSY), 1)
                 self.assertIn(f"4 |   client {{ {error} }}", alloy.log())
                 self.assertNotIn("PRIVATE", alloy.log())
+
+    def test_no_command_shows_a_password_that_is_written_wrongly_or_stands_near_an_error(self):
+        config, file = 'remote.http "a" {\nurl = "http://127.0.0.1:1/"\nclient {\n%s\n}\n}\n', self.folder / "wrong.alloy"
+        alloy = self.enter(Alloy(self.folder, ""))
+        for text in ('bearer_token "839201!x"', "bearer_token `839201!x`", "bearer_token = 83920174", "bearer_token = x839201",
+                     'bearer_token = "839201"\nno_such_argument = 1'):
+            with self.subTest(text):
+                status, shown = alloy.reload(config % text)
+                self.assertEqual(status, 400)
+                shown += http(alloy.url("/api/v1/configuration"))[1] + alloy.log()
+                file.write_text(config % text)
+                for form in ("text", "json", "sarif"):
+                    done = subprocess.run([ALLOY, "validate", "--strict", f"--format={form}", file],
+                                          capture_output=True, text=True, timeout=60 * BUSY, check=False)
+                    self.assertEqual(done.returncode, 1)
+                    shown += done.stdout + done.stderr
+                self.assertNotIn("839201", shown)
+        self.assertIn('attribute "url"', alloy.reload('// Set the token "url" here.\nremote.http "a" { }')[1])
+
+    def test_the_arguments_of_a_module_are_hidden_by_their_usual_names(self):
+        values = {name: '"PRIVATE"' for name in ("db_pass", "passwd", "pwd", "passphrase", "jwt")}
+        values |= {"tokens": '{team = "PRIVATE"}', "auth": '{user = "ann", password = "PRIVATE"}', "bypass": '"cache"',
+                   "credentials": '{id = "a", key = "PRIVATE"}'}
+        alloy = self.enter(Alloy(self.folder, 'declare "m" {\n' + "".join(f'argument "{name}" {{ }}\n' for name in values) +
+                                 '}\nm "a" {\n' + "".join(f"{name} = {value}\n" for name, value in values.items()) + "}\n"))
+        shown = json.dumps(alloy.component("m.a"))
+        self.assertNotIn("PRIVATE", shown)
+        self.assertIn('"ann"', shown)
+        self.assertIn('"cache"', shown)
+
+    def test_a_failed_start_of_a_collectors_file_shows_no_value_of_a_variable(self):
+        (self.folder / "otel.yaml").write_text("""
+receivers: {otlp: {protocols: {http: {endpoint: "127.0.0.1:0"}}}}
+processors: {transform: {log_statements: [{context: log, statements: ['set(attributes["k"], "${env:KEY}"']}]}}
+exporters: {debug: {}}
+service: {pipelines: {logs: {receivers: [otlp], processors: [transform], exporters: [debug]}}}
+""")
+        done = subprocess.run([ALLOY, "run", "otel.yaml", "--config.format=otelcol", "--stability.level=experimental",
+                               "--server.http.listen-addr=127.0.0.1:0", "--disable-reporting"], cwd=self.folder,
+                              env={"KEY": "PRIVATE-VALUE"}, capture_output=True, text=True, timeout=60 * BUSY, check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("set(attributes", done.stderr)
+        self.assertNotIn("PRIVATE", done.stdout + done.stderr)
 
     def test_no_error_or_label_has_a_part_of_a_malformed_secret(self):
         secret, file = "Hush4n0body", self.folder / "secret"

@@ -5,6 +5,7 @@
 #include "app/foreign_config.h"
 #include "app/output/diagnostics_formats.h"
 #include "app/output/load_report.h"
+#include "app/output/masked_source.h"
 #include "app/run_options.h"
 #include "app/service_blocks.h"
 #include "app/testing/test_file.h"
@@ -42,6 +43,7 @@ Result<int> validate(const ValidateCommandOptions& options, const Invocation& ca
     diagnostics.merge(find_errors_by_loading(source, rules));
   if (options.is_portable) diagnostics.merge(runtime::find_unportable(source, rules.components));
   if (format != DiagnosticsFormat::text) {
+    mask_messages(diagnostics, masking_unquoted_secrets(source.files, schema_of_block));
     call.console.out(format_diagnostics(diagnostics, format));
   } else if (!diagnostics.empty()) {
     print_diagnostics(diagnostics, source.files, call.console);

@@ -16,17 +16,14 @@ syntax::Colour colour_of(const Console& console) {
   return console.colour ? syntax::Colour::on : syntax::Colour::off;
 }
 
-void print_rendered(const std::string& diagnostics, Console& console) {
-  console.err(diagnostics);
-  // Grafana Alloy ends the list on standard output.
-  console.out("\n");
-}
-
 }  // namespace
 
 void print_diagnostics(const syntax::Diagnostics& diagnostics,
                        std::span<const syntax::SourcePointer> sources, Console& console) {
-  print_rendered(syntax::render(diagnostics, sources, colour_of(console)), console);
+  // What a service or a pipeline prints ends up in logs that many can read.
+  console.err(render_masked(diagnostics, sources, schema_of_block, colour_of(console)));
+  // Grafana Alloy ends the list on standard output.
+  console.out("\n");
 }
 
 std::string describe_load_failure(const LoadFailure& failure, std::string_view path) {
@@ -41,10 +38,7 @@ std::string describe_load_failure(const LoadFailure& failure, std::string_view p
 std::unexpected<Error> report_first_load(const LoadFailure& failure, std::string_view path,
                                          Console& console) {
   if (failure.diagnostics.empty()) return fail(describe_load_failure(failure, path));
-  // What a service prints ends up in logs that many can read.
-  print_rendered(
-      render_masked(failure.diagnostics, failure.sources, schema_of_block, colour_of(console)),
-      console);
+  print_diagnostics(failure.diagnostics, failure.sources, console);
   return fail("could not perform the initial load successfully", ErrorKind::invalid);
 }
 

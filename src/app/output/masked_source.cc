@@ -8,8 +8,10 @@
 #include "base/ascii.h"
 #include "base/contains.h"
 #include "base/formats/url_credentials.h"
+#include "base/text.h"
 #include "runtime/graph/model.h"
 #include "schema/hidden.h"
+#include "syntax/literal.h"
 #include "syntax/parser.h"
 #include "syntax/parts.h"
 #include "syntax/printer.h"
@@ -137,6 +139,10 @@ class Masker {
         const auto* literal = syntax::as<syntax::LiteralExpression>(*attribute->value);
         if (field == nullptr || may_be_secret(*field)) {
           mask(*attribute->value);
+          // A password of digits may lack its quotation marks.
+          if (field != nullptr && literal != nullptr &&
+              literal->literal_kind == syntax::TokenKind::number && literal->text.size() >= 4)
+            found_.push_back(literal->span());
         } else if (field->secrecy == Secrecy::url ||
                    (literal != nullptr && is_login_without_scheme(field->name, literal->text))) {
           mask_url(*attribute->value);
@@ -251,8 +257,8 @@ class ExcerptMasker {
     }
   }
 
-  // Returns the names in secrets that lack their quotation marks, which messages may quote.
-  std::set<std::string> take_unquoted_names() { return std::move(unquoted_names_); }
+  // Returns the words of secrets that lack their quotation marks or `=`, which messages may quote.
+  std::set<std::string> take_quoted_words() { return std::move(quoted_words_); }
 
  private:
   static bool is_part_of_name(char c) {
@@ -278,7 +284,7 @@ class ExcerptMasker {
     const size_t end = std::min(text_.find_first_of(" \t\r\n,)]}\"`", begin), text_.size());
     for (size_t at = begin, name = begin; at <= end; ++at) {
       if (at < end && is_part_of_name(text_[at])) continue;
-      unquoted_names_.emplace(text_, name, at - name);
+      quoted_words_.emplace(text_, name, at - name);
       name = at + 1;
     }
     text_.replace(begin, end - begin, end - begin, '*');
@@ -314,8 +320,15 @@ class ExcerptMasker {
     // Behind a name, a string is the label of a block, or a value whose `=` is missing.
     const size_t next = text_.find_first_not_of(" \t", end + 1);
     const bool is_label = name_.contains('.') || (next != std::string::npos && text_[next] == '{');
-    is_in_secret_ |= last_sign_ == ' ' && !is_label && is_secret_name();
+    const bool lacks_sign = last_sign_ == ' ' && !is_label && is_secret_name();
+    is_in_secret_ |= lacks_sign;
     name_ = text_.substr(begin + 1, end - begin - 1);
+    // The parser takes such a value for a label, which its message quotes and corrects.
+    if (lacks_sign && !is_in_comment_ && !name_.empty()) {
+      const std::string escaped = alloy::quote(name_);
+      quoted_words_.insert({escaped.substr(1, escaped.size() - 2), "`" + name_ + "`",
+                            syntax::sanitize_identifier(name_)});
+    }
     for (size_t at = begin + 1; is_in_secret_ && at < end; ++at)
       if (text_[at] != '\n') text_[at] = '*';
     last_sign_ = quote;
@@ -353,7 +366,7 @@ class ExcerptMasker {
   std::set<const Schema*> learned_;
   std::set<std::string_view> secret_names_;  // The schemas own them.
   std::string name_;                         // The last name or string.
-  std::set<std::string> unquoted_names_;
+  std::set<std::string> quoted_words_;
   bool is_in_secret_ = false;
   bool is_in_comment_ = false;
   size_t depth_ = 0;  // The number of open brackets in the secret.
@@ -371,7 +384,7 @@ std::function<void(std::string&)> masking_unquoted_secrets(
     std::string text = source->text;
     ExcerptMasker masker(text, find_schema);
     masker.run();
-    names.merge(masker.take_unquoted_names());
+    names.merge(masker.take_quoted_words());
   }
   return [names = std::move(names)](std::string& message) {
     for (size_t begin = message.find('"'); begin != std::string::npos;) {
@@ -381,6 +394,14 @@ std::function<void(std::string&)> masking_unquoted_secrets(
       begin = end;
     }
   };
+}
+
+void mask_messages(syntax::Diagnostics& diagnostics,
+                   const std::function<void(std::string&)>& mask) {
+  for (syntax::Diagnostic& each : diagnostics) {
+    mask(each.message);
+    std::ranges::for_each(each.notes, mask);
+  }
 }
 
 std::string render_masked(const syntax::Diagnostics& diagnostics,

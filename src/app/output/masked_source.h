@@ -36,6 +36,9 @@ std::string mask_for_excerpts(std::string text, const FindSchema& find_schema);
 std::function<void(std::string&)> masking_unquoted_secrets(
     std::span<const syntax::SourcePointer> sources, const FindSchema& find_schema);
 
+// Applies a mask to the messages and their notes.
+void mask_messages(syntax::Diagnostics& diagnostics, const std::function<void(std::string&)>& mask);
+
 // Works like syntax::render(), with both of these masks.
 std::string render_masked(const syntax::Diagnostics& diagnostics,
                           std::span<const syntax::SourcePointer> sources,

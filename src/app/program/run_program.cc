@@ -29,7 +29,13 @@ Task<LoadResult> Program::load(Program* self) {
     if (self->options_.source.restate) self->options_.source.restate(failure);
     const auto mask = masking_unquoted_secrets(failure.sources, schema_of_block);
     mask(failure.message);
-    for (syntax::Diagnostic& each : failure.diagnostics) mask(each.message);
+    mask_messages(failure.diagnostics, mask);
+  }
+  // What restates an error also puts the references back.
+  if (!loaded && self->references_ != nullptr && !self->options_.source.restate) {
+    const auto mask = [&](std::string& text) { text = self->references_->apply_within(text); };
+    mask(loaded.error().message);
+    mask_messages(loaded.error().diagnostics, mask);
   }
   self->configuration_api_.loaded(loaded, masked(self->references_, self->controller_->sources()));
   const bool may_pass =

@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "app/output/masked_source.h"
+#include "app/service_blocks.h"
 #include "base/file.h"
 #include "base/system/private_storage.h"
 #include "base/text.h"
@@ -431,11 +433,14 @@ Task<> Service::use_cache(std::shared_ptr<Connection> connection) {
 Task<Result<>> Service::load(std::string content) {
   // If nothing was ever loaded, there is nothing to take away either.
   if (!content.empty() || !loaded_.empty()) {
-    auto loaded = co_await options_.controller.load(
-        runtime::config_from_text("", content, options_.module_path));
-    if (!loaded)
-      co_return fail(loaded.error().diagnostics.to_string(),
+    const auto source = runtime::config_from_text("", content, options_.module_path);
+    const auto loaded = co_await options_.controller.load(source);
+    if (!loaded) {
+      std::string message = loaded.error().diagnostics.to_string();
+      masking_unquoted_secrets(source.files, schema_of_block)(message);
+      co_return fail(std::move(message),
                      loaded.error().may_pass ? ErrorKind::failed : ErrorKind::invalid);
+    }
   }
   metrics_.set_hash(short_hash(content));
   is_loaded_ = true;

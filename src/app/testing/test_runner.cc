@@ -1,5 +1,7 @@
 #include "app/testing/test_runner.h"
 
+#include "app/output/masked_source.h"
+#include "app/service_blocks.h"
 #include "app/testing/outputs.h"
 #include "base/contains.h"
 #include "base/formats/closest_name.h"
@@ -92,8 +94,9 @@ Result<> TestRunner::load() {
     const runtime::LoadFailure& failure = loaded.error();
     std::string message = "the configuration can't be loaded: " + failure.message;
     if (!failure.diagnostics.empty())
-      message = "the configuration can't be loaded\n" +
-                syntax::render(failure.diagnostics, failure.sources, syntax::Colour::off);
+      message =
+          "the configuration can't be loaded\n" +
+          render_masked(failure.diagnostics, failure.sources, schema_of_block, syntax::Colour::off);
     return fail(std::move(message));
   }
   is_loaded_ = true;

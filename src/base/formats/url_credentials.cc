@@ -152,12 +152,15 @@ bool names_credentials(std::string_view parameter) {
 
 bool carries_credentials(std::string_view header) {
   // Parts of names, without the hyphens. Honeycomb calls its API key a team.
-  constexpr std::array<std::string_view, 7> signs = {
-      "authorization", "cookie", "credential", "honeycombteam", "password", "secret", "token"};
+  constexpr std::array<std::string_view, 8> signs = {"authorization", "cookie",     "credential",
+                                                     "honeycombteam", "passphrase", "passw",
+                                                     "secret",        "token"};
+  constexpr std::array<std::string_view, 5> endings = {"auth", "dsn", "jwt", "key", "pwd"};
   std::string name;
   for (const char c : header)
     if (c != '-' && c != '_') name += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return name.ends_with("key") || name.ends_with("auth") || name.ends_with("dsn") ||
+  return (name.ends_with("pass") && !name.ends_with("bypass")) ||
+         std::ranges::any_of(endings, [&](std::string_view end) { return name.ends_with(end); }) ||
          std::ranges::any_of(signs, [&](std::string_view sign) { return name.contains(sign); });
 }
 
