@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "app/metric_scopes.h"
 #include "base/reached_limits.h"
 #include "services/pages/flow_counter_sink.h"
 
@@ -10,9 +11,10 @@ namespace alloy::app {
 void add_controller_metrics(const runtime::Controller& controller, const ReferenceMask* references,
                             ProgramMetrics& metrics) {
   metrics.add_source([&controller, references](MetricSink& out) {
+    ScopedMetricSink scoped(out);
     std::optional<MaskingSink> sink;
-    if (references != nullptr) sink.emplace(*references, out);
-    pages::FlowCounterSink flow_counters(sink ? *sink : out);
+    if (references != nullptr) sink.emplace(*references, scoped);
+    pages::FlowCounterSink flow_counters(sink ? static_cast<MetricSink&>(*sink) : scoped);
     controller.collect_metrics(flow_counters);
     flow_counters.finish();
   });

@@ -1,6 +1,5 @@
 #include "services/program_metrics.h"
 
-#include "services/metric_scopes.h"
 #include "services/process_metrics.h"
 
 namespace alloy {
@@ -40,9 +39,8 @@ MetricFamilies ProgramMetrics::collect_of_process() const {
 
 void ProgramMetrics::write(MetricSink& sink) const {
   registry_.collect(sink);
-  ScopedMetricSink scoped(sink);
   MutexLock lock(mutex_);
-  for (const auto& source : sources_) source(scoped);
+  for (const auto& source : sources_) source(sink);
 }
 
 }  // namespace alloy

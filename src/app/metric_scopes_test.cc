@@ -1,8 +1,8 @@
-#include "services/metric_scopes.h"
+#include "app/metric_scopes.h"
 
 #include <doctest/doctest.h>
 
-namespace alloy {
+namespace alloy::app {
 
 TEST_CASE("metrics of OpenTelemetry's components name their scope") {
   MetricRegistry registry({{"component_id", "otelcol.receiver.otlp.a"}});
@@ -34,4 +34,4 @@ TEST_CASE("the longest prefix of a metric's name decides about its scope") {
   CHECK(scope_of_metric("prometheus_forwarded_samples_total") == nullptr);
 }
 
-}  // namespace alloy
+}  // namespace alloy::app

@@ -1,10 +1,10 @@
-#include "services/metric_scopes.h"
+#include "app/metric_scopes.h"
 
 #include <algorithm>
 
 #include <fmt/format.h>
 
-namespace alloy {
+namespace alloy::app {
 namespace {
 
 constexpr std::string_view alpha = "Alpha";
@@ -112,4 +112,4 @@ void ScopedMetricSink::add(const MetricView& metric) {
   out_.add(scoped);
 }
 
-}  // namespace alloy
+}  // namespace alloy::app

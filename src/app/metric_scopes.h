@@ -7,7 +7,7 @@
 
 #include "base/metrics.h"
 
-namespace alloy {
+namespace alloy::app {
 
 // The library whose metrics these are, and how firmly it promises to keep them ("Alpha").
 struct MetricScope {
@@ -37,4 +37,4 @@ class ScopedMetricSink final : public MetricSink {
   MetricLabels labels_;  // The constant ones, and the scope behind them.
 };
 
-}  // namespace alloy
+}  // namespace alloy::app
