@@ -99,6 +99,8 @@ class Visitor:
     def is_served(self):
         method, path = (self.door.request or "POST /").split()
         with contextlib.suppress(ConnectionError, ssl.SSLError):
+            if "syslog" in self.door.component or "tcplog" in self.door.component:
+                return self.answers.read(1) != b""  # These servers never answer, so they must hang up.
             if not self.is_grpc:
                 self.connection.sendall(f"{method} {path} HTTP/1.0\r\nContent-Length: 2\r\n\r\n{{}}".encode())
                 return self.answers.readline()[9:12] not in (b"", b"401")
@@ -240,7 +242,6 @@ class Language(DoorStory):
             self.assertRegex(alloy.log(), f"{door.guard} has been removed.*{door.label}")
 
     def test_a_new_guard_holds_for_connections_that_are_open(self):
-        self.doors = [door for door in self.doors if "syslog" not in door.component and "tcplog" not in door.component]
         alloy = self.run_with(self.each(None, None))
         visitors = [Visitor(door, self) for door in self.doors]
         self.assertEqual(alloy.reload(self.each(UNSET, "[null][0]"))[0], 200)

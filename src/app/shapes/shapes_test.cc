@@ -240,6 +240,7 @@ void check_shapes(const ComponentType& type, const std::string& arguments,
     if (!peak) unsupported.insert(shape.signal);
     CHECK_MESSAGE(peak.value_or(0) <= peak_bytes_max, type.name, ": ", shape.name);
   }
+  CHECK_MESSAGE(unsupported.size() < otlp::signal_count, type.name, " has taken no signal");
 }
 
 bool is_otlp_exporter(const ComponentType& type) { return type.name.contains(".exporter."); }
@@ -288,13 +289,13 @@ TEST_CASE("Shapes: no processor or connector takes a small memory limit for one 
           doctest::skip(is_sanitized)) {
   otlp::RequestBudget::set_memory_limit(small_memory_limit);
   // These still follow the usual budget, since the small one would refuse requests that fit.
-  constexpr std::string_view exempt[] = {"batch", "spanmetrics"};
-  ShapedArguments arguments = processor_arguments();
-  for (const std::string_view name : exempt) arguments.erase(name);
-  const auto is_wanted = [&](const ComponentType& type) {
-    return !is_otlp_exporter(type) && !contains(exempt, type.name.substr(type.name.rfind('.') + 1));
+  constexpr std::string_view usual[] = {"batch", "spanmetrics"};
+  const auto shapes = RequestShapes::all(small_memory_trial.size);
+  const auto check = [&](const ComponentType& type, const std::string& row) {
+    const bool is_usual = contains(usual, type.name.substr(type.name.rfind('.') + 1));
+    check_shapes(type, row, shapes, (is_usual ? 3 : 1) * small_memory_trial.peak_bytes_max);
   };
-  check_registry(is_wanted, arguments, small_memory_trial);
+  for_each_row(std::not_fn(is_otlp_exporter), processor_arguments(), check);
   otlp::RequestBudget::set_memory_limit(0);
 }
 
