@@ -20,6 +20,7 @@
 #include "component/registry.h"
 #include "component_lists.h"
 #include "manual_pages.h"
+#include "schema/changed_meanings.h"
 #include "schema/reference.h"
 #include "schema/unsupported.h"
 
@@ -135,6 +136,15 @@ std::string listeners_page(const ComponentTypes& types) {
   return page;
 }
 
+// Replaces the first table of the changelog, and leaves the rest as it was written by hand.
+std::string with_changed_meanings(std::string changelog) {
+  const size_t begin = changelog.find("| since |");
+  if (begin == std::string::npos)
+    throw std::runtime_error("the changelog has lost its first table");
+  return changelog.replace(begin, changelog.find("\n\n", begin) + 1 - begin,
+                           alloy::table_of_changed_meanings());
+}
+
 }  // namespace
 
 int main(int argc, char** argv) try {
@@ -158,6 +168,7 @@ int main(int argc, char** argv) try {
   pages[out / "README.md"] = index_of(types);
   pages[out / "listeners.md"] = listeners_page(types);
   pages[out / "unsupported.md"] = unsupported_page(types);
+  pages[source / "CHANGELOG.md"] = with_changed_meanings(read(source / "CHANGELOG.md"));
   const fs::path reference = out.parent_path() / "reference";
   pages[reference / "collector-types.md"] = collector_types.page();
   for (const auto& [name, page] : alloy::manual_pages(source)) pages[reference / name] = page;

@@ -2,12 +2,16 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "schema/find_field.h"
 
 namespace alloy {
 namespace {
 
 struct ChangedMeaning {
+  std::string_view since;       // The release that has changed it.
+  std::string_view subject;     // What the changelog tells its readers to look for.
   std::string_view schema_has;  // A field that tells the kind of block.
   std::string_view attribute;
   std::string_view literal_has;
@@ -21,25 +25,33 @@ constexpr std::string_view authority_wins = "insecure has no effect beside an au
 constexpr std::string_view remove_authority = "remove the authority for a server without TLS";
 
 constexpr ChangedMeaning changed_meanings[] = {
-    {.schema_has = "balancer_name",
+    {.since = "1.0.0",
+     .subject = "a gRPC exporter whose `endpoint` begins with `http://`",
+     .schema_has = "balancer_name",
      .attribute = "endpoint",
      .literal_has = "http://",
      .without = "tls",
      .message = "with http://, TLS is tried first, and plain text if the server has none",
      .remedy = "write https:// for TLS, or add tls { insecure = true } for plain text"},
-    {.schema_has = "ca_file",
+    {.since = "1.0.0",
+     .subject = "`insecure` beside `ca_file`, also for Kafka, syslog and Solace",
+     .schema_has = "ca_file",
      .attribute = "insecure",
      .literal_has = "true",
      .beside = "ca_file",
      .message = authority_wins,
      .remedy = remove_authority},
-    {.schema_has = "ca_pem",
+    {.since = "1.0.0",
+     .subject = "`insecure` beside `ca_pem`",
+     .schema_has = "ca_pem",
      .attribute = "insecure",
      .literal_has = "true",
      .beside = "ca_pem",
      .message = authority_wins,
      .remedy = remove_authority},
-    {.schema_has = "data_source_name",
+    {.since = "1.0.0",
+     .subject = "MySQL with `tls=skip-verify`",
+     .schema_has = "data_source_name",
      .attribute = "data_source_name",
      .literal_has = "tls=skip-verify",
      .message = "tls=skip-verify fails if the server has no TLS",
@@ -60,6 +72,15 @@ bool is_written(syntax::Body body, std::string_view name) {
 }
 
 }  // namespace
+
+std::string table_of_changed_meanings() {
+  std::string table =
+      "| since | if you have | this changes | what to do |\n| --- | --- | --- | --- |\n";
+  for (const ChangedMeaning& change : changed_meanings)
+    table += fmt::format("| {} | {} | {} | {} |\n", change.since, change.subject, change.message,
+                         change.remedy);
+  return table;
+}
 
 syntax::Diagnostics find_changed_meanings(const Schema& schema, syntax::Body body,
                                           std::string_view file) {
