@@ -127,7 +127,7 @@ std::vector<std::string> orphans_of(const std::string& id, const Running& runnin
   std::vector<std::string> of_family;
   for (const auto& [other, effect] : effects) {
     if (name_in(other) != name_in(id)) continue;
-    // Only a new item succeeds another one.
+    // A backlog only enters or leaves an item for a new writer.
     if (effect.action != Action::add && items_above(other) != items_above(id)) continue;
     const bool is_kept = effect.action == Action::keep && running.contains(other);
     for (const std::string& key : is_kept ? running.at(other).reader_keys : effect.reader_keys) {

@@ -370,9 +370,7 @@ std::vector<DurableQueue::Outlet> DurableQueue::set_outputs(const std::vector<Ou
   divides_backlogs_ = std::ranges::any_of(outputs, &Output::copies_to_all);
   if (undecided_.empty()) shared_ = shared_backlogs(keys);
   const auto was_served = [&](const std::string& key) { return is_served_by(key, former); };
-  const bool inherits_only_when_new =
-      leads_to_components_ || place_.component.contains("/foreach.");
-  if (inherits_only_when_new && context_.stored != nullptr && context_.stored->is_loading() &&
+  if (context_.stored != nullptr && context_.stored->is_loading() &&
       !std::ranges::all_of(keys.next, was_served))
     set_age(StoredData::Claim::Age::is_new);
   MutexLock lock(mutex_);

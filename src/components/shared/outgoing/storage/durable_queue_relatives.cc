@@ -70,12 +70,13 @@ void DurableQueue::take_over_from_relatives() {
   orphans_seen_ = context_.stored->orphans();
   std::vector<std::string> relatives = context_.stored->relatives_of(place_.component);
   // An item that changes gets another name. A former item may also be one that is discovered again
-  // later, so only a new one succeeds it. A processor doesn't: its outputs may depend on the item.
+  // later, so only a new writer succeeds it. A processor doesn't: its outputs may depend on the
+  // item.
   MutexLock lock(mutex_);
   const bool is_new = claim_ && claim_->age != StoredData::Claim::Age::is_old;
   lock.unlock();
   if (is_new && !leads_to_components_)
-    std::ranges::move(context_.stored->in_former_items(place_.component),
+    std::ranges::move(context_.stored->relatives_across_items(place_.component),
                       std::back_inserter(relatives));
   // Backlogs that this queue has set aside are found even if the storage folder can't be listed.
   for (const NextOutput& output : next)

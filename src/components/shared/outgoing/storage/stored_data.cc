@@ -18,17 +18,13 @@ bool is_late_module(std::string_view name) {
 
 std::string_view last_part_of(std::string_view path) { return path.substr(path.rfind('/') + 1); }
 
-// Puts a star in place of each item of a foreach, so that a block has one name in all items.
-std::string in_any_item(std::string_view folder) {
-  std::string pattern;
-  bool is_item = false;
-  for (const std::string_view part : split(folder, '/')) {
-    pattern.append(is_item && part.starts_with("foreach_") ? "*" : part).append("/");
-    is_item = part.starts_with("foreach.");
-  }
-  pattern.pop_back();
-  return pattern;
+// Returns the family that the component would have outside of any foreach.
+std::string without_items(const std::string& family) {
+  return family.substr(0, family.find("/foreach_"));
 }
+
+// The writers of all items that have gone are listed under this key.
+std::string key_of_former_items(const std::string& family) { return without_items(family) + "/*"; }
 
 // Returns the number of ids that two folders of components share, at equal distances from their
 // ends.
@@ -112,12 +108,13 @@ void StoredData::list_folders(const std::string& module_folder) {
         exists(entry->path() / "alloy.lock", ignored))
       continue;
     const std::string& folder = entry->path().native();
-    folders_[family_of(folder)].push_back(folder);
+    const std::string family = family_of(folder);
+    folders_[family].push_back(folder);
     // The items that run are left out, or each of many new writers would look at all the others.
     const auto claim = claims_.lower_bound(folder + "/");
     const bool runs = claim != claims_.end() && claim->first.starts_with(folder + "/");
-    if (const std::string pattern = in_any_item(folder); pattern != folder && !runs)
-      folders_[pattern].push_back(folder);
+    if (family != without_items(family) && !runs)
+      folders_[key_of_former_items(family)].push_back(folder);
     if (!entry->is_symlink(ignored)) list_folders(entry->path());
   }
 }
@@ -136,8 +133,14 @@ std::vector<std::string> StoredData::relatives_of(const std::string& component_f
   return others_listed_under(family_of(component_folder), component_folder);
 }
 
-std::vector<std::string> StoredData::in_former_items(const std::string& component_folder) {
-  return others_listed_under(in_any_item(component_folder), component_folder);
+std::vector<std::string> StoredData::relatives_across_items(const std::string& component_folder) {
+  const std::string family = family_of(component_folder);
+  std::vector<std::string> others =
+      others_listed_under(key_of_former_items(family), component_folder);
+  if (family != without_items(family))
+    std::ranges::move(others_listed_under(without_items(family), component_folder),
+                      std::back_inserter(others));
+  return others;
 }
 
 void StoredData::note_new_folder() {

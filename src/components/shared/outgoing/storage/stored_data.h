@@ -80,8 +80,9 @@ class StoredData final : public LoadObserver {
 
   // Returns the other folders of this kind of component, also those in other modules.
   std::vector<std::string> relatives_of(const std::string& component_folder);
-  // Returns the folders that the same block has in former items of each foreach around it.
-  std::vector<std::string> in_former_items(const std::string& component_folder);
+  // Returns those in former items of any foreach, and for a component in an item also those
+  // outside.
+  std::vector<std::string> relatives_across_items(const std::string& component_folder);
   void note_new_folder();
 
   void begin_load() override;
