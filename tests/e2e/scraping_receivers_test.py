@@ -182,6 +182,15 @@ class Redis(ReceiverStory):
         self.latest(lambda collection: not collection.values("redis.db.keys"))
         self.wait_for_health("healthy")
 
+    def test_a_server_that_quotes_the_login_shows_no_password(self):
+        port = free_port()
+        self.enter(Process(["redis-server", "--bind", "127.0.0.1", "--port", port, "--rename-command", "AUTH", "OTHER",
+                            "--save", "", "--dir", self.folder], self.folder, "redis"))
+        self.collect("redis", {"endpoint": f"127.0.0.1:{port}", "password": "PRIVATE" * 30})
+        self.wait_for_health("unhealthy", "unknown command")
+        eventually(lambda: "unknown command" in self.collector.log())
+        self.assertNotIn("PRIVATE", self.collector.log())
+
     def test_a_silent_server_runs_into_the_timeout(self):
         with socket.create_server(("127.0.0.1", 0)) as silent:
             self.collect("redis", {"endpoint": f"127.0.0.1:{silent.getsockname()[1]}", "timeout": "100ms"})

@@ -5,6 +5,7 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "net/url.h"
+#include "text/go_strings.h"
 
 namespace alloy::redis {
 namespace {
@@ -13,6 +14,15 @@ constexpr uint16_t port_usual = 6379;
 constexpr int redirections_max = 5;
 // INFO replies have a lower size limit, because each short line becomes a map entry and metrics.
 constexpr size_t info_bytes_max = 16 << 20;
+
+// A server that doesn't know AUTH quotes the beginning of its arguments.
+std::string without_password(std::string_view error, const Client::Command& command) {
+  if (command.front() != "AUTH") return std::string(error);
+  error = error.substr(0, error.find(", with args beginning with"));
+  constexpr size_t password_size_min = 8;  // Shorter ones would match ordinary words.
+  if (command.back().size() < password_size_min) return std::string(error);
+  return replace_text(error, command.back(), "xxxxx", -1);
+}
 
 }  // namespace
 
@@ -124,7 +134,8 @@ Task<Result<Reply>> Client::read_reply(Node* node, Command command) {
     const bool is_wanted = node->waiting.front() == command;
     node->waiting.pop_front();
     if (!is_wanted) continue;
-    if (reply->kind == Reply::Kind::error) co_return fail(reply->text, ErrorKind::invalid);
+    if (reply->kind == Reply::Kind::error)
+      co_return fail(without_password(reply->text, command), ErrorKind::invalid);
     if (reply->text.size() > info_bytes_max && contains(command, "INFO"))
       co_return fail(fmt::format("the answer to INFO is larger than {} MiB", info_bytes_max >> 20));
     co_return *std::move(reply);
