@@ -2,6 +2,8 @@
 #pragma once
 
 #include <functional>
+#include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -18,6 +20,9 @@ struct CollectorSources {
   std::vector<std::string> settings;   // The values of --set.
   std::vector<std::string> feature_gates;
   StopToken stop = {};  // It ends downloads.
+  // All copies share the sizes that the files had when they were last read without a writer.
+  using FileSizes = std::map<std::string, size_t>;
+  std::shared_ptr<FileSizes> finished_sizes = std::make_shared<FileSizes>();
 };
 
 struct CollectorConfig {

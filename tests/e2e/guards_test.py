@@ -77,6 +77,18 @@ class Guards(Story):
         eventually(lambda: send(port, "bob:second") == 200, 60, "the new users, without another reload")
         self.assertEqual((send(port), send(port, "ann:first")), (401, 401))
 
+    def test_the_beginning_of_a_password_that_is_being_written_lets_nobody_in(self):
+        port, users = free_port(), self.folder / "users"
+        users.write_text("ann:first\n")
+        self.enter(Alloy(self.folder, USERS % ("u", users) + RECEIVER % (port, "otelcol.auth.basic.u.handler")))
+        eventually(lambda: send(port, "ann:first") == 200)
+        with users.open("ab", buffering=0) as file:
+            file.write(b"bob:s")
+            self.assertEqual((send(port, "bob:s"), send(port, "ann:first")), (401, 200))
+            file.write(b"econd")
+            self.assertEqual(send(port, "bob:second"), 401)
+        self.assertEqual(send(port, "bob:second"), 200)
+
     def test_a_guard_that_turns_out_null_refuses_everybody(self):
         port = free_port()
         alloy = self.enter(Alloy(self.folder, RECEIVER % (port, 'encoding.from_json("null")')))

@@ -17,7 +17,7 @@ GUARD = "        auth:\n          authenticator: bearertokenauth\n"
 TOKEN = "extensions:\n  bearertokenauth:\n    token: "
 
 
-class Otel(Story):
+class OtelStory(Story):
     def setUp(self):
         super().setUp()
         self.port, self.file = free_port(), self.folder / "c.yaml"
@@ -43,6 +43,20 @@ class Otel(Story):
         headers = {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {token}"} if token else {})
         return eventually(lambda: http(f"http://127.0.0.1:{self.port}/v1/logs", method="POST", headers=headers)[0]) != 401
 
+
+class References(OtelStory):
+    def test_the_beginning_of_a_token_in_a_file_that_stays_open_does_not_become_valid(self):
+        token = self.folder / "token"
+        token.write_text("abcdefgh")
+        self.start(SERVICE + self.receiver + GUARD + TOKEN + f"${{file:{token}}}\n")
+        with token.open("wb", buffering=0) as file:
+            file.write(b"h")
+            self.program.child.send_signal(signal.SIGHUP)
+            eventually(lambda: "is still open for writing" in self.program.log(), 60)
+            self.assertEqual((self.accepts("h"), self.accepts("abcdefgh")), (False, True))
+
+
+class Otel(OtelStory):
     def test_what_is_left_of_a_token_lets_nobody_in(self):
         text = SERVICE + self.receiver + GUARD + TOKEN + "team-%s\n"
         self.start(text % "${env:NOT_SET_ANYWHERE}")
