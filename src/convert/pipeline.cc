@@ -11,10 +11,15 @@
 #include "base/text.h"
 #include "schema/find_field.h"
 #include "syntax/literal.h"
+#include "text/evaluation_budget.h"
 
 namespace alloy::convert {
 
 std::string numbered_label(std::string_view label, size_t index) {
+  // The label is copied into the component, into references to it, and into the written text.
+  constexpr size_t copies = 16;
+  EvaluationBudget* const budget = ThreadBudget::current();
+  if (budget != nullptr && !budget->take_bytes(copies * label.size())) label = "";
   return index == 0 ? std::string(label) : fmt::format("{}_{}", label, index + 1);
 }
 

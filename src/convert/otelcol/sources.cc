@@ -132,6 +132,17 @@ Result<> merge_maps(YamlNode& map, YamlNode later, size_t depth = 0) {
   return {};
 }
 
+// Aliases and short items make a tree much larger than its text. Each scalar is also copied for
+// hiding it in messages.
+size_t bytes_of_tree(const YamlNode& node) {
+  constexpr size_t bytes_per_node = 256;
+  size_t bytes = bytes_per_node + (2 * node.text.size());
+  for (const YamlNode& item : node.items) bytes += bytes_of_tree(item);
+  for (const YamlMember& member : node.members)
+    bytes += (2 * member.key.size()) + bytes_of_tree(member.value);
+  return bytes;
+}
+
 // Replaces the references in the values of a tree. What they stand for may have references too.
 class References {
  public:
@@ -182,6 +193,7 @@ class References {
   static constexpr size_t depth_max = 10;
   static constexpr size_t count_max = 10'000;
   static constexpr size_t bytes_max = 64 << 20;
+  static constexpr size_t tree_bytes_max = 256 << 20;
 
   void report(const Result<>& result, size_t line) {
     if (!result) diagnostics_.add(Severity::critical, result.error().message(), line);
@@ -202,6 +214,9 @@ class References {
     TRY(const std::string text, look_up(node.text, line, depth));
     const std::string reference = replacements_.back().reference;
     auto parsed = read_source_file(text);
+    if (parsed) tree_bytes_ += bytes_of_tree(*parsed);
+    has_too_many_ = tree_bytes_ > tree_bytes_max;
+    if (has_too_many_) return fail("the lists and maps of all references take more than 256 MiB");
     if (parsed && (parsed->is_map() || trim(text).empty()) && path_bytes_ <= key_path_bytes_max &&
         !reference.starts_with("${env:")) {
       ConfigText& added = texts_.emplace_back(reference, text, ConfigText::Origin::file, *parsed);
@@ -347,6 +362,7 @@ class References {
   size_t path_bytes_ = 0;
   size_t count_ = 0;
   size_t bytes_ = 0;
+  size_t tree_bytes_ = 0;
   bool has_too_many_ = false;
 };
 

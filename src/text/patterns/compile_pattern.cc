@@ -4,6 +4,7 @@
 #include <charconv>
 #include <stdexcept>
 
+#include <fmt/format.h>
 #include <re2/re2.h>
 
 #include "base/clock.h"
@@ -14,6 +15,7 @@ namespace {
 constexpr uint64_t steps_per_compilation = 100;
 constexpr uint64_t steps_per_instruction = 2;
 constexpr uint64_t bytes_per_instruction = 16;
+constexpr uint64_t component_instructions_max = 20'000'000;
 constexpr size_t recent_patterns_max = 8;
 constexpr uint64_t kept_pattern_bytes_max = uint64_t{256} << 20;
 
@@ -51,6 +53,13 @@ ParsingCost parsing_cost(std::string_view source) {
   return cost;
 }
 
+// A pattern that is too large has been compiled up to its limit.
+uint64_t instructions_of(const re2::RE2& pattern) {
+  if (pattern.error_code() == re2::RE2::ErrorPatternTooLarge)
+    return pattern.options().max_mem() / 12;
+  return std::max(pattern.ProgramSize(), 0);
+}
+
 uint64_t groups_of(const re2::RE2& pattern) {
   return std::max(pattern.NumberOfCapturingGroups(), 0);
 }
@@ -79,7 +88,16 @@ CompilationStop::CompilationStop(std::stop_token stop)
 
 CompilationStop::~CompilationStop() { current_ = outer_; }
 
+void CompilationStop::count(uint64_t instructions) {
+  if (current_ != nullptr) current_->instructions_ += instructions;
+}
+
 void CompilationStop::throw_if_reached() {
+  if (current_ != nullptr && current_->instructions_ > component_instructions_max) {
+    throw std::runtime_error(
+        fmt::format("its regular expressions have more than {} instructions together",
+                    component_instructions_max));
+  }
   if (current_ == nullptr || !current_->stop_.stop_requested()) return;
   const SteadyTime now = real_clock().steady();
   const SteadyTime noticed = current_->noticed_at_.value_or(now);
@@ -115,7 +133,11 @@ Result<std::shared_ptr<const re2::RE2>> compile_pattern(const std::string& sourc
   options.set_log_errors(false);
   options.set_max_mem(bytes_max);
   EvaluationBudget* const budget = ThreadBudget::current();
-  if (budget == nullptr) return std::make_shared<const re2::RE2>(source, options);
+  if (budget == nullptr) {
+    auto pattern = std::make_shared<const re2::RE2>(source, options);
+    CompilationStop::count(instructions_of(*pattern));
+    return pattern;
+  }
 
   if (auto kept = KeptPatterns::find({source, bytes_max})) return kept;
   const auto refuse = [&] { return fail(budget->refusal(), ErrorKind::invalid); };
@@ -127,8 +149,7 @@ Result<std::shared_ptr<const re2::RE2>> compile_pattern(const std::string& sourc
   auto pattern = std::make_shared<const re2::RE2>(source, options);
   const bool is_too_large = pattern->error_code() == re2::RE2::ErrorPatternTooLarge;
   if (is_too_large && room < bytes_max) budget->require_bytes(UINT64_MAX);
-  const auto instructions = static_cast<uint64_t>(
-      is_too_large ? options.max_mem() / 12 : std::max(pattern->ProgramSize(), 0));
+  const uint64_t instructions = instructions_of(*pattern);
   if (!budget->take_steps(instructions * steps_per_instruction) ||
       !budget->take_bytes(instructions * bytes_per_instruction))
     return refuse();

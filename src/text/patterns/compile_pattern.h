@@ -16,8 +16,9 @@ namespace alloy {
 // This is the default of RE2.
 inline constexpr int64_t pattern_bytes_usual = int64_t{8} << 20;
 
-// Ends the update of a component with countless patterns a second after `stop`. Like MemoryCeiling,
-// it throws, since our own constants expect no error. It must not live across a co_await.
+// Ends the update of a component whose patterns pass their limit, or a second after `stop`. Like
+// MemoryCeiling, it throws, since our own constants expect no error. It must not live across a
+// co_await.
 class CompilationStop {
  public:
   explicit CompilationStop(std::stop_token stop);
@@ -25,6 +26,7 @@ class CompilationStop {
   CompilationStop(const CompilationStop&) = delete;
   CompilationStop& operator=(const CompilationStop&) = delete;
 
+  static void count(uint64_t instructions);
   static void throw_if_reached();
 
  private:
@@ -32,6 +34,7 @@ class CompilationStop {
 
   const std::stop_token stop_;
   CompilationStop* const outer_;
+  uint64_t instructions_ = 0;
   std::optional<std::chrono::steady_clock::time_point> noticed_at_;
 };
 
