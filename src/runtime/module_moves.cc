@@ -61,7 +61,7 @@ Task<> Module::stop_moving_servers(StructurePointer next, const UpdateOrder* ord
   // A port that nobody takes over closes at once, or its senders would write into the void.
   net::KeptPorts& kept = *kept_ports_.emplace_back(std::make_unique<net::KeptPorts>());
   for (const net::BoundPort& where : net::served_ports()) {
-    const std::string number = where.port.substr(where.port.find(' ') + 1);
+    const std::string number = net::port_number_of(where);
     if (closing.contains(number) && is_wanted(number)) kept.keep(where);
   }
   std::vector<uint32_t> own;

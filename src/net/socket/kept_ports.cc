@@ -28,6 +28,7 @@ struct KeptSocket {
   int descriptor = -1;
   int original = -1;  // Nobody gets the socket while its server has this descriptor open.
   std::optional<KeptConnection> connection = {};  // It stands in place of the descriptors.
+  bool is_passed_over = false;  // A server has taken its number with another protocol or address.
 
   void close() const {
     if (!connection) ::close(descriptor);
@@ -114,6 +115,10 @@ bool is_kept_for_successor(int socket) {
   return where && std::ranges::count(kept.all, *where, &KeptSocket::where) > 0;
 }
 
+std::string port_number_of(const BoundPort& where) {
+  return where.port.substr(where.port.find(' ') + 1);
+}
+
 std::vector<BoundPort> served_ports() {
   std::vector<BoundPort> ports;
   KeptSockets& kept = kept_sockets();
@@ -186,13 +191,16 @@ Task<> KeptPorts::keep_closed_by(Task<> closing) {
 }
 
 Task<> KeptPorts::wait_until_taken(StopToken stop) const {
-  const auto keeps_any = [this] {
+  // Nobody is likely to want a socket that was passed over, and its senders write into the void.
+  const auto is_awaited = [this](Duration waited) {
     KeptSockets& kept = kept_sockets();
     const MutexLock lock(kept.mutex);
-    return std::ranges::count(kept.all, this, &KeptSocket::keeper) > 0;
+    return std::ranges::any_of(kept.all, [&](const KeptSocket& each) {
+      return each.keeper == this && waited < (each.is_passed_over ? 100ms : 5000ms);
+    });
   };
   constexpr Duration pause = 5ms;
-  for (Duration waited{}; waited < 5s && keeps_any(); waited += pause)
+  for (Duration waited{}; is_awaited(waited); waited += pause)
     if (co_await sleep_for(pause, stop) == Wake::stopped) break;
 }
 
@@ -211,6 +219,9 @@ int KeptPorts::take(const BoundPort& wanted) {
     if (is_in_the_way) each.close();
     return is_in_the_way;
   });
+  for (KeptSocket& each : kept.all)
+    each.is_passed_over |=
+        each.where != wanted && port_number_of(each.where) == port_number_of(wanted);
   return found;
 }
 
