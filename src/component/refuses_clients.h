@@ -17,7 +17,11 @@ class RefusesClients {
 
 // A component that checks credentials for the servers of others. Each of its arguments counts as a
 // guard, so credentials that a failed block has replaced or removed let nobody in any more.
-class Authenticator : public RefusesClients {};
+class Authenticator : public RefusesClients {
+ public:
+  // Tells whether the arguments are valid, but leave a server nothing that it could accept.
+  virtual bool has_only_empty_credentials() const { return false; }
+};
 
 // All handlers that the component has ever exported share its present credentials, because a server
 // whose block fails keeps a former handler. They are null while everybody is refused.

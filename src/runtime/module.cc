@@ -8,6 +8,7 @@
 #include "component/removal_listener.h"
 #include "runtime/lifecycle.h"
 #include "runtime/nodes/component_node.h"
+#include "runtime/nodes/local_definitions.h"
 #include "runtime/nodes/node_failure.h"
 #include "runtime/nodes/quoted_secrets.h"
 #include "runtime/nodes/value_nodes.h"
@@ -295,7 +296,8 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
     if (!schedule.shut_reason.empty()) co_return failed(schedule.shut_reason);
   }
   auto [file, block, attribute] = member.binding->text.tree();
-  const auto scope = std::make_shared<NodeScope>(member.binding, structure->content.variables);
+  const auto scope =
+      std::make_shared<NodeScope>(member.binding, variables_for(*member.node, structure));
   const LoadBudget::Share share = environment_.load_budget.share_for_block(
       input_bytes(*member.binding, block, attribute), environment_.options.stop);
   BlockContext context{.block = block,
@@ -476,7 +478,7 @@ void Module::publish_exports() {
   const ObjectPointer exports = Object::sorted(std::move(values));
   {
     MutexLock lock(mutex_);
-    if (exports_ != nullptr && equal(Value::object(exports_), Value::object(exports))) return;
+    if (exports_ != nullptr && is_same(Value::object(exports_), Value::object(exports))) return;
     exports_ = exports;
   }
   options_.on_exports(exports);

@@ -2,6 +2,7 @@
 
 #include "base/duration.h"
 #include "schema/member_access.h"
+#include "values/same_value.h"
 #include "values/secret.h"
 
 namespace alloy {
@@ -140,7 +141,7 @@ bool equal_members(const MemberType& type, const void* left, const void* right) 
     case MemberKind::optional_secret:
       return as_member<OptionalSecret>(left) == as_member<OptionalSecret>(right);
     case MemberKind::any:
-      return equal(as_member<Value>(left), as_member<Value>(right));
+      return is_same(as_member<Value>(left), as_member<Value>(right));
     case MemberKind::list:
       return equal_lists(type, left, right);
     case MemberKind::map:

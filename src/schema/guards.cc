@@ -6,7 +6,9 @@
 #include <fmt/format.h>
 
 #include "base/contains.h"
+#include "base/system/stack_room.h"
 #include "schema/encode.h"
+#include "schema/local_definition.h"
 #include "schema/member_access.h"
 #include "syntax/dynamic_block.h"
 #include "syntax/parts.h"
@@ -172,7 +174,33 @@ std::string text_of(const syntax::Expression& part, const Evaluation& evaluation
   return value->is_string() ? std::string(value->as_string()) : "";
 }
 
+// Returns NAME for the expression `locals.NAME`, and otherwise an empty text.
+std::string_view local_name_in(const syntax::Expression& expression) {
+  const auto* access = syntax::as<syntax::AccessExpression>(expression);
+  if (access == nullptr) return {};
+  const auto* first = syntax::as<syntax::IdentifierExpression>(*access->value);
+  return first != nullptr && first->identifier.name == "locals" ? access->name.name : "";
+}
+
+using AccidentTest = std::function<bool(const syntax::Expression&, const Evaluation&)>;
+
+// Tests the definition of the local value that the expression names, if it names one. A search that
+// can't be finished counts as a find.
+bool has_accident_in_local(const syntax::Expression& whole, const Evaluation& evaluation,
+                           const AccidentTest& has_accident) {
+  const std::string_view name = local_name_in(whole);
+  if (name.empty()) return false;
+  const std::string_view path[] = {local_definitions_name, name};
+  const Value found = evaluation.scope.resolve(path).value;
+  if (!found.is_capsule()) return false;
+  constexpr uint64_t steps_per_definition = 20;
+  if (is_stack_nearly_full() || !evaluation.budget.take_steps(steps_per_definition)) return true;
+  const auto& local = static_cast<const LocalDefinition&>(*found.as_capsule());
+  return has_accident(*local.expression, {*local.scope, local.file->name(), evaluation.budget});
+}
+
 bool lacks_last_argument(const syntax::Expression& whole, const Evaluation& evaluation) {
+  if (has_accident_in_local(whole, evaluation, lacks_last_argument)) return true;
   const auto* call = syntax::as<syntax::CallExpression>(whole);
   return call != nullptr && !call->arguments.empty() &&
          turns_out_empty(*call->arguments.back(), evaluation);
@@ -185,7 +213,8 @@ bool ends_in_empty_name(const std::string& path, const syntax::Expression& whole
                         const Evaluation& evaluation) {
   if (const auto* sum = syntax::as<syntax::BinaryExpression>(whole))
     return path.ends_with('/') && turns_out_empty(*sum->right, evaluation);
-  if (!lacks_last_argument(whole, evaluation)) return false;
+  if (whole.kind != syntax::ExpressionKind::call || !lacks_last_argument(whole, evaluation))
+    return false;
   const auto& call = *syntax::as<syntax::CallExpression>(whole);
   const auto* function = syntax::as<syntax::AccessExpression>(*call.value);
   const std::string format = text_of(*call.arguments.front(), evaluation);
@@ -196,6 +225,7 @@ bool ends_in_empty_name(const std::string& path, const syntax::Expression& whole
 bool lacks_last_name(const std::string& path, const syntax::Expression& whole,
                      const Evaluation& evaluation) {
   if (ends_in_empty_name(path, whole, evaluation)) return text_of(whole, evaluation) == path;
+  if (has_accident_in_local(whole, evaluation, std::bind_front(lacks_last_name, path))) return true;
   return std::ranges::any_of(syntax::parts_of(whole), [&](const syntax::Expression* part) {
     return lacks_last_name(path, *part, evaluation);
   });

@@ -266,6 +266,31 @@ class CostlyWork(Story):
         alloy = self.enter(Alloy(self.folder, text))
         eventually(lambda: "does one import itself?" in alloy.log())
 
+    def test_a_large_module_that_imports_itself_is_read_only_twice(self):
+        text = f'import.file "a" {{ filename = "{self.folder}/m" }}\n'
+        (self.folder / "m").write_text(text + 'declare "d" {\nlocals { a = [%s] }\n}' % ("1," * 200_000))
+        alloy = self.enter(Alloy(self.folder, text))
+        eventually(lambda: "does one import itself?" in alloy.log())
+        self.assertLess(peak_bytes(alloy.child.pid), 200 << 20)
+
+    def test_references_share_one_limit_for_what_their_aliases_become(self):
+        levels = "".join(f"a{i}: &a{i} [{','.join([f'*a{i - 1}'] * 9)}]\n" for i in range(1, 4))
+        (self.folder / "a").write_text("a0: &a0 [x,x,x,x,x,x,x,x,x]\n" + levels)
+        (self.folder / "c").write_text(json.dumps({"processors": {"batch": {"x": [f"${{file:{self.folder}/a}}"] * 3000}}}))
+        done = subprocess.run([ALLOY, "otel", "validate", "--config", self.folder / "c"], capture_output=True, text=True, timeout=60 * BUSY)
+        self.assertIn("of all references take more than 256 MiB", done.stderr)
+
+    def test_the_name_of_a_job_is_charged_for_each_of_its_discoveries(self):
+        job = {"job_name": "a" * 300_000, "file_sd_configs": [{"files": ["a.json"]}] * 5000}
+        (self.folder / "c").write_text(json.dumps({"scrape_configs": [job]}))
+        done = subprocess.run([ALLOY, "convert", "-f", "prometheus", self.folder / "c"], capture_output=True, text=True, timeout=60 * BUSY)
+        self.assertIn("makes more than 1024 MiB", done.stderr)
+
+    def test_the_patterns_in_the_file_of_a_component_have_a_limit(self):
+        (self.folder / "m").write_text("mappings:\n- &m {match: '.{1000}.{1000}', match_type: regex, name: a}\n" + "- *m\n" * 20_000)
+        config = f'prometheus.exporter.statsd "s" {{\nlisten_udp = "127.0.0.1:0"\nlisten_tcp = ""\nmapping_config_path = "{self.folder}/m"\n}}'
+        self.assertIn("more than 20000000 instructions", self.enter(Alloy(self.folder, "")).reload(config)[1])
+
     def test_what_a_text_has_once_is_charged_for_each_copy(self):
         groups = [{"labels": {"a": "x" * 100_000}, "targets": [f"h{i}" for i in range(15_000)]}]
         pipeline = {"receivers": ["nop"], "processors": ["attributes"], "exporters": ["nop"]}

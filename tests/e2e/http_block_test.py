@@ -127,8 +127,8 @@ class Tls(Story):
 
 
 class Auth(Story):
-    def statuses(self, filters):
-        alloy = Alloy(self.folder, AUTH % filters, args=["--stability.level=experimental"])
+    def statuses(self, filters, more=""):
+        alloy = Alloy(self.folder, AUTH % filters + more, args=["--stability.level=experimental"])
         self.addCleanup(alloy.__exit__)
         alloy.start_only()
         eventually(lambda: "Alloy is running" in alloy.log(), what="alloy to run")
@@ -166,6 +166,21 @@ class Auth(Story):
 
     def test_a_filter_whose_meaning_comes_from_an_unset_variable_exempts_nothing(self):
         statuses = self.statuses('filter {\n paths = ["/metrics"]\n authenticate_matching_paths = to_bool(sys.env("NOT_SET_ANYWHERE"))\n }')
+        self.assertEqual(set(statuses.values()), {401})
+
+    def test_a_folder_that_is_left_over_in_a_local_value_is_not_exempt(self):
+        values = ('locals {\nsum = "/-/" + sys.env("NOT_SET_ANYWHERE")\njoined = file.path_join("/-", sys.env("NOT_SET_ANYWHERE"))\n'
+                  'list = [locals.sum, locals.joined, locals.chosen]\nchosen = "/metrics"\n}\n')
+        self.assertEqual(self.statuses("filter {\n paths = locals.list\n authenticate_matching_paths = false\n }", values),
+                         {"/-/ready": 401, "/metrics": 200, "/-/healthy": 401})
+
+    def test_a_folder_that_a_local_value_spells_out_is_exempt(self):
+        self.assertEqual(self.statuses("filter {\n paths = [locals.a]\n authenticate_matching_paths = false\n }", 'locals { a = "/-/" }'),
+                         {"/-/ready": 200, "/metrics": 401, "/-/healthy": 200})
+
+    def test_a_filter_whose_meaning_is_unset_in_a_local_value_exempts_nothing(self):
+        statuses = self.statuses('filter {\n paths = ["/metrics"]\n authenticate_matching_paths = locals.a\n }',
+                                 'locals { a = to_bool(sys.env("NOT_SET_ANYWHERE")) }')
         self.assertEqual(set(statuses.values()), {401})
 
     def test_only_the_paths_that_are_named(self):

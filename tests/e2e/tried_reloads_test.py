@@ -117,6 +117,42 @@ class Tried(Story):
         self.assertIn("loses its owner", self.plan(config.replace("ITEMS", '["b"]'))[1])
         self.assertNotIn("loses its owner", self.plan(config.replace("ITEMS", '["b", "c"]'))[1])
 
+    def test_a_backlog_follows_its_writer_into_and_out_of_an_item(self):
+        sink = self.enter(LogSink())
+        sink.status = 503
+        (self.folder / "a.log").write_text("a line\n")
+        source = f'loki.source.file "app" {{\ntargets = [{{"__path__" = "{self.folder}/a.log"}}]\nforward_to = [loki.write.out.receiver]\n}}\n'
+        plain = writer([sink.url])
+        self.start(source + plain)
+        for label, item in (("", ""), ("one", "a"), ("two", "b"), ("", "")):
+            config = plain if not item else (f'foreach "{label}" {{\ncollection = ["{item}"]\nvar = "each"\nenable_metrics = true\n'
+                                             f"template {{\n{plain}}}\n}}\n")
+            eventually(lambda: self.alloy.metric_sum("loki_write_queue_pending_entries") == 1)
+            self.assertNotIn("loses its owner", self.plan(config)[1])
+            self.assertEqual(self.alloy.reload(config)[0], 200)
+        sink.status = 204
+        eventually(lambda: not sink.missing(["a line"]))
+
+    def test_a_value_that_changes_to_an_equal_one_reaches_its_users(self):
+        config = ('locals { n = VALUE }\ndeclare "m" {\nargument "a" { }\nexport "e" { value = argument.a.value }\n}\n'
+                  'm "m" { a = [locals.n] }\n')
+        self.start(config.replace("VALUE", "2"))
+        for value, result in (("2.0", "0.5"), ("2", "0")):
+            self.assertEqual(self.alloy.reload(config.replace("VALUE", value))[0], 200)
+            self.assertEqual(self.command("eval", "1 / m.m.e[0]"), (0, result + "\n"))
+
+    def test_a_token_that_turns_out_empty_is_refused_only_for_a_server(self):
+        bearer = 'otelcol.auth.bearer "b" { token = %s }\n'
+        server = NOWHERE + otlp("a", "auth = otelcol.auth.bearer.b.handler\n", http=free_port())
+        self.start(bearer % '"a"' + server)
+        self.assert_refused(bearer % 'sys.env("NOT_SET_ANYWHERE")' + server, "every client is refused")
+        self.assertEqual(self.alloy.reload(bearer % 'sys.env("NOT_SET_ANYWHERE")')[0], 200)
+
+    def test_a_password_of_the_wrong_type_is_not_shown(self):
+        self.start("")
+        config = 'declare "m" {\nargument "password" { type = "number" }\n}\nm "a" { password = "PRIVATE" }\n'
+        self.assertNotIn("PRIVATE", self.assert_refused(config, "should be number"))
+
     def test_a_receiver_that_never_got_its_port_has_none_to_hand_over(self):
         taken, own = self.enter(socket.create_server(("127.0.0.1", 0))).getsockname()[1], free_port()
         self.start(NOWHERE + otlp("a", grpc=own) + otlp("b", http=taken))

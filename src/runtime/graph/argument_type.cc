@@ -6,6 +6,7 @@
 
 #include <fmt/ranges.h>
 
+#include "base/formats/url_credentials.h"
 #include "base/text.h"
 #include "runtime/graph/blocks.h"
 #include "schema/decode.h"
@@ -118,6 +119,7 @@ ArgumentType ArgumentType::written_in(const syntax::BlockStatement& argument) {
   const auto* optional = literal_of(argument, "optional", syntax::TokenKind::boolean);
   type.allows_null_ = optional != nullptr ? optional->text == "true"
                                           : find_attribute(argument.body, "optional") != nullptr;
+  type.is_credential_ = carries_credentials(argument.label);
   return type;
 }
 
@@ -126,7 +128,7 @@ Converted<Value> ArgumentType::accept(const Value& value) const {
 }
 
 Evaluation ArgumentType::quoting(Evaluation evaluation) const {
-  if (accept_innermost_ == accept_secret) evaluation.quoting = Quoting::masked;
+  if (accept_innermost_ == accept_secret || is_credential_) evaluation.quoting = Quoting::masked;
   return evaluation;
 }
 

@@ -2,12 +2,18 @@
 
 #include "base/formats/url_credentials.h"
 #include "base/text.h"
+#include "runtime/nodes/apply_arguments.h"
 #include "runtime/reload/preparation.h"
 #include "schema/guards.h"
 #include "syntax/parser.h"
+#include "text/digest.h"
 
 namespace alloy::runtime {
 namespace {
+
+// An imported module has this variable, which no expression can spell. It has a digest of each
+// content that has led to the module, and of the module's own.
+constexpr std::string_view import_digests_name = "import digests";
 
 // Returns a text that is equal for equal contents.
 std::string fingerprint(const ConfigSource& content, const std::string& module_path) {
@@ -74,11 +80,16 @@ Task<Outcome> ImportNode::evaluate(BlockContext context) {
   }
   const std::string module_path = context.declares->module_path();
   const Occasion occasion = context.occasion;
+  if (const Value outer = context.scope->resolve({&import_digests_name, 1}).value;
+      outer.is_string()) {
+    const MutexLock lock(mutex_);
+    outer_digests_ = outer.as_string();
+  }
   const std::optional<Value> arguments =
       source_->is_remote() ? values_in(context.block->body, context.evaluation()) : std::nullopt;
   // Between loads, only the import's own schedule asks the server again.
   if (const MutexLock lock(mutex_); occasion == Occasion::change && is_good_ && !source_failed_ &&
-                                    arguments && arguments_ && equal(*arguments, *arguments_))
+                                    arguments && arguments_ && is_same(*arguments, *arguments_))
     co_return Outcome();
   std::expected<ConfigSource, Failure> content;
   if (auto known = running_content(arguments)) {
@@ -178,6 +189,17 @@ Task<> ImportNode::start_imported() {
 
 Task<std::expected<void, ImportNode::Rejection>> ImportNode::load(ConfigSource content,
                                                                   Occasion occasion) {
+  const std::string name = content.files.empty() ? "" : content.files.front()->name;
+  const std::string digest = sha256_hex(fingerprint(content, content.module_path));
+  std::string digests;
+  {
+    const MutexLock lock(mutex_);
+    digests = outer_digests_;
+  }
+  if (digests.contains(digest))
+    co_return std::unexpected(invalid(name, "the module contains itself; does one import itself?"));
+  if (component_ceiling_bytes(environment_) == 0)
+    co_return std::unexpected(invalid(name, component_ceiling_error().message()));
   ModuleContent module_content{.module_path = content.module_path, .occasion = occasion};
   for (const auto& source : content.files) {
     auto parsed = syntax::parse_file(source);
@@ -188,6 +210,7 @@ Task<std::expected<void, ImportNode::Rejection>> ImportNode::load(ConfigSource c
   const auto variables = std::make_shared<ModuleVariables>();
   variables->set("module_path", Value::string(content.module_path));
   if (source_->has_gap()) variables->set(std::string(text_has_gap_name), Value::boolean(true));
+  variables->set(std::string(import_digests_name), Value::string(digests + digest));
   module_content.variables = variables;
 
   std::shared_ptr<Module> imported;
@@ -207,9 +230,7 @@ Task<std::expected<void, ImportNode::Rejection>> ImportNode::load(ConfigSource c
   const auto loaded = co_await imported->load(std::move(module_content));
   if (loaded) co_return std::expected<void, Rejection>();
   std::string reason = loaded.error().diagnostics.summary();
-  if (loaded.error().is_structure)
-    co_return std::unexpected(
-        invalid(content.files.empty() ? "" : content.files.front()->name, std::move(reason)));
+  if (loaded.error().is_structure) co_return std::unexpected(invalid(name, std::move(reason)));
   nested_failed_ = true;
   // Declarations beside the nested import are available to the nodes that are evaluated now.
   slot_->set(imported->structure()->declares);

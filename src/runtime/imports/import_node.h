@@ -96,6 +96,7 @@ class ImportNode final : public Node {
   mutable Mutex mutex_;
   bool is_running_ GUARDED_BY(mutex_) = false;
   std::string module_path_ GUARDED_BY(mutex_);
+  std::string outer_digests_ GUARDED_BY(mutex_);  // These stand for the imports around this one.
   // Only a remote import stores its arguments. A prepared reload with equal ones needn't fetch.
   std::optional<Value> arguments_ GUARDED_BY(mutex_);
   std::optional<ConfigSource> good_content_ GUARDED_BY(mutex_);

@@ -25,8 +25,9 @@ std::optional<ConfigSource> ImportNode::running_content(
   if (running == nullptr) return std::nullopt;
   MutexLock lock(running->mutex_);
   if (preparation->tries_only_texts()) return running->good_content_;
-  const bool is_same = arguments && running->arguments_ && equal(*running->arguments_, *arguments);
-  if (!is_same) return std::nullopt;
+  const bool is_unchanged =
+      arguments && running->arguments_ && is_same(*running->arguments_, *arguments);
+  if (!is_unchanged) return std::nullopt;
   return running->offer_ ? running->offer_->content : running->good_content_;
 }
 

@@ -118,6 +118,13 @@ bool ComponentNode::is_authenticator() const {
   return built != nullptr && dynamic_cast<const Authenticator*>(built->component.get()) != nullptr;
 }
 
+bool ComponentNode::lets_nobody_in() const {
+  const auto built = instance();
+  const auto* const authenticator =
+      built != nullptr ? dynamic_cast<const Authenticator*>(built->component.get()) : nullptr;
+  return authenticator != nullptr && authenticator->has_only_empty_credentials();
+}
+
 void ComponentNode::note_guards(const BlockContext& context) {
   using Fields = GuardsInText::Fields;
   guards_in_text_.note(*type_.arguments, context.block->body, context.evaluation(),

@@ -22,6 +22,7 @@ class ComponentNode final : public Node, public SingletonHost, public PreparedHo
 
   const ComponentType& type() const { return type_; }
   bool is_authenticator() const;
+  bool lets_nobody_in() const;  // Only an authenticator can answer with true.
   bool has_guard() const;
   // Returns the arguments and exports, or nothing before the component has been built.
   std::optional<ComponentValues> values() const;

@@ -116,7 +116,7 @@ std::vector<Value> outer_values_in(const Scope& scope) {
 
 bool has_other_item(const Module& child, std::string_view var, const Value& item) {
   const StructurePointer running = child.structure();
-  return running != nullptr && !equal(running->content.variables->resolve({&var, 1}).value, item);
+  return running != nullptr && !is_same(running->content.variables->resolve({&var, 1}).value, item);
 }
 
 }  // namespace
@@ -186,10 +186,8 @@ Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::Blo
 
   // Between loads, these mostly change because the collection is made of them.
   const auto former_values = std::exchange(outer_values_, outer_values_in(*context.scope));
-  const bool has_other_values =
-      context.occasion == Occasion::load &&
-      !std::ranges::equal(former_values, outer_values_,
-                          [](const Value& a, const Value& b) { return equal(a, b); });
+  const bool has_other_values = context.occasion == Occasion::load &&
+                                !std::ranges::equal(former_values, outer_values_, is_same);
   Outcome outcome;
   const std::vector<std::string> names =
       name_children(*arguments, environment_.options.storage_path + "/" + module_id_, logger_);

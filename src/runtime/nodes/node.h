@@ -22,9 +22,12 @@
 #include "runtime/outcome.h"
 #include "schema/guards_in_text.h"
 #include "syntax/ast.h"
-#include "values/value.h"
+#include "values/same_value.h"
 
 namespace alloy::runtime {
+
+// The graph looks for changes, and so has to ask is_same().
+bool equal(const Value& left, const Value& right) = delete;
 
 class Module;
 class Node;

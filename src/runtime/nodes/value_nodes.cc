@@ -83,7 +83,7 @@ Task<Outcome> ArgumentNode::evaluate(BlockContext context) {
   Value value = Value::object(Object::sorted({{"value", *std::move(content)}}));
   {
     MutexLock lock(mutex_);
-    if (value_ && equal(*value_, value)) co_return Outcome();
+    if (value_ && is_same(*value_, value)) co_return Outcome();
     value_ = std::move(value);
   }
   notify_changed();
@@ -106,7 +106,7 @@ Task<Outcome> LocalNode::evaluate(BlockContext context) {
       value_.reset();
       co_return std::unexpected(Failure::decoding(value.error()));
     }
-    if (value_ && equal(*value_, *value)) co_return Outcome();
+    if (value_ && is_same(*value_, *value)) co_return Outcome();
     value_ = *std::move(value);
   }
   notify_changed();
@@ -128,7 +128,7 @@ Task<Outcome> ExportNode::evaluate(BlockContext context) {
   if (!block) co_return std::unexpected(Failure::decoding(block.error()));
   {
     MutexLock lock(mutex_);
-    if (value_ && equal(*value_, block->value)) co_return Outcome();
+    if (value_ && is_same(*value_, block->value)) co_return Outcome();
     value_ = std::move(block->value);
   }
   notify_changed();

@@ -54,9 +54,6 @@ Task<std::vector<Preparation::PortWish>> find_held_ports(Environment* copies) {
     if (!preparation.keeps(id)) listeners[id] = component;
   }
   const std::vector<net::BoundPort> served = net::served_ports();
-  const auto number_of = [](const net::BoundPort& bound) {
-    return bound.port.substr(bound.port.find(' ') + 1);
-  };
   std::vector<Preparation::PortWish> held;
   for (const auto& [id, component] : listeners) {
     co_await component->build_copy(copies);
@@ -67,9 +64,9 @@ Task<std::vector<Preparation::PortWish>> find_held_ports(Environment* copies) {
     const std::set<std::string> numbers = component->ports();
     for (const net::BoundPort& bound : served) {
       const net::DryRunPorts::RefusedBind bind{bound.port, bound.host, Error("")};
-      const std::string number = number_of(bound);
+      const std::string number = net::port_number_of(bound);
       if ((numbers.contains(number) && named.count(number) == 1 &&
-           std::ranges::count(served, number, number_of) == 1) ||
+           std::ranges::count(served, number, net::port_number_of) == 1) ||
           std::ranges::any_of(refused, [&](const auto& each) { return each.overlaps(bind); }))
         held.push_back({id, bind});
     }
@@ -133,6 +130,7 @@ std::set<std::string> failed_ids_of(const RunningNodes& nodes) {
 std::set<std::string> suspected_texts(const RunningNodes& copies, const Preparation& preparation) {
   std::set<std::string> failing = failed_ids_of(copies);
   std::erase_if(failing, [&](const std::string& id) { return preparation.excused.contains(id); });
+  failing.merge(preparation.new_lockouts(copies));
   if (failing.empty())
     for (const Preparation::PortWish& wish : preparation.port_wishes)
       failing.insert(wish.component);
@@ -157,6 +155,8 @@ Task<Loaded> load_copies(Environment* copies, ModuleContent next) {
     const RunningNodes nodes = nodes_of(graph);
     copies->preparation->note_added_and_removed(nodes);
     prepared = find_new_waiting(nodes, *copies->preparation);
+    for (const std::string& each : copies->preparation->new_lockouts(nodes))
+      prepared = refused(each, "its credentials are empty, so every client is refused");
   }
   std::set<std::string> suspects;
   if (!copies->preparation->texts.empty())

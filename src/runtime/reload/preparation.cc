@@ -90,8 +90,7 @@ std::vector<Value> values_used_by(const Binding& binding) {
 }
 
 bool uses_same_values(const Binding& running, const Binding& copy) {
-  return std::ranges::equal(values_used_by(running), values_used_by(copy),
-                            [](const Value& a, const Value& b) { return equal(a, b); });
+  return std::ranges::equal(values_used_by(running), values_used_by(copy), is_same);
 }
 
 bool waits_for_another(const RunningNode& copy) {
@@ -99,15 +98,22 @@ bool waits_for_another(const RunningNode& copy) {
   return failure != nullptr && failure->cause != failure->health.message;
 }
 
-// Tells whether no server can get the handler of this authenticator.
-bool is_only_used_for_sending(const RunningNode& authenticator) {
-  const StructurePointer structure = authenticator.module->structure();
-  const uint32_t index = *structure->find(*authenticator.member.node);
-  return std::ranges::all_of(structure->graph.dependants(index), [&](uint32_t user) {
+// Returns the types of the nodes that refer to this one. Those that aren't built in are null.
+std::vector<const ComponentType*> types_of_users(const RunningNode& used) {
+  const StructurePointer structure = used.module->structure();
+  std::vector<const ComponentType*> types;
+  for (const uint32_t user : structure->graph.dependants(*structure->find(*used.member.node))) {
     const auto* const built_in =
         dynamic_cast<const ComponentNode*>(structure->members[user].node.get());
-    return built_in != nullptr && role_of(built_in->type()) == Role::destination &&
-           !listens(built_in->type());
+    types.push_back(built_in != nullptr ? &built_in->type() : nullptr);
+  }
+  return types;
+}
+
+// Tells whether no server can get the handler of this authenticator.
+bool is_only_used_for_sending(const RunningNode& authenticator) {
+  return std::ranges::all_of(types_of_users(authenticator), [](const ComponentType* type) {
+    return type != nullptr && role_of(*type) == Role::destination && !listens(*type);
   });
 }
 
@@ -274,6 +280,22 @@ bool Preparation::may_revoke_password(const RunningNodes& copies) const {
            return component != nullptr && component->is_authenticator() && !keeps(id) &&
                   !waits_for_another(copy) && !is_only_used_for_sending(copy);
          });
+}
+
+std::set<std::string> Preparation::new_lockouts(const RunningNodes& copies) const {
+  const auto lets_nobody_in = [](const RunningNodes& nodes, const std::string& id) {
+    const auto* const component = find_node<ComponentNode>(nodes, id);
+    return component != nullptr && component->lets_nobody_in();
+  };
+  const auto is_server = [](const ComponentType* type) {
+    return type != nullptr && listens(*type);
+  };
+  std::set<std::string> ids;
+  for (const auto& [id, copy] : copies)
+    if (excuses_old_failures && !tries_only_texts() && lets_nobody_in(copies, id) &&
+        !lets_nobody_in(running, id) && std::ranges::any_of(types_of_users(copy), is_server))
+      ids.insert(id);
+  return ids;
 }
 
 std::set<std::string> Preparation::certain_failures(std::set<std::string> failing,

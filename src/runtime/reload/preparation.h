@@ -122,6 +122,9 @@ struct Preparation {
   void note_changed_guard(const Schema& schema, const void* before, const void* after);
   // Tells whether the texts that haven't been refused yet must pass, even if a copy has failed.
   bool may_revoke_password(const RunningNodes& copies) const;
+  // Returns the authenticators that a server uses and that would newly let nobody in. A text that
+  // changes by itself may revoke a password, so it has none.
+  std::set<std::string> new_lockouts(const RunningNodes& copies) const;
   // Leaves out the failures that the unknown next content of a reader or an import might mend.
   std::set<std::string> certain_failures(std::set<std::string> failing,
                                          const RunningNodes& copies) const;

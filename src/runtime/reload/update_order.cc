@@ -90,7 +90,7 @@ bool Comparison::is_other_argument(const Node& node) const {
   };
   const Value* const before = given_in(previous_);
   const Value* const after = given_in(next_);
-  return before != nullptr && after != nullptr ? !equal(*before, *after) : before != after;
+  return before != nullptr && after != nullptr ? !is_same(*before, *after) : before != after;
 }
 
 // Tells whether an output that an edited node keeps may now get other data.

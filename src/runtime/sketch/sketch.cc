@@ -78,7 +78,7 @@ Task<Outcome> Sketch::evaluate(std::string global_id, NodePointer node, BlockCon
   }
   if (context.block == nullptr || kind == BlockKind::declare) co_return Outcome();
   const Value enabled = node->is_component() ? switch_of(context) : Value::boolean(true);
-  if (equal(enabled, Value::boolean(false))) co_return Outcome();
+  if (is_same(enabled, Value::boolean(false))) co_return Outcome();
   syntax::BlockStatement block = *context.block;
   auto statements = without_lifecycle(block.body);
   block.body = statements;

@@ -110,6 +110,10 @@ class Bearer final : public ComponentWith<Arguments, AuthExports>,
     set_exports({.handler = std::make_shared<Handler>(arguments, accepted())});
     return {};
   }
+  bool has_only_empty_credentials() const override {
+    const auto tokens = accepted()->get();
+    return tokens != nullptr && tokens->values.empty();
+  }
 };
 
 }  // namespace

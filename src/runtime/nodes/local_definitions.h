@@ -1,0 +1,12 @@
+// Offers the definitions of local values to the blocks of services (schema/local_definition.h).
+#pragma once
+
+#include "runtime/graph/structure.h"
+
+namespace alloy::runtime {
+
+// Returns the module's variables, with the definitions if the node is that of a service.
+std::shared_ptr<const SearchableScope> variables_for(const Node& node,
+                                                     const StructurePointer& structure);
+
+}  // namespace alloy::runtime
