@@ -54,7 +54,10 @@ bool is_token_of_another(const QueueContext& context, const QueuePlace& place,
   const DestinationIdentity next = destination_of_reader(heir);
   if (!next.account.empty() || next.secret == destination_of_reader(former).secret) return false;
   bool is_found = context.stored->has_former_owner(place, heir);
-  for (std::string& relative : context.stored->relatives_of(place.component)) {
+  std::vector<std::string> relatives = context.stored->relatives_of(place.component);
+  std::ranges::move(context.stored->relatives_across_items(place.component),
+                    std::back_inserter(relatives));
+  for (std::string& relative : relatives) {
     if (relative.starts_with(place.component + std::string(removed_output_mark))) continue;
     const std::string folder = QueuePlace{std::move(relative), place.inner}.own();
     context.stored->if_unclaimed(folder, [&] {

@@ -23,6 +23,11 @@ std::string without_items(const std::string& family) {
   return family.substr(0, family.find("/foreach_"));
 }
 
+// Tells whether the families differ in their items at most. Destinations may pass between them.
+bool is_kin(const std::string& family, const std::string& other) {
+  return without_items(family) == without_items(other);
+}
+
 // The writers of all items that have gone are listed under this key.
 std::string key_of_former_items(const std::string& family) { return without_items(family) + "/*"; }
 
@@ -185,8 +190,11 @@ bool StoredData::has_other_owner(const QueuePlace& place, const std::string& key
   const MutexLock lock(mutex_);
   return std::ranges::any_of(claims_ | std::views::values, [&](const auto& claim) {
     const QueuePlace& other = claim->place_;
+    const std::string its_family = family_of(other.component);
+    const bool inherits =
+        its_family == family || (claim->age != Claim::Age::is_old && is_kin(its_family, family));
     return !claim->has_ended_ && other.component != place.component && other.inner == place.inner &&
-           family_of(other.component) == family && is_served_by(key, claim->keys_);
+           inherits && is_served_by(key, claim->keys_);
   });
 }
 
@@ -198,7 +206,8 @@ bool StoredData::has_new_owner(const QueuePlace& place, const std::string& key) 
   const MutexLock lock(mutex_);
   for (const auto& [folder, claim] : claims_) {
     const std::string& other = claim->place_.component;
-    if (claim->has_ended_ || other == place.component || family_of(other) != family) continue;
+    if (claim->has_ended_ || other == place.component || !is_kin(family_of(other), family))
+      continue;
     if (is_served_by(key, claim->keys_before_load_.value_or(claim->keys_))) former.insert(other);
     if (last_part_of(folder) == last_part_of(place.inner) && is_served_by(key, claim->keys_))
       present.insert(other);
@@ -211,8 +220,9 @@ bool StoredData::has_former_owner(const QueuePlace& place, const std::string& ke
   const MutexLock lock(mutex_);
   return std::ranges::any_of(claims_ | std::views::values, [&](const auto& claim) {
     const std::string& other = claim->place_.component;
-    return other != place.component && claim->keys_before_load_ && family_of(other) == family &&
-           is_served_by(key, *claim->keys_before_load_) && !is_served_by(key, claim->keys_);
+    return other != place.component && claim->keys_before_load_ &&
+           is_kin(family_of(other), family) && is_served_by(key, *claim->keys_before_load_) &&
+           !is_served_by(key, claim->keys_);
   });
 }
 
