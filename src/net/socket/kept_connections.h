@@ -13,7 +13,7 @@ namespace alloy::net {
 
 class SocketStream;
 
-struct KeptConnection {
+struct PassedConnection {
   std::shared_ptr<SocketStream> stream;
   std::optional<TlsServerOptions> tls;  // Its server has let it in with these.
 };
@@ -25,8 +25,8 @@ std::optional<BoundPort> listening_port_of(int descriptor);
 // Tells whether KeptPorts::keep() holds the port for another source.
 bool is_changing_hands(const BoundPort& where);
 // Closes the connection unless the port is changing hands.
-void keep_connection(const BoundPort& where, KeptConnection connection);
+void keep_connection(const BoundPort& where, PassedConnection connection);
 // Returns the connections that were kept for this listening socket.
-std::vector<KeptConnection> take_connections(int listener);
+std::vector<PassedConnection> take_connections(int listener);
 
 }  // namespace alloy::net

@@ -27,8 +27,8 @@ struct KeptSocket {
   BoundPort where;
   int descriptor = -1;
   int original = -1;  // Nobody gets the socket while its server has this descriptor open.
-  std::optional<KeptConnection> connection = {};  // It stands in place of the descriptors.
-  bool is_passed_over = false;  // A server has taken its number with another protocol or address.
+  std::optional<PassedConnection> connection = {};  // It stands in place of the descriptors.
+  bool is_passed_over = false;  // A new socket has its number, with another protocol or address.
 
   void close() const {
     if (!connection) ::close(descriptor);
@@ -88,16 +88,16 @@ bool is_changing_hands(const BoundPort& where) {
   return find_keeper(kept.all, where) != nullptr;
 }
 
-void keep_connection(const BoundPort& where, KeptConnection connection) {
+void keep_connection(const BoundPort& where, PassedConnection connection) {
   KeptSockets& kept = kept_sockets();
   const MutexLock lock(kept.mutex);
   if (const KeptPorts* const keeper = find_keeper(kept.all, where))
     kept.all.push_back({.keeper = keeper, .where = where, .connection = std::move(connection)});
 }
 
-std::vector<KeptConnection> take_connections(int listener) {
+std::vector<PassedConnection> take_connections(int listener) {
   const std::optional<BoundPort> where = listening_port_of(listener);
-  std::vector<KeptConnection> connections;
+  std::vector<PassedConnection> connections;
   KeptSockets& kept = kept_sockets();
   const MutexLock lock(kept.mutex);
   std::erase_if(kept.all, [&](const KeptSocket& each) {
@@ -192,15 +192,18 @@ Task<> KeptPorts::keep_closed_by(Task<> closing) {
 
 Task<> KeptPorts::wait_until_taken(StopToken stop) const {
   // Nobody is likely to want a socket that was passed over, and its senders write into the void.
-  const auto is_awaited = [this](Duration waited) {
+  const auto keeps_any_after = [this](Duration waited) {
     KeptSockets& kept = kept_sockets();
     const MutexLock lock(kept.mutex);
-    return std::ranges::any_of(kept.all, [&](const KeptSocket& each) {
-      return each.keeper == this && waited < (each.is_passed_over ? 100ms : 5000ms);
+    std::erase_if(kept.all, [&](const KeptSocket& each) {
+      const bool is_needless = each.keeper == this && each.is_passed_over && waited >= 100ms;
+      if (is_needless) each.close();
+      return is_needless;
     });
+    return std::ranges::count(kept.all, this, &KeptSocket::keeper) > 0;
   };
   constexpr Duration pause = 5ms;
-  for (Duration waited{}; is_awaited(waited); waited += pause)
+  for (Duration waited{}; waited < 5s && keeps_any_after(waited); waited += pause)
     if (co_await sleep_for(pause, stop) == Wake::stopped) break;
 }
 
@@ -219,9 +222,11 @@ int KeptPorts::take(const BoundPort& wanted) {
     if (is_in_the_way) each.close();
     return is_in_the_way;
   });
-  for (KeptSocket& each : kept.all)
-    each.is_passed_over |=
-        each.where != wanted && port_number_of(each.where) == port_number_of(wanted);
+  for (KeptSocket& each : kept.all) {
+    if (found < 0 && port_number_of(each.where) == port_number_of(wanted))
+      each.is_passed_over = true;
+    if (each.where == wanted) each.is_passed_over = false;
+  }
   return found;
 }
 

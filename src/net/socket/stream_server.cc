@@ -163,7 +163,7 @@ Task<> StreamServer::run(StopToken stop) {
   const std::stop_callback on_stop(stop, [state] {
     if (!state->options.unix_socket.empty()) ::unlink(state->options.unix_socket.c_str());
   });
-  for (const KeptConnection& kept : take_connections(state->acceptor.native_handle()))
+  for (const PassedConnection& kept : take_connections(state->acceptor.native_handle()))
     if (is_same_tls(kept.tls, state->options.tls))
       group.spawn(State::serve_one(state, tcp::socket(state->executor), stop, kept.stream));
   co_await accept_connections(
