@@ -10,6 +10,7 @@
 #include "services/graphql/validation.h"
 #include "services/graphql/variables.h"
 #include "services/pages/client_evaluations.h"
+#include "services/pages/waiting_text.h"
 #include "text/graphql/parser.h"
 #include "text/json/json_parser.h"
 
@@ -113,17 +114,18 @@ Task<ServerResponse> handle(const Api* api, AnyExecutor turns, ServerRequest req
   const bool is_post = request.method == "POST" && is_json(request);
   if (!is_post && request.method != "GET")
     co_return response_of(refused({.message = "transport not supported"}, 400), plain_json);
-  std::string body;
+  pages::WaitingText body;
   if (is_post) {
-    auto read = co_await request.body->read_all(body_bytes_max);
+    const Result<> read = co_await body.read(request.body.get(), body_bytes_max);
+    if (!read && body.lacks_room())
+      co_return response_of(refused({.message = read.error().message()}, 503), type);
     if (!read)
       co_return response_of(
           refused({.message = "could not read request body: " + read.error().message()},
                   read.error().kind() == ErrorKind::full ? 413 : 400),
           type);
-    body = *std::move(read);
   }
-  auto api_request = read_api_request(request, body);
+  auto api_request = read_api_request(request, body.text());
   if (!api_request) co_return response_of(std::move(api_request).error(), type);
   // A query for everything must not block the threads that move data. Queries take turns, so that
   // their limits also hold for many clients together.

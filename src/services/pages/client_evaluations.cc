@@ -10,6 +10,7 @@
 #include "base/memory/memory_limit.h"
 #include "net/http/server/peer_watch.h"
 #include "services/pages/api_answers.h"
+#include "services/pages/waiting_text.h"
 
 namespace alloy::pages {
 namespace {
@@ -78,12 +79,13 @@ net::ServerResponse answer_under_ceiling(const std::function<net::ServerResponse
 
 Task<net::ServerResponse> evaluate_request(std::shared_ptr<const EvaluatingRoute> route,
                                            net::ServerRequest request) {
-  Result<std::string> body = std::string();
-  if (route->rules.body_bytes_max > 0)
-    body = co_await request.body->read_all(route->rules.body_bytes_max);
-  if (!body) co_return error_answer(400, body.error().message());
+  WaitingText body;
+  if (route->rules.body_bytes_max > 0) {
+    const Result<> read = co_await body.read(request.body.get(), route->rules.body_bytes_max);
+    if (!read) co_return error_answer(body.lacks_room() ? 503 : 400, read.error().message());
+  }
   const auto work = [&](const StopToken& stop) {
-    return route->run({request.path, request.query, *body, stop});
+    return route->run({request.path, request.query, body.text(), stop});
   };
   co_return co_await answer_in_turn(route->turns, &request, route->evaluations.program_stop, work);
 }
