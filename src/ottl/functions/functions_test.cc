@@ -211,6 +211,28 @@ TEST_CASE("ottl: paths into XML are XPath 1.0") {
   CHECK(found("//i[ends-with(@n)]").contains("takes 2 arguments"));
 }
 
+TEST_CASE("ottl: a path into XML is refused if its predicate would take long") {
+  const auto repeated = [](std::string_view part, int count) {
+    std::string text;
+    for (int i = 0; i < count; ++i) text += fmt::format(fmt::runtime(part), i);
+    return text;
+  };
+  const auto is_refused = [](const std::string& document, std::string_view path) {
+    return evaluate(fmt::format(R"(GetXML("{}", "{}"))", document, path)).contains("too many for");
+  };
+  const std::string items = repeated("<i/>", 20'000);
+  const std::string attributes = "<r " + repeated("a{}='1' ", 20'000) + ">" + items + "</r>";
+  CHECK(is_refused(attributes, "//i[../@id = 'x']"));
+  CHECK(is_refused(attributes, "//i[lang('en')]"));
+  CHECK_FALSE(is_refused("<r id='1'>" + items + "</r>", "//i[../@id = 'x']"));
+  CHECK(is_refused("<r>" + repeated("<i/>", 2000) + std::string(1'000'000, 'e') + "</r>",
+                   "//i[contains(.., 'x')]"));
+  const std::string pair = "<a><id>1</id></a><b><id>2</id></b>";
+  CHECK(is_refused("<o>" + repeated(pair, 5000) + "</o>", "//o[a/id = b/id]"));
+  CHECK_FALSE(
+      is_refused("<r>" + repeated("<o>" + pair + "</o>", 5000) + "</r>", "//o[a/id = b/id]"));
+}
+
 TEST_CASE("ottl: XML keeps what an editor doesn't select") {
   check({{R"(RemoveXML("<?xml version='1.0' ?>\n<!DOCTYPE a>)"
           R"(<a x='1' y='2'><!--c--><b><b/></b></a>", "//b | //@x"))",

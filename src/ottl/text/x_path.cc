@@ -136,8 +136,9 @@ Result<XPath> XPath::parse(std::string_view text) {
   try {
     if (pugi::xpath_query(path.c_str()).return_type() != pugi::xpath_type_node_set) return parsed;
     for (const std::string_view part : split_path(path, '|')) {
-      parsed.alternatives_.push_back(
-          {.query = pugi::xpath_query(std::string(part).c_str()), .reaches = reaches_of(part)});
+      parsed.alternatives_.push_back({.query = pugi::xpath_query(std::string(part).c_str()),
+                                      .reaches = reaches_of(part),
+                                      .predicate_cost = PredicateCost(without_literals(part))});
     }
   } catch (const pugi::xpath_exception& exception) {
     return fail(fmt::format("invalid xpath: {} in {}", exception.what(), quote(text)));
@@ -149,11 +150,12 @@ Result<std::vector<pugi::xpath_node>> XPath::find(const pugi::xml_document& docu
                                                   const XmlShape& shape) const {
   std::vector<pugi::xpath_node> found;
   XmlParts known;
-  for (const auto& [query, reaches] : alternatives_) {
+  for (const auto& [query, reaches, predicate_cost] : alternatives_) {
     const size_t sizes[] = {1, shape.depth, shape.children_max, shape.nodes};
     double others = 1;
     for (const Reach reach : reaches) others *= static_cast<double>(sizes[static_cast<int>(reach)]);
-    if (others > 1 && others * static_cast<double>(shape.nodes) > x_path_steps_max) {
+    if ((others > 1 && others * static_cast<double>(shape.nodes) > x_path_steps_max) ||
+        predicate_cost.steps_in(document) > x_path_steps_max) {
       return fail(fmt::format("{} nodes of XML are too many for this xpath", shape.nodes));
     }
     // The estimate is far too high for most documents, so only the real memory can be limited.

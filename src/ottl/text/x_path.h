@@ -4,6 +4,7 @@
 #include <string_view>
 #include <vector>
 
+#include "ottl/text/x_path_cost.h"
 #include "ottl/text/xml_document.h"
 
 namespace alloy::ottl {
@@ -26,6 +27,7 @@ class XPath {
   struct Alternative {
     pugi::xpath_query query;
     std::vector<Reach> reaches;  // One for each level of predicates.
+    PredicateCost predicate_cost;
   };
 
   std::vector<Alternative> alternatives_;

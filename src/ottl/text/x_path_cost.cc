@@ -1,0 +1,82 @@
+#include "ottl/text/x_path_cost.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "base/ascii.h"
+#include "base/text.h"
+
+namespace alloy::ottl {
+namespace {
+
+constexpr double text_bytes_per_step = 64;
+// Passing an attribute takes much less time than keeping a node.
+constexpr double attributes_per_step = 16;
+
+constexpr std::string_view path_delimiters = " \t\r\n[](),|=!<>+";
+
+// Tells whether an operand of a comparison may stand for many nodes.
+bool is_path_of_elements(std::string_view operand) {
+  return !operand.empty() && !ascii::is_digit(operand.front()) && operand != "." &&
+         !std::string_view("\"'@-").contains(operand.front());
+}
+
+}  // namespace
+
+PredicateCost::PredicateCost(std::string_view path) {
+  size_t begin = 0;
+  for (size_t at = 0, depth = 0; at < path.size(); ++at) {
+    if (path[at] == '[' && depth++ == 0) begin = at + 1;
+    if (path[at] == ']' && --depth == 0) add_predicate(path.substr(begin, at - begin));
+  }
+}
+
+void PredicateCost::add_predicate(std::string_view predicate) {
+  const auto has = [&](std::string_view text) { return predicate.contains(text); };
+  const bool climbs = has("..") || has("parent::") || has("ancestor");
+  reads_attributes_above_ |= (climbs && has("@")) || has("lang(") || has("namespace-uri(");
+  for (size_t at = 0; (at = predicate.find("..", at)) != predicate.npos; at += 2)
+    reads_text_above_ |= !predicate.substr(at).starts_with("../");
+  for (size_t at = 0; (at = predicate.find_first_of("=<>", at)) != predicate.npos; ++at) {
+    std::string_view left = trim(predicate.substr(0, at), " \t\r\n!");
+    left.remove_prefix(left.find_last_of(path_delimiters) + 1);
+    const std::string_view rest = trim(predicate.substr(at + 1), " \t\r\n=");
+    const std::string_view right = rest.substr(0, rest.find_first_of(path_delimiters));
+    if (!is_path_of_elements(left) || !is_path_of_elements(right) ||
+        rest.substr(right.size()).starts_with('('))
+      continue;
+    for (const std::string_view operand : {left, right})
+      for (const std::string_view name : split(operand, '/'))
+        if (!name.empty()) compared_names_.emplace(name);
+  }
+}
+
+double PredicateCost::steps_in(const pugi::xml_document& document) const {
+  double steps = 0;
+  if (reads_attributes_above_ || reads_text_above_ || !compared_names_.empty())
+    measure(document, 0, steps);
+  return steps;
+}
+
+// Documents have a limit of depth, so the recursion has one too.
+PredicateCost::Subtree PredicateCost::measure(pugi::xml_node node, double attributes_above,
+                                              double& steps) const {
+  if (reads_attributes_above_) steps += attributes_above / attributes_per_step;
+  attributes_above +=
+      static_cast<double>(std::distance(node.attributes_begin(), node.attributes_end()));
+  Subtree own{.text_bytes = static_cast<double>(std::strlen(node.value()))};
+  double children = 0;
+  for (const pugi::xml_node child : node.children()) {
+    const Subtree below = measure(child, attributes_above, steps);
+    ++children;
+    own.text_bytes += below.text_bytes;
+    if (compared_names_.contains(child.name()) || compared_names_.contains("*"))
+      own.compared_nodes += 1 + below.compared_nodes;
+  }
+  if (reads_text_above_) steps += children * own.text_bytes / text_bytes_per_step;
+  // Each side has half of the nodes in the worst case.
+  steps += own.compared_nodes * own.compared_nodes / 4;
+  return own;
+}
+
+}  // namespace alloy::ottl

@@ -1,0 +1,33 @@
+// Estimates the work of predicates that the numbers of nodes, children and levels don't show.
+#pragma once
+
+#include <pugixml.hpp>
+#include <set>
+#include <string>
+#include <string_view>
+
+namespace alloy::ottl {
+
+class PredicateCost {
+ public:
+  PredicateCost() = default;
+  // The content of the path's literals must be overwritten.
+  explicit PredicateCost(std::string_view path);
+
+  double steps_in(const pugi::xml_document& document) const;
+
+ private:
+  struct Subtree {
+    double text_bytes = 0;
+    double compared_nodes = 0;  // A path of compared names leads to these.
+  };
+  void add_predicate(std::string_view predicate);
+  Subtree measure(pugi::xml_node node, double attributes_above, double& steps) const;
+
+  bool reads_attributes_above_ = false;
+  bool reads_text_above_ = false;
+  // These occur in predicates that compare two paths, and so each pair of their nodes.
+  std::set<std::string, std::less<>> compared_names_;
+};
+
+}  // namespace alloy::ottl
