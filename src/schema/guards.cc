@@ -199,6 +199,25 @@ bool has_accident_in_local(const syntax::Expression& whole, const Evaluation& ev
   return has_accident(*local.expression, {*local.scope, local.file->name(), evaluation.budget});
 }
 
+// Tests the value of a loop for each of its elements, if the expression is a loop.
+bool has_accident_in_loop(const syntax::Expression& whole, const Evaluation& evaluation,
+                          const AccidentTest& has_accident) {
+  const auto* loop = syntax::as<syntax::LoopExpression>(whole);
+  if (loop == nullptr) return false;
+  const Value all = evaluate(*loop->collection, evaluation).value_or(Value());
+  const auto has_it_for = [&](Value key, Value element) {
+    Variables scope(&evaluation.scope);
+    scope.set(std::string(loop->key_name.name), std::move(key));
+    scope.set(std::string(loop->value_name.name), std::move(element));
+    return has_accident(*loop->value, {scope, evaluation.file, evaluation.budget});
+  };
+  for (size_t i = 0; all.is_array() && i < all.as_array()->size(); ++i)
+    if (has_it_for(Value::number(Number::unsigned_integer(i)), all.as_array()->at(i))) return true;
+  return all.is_object() && std::ranges::any_of(all.as_object()->members(), [&](const auto& each) {
+           return has_it_for(Value::string(each.key), each.value);
+         });
+}
+
 bool lacks_last_argument(const syntax::Expression& whole, const Evaluation& evaluation) {
   if (has_accident_in_local(whole, evaluation, lacks_last_argument)) return true;
   const auto* call = syntax::as<syntax::CallExpression>(whole);
@@ -225,7 +244,10 @@ bool ends_in_empty_name(const std::string& path, const syntax::Expression& whole
 bool lacks_last_name(const std::string& path, const syntax::Expression& whole,
                      const Evaluation& evaluation) {
   if (ends_in_empty_name(path, whole, evaluation)) return text_of(whole, evaluation) == path;
-  if (has_accident_in_local(whole, evaluation, std::bind_front(lacks_last_name, path))) return true;
+  const AccidentTest lacks_it = std::bind_front(lacks_last_name, path);
+  if (has_accident_in_local(whole, evaluation, lacks_it) ||
+      has_accident_in_loop(whole, evaluation, lacks_it))
+    return true;
   return std::ranges::any_of(syntax::parts_of(whole), [&](const syntax::Expression* part) {
     return lacks_last_name(path, *part, evaluation);
   });
@@ -238,7 +260,7 @@ size_t count_empty_quotations(std::string_view text) {
   return count;
 }
 
-// Nothing shows how a local value or a module's argument was put together.
+// Tells whether the expression uses a local value or a module's argument, which may hide a gap.
 bool has_hidden_part(const syntax::Expression& whole) {
   if (const auto* name = syntax::as<syntax::IdentifierExpression>(whole))
     return name->identifier.name == "locals" || name->identifier.name == "argument";

@@ -273,6 +273,24 @@ class CostlyWork(Story):
         eventually(lambda: "does one import itself?" in alloy.log())
         self.assertLess(peak_bytes(alloy.child.pid), 200 << 20)
 
+    def test_a_declare_may_import_the_file_that_it_is_in(self):
+        text = f'import.file "m" {{ filename = "{self.folder}/m" }}\n'
+        (self.folder / "m").write_text('declare "a" {\n%sm.b "x" { }\n}\ndeclare "b" {\nexport "e" { value = 1 }\n}\n' % text)
+        self.assertEqual(self.enter(Alloy(self.folder, "")).reload(text + 'm.a "x" { }')[0], 200)
+
+    def test_the_bodies_that_clients_have_not_finished_share_a_limit(self):
+        alloy, size, clients = self.enter(Alloy(self.folder, "", wrap=["env", "GOMEMLIMIT=128MiB"])), 4_000_000, []
+        for _ in range(60):
+            clients.append(self.enter(socket.create_connection(("127.0.0.1", alloy.port), 60 * BUSY)))
+            clients[-1].sendall(b"POST /api/v1/configuration/check HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n" % size
+                                + b" " * (size - 1))
+        statuses = set()
+        for client in clients:
+            client.sendall(b" ")
+            statuses.add(client.recv(12, socket.MSG_WAITALL)[9:])
+        self.assertEqual(statuses, {b"200", b"503"})
+        self.assertLess(peak_bytes(alloy.child.pid), 128 << 20)
+
     def test_references_share_one_limit_for_what_their_aliases_become(self):
         levels = "".join(f"a{i}: &a{i} [{','.join([f'*a{i - 1}'] * 9)}]\n" for i in range(1, 4))
         (self.folder / "a").write_text("a0: &a0 [x,x,x,x,x,x,x,x,x]\n" + levels)

@@ -174,6 +174,11 @@ class Auth(Story):
         self.assertEqual(self.statuses("filter {\n paths = locals.list\n authenticate_matching_paths = false\n }", values),
                          {"/-/ready": 401, "/metrics": 200, "/-/healthy": 401})
 
+    def test_a_folder_that_is_left_over_in_a_loop_is_not_exempt(self):
+        paths = '[for p in string.split("ready," + sys.env("NOT_SET_ANYWHERE"), ",") : "/-/" + p]'
+        self.assertEqual(self.statuses(f"filter {{\n paths = {paths}\n authenticate_matching_paths = false\n }}"),
+                         {"/-/ready": 200, "/metrics": 401, "/-/healthy": 401})
+
     def test_a_folder_that_a_local_value_spells_out_is_exempt(self):
         self.assertEqual(self.statuses("filter {\n paths = [locals.a]\n authenticate_matching_paths = false\n }", 'locals { a = "/-/" }'),
                          {"/-/ready": 200, "/metrics": 401, "/-/healthy": 200})

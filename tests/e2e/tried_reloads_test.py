@@ -133,6 +133,23 @@ class Tried(Story):
         sink.status = 204
         eventually(lambda: not sink.missing(["a line"]))
 
+    def test_a_backlog_stays_with_a_token_that_passes_to_an_item(self):
+        def account(token):
+            return writer([sink.url]).replace(QUICK, f'{QUICK}\nbearer_token = "{token}"')
+        sink = self.enter(LogSink())
+        sink.status = 503
+        (self.folder / "a.log").write_text("a line\n")
+        self.start(account("first") + f'loki.source.file "app" {{\ntargets = [{{"__path__" = "{self.folder}/a.log"}}]\n'
+                   "forward_to = [loki.write.out.receiver]\n}\n")
+        eventually(lambda: self.alloy.metric_sum("loki_write_queue_pending_entries") == 1)
+        item = f'foreach "f" {{\ncollection = ["a"]\nvar = "each"\nenable_metrics = true\ntemplate {{\n{account("first")}}}\n}}\n'
+        self.assertEqual(self.alloy.reload(account("second") + item)[0], 200)
+
+        def waiting():
+            return {"foreach" in series: count for series, count in self.alloy.metrics().items()
+                    if series.startswith("loki_write_queue_pending_entries")}
+        eventually(lambda: waiting() == {True: 1, False: 0})
+
     def test_a_value_that_changes_to_an_equal_one_reaches_its_users(self):
         config = ('locals { n = VALUE }\ndeclare "m" {\nargument "a" { }\nexport "e" { value = argument.a.value }\n}\n'
                   'm "m" { a = [locals.n] }\n')
@@ -143,7 +160,7 @@ class Tried(Story):
 
     def test_a_token_that_turns_out_empty_is_refused_only_for_a_server(self):
         bearer = 'otelcol.auth.bearer "b" { token = %s }\n'
-        server = NOWHERE + otlp("a", "auth = otelcol.auth.bearer.b.handler\n", http=free_port())
+        server = NOWHERE + "locals { h = otelcol.auth.bearer.b.handler }\n" + otlp("a", "auth = locals.h\n", http=free_port())
         self.start(bearer % '"a"' + server)
         self.assert_refused(bearer % 'sys.env("NOT_SET_ANYWHERE")' + server, "every client is refused")
         self.assertEqual(self.alloy.reload(bearer % 'sys.env("NOT_SET_ANYWHERE")')[0], 200)

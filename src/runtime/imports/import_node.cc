@@ -3,6 +3,7 @@
 #include "base/formats/url_credentials.h"
 #include "base/text.h"
 #include "runtime/nodes/apply_arguments.h"
+#include "runtime/nodes/node_scope.h"
 #include "runtime/reload/preparation.h"
 #include "schema/guards.h"
 #include "syntax/parser.h"
@@ -10,10 +11,6 @@
 
 namespace alloy::runtime {
 namespace {
-
-// An imported module has this variable, which no expression can spell. It has a digest of each
-// content that has led to the module, and of the module's own.
-constexpr std::string_view import_digests_name = "import digests";
 
 // Returns a text that is equal for equal contents.
 std::string fingerprint(const ConfigSource& content, const std::string& module_path) {
@@ -198,8 +195,11 @@ Task<std::expected<void, ImportNode::Rejection>> ImportNode::load(ConfigSource c
   }
   if (digests.contains(digest))
     co_return std::unexpected(invalid(name, "the module contains itself; does one import itself?"));
-  if (component_ceiling_bytes(environment_) == 0)
+  if (component_ceiling_bytes(environment_) == 0) {
+    const MutexLock lock(mutex_);
+    seen_.clear();  // The same content may fit into the next load.
     co_return std::unexpected(invalid(name, component_ceiling_error().message()));
+  }
   ModuleContent module_content{.module_path = content.module_path, .occasion = occasion};
   for (const auto& source : content.files) {
     auto parsed = syntax::parse_file(source);

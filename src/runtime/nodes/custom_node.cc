@@ -53,6 +53,8 @@ ModuleContent content_of(ModuleText text, const BlockContext& caller) {
   for (const SourcedStatement& each : text.statements) body.push_back(each.statement);
   const auto variables = std::make_shared<ModuleVariables>(text.scope->variables());
   variables->set("module_path", Value::string(text.scope->module_path()));
+  // A declare may import the file that it is in, since an import makes no instance of it.
+  variables->set(std::string(import_digests_name), Value::string(""));
   variables->set(std::string(empty_choices_name),
                  empty_choices_of(body, *variables, caller.block->body, *caller.scope));
   return {.statements = std::move(text.statements),

@@ -15,6 +15,10 @@
 
 namespace alloy::runtime {
 
+// An imported module has this variable, which no expression can spell. It has a digest of each
+// content that has led to the module, and of the module's own.
+inline constexpr std::string_view import_digests_name = "import digests";
+
 // The variables of a module: module_path, and a foreach child's item.
 class ModuleVariables final : public SearchableScope {
  public:

@@ -98,23 +98,25 @@ bool waits_for_another(const RunningNode& copy) {
   return failure != nullptr && failure->cause != failure->health.message;
 }
 
-// Returns the types of the nodes that refer to this one. Those that aren't built in are null.
-std::vector<const ComponentType*> types_of_users(const RunningNode& used) {
-  const StructurePointer structure = used.module->structure();
-  std::vector<const ComponentType*> types;
-  for (const uint32_t user : structure->graph.dependants(*structure->find(*used.member.node))) {
-    const auto* const built_in =
-        dynamic_cast<const ComponentNode*>(structure->members[user].node.get());
-    types.push_back(built_in != nullptr ? &built_in->type() : nullptr);
-  }
-  return types;
-}
-
 // Tells whether no server can get the handler of this authenticator.
 bool is_only_used_for_sending(const RunningNode& authenticator) {
-  return std::ranges::all_of(types_of_users(authenticator), [](const ComponentType* type) {
-    return type != nullptr && role_of(*type) == Role::destination && !listens(*type);
+  const StructurePointer structure = authenticator.module->structure();
+  const uint32_t index = *structure->find(*authenticator.member.node);
+  return std::ranges::all_of(structure->graph.dependants(index), [&](uint32_t user) {
+    const auto* const built_in =
+        dynamic_cast<const ComponentNode*>(structure->members[user].node.get());
+    return built_in != nullptr && role_of(built_in->type()) == Role::destination &&
+           !listens(built_in->type());
   });
+}
+
+std::set<std::string> ids_of_servers(const RunningNodes& nodes) {
+  std::set<std::string> ids;
+  for (const std::string& id : nodes | std::views::keys)
+    if (const auto* const built_in = find_node<ComponentNode>(nodes, id);
+        built_in != nullptr && built_in->has_guard())
+      ids.insert(id);
+  return ids;
 }
 
 }  // namespace
@@ -287,14 +289,13 @@ std::set<std::string> Preparation::new_lockouts(const RunningNodes& copies) cons
     const auto* const component = find_node<ComponentNode>(nodes, id);
     return component != nullptr && component->lets_nobody_in();
   };
-  const auto is_server = [](const ComponentType* type) {
-    return type != nullptr && listens(*type);
-  };
   std::set<std::string> ids;
-  for (const auto& [id, copy] : copies)
-    if (excuses_old_failures && !tries_only_texts() && lets_nobody_in(copies, id) &&
-        !lets_nobody_in(running, id) && std::ranges::any_of(types_of_users(copy), is_server))
-      ids.insert(id);
+  if (!excuses_old_failures || tries_only_texts()) return ids;
+  for (const std::string& id : copies | std::views::keys)
+    if (lets_nobody_in(copies, id) && !lets_nobody_in(running, id)) ids.insert(id);
+  if (ids.empty()) return ids;
+  const auto used = with_used_values(with_their_modules(ids_of_servers(copies)), copies);
+  std::erase_if(ids, [&](const std::string& id) { return !used.contains(id); });
   return ids;
 }
 

@@ -22,14 +22,15 @@ void KnownUsers::read_if_changed() const {
   const bool has_file = !sources_.file.empty() && stat(sources_.file.c_str(), &status) == 0;
   const FileVersion version = {static_cast<int64_t>(status.st_ino), status.st_size,
                                status.st_ctim.tv_sec, status.st_ctim.tv_nsec};
-  if (version_ == version) return;
+  // Closing a file changes no version.
+  if (version_ == version && (!is_cut_ || is_being_written(sources_.file))) return;
   const bool had_writer = has_file && is_being_written(sources_.file);
   Result<std::string> text = has_file ? read_file(sources_.file) : std::string();
-  // The first letters of a password must not become valid. Closing the file changes no version.
-  const bool is_cut = text && !text->empty() && !text->ends_with('\n') &&
-                      (had_writer || is_being_written(sources_.file));
-  if (is_cut) text->resize(text->rfind('\n') + 1);
-  version_ = text && !is_cut ? std::optional(version) : std::nullopt;
+  // The first letters of a password must not become valid.
+  is_cut_ = text && !text->empty() && !text->ends_with('\n') &&
+            (had_writer || is_being_written(sources_.file));
+  if (is_cut_) text->resize(text->rfind('\n') + 1);
+  version_ = text ? std::optional(version) : std::nullopt;
   if (!text) logger_.warn("the users of the htpasswd file are refused", {{"err", text.error()}});
   hashes_ = parse_htpasswd(text.value_or("") + "\n" + sources_.lines);
   std::erase_if(proven_, [this](const auto& entry) {

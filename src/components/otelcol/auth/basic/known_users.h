@@ -45,6 +45,7 @@ class KnownUsers {
   const Logger logger_;
   mutable Mutex mutex_;
   mutable std::optional<FileVersion> version_ GUARDED_BY(mutex_);
+  mutable bool is_cut_ GUARDED_BY(mutex_) = false;  // The file's last line was still being written.
   mutable std::map<std::string, std::string> hashes_ GUARDED_BY(mutex_);
   mutable std::string decoy_ GUARDED_BY(mutex_);
   // For each user, a quick digest of the hash and the password that has matched it.

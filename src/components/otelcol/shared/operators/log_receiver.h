@@ -7,6 +7,7 @@
 #include "components/otelcol/shared/operators/operator_failures.h"
 #include "components/otelcol/shared/receiving/listening_receiver.h"
 #include "components/shared/listener.h"
+#include "values/same_value.h"
 
 namespace alloy::otelcol::operators {
 
@@ -36,13 +37,13 @@ struct RecordArguments {
     return fail("operators that join records only work for files", ErrorKind::invalid);
   }
   bool operator==(const RecordArguments& other) const {
-    const auto is_same = [](const auto& a, const auto& b) {
+    const auto is_same_operator = [](const auto& a, const auto& b) {
       return std::ranges::equal(a, b, [](const auto& x, const auto& y) {
-        return x.first == y.first && equal(x.second, y.second);
+        return x.first == y.first && is_same(x.second, y.second);
       });
     };
     return attributes == other.attributes && resource == other.resource &&
-           std::ranges::equal(operators, other.operators, is_same);
+           std::ranges::equal(operators, other.operators, is_same_operator);
   }
 };
 
