@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "app/metric_scopes.h"
+#include "app/output/metric_scopes.h"
 #include "base/reached_limits.h"
 #include "services/pages/flow_counter_sink.h"
 

@@ -316,29 +316,6 @@ TEST_CASE("an unreadable segment is an error for a while, then given up") {
   CHECK(read_all(*reader) == std::vector<std::string>{"new"});
 }
 
-TEST_CASE("a segment that can't be opened waits, however long that lasts") {
-  LogFixture f;
-  const auto reader = f.log->reader("a");
-  f.append("0123456789");
-  f.files.denied_suffix = "";
-  for (int i = 0; i < 20; ++i) CHECK_FALSE(reader->next());
-  f.files.denied_suffix.reset();
-  CHECK(read_all(*reader) == std::vector<std::string>{"0123456789"});
-}
-
-TEST_CASE("a disk that fails for a while doesn't cost all segments") {
-  LogFixture f;
-  f.limits.segment_bytes = 1;
-  f.open();
-  const auto reader = f.log->reader("a");
-  for (const char* payload : {"read before", "first", "second", "third"}) f.append(payload);
-  REQUIRE(reader->next());
-  f.files.fail_reads = true;
-  for (int i = 0; i < 6; ++i) CHECK_FALSE(reader->next());
-  f.files.fail_reads = false;
-  CHECK(read_all(*reader) == std::vector<std::string>{"second", "third"});
-}
-
 TEST_CASE("a folder that can't be used is an error") {
   MemoryFileSystem files;
   files.fail_opens = true;

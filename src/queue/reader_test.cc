@@ -32,6 +32,34 @@ TEST_CASE("a record can be read by its number until it is acknowledged, in any o
   CHECK(payload(second - 1) == "one");
 }
 
+TEST_CASE("a segment that can't be opened waits, however long that lasts") {
+  MemoryFileSystem files;
+  ManualClock clock;
+  const auto log = Log::open({.folder = "q", .files = &files, .clock = &clock}).value();
+  const auto reader = log->reader("a");
+  log->append({}, "one");
+  files.denied_suffix = "";
+  for (int i = 0; i < 20; ++i) CHECK_FALSE(reader->next());
+  files.denied_suffix.reset();
+  CHECK(reader->next().value().value().payload == "one");
+}
+
+TEST_CASE("a disk that fails for a while doesn't cost all segments") {
+  MemoryFileSystem files;
+  ManualClock clock;
+  const auto log =
+      Log::open({.folder = "q", .limits = {.segment_bytes = 1}, .files = &files, .clock = &clock})
+          .value();
+  const auto reader = log->reader("a");
+  for (const char* payload : {"read before", "first", "second", "third"}) log->append({}, payload);
+  REQUIRE(reader->next());
+  files.fail_reads = true;
+  for (int i = 0; i < 6; ++i) CHECK_FALSE(reader->next());
+  files.fail_reads = false;
+  for (const char* payload : {"second", "third"})
+    CHECK(reader->next().value().value().payload == payload);
+}
+
 TEST_CASE("a large payload is only read on request, also when its log is opened") {
   MemoryFileSystem files;
   ManualClock clock;

@@ -296,8 +296,7 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
     if (!schedule.shut_reason.empty()) co_return failed(schedule.shut_reason);
   }
   auto [file, block, attribute] = member.binding->text.tree();
-  const auto scope =
-      std::make_shared<NodeScope>(member.binding, variables_for(*member.node, structure));
+  const auto scope = std::make_shared<NodeScope>(member.binding, variables_for(member, structure));
   const LoadBudget::Share share = environment_.load_budget.share_for_block(
       input_bytes(*member.binding, block, attribute), environment_.options.stop);
   BlockContext context{.block = block,

@@ -12,6 +12,7 @@
 #include "schema/member_access.h"
 #include "syntax/dynamic_block.h"
 #include "syntax/parts.h"
+#include "values/elements.h"
 #include "values/secret.h"
 
 namespace alloy {
@@ -204,18 +205,19 @@ bool has_accident_in_loop(const syntax::Expression& whole, const Evaluation& eva
                           const AccidentTest& has_accident) {
   const auto* loop = syntax::as<syntax::LoopExpression>(whole);
   if (loop == nullptr) return false;
-  const Value all = evaluate(*loop->collection, evaluation).value_or(Value());
-  const auto has_it_for = [&](Value key, Value element) {
+  const auto elements = Elements::of(evaluate(*loop->collection, evaluation).value_or(Value()));
+  for (size_t i = 0; elements && i < elements->size(); ++i) {
+    if (!evaluation.budget.take_steps(1)) return true;
     Variables scope(&evaluation.scope);
-    scope.set(std::string(loop->key_name.name), std::move(key));
-    scope.set(std::string(loop->value_name.name), std::move(element));
-    return has_accident(*loop->value, {scope, evaluation.file, evaluation.budget});
-  };
-  for (size_t i = 0; all.is_array() && i < all.as_array()->size(); ++i)
-    if (has_it_for(Value::number(Number::unsigned_integer(i)), all.as_array()->at(i))) return true;
-  return all.is_object() && std::ranges::any_of(all.as_object()->members(), [&](const auto& each) {
-           return has_it_for(Value::string(each.key), each.value);
-         });
+    scope.set(std::string(loop->key_name.name), elements->key(i));
+    scope.set(std::string(loop->value_name.name), elements->value(i));
+    const Evaluation inside{scope, evaluation.file, evaluation.budget};
+    const bool is_left_out =
+        loop->condition != nullptr &&
+        equal(evaluate(*loop->condition, inside).value_or(Value()), Value::boolean(false));
+    if (!is_left_out && has_accident(*loop->value, inside)) return true;
+  }
+  return false;
 }
 
 bool lacks_last_argument(const syntax::Expression& whole, const Evaluation& evaluation) {

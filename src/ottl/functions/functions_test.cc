@@ -229,6 +229,9 @@ TEST_CASE("ottl: a path into XML is refused if its predicate would take long") {
                    "//i[contains(.., 'x')]"));
   const std::string pair = "<a><id>1</id></a><b><id>2</id></b>";
   CHECK(is_refused("<o>" + repeated(pair, 5000) + "</o>", "//o[a/id = b/id]"));
+  CHECK(is_refused("<o>" + repeated(pair, 5000) + "</o>", "//o[a/id/text() = child::b/id/text()]"));
+  CHECK_FALSE(is_refused("<r>" + repeated("<i/>", 2000) + std::string(1'000'000, 'e') + "</r>",
+                         "//i[name(..) = 'x']"));
   CHECK_FALSE(
       is_refused("<r>" + repeated("<o>" + pair + "</o>", 5000) + "</r>", "//o[a/id = b/id]"));
 }

@@ -5,6 +5,7 @@
 
 #include "base/ascii.h"
 #include "base/text.h"
+#include "text/go_strings.h"
 
 namespace alloy::ottl {
 namespace {
@@ -31,7 +32,14 @@ PredicateCost::PredicateCost(std::string_view path) {
   }
 }
 
-void PredicateCost::add_predicate(std::string_view predicate) {
+void PredicateCost::add_predicate(std::string_view written) {
+  // Other spellings of a step cost the same, and the name or number of a parent needs no text.
+  constexpr std::pair<std::string_view, std::string_view> spellings[] = {
+      {"/text()", ""},          {"child::", ""},        {"parent::*", ".."},
+      {"parent::node()", ".."}, {"name(..)", "name()"}, {"count(..)", "1"}};
+  std::string plain(written);
+  for (const auto& [spelling, usual] : spellings) plain = replace_text(plain, spelling, usual, -1);
+  const std::string_view predicate = plain;
   const auto has = [&](std::string_view text) { return predicate.contains(text); };
   const bool climbs = has("..") || has("parent::") || has("ancestor");
   reads_attributes_above_ |= (climbs && has("@")) || has("lang(") || has("namespace-uri(");

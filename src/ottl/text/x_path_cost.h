@@ -21,7 +21,7 @@ class PredicateCost {
     double text_bytes = 0;
     double compared_nodes = 0;  // A path of compared names leads to these.
   };
-  void add_predicate(std::string_view predicate);
+  void add_predicate(std::string_view written);
   Subtree measure(pugi::xml_node node, double attributes_above, double& steps) const;
 
   bool reads_attributes_above_ = false;

@@ -37,9 +37,10 @@ class ScopeWithDefinitions final : public SearchableScope {
 
 }  // namespace
 
-std::shared_ptr<const SearchableScope> variables_for(const Node& node,
+std::shared_ptr<const SearchableScope> variables_for(const Member& member,
                                                      const StructurePointer& structure) {
-  if (dynamic_cast<const ServiceNode*>(&node) == nullptr || structure->content.variables == nullptr)
+  if (dynamic_cast<const ServiceNode*>(member.node.get()) == nullptr ||
+      structure->content.variables == nullptr)
     return structure->content.variables;
   return std::make_shared<ScopeWithDefinitions>(structure);
 }

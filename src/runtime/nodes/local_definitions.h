@@ -5,8 +5,8 @@
 
 namespace alloy::runtime {
 
-// Returns the module's variables, with the definitions if the node is that of a service.
-std::shared_ptr<const SearchableScope> variables_for(const Node& node,
+// Returns the module's variables, with the definitions if the member is the block of a service.
+std::shared_ptr<const SearchableScope> variables_for(const Member& member,
                                                      const StructurePointer& structure);
 
 }  // namespace alloy::runtime

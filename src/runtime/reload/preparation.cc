@@ -110,13 +110,21 @@ bool is_only_used_for_sending(const RunningNode& authenticator) {
   });
 }
 
-std::set<std::string> ids_of_servers(const RunningNodes& nodes) {
-  std::set<std::string> ids;
-  for (const std::string& id : nodes | std::views::keys)
-    if (const auto* const built_in = find_node<ComponentNode>(nodes, id);
-        built_in != nullptr && built_in->has_guard())
-      ids.insert(id);
-  return ids;
+// Tells whether a component with a guard refers to the node, directly or through local values.
+bool is_used_by_server(const RunningNode& used) {
+  const StructurePointer structure = used.module->structure();
+  std::vector<uint32_t> open = {*structure->find(*used.member.node)};
+  for (std::set<uint32_t> seen; !open.empty();) {
+    const uint32_t index = open.back();
+    open.pop_back();
+    for (const uint32_t user : structure->graph.dependants(index)) {
+      const Node& node = *structure->members[user].node;
+      const auto* const built_in = dynamic_cast<const ComponentNode*>(&node);
+      if (built_in != nullptr && built_in->has_guard()) return true;
+      if (node.kind() == Node::Kind::local && seen.insert(user).second) open.push_back(user);
+    }
+  }
+  return false;
 }
 
 }  // namespace
@@ -291,11 +299,9 @@ std::set<std::string> Preparation::new_lockouts(const RunningNodes& copies) cons
   };
   std::set<std::string> ids;
   if (!excuses_old_failures || tries_only_texts()) return ids;
-  for (const std::string& id : copies | std::views::keys)
-    if (lets_nobody_in(copies, id) && !lets_nobody_in(running, id)) ids.insert(id);
-  if (ids.empty()) return ids;
-  const auto used = with_used_values(with_their_modules(ids_of_servers(copies)), copies);
-  std::erase_if(ids, [&](const std::string& id) { return !used.contains(id); });
+  for (const auto& [id, copy] : copies)
+    if (lets_nobody_in(copies, id) && !lets_nobody_in(running, id) && is_used_by_server(copy))
+      ids.insert(id);
   return ids;
 }
 

@@ -79,7 +79,7 @@ bool take_over_removed_batches(const outgoing::QueueContext& context,
   bool has_moved = false;
   for (const outgoing::QueuePlace& place : find_removed_batches(context, exporter, signal, key)) {
     // A processor with a new label goes on by itself.
-    if (context.stored->has_new_owner(place, key)) continue;
+    if (context.stored->has_new_owner(place, key, outgoing::StoredData::Among::same_item)) continue;
     Result<uint64_t> items = 0;
     context.stored->if_unclaimed(place.own(), [&] {
       QueueStore batch({place.own(),

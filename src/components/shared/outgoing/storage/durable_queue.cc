@@ -219,7 +219,8 @@ void DurableQueue::decide_backlogs() {
       return has_records && is_token_of_another(context_, place_, key, heir);
     });
     const std::vector<QueueStore::LogPointer> logs = store_->queues_of(key);
-    if (context_.stored->has_new_owner(place_, key)) {
+    using enum StoredData::Among;
+    if (context_.stored->has_new_owner(place_, key, leads_to_components_ ? same_item : all_items)) {
       move_out(key);
       for (const auto& log : logs)
         for (const std::string& newcomer : newcomers) store_->finish(log, newcomer);

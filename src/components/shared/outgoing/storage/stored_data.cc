@@ -199,7 +199,7 @@ bool StoredData::has_other_owner(const QueuePlace& place, const std::string& key
 }
 
 // A component that had the destinations before the load doesn't count as a new owner.
-bool StoredData::has_new_owner(const QueuePlace& place, const std::string& key) const {
+bool StoredData::has_new_owner(const QueuePlace& place, const std::string& key, Among among) const {
   const std::string family = family_of(place.component);
   std::set<std::string> present;
   std::set<std::string> former;
@@ -208,6 +208,7 @@ bool StoredData::has_new_owner(const QueuePlace& place, const std::string& key) 
     const std::string& other = claim->place_.component;
     if (claim->has_ended_ || other == place.component || !is_kin(family_of(other), family))
       continue;
+    if (among == Among::same_item && family_of(other) != family) continue;
     if (is_served_by(key, claim->keys_before_load_.value_or(claim->keys_))) former.insert(other);
     if (last_part_of(folder) == last_part_of(place.inner) && is_served_by(key, claim->keys_))
       present.insert(other);

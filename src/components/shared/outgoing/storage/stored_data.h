@@ -98,7 +98,9 @@ class StoredData final : public LoadObserver {
   // Tells whether another component of the same family has the destinations of a reader.
   bool has_other_owner(const QueuePlace& place, const std::string& key) const;
   // Tells whether the present load has given the destinations of a reader to another component.
-  bool has_new_owner(const QueuePlace& place, const std::string& key) const;
+  // Only the backlog of a writer can enter or leave the items of a foreach.
+  enum class Among : unsigned char { same_item, all_items };
+  bool has_new_owner(const QueuePlace& place, const std::string& key, Among among) const;
   // Tells whether the present load has taken a reader's destinations from another, remaining
   // component.
   bool has_former_owner(const QueuePlace& place, const std::string& key) const;

@@ -1,4 +1,4 @@
-#include "app/metric_scopes.h"
+#include "app/output/metric_scopes.h"
 
 #include <doctest/doctest.h>
 
