@@ -218,7 +218,7 @@ TEST_CASE("ottl: a path into XML is refused if its predicate would take long") {
     return text;
   };
   const auto is_refused = [](const std::string& document, std::string_view path) {
-    return evaluate(fmt::format(R"(GetXML("{}", "{}"))", document, path)).contains("too many for");
+    return evaluate(fmt::format(R"(GetXML("{}", "{}"))", document, path)) == "error";
   };
   const std::string items = repeated("<i/>", 20'000);
   const std::string attributes = "<r " + repeated("a{}='1' ", 20'000) + ">" + items + "</r>";
