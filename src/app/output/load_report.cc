@@ -20,7 +20,7 @@ syntax::Colour colour_of(const Console& console) {
 
 void print_diagnostics(const syntax::Diagnostics& diagnostics,
                        std::span<const syntax::SourcePointer> sources, Console& console) {
-  // What a service or a pipeline prints ends up in logs that many can read.
+  // The excerpts are masked, because services and CI jobs print into logs that many can read.
   console.err(render_masked(diagnostics, sources, schema_of_block, colour_of(console)));
   // Grafana Alloy ends the list on standard output.
   console.out("\n");
