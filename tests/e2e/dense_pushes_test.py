@@ -123,6 +123,29 @@ class DensePushes(Story):
                 self.assertEqual(self.alloy.metric_sum("otelcol_exporter_nop_discarded_metric_points_total"), 15 * 20_000)
                 self.assertLess(peak_bytes(self.alloy.child.pid), LIMIT)
 
+    def test_connectors_count_the_buckets_of_their_histograms(self):
+        def spans(series, durations):
+            service = field(1, field(1, field(1, b"service.name") + field(2, field(1, b"s"))))
+            return field(1, service + field(2, b"".join(
+                field(2, b"\x41" + struct.pack("<Q", duration) + field(9, field(1, b"k") + field(2, field(1, b"%d" % i))))
+                for i in range(series) for duration in durations)))
+
+        made = 'signaltometrics "a" {\nspans {\nname = "m"\nattributes { key = "k" }\n%s\nvalue = "end_time_unix_nano"\n}\n}'
+        measured = 'spanmetrics "a" {\nmetrics_flush_interval = "100ms"\ndimension { name = "k" }\nhistogram {\n%s\n}'
+        wide, two = "max_size = 16384", (1000, 900_000)
+        for connector, series, status in ((made % "exponential_histogram {", 15_000, 200),
+                                            (made % ("exponential_histogram {\n" + wide), 15_000, 400),
+                                            (made % "histogram {\nbuckets = range(500)", 15_000, 200),
+                                            (measured % f"exponential {{ {wide} }}", 5000, 200)):
+            with self.subTest(connector):
+                send = self.start(("otelcol.receiver.otlp", "http"), otlp_signal="traces",
+                                  behind=f"otelcol.connector.{connector}\noutput {{ metrics = {NOP} }}\n}}\n")
+                self.assertEqual(send(spans(series, two)), status)
+                if status == 200:
+                    eventually(lambda series=series: self.alloy.metric_sum("otelcol_exporter_nop_discarded_metric_points_total") >= series)
+                self.assertLess(peak_bytes(self.alloy.child.pid), PEAK_MAX)
+                self.assertEqual(self.alloy.stop(), 0)
+
     def assert_taken_whole_within_the_limit(self, send, body, headers, records):
         self.assertIn(send(body, headers), TAKEN)
         self.assertEqual(self.alloy.metric_sum("otelcol_exporter_nop_discarded_log_records_total"), records)

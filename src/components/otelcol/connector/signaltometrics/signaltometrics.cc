@@ -7,6 +7,7 @@
 #include "base/mutex.h"
 #include "components/otelcol/connector/signaltometrics/attribute_choice.h"
 #include "components/otelcol/connector/signaltometrics/number_arguments.h"
+#include "components/otelcol/shared/batches/replaced_batch.h"
 #include "components/otelcol/shared/processing/connector_output.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/processor.h"
@@ -223,6 +224,13 @@ struct Series {
   Attributes attributes;
   otlp::NumberValue number;
   RecordedHistogram histogram;
+  size_t charged_bytes = 0;
+
+  // Two values can stand for thousands of buckets, so these are charged before a point has them.
+  void charge_buckets(const HistogramShape& shape, otlp::RequestBudget& budget) {
+    const size_t bytes = std::max(histogram.point_bytes(shape), charged_bytes);
+    budget.add_written(bytes - std::exchange(charged_bytes, bytes));
+  }
 };
 
 class SignalToMetrics final : public Processor<Arguments> {
@@ -264,6 +272,7 @@ class SignalToMetrics final : public Processor<Arguments> {
     EditedBatch edited(batch, options().clock);
     ottl::Tally tally(options().logger);
     Regrouped<Metric> made(edited.scratch(), edited.budget());
+    prefer_halves(edited.budget());
     const auto scope = Lazy<otlp::Scope>::create(edited.scratch());
     scope.edit().name =
         "github.com/open-telemetry/opentelemetry-collector-contrib/connector/"
@@ -302,6 +311,7 @@ class SignalToMetrics final : public Processor<Arguments> {
         Series& series = all[{&into, &metric, otlp::Digest().add(attributes)}];
         const auto recorded = record(metric, context, series);
         if (!recorded) return skip(recorded.error());
+        if (*recorded) series.charge_buckets(metric.shape, edited.budget());
         if (*recorded && series.metric == nullptr) {
           series.scope = &into;
           series.metric = &metric;

@@ -38,7 +38,7 @@ size_t Report::make_batch(Resources& resources) {
   return points_;
 }
 
-// A batch is copied several times on its way, so long attributes end it early.
+// A batch is copied several times on its way, so long attributes and many buckets end it early.
 bool Report::is_full() const {
   constexpr size_t batch_bytes_max = 16 << 20;
   return points_ >= options_.points_max || bytes_ >= batch_bytes_max;
@@ -100,6 +100,7 @@ void Report::add_point(DurationSeries& series, const Lazy<Metric>& metric) {
   common.start_time_unix_nano = series.start;
   common.time_unix_nano = std::max(series.start, options_.time_unix_nano);
   common.exemplars = take_exemplars(series);
+  bytes_ += series.durations.point_bytes(arguments_.program->shape);
   series.durations.append_to(metric, arguments_.program->shape, temporality(), common, scratch_);
 }
 

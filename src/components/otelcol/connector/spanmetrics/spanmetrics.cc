@@ -87,7 +87,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   // The limit for all resources together. Names of spans may contain numbers, so that each name is
   // another series.
   static constexpr size_t series_max = 500'000;
-  static constexpr size_t bytes_max = size_t{512} << 20;  // For attributes and resources.
+  static constexpr size_t bytes_max = size_t{512} << 20;  // For attributes, buckets and resources.
   // Resources beyond the size of the cache stay until the next flush. With so many, input waits.
   static constexpr size_t surplus_resources_max = 100'000;
 
@@ -178,7 +178,10 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
       const double duration = static_cast<double>(measured[i].nanoseconds) / nanoseconds_per_unit;
       add_exemplar(*series[i].calls, spans[i], duration, place.scratch);
       if (series[i].durations != nullptr) {
-        series[i].durations->durations.record(shape, duration, measured[i].represented);
+        RecordedHistogram& histogram = series[i].durations->durations;
+        sizes_.bytes -= histogram.held_bytes(shape);
+        histogram.record(shape, duration, measured[i].represented);
+        sizes_.bytes += histogram.held_bytes(shape);
         add_exemplar(*series[i].durations, spans[i], duration, place.scratch);
       }
       if (arguments_.events.enabled && measured[i].has_events)
@@ -450,6 +453,8 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
         add(metrics.calls);
         add(metrics.durations);
         add(metrics.events);
+        for (const auto& [digest, series] : metrics.durations)
+          sizes_.bytes += series.durations.held_bytes(arguments_.program->shape);
       }
     }
   }

@@ -1,6 +1,8 @@
 // Checks and fills the output of connectors that make metrics of other telemetry.
 #pragma once
 
+#include <functional>
+
 #include "components/otelcol/shared/consumer.h"
 #include "signals/otlp/request_budget.h"
 
@@ -15,6 +17,11 @@ inline Result<> check_connector_output(const OutputArguments& output) {
 // are encoded. So a connector that has this many encodes them before it begins the next metric.
 inline size_t decoded_points_max() { return otlp::RequestBudget::memory_base() / 4096; }
 
+// Ends the work on a batch that no budget has ended. The ceiling is that of a visit in
+// EditedBatch, but it also holds while the points are made and encoded.
+Result<otlp::Part> within_working_memory(const otlp::Batch& batch,
+                                         const std::function<Result<otlp::Part>()>& work);
+
 // Returns what a connector makes of a batch. `make(left)` takes metrics from the front of `left`,
 // and returns their points.
 template <class Metric>
@@ -23,7 +30,8 @@ Result<otlp::Part> make_metrics(const otlp::Batch& batch, std::span<const Metric
   otlp::RequestBudget budget(batch.encoded.size());
   otlp::Part all;
   while (!left.empty()) {
-    TRY(otlp::Part made, make(left));
+    // Connectors that call this keep no state, so their work can be left at any point.
+    TRY(otlp::Part made, within_working_memory(batch, [&] { return make(left); }));
     if (!budget.add_written(made.encoded.size())) TRY(budget.check());
     all.encoded = all.items == 0 ? std::move(made.encoded) : std::move(all.encoded) + made.encoded;
     all.items += made.items;

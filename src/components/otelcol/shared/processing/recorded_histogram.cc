@@ -18,6 +18,11 @@ int32_t index_of(double value, int32_t scale) {
   return static_cast<int32_t>(std::floor(std::log(value) * std::ldexp(1 / std::log(2.0), scale)));
 }
 
+size_t width_of(const std::map<int32_t, uint64_t>& buckets) {
+  if (buckets.empty()) return 0;
+  return static_cast<size_t>(int64_t{buckets.rbegin()->first} - buckets.begin()->first + 1);
+}
+
 }  // namespace
 
 void RecordedHistogram::record(const HistogramShape& shape, double value, uint64_t count) {
@@ -43,8 +48,8 @@ void RecordedHistogram::Exponential::record(int32_t buckets_max, double value, u
   }
   Buckets& buckets = value > 0 ? positive : negative;
   buckets[index_of(std::abs(value), scale)] += count;
-  const auto width = [&] { return int64_t{buckets.rbegin()->first} - buckets.begin()->first + 1; };
-  while (width() > std::max(buckets_max, 2)) {  // Two by two buckets become one.
+  const auto width_max = static_cast<size_t>(std::max(buckets_max, 2));
+  while (width_of(buckets) > width_max) {  // Two by two buckets become one.
     --scale;
     for (Buckets* each : {&positive, &negative}) {
       Buckets joined;
@@ -54,19 +59,28 @@ void RecordedHistogram::Exponential::record(int32_t buckets_max, double value, u
   }
 }
 
+size_t RecordedHistogram::point_bytes(const HistogramShape& shape) const {
+  if (!exponential_) return shape.bounds.size() * (sizeof(double) + sizeof(uint64_t));
+  return width_of(exponential_->positive) + width_of(exponential_->negative);
+}
+
+// An empty bucket takes one byte when it is encoded, and eight in a list.
 otlp::Lazy<otlp::ExponentialBuckets> RecordedHistogram::message_of(const Buckets& buckets,
                                                                    Scratch& scratch) {
   if (buckets.empty()) return otlp::Lazy<otlp::ExponentialBuckets>(scratch);
-  const auto message = otlp::Lazy<otlp::ExponentialBuckets>::create(scratch);
-  message.edit().offset = buckets.begin()->first;
+  const size_t width = width_of(buckets);
+  Scratch temporary(sizeof(otlp::ExponentialBuckets) + (width + 8) * sizeof(uint64_t));
+  const auto message = otlp::Lazy<otlp::ExponentialBuckets>::create(temporary);
+  const int32_t offset = message.edit().offset = buckets.begin()->first;
+  auto& counts = message.edit().bucket_counts;
+  counts.reserve(temporary, static_cast<uint32_t>(width));
   for (const auto& [index, count] : buckets) {
-    auto& counts = message.edit().bucket_counts;
-    while (message.read().offset + static_cast<int64_t>(counts.size()) < index) {
-      counts.push_back(scratch, 0);
-    }
-    counts.push_back(scratch, count);
+    while (offset + static_cast<int64_t>(counts.size()) < index) counts.push_back(temporary, 0);
+    counts.push_back(temporary, count);
   }
-  return message;
+  std::string encoded;
+  message.append_to(encoded);
+  return {scratch.keep(std::string_view(encoded)), scratch};
 }
 
 void RecordedHistogram::append_to(const otlp::Lazy<otlp::Metric>& metric,

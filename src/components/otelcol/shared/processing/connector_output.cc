@@ -1,0 +1,18 @@
+#include "components/otelcol/shared/processing/connector_output.h"
+
+#include "base/memory/memory_ceiling.h"
+#include "components/otelcol/shared/processing/offer.h"
+
+namespace alloy::otelcol {
+
+Result<otlp::Part> within_working_memory(const otlp::Batch& batch,
+                                         const std::function<Result<otlp::Part>()>& work) {
+  const size_t bytes_max = 2 * (2 * otlp::RequestBudget::memory_base() +
+                                batch.encoded.size() * Offer::working_growth_max);
+  auto made = under_ceiling(bytes_max, work);
+  if (made) return *std::move(made);
+  return std::unexpected(
+      Error::too_large("the request is too large to process: " + made.error().message()));
+}
+
+}  // namespace alloy::otelcol
