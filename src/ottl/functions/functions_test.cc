@@ -225,10 +225,13 @@ TEST_CASE("ottl: a path into XML is refused if its predicate would take long") {
   CHECK(is_refused(attributes, "//i[../@id = 'x']"));
   CHECK(is_refused(attributes, "//i[lang('en')]"));
   CHECK_FALSE(is_refused("<r id='1'>" + items + "</r>", "//i[../@id = 'x']"));
-  CHECK(is_refused("<r>" + repeated("<i/>", 2000) + std::string(1'000'000, 'e') + "</r>",
-                   "//i[contains(.., 'x')]"));
+  const std::string big =
+      "<r>" + repeated("<i/>", 2000) + "<big>" + std::string(1'000'000, 'e') + "</big></r>";
+  for (const auto* text : {"..", "../big", "parent::r"})
+    CHECK(is_refused(big, fmt::format("//i[contains({}, 'x')]", text)));
   const std::string pair = "<a><id>1</id></a><b><id>2</id></b>";
   CHECK(is_refused("<o>" + repeated(pair, 5000) + "</o>", "//o[a/id = b/id]"));
+  CHECK(is_refused("<o>" + repeated(pair, 5000) + "</o>", "//o[a[id] = b[id]]"));
   CHECK(is_refused("<o>" + repeated(pair, 5000) + "</o>", "//o[a/id/text() = child::b/id/text()]"));
   CHECK_FALSE(is_refused("<r>" + repeated("<i/>", 2000) + std::string(1'000'000, 'e') + "</r>",
                          "//i[name(..) = 'x']"));

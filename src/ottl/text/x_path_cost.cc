@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <vector>
 
 #include "base/ascii.h"
 #include "base/text.h"
@@ -25,10 +26,17 @@ bool is_path_of_elements(std::string_view operand) {
 }  // namespace
 
 PredicateCost::PredicateCost(std::string_view path) {
-  size_t begin = 0;
-  for (size_t at = 0, depth = 0; at < path.size(); ++at) {
-    if (path[at] == '[' && depth++ == 0) begin = at + 1;
-    if (path[at] == ']' && --depth == 0) add_predicate(path.substr(begin, at - begin));
+  // Each predicate is looked at without those inside it, which would hide its operands.
+  std::vector<std::string> open(1);
+  for (const char c : path) {
+    if (c == '[') {
+      open.emplace_back();
+    } else if (c == ']' && open.size() > 1) {
+      add_predicate(open.back());
+      open.pop_back();
+    } else {
+      open.back() += c;
+    }
   }
 }
 
@@ -44,7 +52,8 @@ void PredicateCost::add_predicate(std::string_view written) {
   const bool climbs = has("..") || has("parent::") || has("ancestor");
   reads_attributes_above_ |= (climbs && has("@")) || has("lang(") || has("namespace-uri(");
   for (size_t at = 0; (at = predicate.find("..", at)) != predicate.npos; at += 2)
-    reads_text_above_ |= !predicate.substr(at).starts_with("../");
+    reads_text_above_ |= !predicate.substr(at).starts_with("../@");
+  reads_text_above_ |= has("parent::");
   for (size_t at = 0; (at = predicate.find_first_of("=<>", at)) != predicate.npos; ++at) {
     std::string_view left = trim(predicate.substr(0, at), " \t\r\n!");
     left.remove_prefix(left.find_last_of(path_delimiters) + 1);
