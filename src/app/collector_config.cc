@@ -3,7 +3,6 @@
 #include <cstdlib>
 #include <filesystem>
 #include <glob.h>
-#include <map>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -49,38 +48,13 @@ Result<std::string> download_config(const std::string& url, const StopToken& sto
   return std::move(answer->body);
 }
 
-// Reads each file once for a load, since the wait for a writer that never closes it takes seconds.
-// The beginning of a file may end within a token, which anybody could then guess.
-struct FinishedFiles {
-  std::shared_ptr<CollectorSources::FileSizes> finished_sizes;
-  std::function<void(const std::string&)> warn;
-  std::map<std::string, std::string> texts = {};
-
-  Result<std::string> operator()(const std::string& path) {
-    if (const auto known = texts.find(path); known != texts.end()) return known->second;
-    std::error_code ignored;
-    if (!std::filesystem::is_regular_file(path, ignored)) return read_file(path);
-    std::string doubt;
-    TRY(const auto source,
-        runtime::read_finished_config(path, [&](const auto& why) { doubt = why; }));
-    const std::string& text = source.files.front()->text;
-    size_t& finished_size = (*finished_sizes)[path];
-    if (doubt.empty()) finished_size = text.size();
-    if (text.size() < finished_size && !text.ends_with('\n'))
-      return fail(path + " is still open for writing, has become shorter, and ends within a line");
-    if (!doubt.empty() && warn) warn(doubt);
-    return texts[path] = text;
-  }
-};
-
-convert::otelcol::Providers real_providers(const CollectorSources& sources,
-                                           std::function<void(const std::string&)> warn = nullptr) {
+convert::otelcol::Providers real_providers(const CollectorSources& sources, FinishedFiles& files) {
   return {.read_variable = [](const std::string& name) -> std::optional<std::string> {
             const char* value = std::getenv(name.c_str());
             if (value == nullptr) return std::nullopt;
             return value;
           },
-          .read_file = FinishedFiles{sources.finished_sizes, std::move(warn)},
+          .read_file = [&files](const std::string& path) { return files.read(path); },
           .download =
               [stop = sources.stop](const std::string& url) { return download_config(url, stop); }};
 }
@@ -249,7 +223,8 @@ Result<YamlNode> read_collector_tree(const CollectorSources& sources) {
       return text;
     };
   };
-  const auto real = real_providers(sources);
+  FinishedFiles files;
+  const auto real = real_providers(sources, files);
   TRY(auto merged,
       convert::otelcol::merge_sources(
           escaped.locations, escaped.settings,
@@ -258,15 +233,16 @@ Result<YamlNode> read_collector_tree(const CollectorSources& sources) {
   return std::move(merged.root);
 }
 
-Result<convert::otelcol::MergedSources> read_collector_sources(const CollectorSources& sources) {
+Result<convert::otelcol::MergedSources> read_collector_sources(const CollectorSources& sources,
+                                                               FinishedFiles* files) {
   if (sources.locations.empty())
     return fail("at least one config flag must be provided", ErrorKind::invalid);
-  std::vector<std::string> doubts;
-  const auto providers =
-      real_providers(sources, [&](const std::string& why) { doubts.push_back(why); });
+  FinishedFiles own_files;
+  if (files == nullptr) files = &own_files;
+  const auto providers = real_providers(sources, *files);
   TRY(auto merged, convert::otelcol::merge_sources(sources.locations, sources.settings, providers));
-  for (std::string& doubt : doubts)
-    merged.diagnostics.add(convert::Severity::warning, std::move(doubt));
+  for (const std::string& doubt : files->doubts())
+    merged.diagnostics.add(convert::Severity::warning, doubt);
   convert::otelcol::apply_feature_gates(merged.root, sources.feature_gates, merged.diagnostics);
   include_scrape_config_files(merged);
   return merged;

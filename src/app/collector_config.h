@@ -2,11 +2,10 @@
 #pragma once
 
 #include <functional>
-#include <map>
-#include <memory>
 #include <string>
 #include <vector>
 
+#include "app/collector/finished_files.h"
 #include "base/error.h"
 #include "base/task.h"
 #include "convert/otelcol/sources.h"
@@ -20,9 +19,6 @@ struct CollectorSources {
   std::vector<std::string> settings;   // The values of --set.
   std::vector<std::string> feature_gates;
   StopToken stop = {};  // It ends downloads.
-  // All copies share the sizes that the files had when they were last read without a writer.
-  using FileSizes = std::map<std::string, size_t>;
-  std::shared_ptr<FileSizes> finished_sizes = std::make_shared<FileSizes>();
 };
 
 struct CollectorConfig {
@@ -41,7 +37,8 @@ struct CollectorConfig {
 enum class CollectorCheck : unsigned char { text, trial_load };
 
 // Blocks.
-Result<convert::otelcol::MergedSources> read_collector_sources(const CollectorSources& sources);
+Result<convert::otelcol::MergedSources> read_collector_sources(const CollectorSources& sources,
+                                                               FinishedFiles* files = nullptr);
 
 // The error has a line for each error, with its place in the YAML.
 Result<CollectorConfig> make_collector_config(convert::otelcol::MergedSources merged,

@@ -264,7 +264,7 @@ service: {pipelines: {logs: {receivers: [otlp], processors: [transform], exporte
             self.enter(alloy.start_only())
             eventually(lambda: "starting complete graph evaluation" in alloy.log(), step=0.01)
             with self.assertRaises(AssertionError):
-                eventually(lambda: "Alloy is running" in alloy.log(), 0.5 / BUSY)
+                eventually(lambda: "Alloy is running" in alloy.log(), 6 / BUSY)  # A whole line gets 5 s.
             writer.write(b" and half")
         eventually(lambda: "half and half" in json.dumps(alloy.component("discovery.relabel.shown")))
 

@@ -1,6 +1,7 @@
 """Each command that runs a Collector's file has the same rules for guards that are cut off or hollow."""
 import json
 import signal
+import subprocess
 import unittest
 import urllib.request
 
@@ -54,6 +55,13 @@ class References(OtelStory):
             self.program.child.send_signal(signal.SIGHUP)
             eventually(lambda: "is still open for writing" in self.program.log(), 60)
             self.assertEqual((self.accepts("h"), self.accepts("abcdefgh")), (False, True))
+            self.assertEqual(self.program.stop(), 0)
+            restart = subprocess.run([ALLOY, *self.command(), f"--storage.path={self.folder}/data", "--disable-reporting"],
+                                     capture_output=True, text=True, timeout=120, check=False)
+            self.assertEqual(restart.returncode, 1)
+            self.assertIn("has become shorter", restart.stderr)
+        self.start(self.file.read_text())
+        self.assertTrue(self.accepts("h"))
 
 
 class Otel(OtelStory):

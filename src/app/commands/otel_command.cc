@@ -64,9 +64,14 @@ Result<int> validate_collector(const OtelOptions& options, const Invocation& cal
 }
 
 Result<CollectorConfig> make_guarded_config(convert::otelcol::MergedSources merged,
+                                            const FinishedFiles& files,
                                             const StoredGuards& guards) {
-  merged.former_guards.merge(guards.names());
-  return make_collector_config(std::move(merged), CollectorCheck::text);
+  convert::KnownGuards stored = guards.names();
+  TRY(auto sizes, files.compare_sizes(stored));
+  merged.former_guards.merge(stored);
+  TRY(auto config, make_collector_config(std::move(merged), CollectorCheck::text));
+  config.guards.merge(sizes);
+  return config;
 }
 
 // Returns false if the storage stays. An earlier run may have left data in either folder.
@@ -88,7 +93,8 @@ struct Reading {
 };
 
 Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
-  TRY(auto merged, read_collector_sources(options.sources));
+  FinishedFiles first_files;
+  TRY(auto merged, read_collector_sources(options.sources, &first_files));
   TRY(std::optional<CollectorConfig> first,
       make_collector_config(merged, CollectorCheck::trial_load));
   RunOptions run = options.run;
@@ -115,10 +121,14 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
   }
   run.storage_path = storage ? storage->path() : options.storage_path;
   StoredGuards guards(run.storage_path);
-  if (guards.names() != first->guards && !guards.names().empty()) {
-    TRY(first, make_guarded_config(merged, guards));
+  convert::KnownGuards stored = guards.names();
+  TRY(auto sizes, first_files.compare_sizes(stored));
+  if (stored != first->guards && !stored.empty()) {
+    TRY(first, make_guarded_config(merged, first_files, guards));
   }
+  first->guards.merge(sizes);
   merged = {};
+  first_files = {};
   ReferenceMask references;
   run.source.references = &references;
   LogOutputs log;
@@ -129,8 +139,9 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
     const MutexLock lock(reading.mutex);
     std::optional<CollectorConfig> config = std::exchange(reading.first, std::nullopt);
     if (!config) {
-      TRY(auto newest, read_collector_sources(sources));
-      TRY(config, make_guarded_config(std::move(newest), guards));
+      FinishedFiles files;
+      TRY(auto newest, read_collector_sources(sources, &files));
+      TRY(config, make_guarded_config(std::move(newest), files, guards));
     }
     std::ranges::copy(guards.replace(config->guards), std::back_inserter(reading.warnings));
     references.add(config->replacements);

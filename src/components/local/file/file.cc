@@ -57,6 +57,17 @@ constexpr Duration writer_wait_max = 2s;
 constexpr Duration secret_writer_wait_max = 1min;
 constexpr Duration load_writer_wait_max = 5s;
 
+// Returns how long the rest of a secret that ends within a line may still be expected.
+Duration wait_for_rest(const std::string& filename) {
+  if (!is_being_written(filename)) return {};
+  const std::string text = read_file(filename).value_or("");
+  std::error_code error;
+  const auto changed = std::filesystem::last_write_time(filename, error);
+  if (error || text.empty() || text.ends_with('\n')) return {};
+  const Duration age = std::max<Duration>(decltype(changed)::clock::now() - changed, {});
+  return secret_writer_wait_max - age;
+}
+
 Result<> check_frequency(const Arguments& arguments) {
   if (arguments.poll_frequency > Duration::zero()) return {};
   return fail("poll_frequency must be greater than 0");
@@ -77,6 +88,7 @@ class File final : public AwaitingComponentWith<Arguments, Exports>, public Read
   std::pair<std::shared_ptr<const void>, FileSnapshotPointer> take_request();
   Task<bool> is_swapped(FileSnapshotPointer files);
   Task<> wait_for_writer(std::string filename, Duration wait_max, StopToken stop);
+  Task<> wait_for_writer_at_load(std::string filename);
   Task<> follow(StopToken stop);
   Task<> poll(Duration frequency, StopToken stop);
   Task<> watch(std::string filename, Duration frequency, StopToken stop);
@@ -106,10 +118,7 @@ Task<Result<>> File::update(Arguments arguments) {
   const auto prepared = take_prepared_exports<Exports>(options().host);
   std::string content = prepared != nullptr ? prepared->content.value : "";
   if (prepared == nullptr) {
-    // The first letters of a token must not become valid, but a load can't wait for long.
-    if (arguments.is_secret)
-      co_await wait_for_writer(arguments.filename, load_writer_wait_max,
-                               LoadStop::of(options().services));
+    if (arguments.is_secret) co_await wait_for_writer_at_load(arguments.filename);
     CO_TRY(content, co_await read(arguments.filename, files_of_load(options().host)));
   }
   arguments_ = std::move(arguments);
@@ -204,6 +213,15 @@ Task<> File::wait_for_writer(std::string filename, Duration wait_max, StopToken 
       co_return;
     if (co_await Event().wait(stop, pause) == Wake::stopped) co_return;
   }
+}
+
+// A load holds up every component, so it only waits for long if a token may really be half written.
+Task<> File::wait_for_writer_at_load(std::string filename) {
+  const StopToken stop = LoadStop::of(options().services);
+  co_await wait_for_writer(filename, load_writer_wait_max, stop);
+  const Duration longer =
+      co_await run_blocking(options().executor.blocking(), [&] { return wait_for_rest(filename); });
+  co_await wait_for_writer(filename, longer, stop);
 }
 
 // Reads the file whenever it may have changed, until there are new arguments.

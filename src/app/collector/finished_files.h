@@ -1,0 +1,36 @@
+// Reads the files of one load of `alloy otel`, and notices those that are only half written. The
+// beginning of a file may end within a token, which anybody could then guess.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/error.h"
+#include "convert/convert.h"
+
+namespace alloy::app {
+
+class FinishedFiles {
+ public:
+  // Blocks. It reads each file once, since the wait for a writer that never closes it takes
+  // seconds.
+  Result<std::string> read(const std::string& path);
+  // Returns a warning for each file that a writer still had open.
+  std::vector<std::string> doubts() const;
+
+  // The sizes of the files are stored with the guards, so that a restart knows them too. This takes
+  // those of the last load out of `stored`, and returns the ones to store next. It fails if a file
+  // is still open, has become shorter, and ends within a line.
+  Result<convert::KnownGuards> compare_sizes(convert::KnownGuards& stored) const;
+
+ private:
+  struct File {
+    std::string text;
+    std::string doubt;  // It is empty if no writer had the file open.
+  };
+
+  std::map<std::string, File> files_;
+};
+
+}  // namespace alloy::app
