@@ -8,6 +8,7 @@
 #include "base/mutex.h"
 #include "components/otelcol/connector/servicegraph/call.h"
 #include "components/otelcol/shared/processing/backlog_copy.h"
+#include "components/otelcol/shared/processing/bucket_room.h"
 #include "components/otelcol/shared/processing/connector_output.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/flushing_processor.h"
@@ -148,6 +149,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     }
     series_.clear();
     series_count_ = series_bytes_ = 0;
+    buckets_.clear();
     expires_next_ = {};
     return {};
   }
@@ -355,8 +357,8 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     series.seen = options().clock.steady();
     ++series.total;
     if (call.has_failed) ++series.failed;
-    series.client.record(shape_, call.client_seconds);
-    series.server.record(shape_, call.server_seconds);
+    buckets_.record(series.client, shape_, call.client_seconds);
+    buckets_.record(series.server, shape_, call.server_seconds);
   }
 
   // It sends with the lock, so that totals leave in the order in which they were read.
@@ -374,9 +376,11 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     waiting_bytes_ = 0;
     series_.clear();
     series_count_ = series_bytes_ = 0;
+    buckets_.clear();
   }
 
   void forget_old(SteadyTime now) REQUIRES(mutex_) {
+    buckets_.clear();
     for (auto& [sender, all] : series_) {
       series_count_ -= std::erase_if(all, [&](const auto& each) {
         mutex_.assume_held();
@@ -384,6 +388,10 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
         if (is_old) series_bytes_ -= each.second.attributes.size();
         return is_old;
       });
+      for (const auto& [key, series] : all) {
+        buckets_.add(series.client);
+        buckets_.add(series.server);
+      }
     }
     std::erase_if(series_, [](const auto& each) { return each.second.empty(); });
   }
@@ -468,6 +476,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
   std::map<std::string, SeriesMap> series_ GUARDED_BY(mutex_);  // The key is the sender.
   size_t waiting_bytes_ GUARDED_BY(mutex_) = 0;
   SeriesShare share_ GUARDED_BY(mutex_);
+  BucketRoom buckets_ GUARDED_BY(mutex_){options()};
   size_t series_count_ GUARDED_BY(mutex_) = 0;
   size_t series_bytes_ GUARDED_BY(mutex_) = 0;
   Scratch scratch_of_call_ GUARDED_BY(mutex_){size_t{4} << 10};

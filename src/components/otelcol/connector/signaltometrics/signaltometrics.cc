@@ -271,8 +271,8 @@ class SignalToMetrics final : public Processor<Arguments> {
     lock.unlock();
     EditedBatch edited(batch, options().clock);
     ottl::Tally tally(options().logger);
-    Regrouped<Metric> made(edited.scratch(), edited.budget());
     prefer_halves(edited.budget());
+    Regrouped<Metric> made(edited.scratch(), edited.budget());
     const auto scope = Lazy<otlp::Scope>::create(edited.scratch());
     scope.edit().name =
         "github.com/open-telemetry/opentelemetry-collector-contrib/connector/"

@@ -10,6 +10,7 @@
 #include "components/otelcol/connector/spanmetrics/series.h"
 #include "components/otelcol/connector/spanmetrics/span_reader.h"
 #include "components/otelcol/shared/processing/backlog_copy.h"
+#include "components/otelcol/shared/processing/bucket_room.h"
 #include "components/otelcol/shared/processing/connector_output.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/flushing_processor.h"
@@ -55,8 +56,9 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     // Every other series is a histogram.
     const size_t converted =
         arguments.histogram.disable ? 1 : arguments.program->shape.bounds.size() / 2 + 2;
-    const SeriesShare share(options(), arguments.output, 2,
-                            {.own_bytes = 256, .prometheus_series = converted});
+    const SeriesShare share(
+        options(), arguments.output, 2,
+        {.own_bytes = 256 + converted * sizeof(uint64_t), .prometheus_series = converted});
     const MutexLock lock(mutex_);
     share_ = share;
     if (reader_ && !differ_besides_output(arguments_, arguments)) return {};
@@ -66,6 +68,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     arguments_.output = {};
     reader_.emplace(arguments.program);
     sizes_ = {};
+    buckets_.clear();
     return {};
   }
   // Series begin anew with other arguments, after what they have counted has gone on.
@@ -87,7 +90,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   // The limit for all resources together. Names of spans may contain numbers, so that each name is
   // another series.
   static constexpr size_t series_max = 500'000;
-  static constexpr size_t bytes_max = size_t{512} << 20;  // For attributes, buckets and resources.
+  static constexpr size_t bytes_max = size_t{512} << 20;  // For attributes and resources.
   // Resources beyond the size of the cache stay until the next flush. With so many, input waits.
   static constexpr size_t surplus_resources_max = 100'000;
 
@@ -178,10 +181,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
       const double duration = static_cast<double>(measured[i].nanoseconds) / nanoseconds_per_unit;
       add_exemplar(*series[i].calls, spans[i], duration, place.scratch);
       if (series[i].durations != nullptr) {
-        RecordedHistogram& histogram = series[i].durations->durations;
-        sizes_.bytes -= histogram.held_bytes(shape);
-        histogram.record(shape, duration, measured[i].represented);
-        sizes_.bytes += histogram.held_bytes(shape);
+        buckets_.record(series[i].durations->durations, shape, duration, measured[i].represented);
         add_exemplar(*series[i].durations, spans[i], duration, place.scratch);
       }
       if (arguments_.events.enabled && measured[i].has_events)
@@ -396,6 +396,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     if (ends_series) {
       ended.swap(resources_);
       sizes_ = {};
+      buckets_.clear();
     }
     uses_at_flush_ = uses_;
     ResourcesBySender& flushed = ends_series ? ended : resources_;
@@ -440,6 +441,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   void count_sizes() REQUIRES(mutex_) {
     std::erase_if(resources_, [](const auto& each) { return each.second.empty(); });
     sizes_ = {};
+    buckets_.clear();
     const auto add = [this](const auto& all) {
       mutex_.assume_held();
       sizes_.series += all.size();
@@ -453,8 +455,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
         add(metrics.calls);
         add(metrics.durations);
         add(metrics.events);
-        for (const auto& [digest, series] : metrics.durations)
-          sizes_.bytes += series.durations.held_bytes(arguments_.program->shape);
+        for (const auto& [digest, series] : metrics.durations) buckets_.add(series.durations);
       }
     }
   }
@@ -468,6 +469,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   std::optional<SpanReader> reader_ GUARDED_BY(mutex_);
   ResourcesBySender resources_ GUARDED_BY(mutex_);
   KnownResources known_resources_ GUARDED_BY(mutex_);
+  BucketRoom buckets_ GUARDED_BY(mutex_){options()};
   Sizes sizes_ GUARDED_BY(mutex_);
   SeriesShare share_ GUARDED_BY(mutex_);
   uint64_t uses_ GUARDED_BY(mutex_) = 0;  // As in ResourceMetrics::last_use.

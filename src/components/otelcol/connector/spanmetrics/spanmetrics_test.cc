@@ -68,6 +68,25 @@ TEST_CASE("otelcol.connector.spanmetrics leaves half of the memory to its flush"
   CHECK(passed.contains("otel.metric.overflow"));
 }
 
+TEST_CASE("otelcol.connector.spanmetrics lowers the resolution when buckets have no room") {
+  std::string spans;
+  for (int i = 1; i <= 100; ++i)
+    spans += fmt::format(R"({}{{"name":"a","endTimeUnixNano":"{}000000"}})", i > 1 ? "," : "", i);
+  const auto buckets_within = [&](uint64_t limit) {
+    MemoryBudget memory(limit, real_clock(), [] { return uint64_t{0}; });
+    TestProcessor metrics(otelcol_connector_spanmetrics, "histogram {\n exponential {}\n}", memory);
+    metrics.harness().start();
+    metrics.passed(otlp::Signal::traces, spans_json(spans));
+    metrics.harness().stop();
+    const std::string passed = metrics.passed();
+    CHECK(passed.contains(R"("count":"100")"));
+    const std::string counts = passed.substr(passed.find("bucketCounts"));
+    return std::ranges::count(counts.substr(0, counts.find(']')), ',') + 1;
+  };
+  CHECK(buckets_within(1 << 20) > 80);
+  CHECK(buckets_within(8000) <= 8);
+}
+
 TEST_CASE("otelcol.connector.spanmetrics counts the spans that a sampled one stands for") {
   TestProcessor metrics(otelcol_connector_spanmetrics,
                         "histogram {\n disable = true\n explicit {}\n}");

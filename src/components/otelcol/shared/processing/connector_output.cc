@@ -7,9 +7,7 @@ namespace alloy::otelcol {
 
 Result<otlp::Part> within_working_memory(const otlp::Batch& batch,
                                          const std::function<Result<otlp::Part>()>& work) {
-  const size_t bytes_max = 2 * (2 * otlp::RequestBudget::memory_base() +
-                                batch.encoded.size() * Offer::working_growth_max);
-  auto made = under_ceiling(bytes_max, work);
+  auto made = under_ceiling(2 * Offer::working_bytes_max(batch.encoded.size()), work);
   if (made) return *std::move(made);
   return std::unexpected(
       Error::too_large("the request is too large to process: " + made.error().message()));

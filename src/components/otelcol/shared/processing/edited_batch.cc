@@ -115,9 +115,9 @@ Result<> EditedBatch::walk(ottl::Level level, const ottl::Telemetry::Visit& visi
   const bool is_rewrite = progress != nullptr;
   const size_t size = batch_.encoded.size();
   const size_t scratch_max =
-      (is_rewrite && Offer::terms().may_be_halved ? base / 2 : 2 * base) +
-      (is_rewrite ? otlp::RequestBudget::memory_for_size(size, Offer::working_growth_max)
-                  : size * Offer::working_growth_max);
+      is_rewrite ? (Offer::terms().may_be_halved ? base / 2 : 2 * base) +
+                       otlp::RequestBudget::memory_for_size(size, Offer::working_growth_max)
+                 : Offer::working_bytes_max(size);
   // Scratch memory that an earlier batch has left was taken already.
   const size_t scratch_before = scratch().bytes();
   const size_t bytes_without_turn = Offer::bytes_without_turn();

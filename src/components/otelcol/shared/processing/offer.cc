@@ -21,6 +21,10 @@ Offer::Terms Offer::terms() {
   return innermost_offer == nullptr ? Terms() : innermost_offer->terms_;
 }
 
+size_t Offer::working_bytes_max(size_t batch_bytes) {
+  return 2 * otlp::RequestBudget::memory_base() + batch_bytes * working_growth_max;
+}
+
 size_t Offer::bytes_without_turn() {
   const uint64_t limit = otlp::RequestBudget::memory_limit();
   if (limit == 0 || innermost_offer == nullptr || innermost_offer->has_waited_) return SIZE_MAX;

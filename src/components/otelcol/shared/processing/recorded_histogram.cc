@@ -59,6 +59,12 @@ void RecordedHistogram::Exponential::record(int32_t buckets_max, double value, u
   }
 }
 
+size_t RecordedHistogram::exponential_bytes() const {
+  constexpr size_t node_bytes = 48;
+  if (!exponential_) return 0;
+  return (exponential_->positive.size() + exponential_->negative.size()) * node_bytes;
+}
+
 size_t RecordedHistogram::point_bytes(const HistogramShape& shape) const {
   if (!exponential_) return shape.bounds.size() * (sizeof(double) + sizeof(uint64_t));
   return width_of(exponential_->positive) + width_of(exponential_->negative);

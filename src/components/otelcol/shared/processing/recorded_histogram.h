@@ -20,14 +20,9 @@ struct HistogramShape {
 class RecordedHistogram {
  public:
   void record(const HistogramShape& shape, double value, uint64_t count = 1);
-  // Returns the memory that its buckets take.
-  size_t held_bytes(const HistogramShape& shape) const {
-    constexpr size_t node_bytes = 48;
-    if (explicit_counts_) return (shape.bounds.size() + 1) * sizeof(uint64_t);
-    if (!exponential_) return 0;
-    return (exponential_->positive.size() + exponential_->negative.size()) * node_bytes;
-  }
-  // Returns about what they take in a data point, which also has the empty ones between them.
+  // Returns the memory of its exponential buckets, which only grow with the values.
+  size_t exponential_bytes() const;
+  // Returns about what the buckets take in a data point, which also has the empty ones.
   size_t point_bytes(const HistogramShape& shape) const;
   // Begins to load what record() changes, for a caller that has many histograms to record in.
   void prefetch(const HistogramShape& shape) const {
