@@ -23,19 +23,47 @@ bool is_path_of_elements(std::string_view operand) {
          !std::string_view("\"'@-").contains(operand.front());
 }
 
+bool reads_attributes_above(std::string_view predicate) {
+  const auto has = [&](std::string_view text) { return predicate.contains(text); };
+  const bool climbs = has("..") || has("parent::") || has("ancestor");
+  return (climbs && has("@")) || has("lang(") || has("namespace-uri(");
+}
+
+// Adds the names that follow the step at the end of a path, if a comma or a comparison shows that
+// their text is needed.
+void add_names_read_as_text(std::string_view predicate, std::string_view step,
+                            PredicateCost::Names& names) {
+  for (size_t at = 0; (at = predicate.find(step, at)) != predicate.npos; at += step.size()) {
+    const std::string_view rest = predicate.substr(at + step.size());
+    const std::string_view name = rest.substr(0, rest.find_first_of(path_delimiters));
+    const std::string_view before = trim(predicate.substr(0, at));
+    if (trim(rest.substr(name.size())).find_first_of(",=!<>") == 0 ||
+        (!before.empty() && std::string_view(",=<>").contains(before.back())))
+      names.emplace(name);
+  }
+}
+
+bool is_among(const PredicateCost::Names& names, pugi::xml_node node) {
+  return names.contains(node.name()) || names.contains("*");
+}
+
 }  // namespace
 
 PredicateCost::PredicateCost(std::string_view path) {
   // Each predicate is looked at without those inside it, which would hide its operands.
   std::vector<std::string> open(1);
-  for (const char c : path) {
-    if (c == '[') {
+  size_t begin = 0;
+  for (size_t at = 0; at < path.size(); ++at) {
+    if (path[at] == '[') {
+      if (open.size() == 1) begin = at;
       open.emplace_back();
-    } else if (c == ']' && open.size() > 1) {
+    } else if (path[at] == ']' && open.size() > 1) {
       add_predicate(open.back());
       open.pop_back();
+      if (open.size() == 1)
+        reads_attributes_above_ |= reads_attributes_above(path.substr(begin, at - begin));
     } else {
-      open.back() += c;
+      open.back() += path[at];
     }
   }
 }
@@ -48,12 +76,11 @@ void PredicateCost::add_predicate(std::string_view written) {
   std::string plain(written);
   for (const auto& [spelling, usual] : spellings) plain = replace_text(plain, spelling, usual, -1);
   const std::string_view predicate = plain;
-  const auto has = [&](std::string_view text) { return predicate.contains(text); };
-  const bool climbs = has("..") || has("parent::") || has("ancestor");
-  reads_attributes_above_ |= (climbs && has("@")) || has("lang(") || has("namespace-uri(");
   for (size_t at = 0; (at = predicate.find("..", at)) != predicate.npos; at += 2)
-    reads_text_above_ |= !predicate.substr(at).starts_with("../@");
-  reads_text_above_ |= has("parent::");
+    reads_text_above_ |= !predicate.substr(at).starts_with("../");
+  add_names_read_as_text(predicate, "../", read_siblings_);
+  for (const std::string_view axis : {"parent::", "ancestor::", "ancestor-or-self::"})
+    add_names_read_as_text(predicate, axis, read_ancestors_);
   for (size_t at = 0; (at = predicate.find_first_of("=<>", at)) != predicate.npos; ++at) {
     std::string_view left = trim(predicate.substr(0, at), " \t\r\n!");
     left.remove_prefix(left.find_last_of(path_delimiters) + 1);
@@ -70,7 +97,8 @@ void PredicateCost::add_predicate(std::string_view written) {
 
 double PredicateCost::steps_in(const pugi::xml_document& document) const {
   double steps = 0;
-  if (reads_attributes_above_ || reads_text_above_ || !compared_names_.empty())
+  if (reads_attributes_above_ || reads_text_above_ || !compared_names_.empty() ||
+      !read_siblings_.empty() || !read_ancestors_.empty())
     measure(document, 0, steps);
   return steps;
 }
@@ -83,14 +111,18 @@ PredicateCost::Subtree PredicateCost::measure(pugi::xml_node node, double attrib
       static_cast<double>(std::distance(node.attributes_begin(), node.attributes_end()));
   Subtree own{.text_bytes = static_cast<double>(std::strlen(node.value()))};
   double children = 0;
+  double read_child_bytes = 0;
   for (const pugi::xml_node child : node.children()) {
     const Subtree below = measure(child, attributes_above, steps);
     ++children;
+    own.nodes += below.nodes;
     own.text_bytes += below.text_bytes;
-    if (compared_names_.contains(child.name()) || compared_names_.contains("*"))
-      own.compared_nodes += 1 + below.compared_nodes;
+    if (is_among(compared_names_, child)) own.compared_nodes += 1 + below.compared_nodes;
+    if (is_among(read_siblings_, child))
+      read_child_bytes = std::max(read_child_bytes, below.text_bytes);
   }
-  if (reads_text_above_) steps += children * own.text_bytes / text_bytes_per_step;
+  steps += children * (reads_text_above_ ? own.text_bytes : read_child_bytes) / text_bytes_per_step;
+  if (is_among(read_ancestors_, node)) steps += own.nodes * own.text_bytes / text_bytes_per_step;
   // Each side has half of the nodes in the worst case.
   steps += own.compared_nodes * own.compared_nodes / 4;
   return own;

@@ -10,6 +10,8 @@ namespace alloy::ottl {
 
 class PredicateCost {
  public:
+  using Names = std::set<std::string, std::less<>>;
+
   PredicateCost() = default;
   // The content of the path's literals must be overwritten.
   explicit PredicateCost(std::string_view path);
@@ -18,6 +20,7 @@ class PredicateCost {
 
  private:
   struct Subtree {
+    double nodes = 1;
     double text_bytes = 0;
     double compared_nodes = 0;  // A path of compared names leads to these.
   };
@@ -27,7 +30,10 @@ class PredicateCost {
   bool reads_attributes_above_ = false;
   bool reads_text_above_ = false;
   // These occur in predicates that compare two paths, and so each pair of their nodes.
-  std::set<std::string, std::less<>> compared_names_;
+  Names compared_names_;
+  // The text of elements with these names is read again for each sibling, or each node below them.
+  Names read_siblings_;
+  Names read_ancestors_;
 };
 
 }  // namespace alloy::ottl
