@@ -1,19 +1,14 @@
 #include "app/collector/finished_files.h"
 
 #include <filesystem>
+#include <unistd.h>
 
 #include <fmt/format.h>
 
 #include "base/file.h"
 #include "runtime/config_source.h"
-#include "text/digest.h"
 
 namespace alloy::app {
-namespace {
-
-constexpr std::string_view size_prefix = "bytes of file ";
-
-}  // namespace
 
 Result<std::string> FinishedFiles::read(const std::string& path) {
   if (const auto known = files_.find(path); known != files_.end()) return known->second.text;
@@ -33,25 +28,21 @@ std::vector<std::string> FinishedFiles::doubts() const {
   return doubts;
 }
 
-Result<convert::KnownGuards> FinishedFiles::compare_sizes(convert::KnownGuards& stored) const {
-  convert::KnownGuards sizes;
+Result<convert::KnownGuards> FinishedFiles::compare_sizes(convert::KnownGuards sizes) const {
+  // A file that this load doesn't name keeps its size, since the text that names it may be cut off.
+  std::erase_if(sizes, [](const auto& each) { return ::access(each.first.c_str(), F_OK) != 0; });
   for (const auto& [path, file] : files_) {
-    const std::string name = std::string(size_prefix) + sha256_hex(path);
     // With leading zeros, the texts compare like the numbers.
     const std::string bytes = fmt::format("{:010}", file.text.size());
-    const auto former = stored.find(name);
-    if (file.doubt.empty()) {
-      sizes[name] = bytes;
-    } else if (former != stored.end()) {
-      if (bytes < former->second && !file.text.ends_with('\n')) {
-        return fail(path +
-                    " is still open for writing, has become shorter, and ends within a line; "
-                    "add a line end if it is complete");
-      }
-      sizes.insert(*former);
+    std::string& former = sizes[path];
+    if (file.doubt.empty() || bytes >= former) {
+      former = bytes;
+    } else if (!file.text.ends_with('\n')) {
+      return fail(path +
+                  " is still open for writing, has become shorter, and ends within a line; add a "
+                  "line end if it is complete");
     }
   }
-  std::erase_if(stored, [](const auto& each) { return each.first.starts_with(size_prefix); });
   return sizes;
 }
 

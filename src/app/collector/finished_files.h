@@ -19,10 +19,9 @@ class FinishedFiles {
   // Returns a warning for each file that a writer still had open.
   std::vector<std::string> doubts() const;
 
-  // The sizes of the files are stored with the guards, so that a restart knows them too. This takes
-  // those of the last load out of `stored`, and returns the ones to store next. It fails if a file
-  // is still open, has become shorter, and ends within a line.
-  Result<convert::KnownGuards> compare_sizes(convert::KnownGuards& stored) const;
+  // Takes the sizes that files had at earlier loads, and returns those for the next one. It fails
+  // if a file is still open, has become shorter, and ends within a line.
+  Result<convert::KnownGuards> compare_sizes(convert::KnownGuards sizes) const;
 
  private:
   struct File {

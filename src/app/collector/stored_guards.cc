@@ -11,7 +11,8 @@
 
 namespace alloy::app {
 
-StoredGuards::StoredGuards(const std::string& storage_path) : path_(storage_path + "/guards") {
+StoredGuards::StoredGuards(const std::string& storage_path, const std::string& file)
+    : path_(storage_path + "/" + file) {
   const std::string text = read_file(path_).value_or("");
   if (text.contains('\0'))
     warnings_.push_back(path_ + " is damaged, so a lost guard goes unnoticed");

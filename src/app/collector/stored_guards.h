@@ -13,7 +13,7 @@ namespace alloy::app {
 // It is thread-safe.
 class StoredGuards {
  public:
-  explicit StoredGuards(const std::string& storage_path);
+  explicit StoredGuards(const std::string& storage_path, const std::string& file = "guards");
 
   convert::KnownGuards names() const;
   // Returns warnings about the file, each of them once.

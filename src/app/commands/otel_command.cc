@@ -64,14 +64,9 @@ Result<int> validate_collector(const OtelOptions& options, const Invocation& cal
 }
 
 Result<CollectorConfig> make_guarded_config(convert::otelcol::MergedSources merged,
-                                            const FinishedFiles& files,
                                             const StoredGuards& guards) {
-  convert::KnownGuards stored = guards.names();
-  TRY(auto sizes, files.compare_sizes(stored));
-  merged.former_guards.merge(stored);
-  TRY(auto config, make_collector_config(std::move(merged), CollectorCheck::text));
-  config.guards.merge(sizes);
-  return config;
+  merged.former_guards.merge(guards.names());
+  return make_collector_config(std::move(merged), CollectorCheck::text);
 }
 
 // Returns false if the storage stays. An earlier run may have left data in either folder.
@@ -121,14 +116,11 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
   }
   run.storage_path = storage ? storage->path() : options.storage_path;
   StoredGuards guards(run.storage_path);
-  convert::KnownGuards stored = guards.names();
-  TRY(auto sizes, first_files.compare_sizes(stored));
-  if (stored != first->guards && !stored.empty()) {
-    TRY(first, make_guarded_config(merged, first_files, guards));
+  StoredGuards file_sizes(run.storage_path, "file-sizes");
+  if (guards.names() != first->guards && !guards.names().empty()) {
+    TRY(first, make_guarded_config(merged, guards));
   }
-  first->guards.merge(sizes);
   merged = {};
-  first_files = {};
   ReferenceMask references;
   run.source.references = &references;
   LogOutputs log;
@@ -138,11 +130,13 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
   run.source.read = [&](const auto& warn) -> Result<runtime::ConfigSource> {
     const MutexLock lock(reading.mutex);
     std::optional<CollectorConfig> config = std::exchange(reading.first, std::nullopt);
+    FinishedFiles files = std::exchange(first_files, {});
     if (!config) {
-      FinishedFiles files;
       TRY(auto newest, read_collector_sources(sources, &files));
-      TRY(config, make_guarded_config(std::move(newest), files, guards));
+      TRY(config, make_guarded_config(std::move(newest), guards));
     }
+    TRY(auto sizes, files.compare_sizes(file_sizes.names()));
+    std::ranges::copy(file_sizes.replace(std::move(sizes)), std::back_inserter(reading.warnings));
     std::ranges::copy(guards.replace(config->guards), std::back_inserter(reading.warnings));
     references.add(config->replacements);
     std::ranges::copy(log.open(config->log_paths), std::back_inserter(reading.warnings));

@@ -88,7 +88,7 @@ class File final : public AwaitingComponentWith<Arguments, Exports>, public Read
   std::pair<std::shared_ptr<const void>, FileSnapshotPointer> take_request();
   Task<bool> is_swapped(FileSnapshotPointer files);
   Task<> wait_for_writer(std::string filename, Duration wait_max, StopToken stop);
-  Task<> wait_for_writer_at_load(std::string filename);
+  Task<Result<>> wait_for_writer_at_load(std::string filename);
   Task<> follow(StopToken stop);
   Task<> poll(Duration frequency, StopToken stop);
   Task<> watch(std::string filename, Duration frequency, StopToken stop);
@@ -118,7 +118,7 @@ Task<Result<>> File::update(Arguments arguments) {
   const auto prepared = take_prepared_exports<Exports>(options().host);
   std::string content = prepared != nullptr ? prepared->content.value : "";
   if (prepared == nullptr) {
-    if (arguments.is_secret) co_await wait_for_writer_at_load(arguments.filename);
+    if (arguments.is_secret) CO_TRY(co_await wait_for_writer_at_load(arguments.filename));
     CO_TRY(content, co_await read(arguments.filename, files_of_load(options().host)));
   }
   arguments_ = std::move(arguments);
@@ -216,12 +216,15 @@ Task<> File::wait_for_writer(std::string filename, Duration wait_max, StopToken 
 }
 
 // A load holds up every component, so it only waits for long if a token may really be half written.
-Task<> File::wait_for_writer_at_load(std::string filename) {
+Task<Result<>> File::wait_for_writer_at_load(std::string filename) {
   const StopToken stop = LoadStop::of(options().services);
   co_await wait_for_writer(filename, load_writer_wait_max, stop);
   const Duration longer =
       co_await run_blocking(options().executor.blocking(), [&] { return wait_for_rest(filename); });
   co_await wait_for_writer(filename, longer, stop);
+  if (longer > Duration::zero() && stop.stop_requested())
+    co_return fail(filename + " is still open for writing");
+  co_return Result<>();
 }
 
 // Reads the file whenever it may have changed, until there are new arguments.
