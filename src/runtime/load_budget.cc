@@ -20,12 +20,20 @@ void LoadBudget::begin_load() {
 void LoadBudget::end_load() {
   const MutexLock lock(mutex_);
   kept_bytes_.reset();
+  resident_bytes_before_.reset();
   growth_ = {};
 }
 
-std::optional<uint64_t> LoadBudget::resident_bytes_before() const {
+bool LoadBudget::is_loading() const {
   const MutexLock lock(mutex_);
-  return kept_bytes_ ? std::optional(resident_bytes_before_) : std::nullopt;
+  return kept_bytes_.has_value();
+}
+
+uint64_t LoadBudget::resident_bytes_before(uint64_t now) const {
+  const MutexLock lock(mutex_);
+  if (!kept_bytes_ && change_.expired()) return now;
+  if (!resident_bytes_before_) resident_bytes_before_ = now;
+  return *resident_bytes_before_;
 }
 
 LoadBudget::Change LoadBudget::join_change() {
@@ -36,7 +44,10 @@ LoadBudget::Change LoadBudget::join_change() {
   const SteadyTime now = real_clock().steady();
   if (change != nullptr && now - *std::static_pointer_cast<SteadyTime>(change) < change_time_max)
     return change;
-  if (!kept_bytes_) growth_ = {};
+  if (!kept_bytes_) {
+    growth_ = {};
+    resident_bytes_before_.reset();
+  }
   change_ = change = std::make_shared<SteadyTime>(now);
   return change;
 }

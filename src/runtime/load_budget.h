@@ -20,8 +20,10 @@ class LoadBudget {
  public:
   void begin_load();
   void end_load();
-  // Returns the size that the program had when the present load began, or nothing between loads.
-  std::optional<uint64_t> resident_bytes_before() const;
+  bool is_loading() const;
+  // Returns the size that the program had when the present load began, or when the present change
+  // first asked. Outside of both, that is `now`.
+  uint64_t resident_bytes_before(uint64_t now) const;
 
   // Between loads, the evaluations that one change triggers share a limit while any of them holds
   // this handle. Changes may overlap, so only the growth of the heap counts against that limit.
@@ -49,7 +51,7 @@ class LoadBudget {
 
   mutable Mutex mutex_;
   std::optional<uint64_t> kept_bytes_ GUARDED_BY(mutex_);  // It is empty between loads.
-  uint64_t resident_bytes_before_ GUARDED_BY(mutex_) = 0;
+  mutable std::optional<uint64_t> resident_bytes_before_ GUARDED_BY(mutex_);
   Growth growth_ GUARDED_BY(mutex_);
   std::weak_ptr<void> change_ GUARDED_BY(mutex_);
 };

@@ -46,6 +46,26 @@ class Ceilings(Story):
         self.assertIn("the load more than 3 GiB", alloy.reload(MANY_COMPONENTS)[1])
         self.assertLess(peak_bytes(alloy.child.pid), 3500 * MIB)
 
+    def grow_foreach(self, template, count):
+        """Lets a file give a foreach its items, under a small memory limit and without a reload."""
+        (items := self.folder / "items").write_text("[]")
+        alloy = self.enter(Alloy(self.folder, (
+            f'local.file "items" {{ filename = "{items}" }}\nforeach "f" {{\ncollection = encoding.from_json(local.file.items.content)\n'
+            f'var = "item"\ntemplate {{\n{template}}}\n}}\n'), EXPERIMENTAL, wrap=["env", "GOMEMLIMIT=256MiB"]))
+        items.write_text(json.dumps(list(range(count))))
+        return alloy
+
+    def test_instances_share_a_large_pattern(self):
+        alloy = self.grow_foreach('loki.process "p" {\nforward_to = []\nstage.regex { expression = `(?P<u>[\\pL\\d]{1,32}) ` }\n}\n', 300)
+        eventually(lambda: alloy.log().count("node_id=loki.process.p ") >= 300)
+        self.assertNotIn("level=error", alloy.log())
+        self.assertLess(peak_bytes(alloy.child.pid), 200 * MIB)
+
+    def test_the_components_that_one_change_reaches_share_a_ceiling(self):
+        alloy = self.grow_foreach(relabelling("r", 50, 999_999), 40)
+        eventually(lambda: "a plan or a change gets less" in alloy.log())
+        self.assertLess(peak_bytes(alloy.child.pid), 900 * MIB)
+
     def test_one_statement_cannot_multiply_a_record(self):
         port = free_port()
         alloy = self.enter(Alloy(self.folder, (

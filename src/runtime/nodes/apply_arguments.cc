@@ -19,6 +19,7 @@ namespace {
 
 constexpr uint64_t update_bytes_base = uint64_t{1} << 30;
 constexpr uint64_t load_bytes_base = uint64_t{3} << 30;
+constexpr uint64_t change_bytes_min = uint64_t{512} << 20;
 
 struct Application {
   std::optional<Result<>> result;
@@ -52,17 +53,25 @@ Task<> apply_into(Component* component, std::shared_ptr<const void> arguments,
 
 uint64_t component_ceiling_bytes(const Environment& environment) {
   const uint64_t now = recent_resident_bytes();
-  uint64_t end = 2 * now + update_bytes_base;
-  // The total limit only applies during a load: between loads, discovery may bring many targets.
-  if (const auto before = environment.load_budget.resident_bytes_before())
-    end = std::min(end, std::max(2 * *before + load_bytes_base, program_memory_limit()));
+  const uint64_t limit = program_memory_limit();
+  // A real load gets what it got in earlier releases. A trial or a change that goes far beyond the
+  // memory limit would only end a program that works.
+  const bool is_real_load =
+      environment.load_budget.is_loading() && environment.preparation == nullptr;
+  const uint64_t growth_max = is_real_load || limit == 0
+                                  ? load_bytes_base
+                                  : std::clamp(2 * limit, change_bytes_min, load_bytes_base);
+  const uint64_t before = environment.load_budget.resident_bytes_before(now);
+  const uint64_t end =
+      std::min(2 * now + update_bytes_base, std::max(2 * before + growth_max, limit));
   return end - std::min(end, now);
 }
 
 Error component_ceiling_error() {
   return Error(
       "it takes more than 1 GiB of memory, or the load more than 3 GiB, plus as much as the "
-      "program had before; a higher GOMEMLIMIT allows a larger load");
+      "program had before; under a memory limit, a plan or a change gets less, and a higher "
+      "GOMEMLIMIT allows a larger load");
 }
 
 Task<Result<>> apply_arguments(Component* component, std::shared_ptr<const void> arguments,
