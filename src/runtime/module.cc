@@ -8,7 +8,7 @@
 #include "component/removal_listener.h"
 #include "runtime/lifecycle.h"
 #include "runtime/nodes/component_node.h"
-#include "runtime/nodes/local_definitions.h"
+#include "runtime/nodes/definitions.h"
 #include "runtime/nodes/node_failure.h"
 #include "runtime/nodes/quoted_secrets.h"
 #include "runtime/nodes/value_nodes.h"

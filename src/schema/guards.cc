@@ -8,11 +8,12 @@
 #include "base/contains.h"
 #include "base/system/stack_room.h"
 #include "schema/encode.h"
-#include "schema/local_definition.h"
 #include "schema/member_access.h"
 #include "syntax/dynamic_block.h"
 #include "syntax/parts.h"
-#include "values/elements.h"
+#include "values/access_chain.h"
+#include "values/convert.h"
+#include "values/gaps.h"
 #include "values/secret.h"
 
 namespace alloy {
@@ -175,84 +176,57 @@ std::string text_of(const syntax::Expression& part, const Evaluation& evaluation
   return value->is_string() ? std::string(value->as_string()) : "";
 }
 
-// Returns NAME for the expression `locals.NAME`, and otherwise an empty text.
-std::string_view local_name_in(const syntax::Expression& expression) {
-  const auto* access = syntax::as<syntax::AccessExpression>(expression);
-  if (access == nullptr) return {};
-  const auto* first = syntax::as<syntax::IdentifierExpression>(*access->value);
-  return first != nullptr && first->identifier.name == "locals" ? access->name.name : "";
+// Returns null unless the expression is only the name of a value that has a definition.
+std::shared_ptr<const Definition> definition_of(const syntax::Expression& whole,
+                                                const Scope& scope) {
+  const auto* const access = syntax::as<syntax::AccessExpression>(whole);
+  if (access == nullptr) return nullptr;
+  const AccessChain chain(*access);
+  const auto* const first = syntax::as<syntax::IdentifierExpression>(chain[0]);
+  if (first == nullptr) return nullptr;
+  std::vector<std::string_view> path = {first->identifier.name};
+  for (size_t i = 1; i < chain.size(); ++i) path.push_back(chain.name(i).name);
+  auto definition = find_definition(scope, path);
+  return definition != nullptr && definition->names == path.size() ? definition : nullptr;
 }
 
-using AccidentTest = std::function<bool(const syntax::Expression&, const Evaluation&)>;
-
-// Tests the definition of the local value that the expression names, if it names one. A search that
-// can't be finished counts as a find.
-bool has_accident_in_local(const syntax::Expression& whole, const Evaluation& evaluation,
-                           const AccidentTest& has_accident) {
-  const std::string_view name = local_name_in(whole);
-  if (name.empty()) return false;
-  const std::string_view path[] = {local_definitions_name, name};
-  const Value found = evaluation.scope.resolve(path).value;
-  if (!found.is_capsule()) return false;
-  constexpr uint64_t steps_per_definition = 20;
-  if (is_stack_nearly_full() || !evaluation.budget.take_steps(steps_per_definition)) return true;
-  const auto& local = static_cast<const LocalDefinition&>(*found.as_capsule());
-  return has_accident(*local.expression, {*local.scope, local.file->name(), evaluation.budget});
-}
-
-// Tests the value of a loop for each of its elements, if the expression is a loop.
-bool has_accident_in_loop(const syntax::Expression& whole, const Evaluation& evaluation,
-                          const AccidentTest& has_accident) {
-  const auto* loop = syntax::as<syntax::LoopExpression>(whole);
-  if (loop == nullptr) return false;
-  const auto elements = Elements::of(evaluate(*loop->collection, evaluation).value_or(Value()));
-  for (size_t i = 0; elements && i < elements->size(); ++i) {
-    if (!evaluation.budget.take_steps(1)) return true;
-    Variables scope(&evaluation.scope);
-    scope.set(std::string(loop->key_name.name), elements->key(i));
-    scope.set(std::string(loop->value_name.name), elements->value(i));
-    const Evaluation inside{scope, evaluation.file, evaluation.budget};
-    const bool is_left_out =
-        loop->condition != nullptr &&
-        equal(evaluate(*loop->condition, inside).value_or(Value()), Value::boolean(false));
-    if (!is_left_out && has_accident(*loop->value, inside)) return true;
-  }
-  return false;
-}
-
+// A search that can't be finished counts as a find.
 bool lacks_last_argument(const syntax::Expression& whole, const Evaluation& evaluation) {
-  if (has_accident_in_local(whole, evaluation, lacks_last_argument)) return true;
+  if (const auto definition = definition_of(whole, evaluation.scope)) {
+    return is_stack_nearly_full() ||
+           lacks_last_argument(*definition->expression,
+                               {*definition->scope, definition->file->name(), evaluation.budget});
+  }
   const auto* call = syntax::as<syntax::CallExpression>(whole);
   return call != nullptr && !call->arguments.empty() &&
          turns_out_empty(*call->arguments.back(), evaluation);
 }
 
-// Tells whether the expression ends its path with a name that has turned out empty, as
-// `"/folder/" + name`, `string.format("/folder/%s", name)` and `file.path_join("/folder", name)`
-// may.
-bool ends_in_empty_name(const std::string& path, const syntax::Expression& whole,
-                        const Evaluation& evaluation) {
-  if (const auto* sum = syntax::as<syntax::BinaryExpression>(whole))
-    return path.ends_with('/') && turns_out_empty(*sum->right, evaluation);
-  if (whole.kind != syntax::ExpressionKind::call || !lacks_last_argument(whole, evaluation))
-    return false;
-  const auto& call = *syntax::as<syntax::CallExpression>(whole);
-  const auto* function = syntax::as<syntax::AccessExpression>(*call.value);
-  const std::string format = text_of(*call.arguments.front(), evaluation);
-  return (function != nullptr && function->name.name == "path_join") || format.ends_with("/%s") ||
-         format.ends_with("/%v");
+using Paths = std::set<std::string, std::less<>>;
+
+// Adds those of the paths that are folders around `inner`.
+void add_folders_around(std::string_view inner, const Paths& paths, Paths& folders) {
+  constexpr size_t route_bytes_max = 1024;
+  for (size_t size = 1; size < std::min(inner.size(), route_bytes_max); ++size) {
+    const std::string_view folder = inner.substr(0, size);
+    if ((folder.back() == '/' || inner[size] == '/') && paths.contains(folder))
+      folders.emplace(folder);
+  }
 }
 
-bool lacks_last_name(const std::string& path, const syntax::Expression& whole,
-                     const Evaluation& evaluation) {
-  if (ends_in_empty_name(path, whole, evaluation)) return text_of(whole, evaluation) == path;
-  const AccidentTest lacks_it = std::bind_front(lacks_last_name, path);
-  if (has_accident_in_local(whole, evaluation, lacks_it) ||
-      has_accident_in_loop(whole, evaluation, lacks_it))
-    return true;
-  return std::ranges::any_of(syntax::parts_of(whole), [&](const syntax::Expression* part) {
-    return lacks_last_name(path, *part, evaluation);
+// Finds the paths that are only a folder, and would name something in it if a gap were filled.
+Paths find_left_over_folders(const Paths& paths, const syntax::Expression& expression,
+                             const Evaluation& evaluation) {
+  Paths left_over;
+  const bool is_finished = visit_with_filled_gaps(expression, evaluation, [&](const Value& list) {
+    for (size_t i = 0; list.is_array() && i < list.as_array()->size(); ++i) {
+      const std::string filled = to_text(list.as_array()->at(i)).value_or("");
+      if (!paths.contains(filled)) add_folders_around(filled, paths, left_over);
+    }
   });
+  for (const std::string& path : paths)
+    if (!is_finished && path.ends_with('/')) left_over.insert(path);
+  return left_over;
 }
 
 size_t count_empty_quotations(std::string_view text) {
@@ -385,11 +359,11 @@ void settle_guard(const FoundField& guard, const syntax::Expression& expression,
   // of which only a folder is left would cover all others in it, so it counts as empty.
   if (type.element->kind == MemberKind::list) {
     const bool doubts_root = has_hidden_part(expression) || has_empty_part(expression, evaluation);
-    const auto is_left_over = [&](const std::string& path) {
-      if (path == "/") return doubts_root;
-      return lacks_last_name(path, expression, evaluation);
-    };
-    std::ranges::replace_if(*static_cast<std::vector<std::string>*>(content), is_left_over, "");
+    auto& paths = *static_cast<std::vector<std::string>*>(content);
+    Paths left_over = find_left_over_folders({paths.begin(), paths.end()}, expression, evaluation);
+    if (doubts_root) left_over.emplace("/");
+    for (std::string& path : paths)
+      if (left_over.contains(path)) path.clear();
   }
   if (is_zero(*type.element, content) &&
       empty_choice_of(expression, &evaluation.scope) != EmptyChoice::none)

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/error.h"
+#include "base/system/stack_room.h"
 #include "base/text.h"
 #include "syntax/literal.h"
 #include "syntax/parts.h"
@@ -16,6 +17,7 @@
 #include "values/convert.h"
 #include "values/elements.h"
 #include "values/function.h"
+#include "values/gaps.h"
 #include "values/operators.h"
 #include "values/stdlib.h"
 #include "values/value_size.h"
@@ -106,6 +108,8 @@ class Evaluator {
     const uint64_t before = budget_.bytes();
     Evaluated<Value> value = syntax::visit(node, *this);
     if (budget_.is_spent()) return is_fatal_ && !value ? std::move(value) : refuse(node);
+    if (GapFilling* const gaps = GapFilling::current(); gaps != nullptr && value)
+      gaps->fill_if_due(node, *value);
     if (budget_.bytes() > before)
       budget_.release_down_to(before + (value ? unshared_size(*value).bytes : 0));
     return value;
@@ -140,6 +144,7 @@ class Evaluator {
   }
   Evaluated<Value> resolve(std::span<const std::string_view> path, const Expression& first,
                            size_t& taken);
+  Evaluated<Value> run_definition(const Definition& definition, const Expression& use);
   Evaluated<Value> member(const Value& value, const Expression& node,
                           const syntax::Identifier& name);
   Evaluated<Value> index_object(const Object& object, const Value& index, const Expression& node);
@@ -155,6 +160,13 @@ Evaluated<Value> Evaluator::resolve(std::span<const std::string_view> path, cons
                                     size_t& taken) {
   budget_.take_steps(path.back().size() / EvaluationBudget::bytes_per_step);
   Scope::Found found = evaluation_.scope.resolve(path);
+  // A single name is a variable, which may hide the beginning of a longer one.
+  if (GapFilling::current() != nullptr && found.names > 1) {
+    if (const auto definition = find_definition(evaluation_.scope, path)) {
+      taken = definition->names;
+      return run_definition(*definition, first);
+    }
+  }
   if (found.names > 0) {
     taken = found.names;
     return std::move(found.value);
@@ -163,6 +175,15 @@ Evaluated<Value> Evaluator::resolve(std::span<const std::string_view> path, cons
   if (const Value* standard = find_standard(path.front())) return *standard;
   is_fatal_ = true;
   return fail_in(first.span(), fmt::format("identifier {} does not exist", quote(path.front())));
+}
+
+// Definitions may use each other in a chain of any length.
+Evaluated<Value> Evaluator::run_definition(const Definition& definition, const Expression& use) {
+  constexpr uint64_t steps_per_definition = 20;
+  if (is_stack_nearly_full()) budget_.refuse("too many values are defined by each other");
+  if (!budget_.take_steps(steps_per_definition)) return refuse(use);
+  const Evaluation inside{*definition.scope, definition.file->name(), budget_};
+  return Evaluator(inside, is_fatal_).run(*definition.expression);
 }
 
 Evaluated<Value> Evaluator::operator()(const syntax::IdentifierExpression& node) {

@@ -1,8 +1,10 @@
 """The `http` block: certificates that are replaced while the program runs, clients' certificates, filters."""
 import os
+import pathlib
 import socket
 import ssl
 import subprocess
+import tempfile
 import types
 import unittest
 
@@ -178,6 +180,18 @@ class Auth(Story):
         paths = '[for p in string.split("ready," + sys.env("NOT_SET_ANYWHERE"), ",") : "/-/" + p]'
         self.assertEqual(self.statuses(f"filter {{\n paths = {paths}\n authenticate_matching_paths = false\n }}"),
                          {"/-/ready": 200, "/metrics": 401, "/-/healthy": 401})
+
+    def test_a_folder_that_is_left_over_is_not_exempt_whatever_has_made_it(self):
+        unset = 'sys.env("NOT_SET_ANYWHERE")'
+        module = ('declare "d" {\nargument "a" { }\nexport "given" { value = argument.a.value }\n'
+                  f'export "own" {{ value = "/-/" + {unset} }}\n}}\nd "d" {{ a = "/-/" + {unset} }}\n')
+        for paths in (f'[string.join(["/-", {unset}], "/")]', f'[string.replace("/-/NAME", "NAME", {unset})]',
+                      f'string.split("/-/" + {unset} + ",/-/" + {unset}, ",")', "[d.d.own]", "[d.d.given]"):
+            with self.subTest(paths):
+                self.folder = pathlib.Path(tempfile.mkdtemp(dir=self.folder))
+                statuses = self.statuses(f'filter {{\n paths = array.concat({paths}, [coalesce({unset}, "/metrics")])\n'
+                                         " authenticate_matching_paths = false\n }", module)
+                self.assertEqual(statuses, {"/-/ready": 401, "/metrics": 200, "/-/healthy": 401})
 
     def test_a_folder_that_a_local_value_spells_out_is_exempt(self):
         self.assertEqual(self.statuses("filter {\n paths = [locals.a]\n authenticate_matching_paths = false\n }", 'locals { a = "/-/" }'),

@@ -1,4 +1,4 @@
-// Offers the definitions of local values to the blocks of services (schema/local_definition.h).
+// Offers the definitions of values to the blocks of services (values/gaps.h).
 #pragma once
 
 #include "runtime/graph/structure.h"
