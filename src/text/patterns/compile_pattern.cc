@@ -8,7 +8,7 @@
 #include <re2/re2.h>
 
 #include "base/clock.h"
-#include "base/mutex.h"
+#include "text/patterns/patterns_in_use.h"
 
 namespace alloy {
 namespace {
@@ -82,39 +82,16 @@ uint64_t search_bytes(const re2::RE2& pattern, size_t text_bytes) {
   return copies * groups * 2 * sizeof(char*);
 }
 
-// Thousands of instances of a module have the same patterns, so a large program exists only once.
-// Its users are charged all the same, so that no limit depends on what else is running.
-class SharedPrograms {
- public:
-  std::shared_ptr<const re2::RE2> find_or_compile(const std::string& source,
-                                                  const re2::RE2::Options& options) {
-    constexpr int shared_instructions_min = 1000;
-    KeptPatterns::Key key(source, options.max_mem());
-    MutexLock lock(mutex_);
-    if (const auto known = programs_.find(key); known != programs_.end())
-      if (auto program = known->second.lock()) return program;
-    lock.unlock();
-    auto program = std::make_shared<const re2::RE2>(source, options);
-    if (program->ProgramSize() < shared_instructions_min) return program;
-    lock.lock();
-    if (programs_.size() >= sweep_at_) {
-      std::erase_if(programs_, [](const auto& each) { return each.second.expired(); });
-      sweep_at_ = 2 * programs_.size() + 1;
-    }
-    programs_.insert_or_assign(std::move(key), program);
-    return program;
-  }
-
- private:
-  Mutex mutex_;
-  std::map<KeptPatterns::Key, std::weak_ptr<const re2::RE2>> programs_ GUARDED_BY(mutex_);
-  size_t sweep_at_ GUARDED_BY(mutex_) = 0;
-};
-
-SharedPrograms& shared_programs() {
-  static auto* const programs =
-      new SharedPrograms();  // Threads may compile while the program ends.
-  return *programs;
+// Only large programs are shared, since threads that search with the same one share a lock.
+std::shared_ptr<const re2::RE2> find_or_make_program(const std::string& source,
+                                                     const re2::RE2::Options& options) {
+  constexpr int shared_instructions_min = 1000;
+  static auto& in_use = *new PatternsInUse();  // Threads may compile while the program ends.
+  const std::string key = fmt::format("{} {}", options.max_mem(), source);
+  if (auto known = in_use.find(key)) return known;
+  auto program = std::make_shared<const re2::RE2>(source, options);
+  if (program->ProgramSize() >= shared_instructions_min) in_use.add(key, program);
+  return program;
 }
 
 }  // namespace
@@ -170,7 +147,7 @@ Result<std::shared_ptr<const re2::RE2>> compile_pattern(const std::string& sourc
   options.set_max_mem(bytes_max);
   EvaluationBudget* const budget = ThreadBudget::current();
   if (budget == nullptr) {
-    auto pattern = shared_programs().find_or_compile(source, options);
+    auto pattern = find_or_make_program(source, options);
     CompilationStop::count(instructions_of(*pattern));
     return pattern;
   }
@@ -182,7 +159,7 @@ Result<std::shared_ptr<const re2::RE2>> compile_pattern(const std::string& sourc
   // While it compiles, RE2 takes several times the size of the program.
   const auto room = std::max(static_cast<int64_t>(budget->bytes_left() / 8), pattern_bytes_usual);
   options.set_max_mem(std::min(bytes_max, room));
-  auto pattern = shared_programs().find_or_compile(source, options);
+  auto pattern = find_or_make_program(source, options);
   const bool is_too_large = pattern->error_code() == re2::RE2::ErrorPatternTooLarge;
   if (is_too_large && room < bytes_max) budget->require_bytes(UINT64_MAX);
   const uint64_t instructions = instructions_of(*pattern);

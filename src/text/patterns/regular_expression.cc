@@ -3,13 +3,12 @@
 
 #include <algorithm>
 #include <charconv>
-#include <map>
 
 #include <re2/re2.h>
 
 #include "base/formats/matchable_text.h"
-#include "base/mutex.h"
 #include "text/patterns/compile_pattern.h"
+#include "text/patterns/patterns_in_use.h"
 #include "text/patterns/search_expression.h"
 
 namespace alloy {
@@ -21,36 +20,10 @@ bool is_name_byte(char c) {
          static_cast<unsigned char>(c) >= 0x80;
 }
 
-// A program for each text: large configurations say the same few things in thousands of rules, and
-// a program takes a kilobyte and more.
-class ExpressionsInUse {
- public:
-  static ExpressionsInUse& get() {
-    static auto& all =
-        *new ExpressionsInUse();  // Never destroyed: constants may be the last users.
-    return all;
-  }
-
-  std::shared_ptr<const re2::RE2> find(const std::string& source) {
-    const MutexLock lock(mutex_);
-    const auto found = known_.find(source);
-    return found == known_.end() ? nullptr : found->second.lock();
-  }
-
-  // Expressions that nobody uses any more are removed when the table has doubled in size.
-  void add(const std::string& source, const std::shared_ptr<const re2::RE2>& expression) {
-    const MutexLock lock(mutex_);
-    known_[source] = expression;
-    if (known_.size() < size_checked_) return;
-    std::erase_if(known_, [](const auto& entry) { return entry.second.expired(); });
-    size_checked_ = 2 * known_.size() + 64;
-  }
-
- private:
-  Mutex mutex_;
-  std::map<std::string, std::weak_ptr<const re2::RE2>> known_ GUARDED_BY(mutex_);
-  size_t size_checked_ GUARDED_BY(mutex_) = 64;
-};
+PatternsInUse& expressions_in_use() {
+  static auto& all = *new PatternsInUse();  // Never destroyed: constants may be the last users.
+  return all;
+}
 
 // The number that a group's name spells; -1 if it is a name.
 int group_number(std::string_view name) {
@@ -112,7 +85,7 @@ RegularExpression::RegularExpression() : RegularExpression(known("")) {}
 Result<RegularExpression> RegularExpression::create(std::string_view source) {
   RegularExpression result{Unset{}};
   result.source_ = source;
-  result.expression_ = ExpressionsInUse::get().find(result.source_);
+  result.expression_ = expressions_in_use().find(result.source_);
   if (result.expression_ != nullptr) return result;
   std::vector<std::string> names;
   TRY(const std::string adapted, as_re2(source, names));
@@ -125,7 +98,7 @@ Result<RegularExpression> RegularExpression::create(std::string_view source) {
   if (!expression->ok()) {
     return fail(regexp_error(*expression), ErrorKind::invalid);
   }
-  ExpressionsInUse::get().add(result.source_, expression);
+  expressions_in_use().add(result.source_, expression);
   result.expression_ = std::move(expression);
   return result;
 }
