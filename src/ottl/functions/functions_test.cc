@@ -227,7 +227,7 @@ TEST_CASE("ottl: a path into XML is refused if its predicate would take long") {
   CHECK_FALSE(is_refused("<r id='1'>" + items + "</r>", "//i[../@id = 'x']"));
   const std::string big =
       "<r>" + repeated("<i/>", 2000) + "<big>" + std::string(1'000'000, 'e') + "</big></r>";
-  for (const auto* text : {"..", "../big", "parent::r", "ancestor::r"})
+  for (const auto* text : {"..", "../big", "parent::r", "ancestor::r", "normalize-space(../big)"})
     CHECK(is_refused(big, fmt::format("//i[contains({}, 'x')]", text)));
   for (const auto* path : {"//i[../i = 'x']", "//i[parent::r]", "//i[not(ancestor::r)]"})
     CHECK_FALSE(is_refused(big, path));

@@ -29,17 +29,23 @@ bool reads_attributes_above(std::string_view predicate) {
   return (climbs && has("@")) || has("lang(") || has("namespace-uri(");
 }
 
-// Adds the names that follow the step at the end of a path, if a comma or a comparison shows that
-// their text is needed.
+// Tells whether a path that follows this text only has to exist, or is only counted or named.
+bool needs_no_text(std::string_view before) {
+  constexpr std::string_view endings[] = {"not(", "count(", "name(", "boolean(", " and", " or"};
+  return before.empty() || std::ranges::any_of(endings, [&](std::string_view each) {
+           return before.ends_with(each);
+         });
+}
+
+// Adds the names that follow a step, unless their text isn't needed.
 void add_names_read_as_text(std::string_view predicate, std::string_view step,
                             PredicateCost::Names& names) {
   for (size_t at = 0; (at = predicate.find(step, at)) != predicate.npos; at += step.size()) {
     const std::string_view rest = predicate.substr(at + step.size());
-    const std::string_view name = rest.substr(0, rest.find_first_of(path_delimiters));
-    const std::string_view before = trim(predicate.substr(0, at));
-    if (trim(rest.substr(name.size())).find_first_of(",=!<>") == 0 ||
-        (!before.empty() && std::string_view(",=<>").contains(before.back())))
-      names.emplace(name);
+    const std::string_view path = rest.substr(0, rest.find_first_of(path_delimiters));
+    const bool is_compared = trim(rest.substr(path.size())).find_first_of("=!<>") == 0;
+    if (is_compared || !needs_no_text(trim(predicate.substr(0, at))))
+      names.emplace(path.substr(path.rfind('/') + 1));
   }
 }
 
