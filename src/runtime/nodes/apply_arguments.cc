@@ -37,6 +37,17 @@ uint64_t recent_resident_bytes() {
   return bytes;
 }
 
+// A trial or a change that goes far beyond the memory limit would end a program that works.
+uint64_t end_beside_running_program(uint64_t bytes_before) {
+  static const uint64_t group_bytes = cgroup_memory_limit("").value_or(UINT64_MAX);
+  // The resident memory has pages of files that the container isn't charged for.
+  constexpr uint64_t growth_min = 32 << 20;
+  const uint64_t fatal_bytes = std::max(group_bytes, bytes_before + growth_min);
+  const uint64_t limit = program_memory_limit();
+  if (limit == 0) return fatal_bytes;
+  return std::min(2 * bytes_before + std::max(2 * limit, change_bytes_min), fatal_bytes);
+}
+
 Task<> apply_into(Component* component, std::shared_ptr<const void> arguments,
                   std::shared_ptr<Application> application) {
   try {
@@ -51,19 +62,17 @@ Task<> apply_into(Component* component, std::shared_ptr<const void> arguments,
 
 }  // namespace
 
-uint64_t component_ceiling_bytes(const Environment& environment) {
+uint64_t component_ceiling_bytes(const Environment& environment, bool is_running) {
   const uint64_t now = recent_resident_bytes();
-  const uint64_t limit = program_memory_limit();
-  // A real load gets what it got in earlier releases. A trial or a change that goes far beyond the
-  // memory limit would only end a program that works.
-  const bool is_real_load =
-      environment.load_budget.is_loading() && environment.preparation == nullptr;
-  const uint64_t growth_max = is_real_load || limit == 0
-                                  ? load_bytes_base
-                                  : std::clamp(2 * limit, change_bytes_min, load_bytes_base);
-  const uint64_t before = environment.load_budget.resident_bytes_before(now);
-  const uint64_t end =
-      std::min(2 * now + update_bytes_base, std::max(2 * before + growth_max, limit));
+  uint64_t end = 2 * now + update_bytes_base;
+  const bool is_loading = environment.load_budget.is_loading();
+  // Between loads, new targets and passwords must reach running components whatever others build.
+  if (is_loading || !is_running) {
+    const uint64_t before = environment.load_budget.resident_bytes_before(now);
+    end = std::min(end, std::max(2 * before + load_bytes_base, program_memory_limit()));
+    if (!is_loading || environment.preparation != nullptr)
+      end = std::min(end, end_beside_running_program(before));
+  }
   return end - std::min(end, now);
 }
 

@@ -9,7 +9,7 @@ struct Environment;
 
 // Returns the ceiling for decoding or applying the arguments of one component: 1 GiB, plus a copy
 // of all that the program holds. It is less if the other components of the load have taken much.
-uint64_t component_ceiling_bytes(const Environment& environment);
+uint64_t component_ceiling_bytes(const Environment& environment, bool is_running);
 Error component_ceiling_error();
 
 // Applies the arguments and turns exceptions into errors. The memory ceiling ends when the

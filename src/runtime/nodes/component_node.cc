@@ -65,7 +65,7 @@ std::expected<ComponentNode::Arguments, Failure> ComponentNode::decode_arguments
     const BlockContext& context) const {
   try {
     const CompilationStop compilation_stop(environment_.options.stop);
-    auto decoded = under_ceiling(component_ceiling_bytes(environment_), [&] {
+    auto decoded = under_ceiling(component_ceiling_bytes(environment_, is_running_), [&] {
       return decode(*type_.arguments, context.block->body, context.evaluation());
     });
     if (!decoded) return failed("decoding configuration: " + component_ceiling_error().message());
@@ -187,7 +187,7 @@ void ComponentNode::warn_of_removed_guards(const void* before, const void* after
 
 Task<Result<>> ComponentNode::apply_to(Instance* instance, Arguments arguments) {
   Component* const component = instance->component.get();
-  const uint64_t ceiling_bytes = component_ceiling_bytes(environment_);
+  const uint64_t ceiling_bytes = component_ceiling_bytes(environment_, is_running_);
   const StopToken& stop = environment_.options.stop;
   if (exports_only_texts(type_))
     exports_of_copy = prepared_reading(environment_, join_path(module_id_, id()), *type_.arguments,

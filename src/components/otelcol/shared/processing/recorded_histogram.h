@@ -20,7 +20,7 @@ struct HistogramShape {
 class RecordedHistogram {
  public:
   void record(const HistogramShape& shape, double value, uint64_t count = 1);
-  // Returns the memory of its exponential buckets, which only grow with the values.
+  // Returns the memory of its exponential buckets, of which only the used ones exist.
   size_t exponential_bytes() const;
   // Returns about what the buckets take in a data point, which also has the empty ones.
   size_t point_bytes(const HistogramShape& shape) const;
