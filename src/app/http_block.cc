@@ -368,6 +368,8 @@ class HttpBlock final : public runtime::ConfiguredService {
     }
     if (*filter.authenticate_matching_paths && !filter.paths)
       logger_.warn("auth.filter.paths is empty, so no path needs credentials");
+    if (*filter.authenticate_matching_paths && filter.paths && contains(*filter.paths, ""))
+      logger_.warn("auth.filter.paths contains an empty text, so every path needs credentials");
     if (*filter.authenticate_matching_paths || !filter.paths) return;
     if (contains(*filter.paths, ""))
       logger_.warn("auth.filter.paths contains an empty text, which exempts no path");

@@ -204,29 +204,23 @@ bool lacks_last_argument(const syntax::Expression& whole, const Evaluation& eval
 
 using Paths = std::set<std::string, std::less<>>;
 
-// Adds those of the paths that are folders around `inner`.
-void add_folders_around(std::string_view inner, const Paths& paths, Paths& folders) {
-  constexpr size_t route_bytes_max = 1024;
-  for (size_t size = 1; size < std::min(inner.size(), route_bytes_max); ++size) {
-    const std::string_view folder = inner.substr(0, size);
-    if ((folder.back() == '/' || inner[size] == '/') && paths.contains(folder))
-      folders.emplace(folder);
-  }
-}
-
-// Finds the paths that are only a folder, and would name something in it if a gap were filled.
-Paths find_left_over_folders(const Paths& paths, const syntax::Expression& expression,
-                             const Evaluation& evaluation) {
-  Paths left_over;
+// Returns the folders in which the paths of a list would name something if a gap were filled. A
+// search that can't be finished makes each of the paths suspect that ends like a folder.
+Paths find_left_over_folders(const std::vector<std::string>& paths,
+                             const syntax::Expression& expression, const Evaluation& evaluation) {
+  Paths folders;
   const bool is_finished = visit_with_filled_gaps(expression, evaluation, [&](const Value& list) {
     for (size_t i = 0; list.is_array() && i < list.as_array()->size(); ++i) {
       const std::string filled = to_text(list.as_array()->at(i)).value_or("");
-      if (!paths.contains(filled)) add_folders_around(filled, paths, left_over);
+      const size_t slash = filled.find(fmt::format("/{}", gap_filler));
+      if (slash == std::string::npos) continue;
+      folders.insert(filled.substr(0, slash + 1));
+      folders.insert(filled.substr(0, slash));  // file.path_join leaves no slash at the end.
     }
   });
   for (const std::string& path : paths)
-    if (!is_finished && path.ends_with('/')) left_over.insert(path);
-  return left_over;
+    if (!is_finished && path.ends_with('/')) folders.insert(path);
+  return folders;
 }
 
 size_t count_empty_quotations(std::string_view text) {
@@ -360,7 +354,7 @@ void settle_guard(const FoundField& guard, const syntax::Expression& expression,
   if (type.element->kind == MemberKind::list) {
     const bool doubts_root = has_hidden_part(expression) || has_empty_part(expression, evaluation);
     auto& paths = *static_cast<std::vector<std::string>*>(content);
-    Paths left_over = find_left_over_folders({paths.begin(), paths.end()}, expression, evaluation);
+    Paths left_over = find_left_over_folders(paths, expression, evaluation);
     if (doubts_root) left_over.emplace("/");
     for (std::string& path : paths)
       if (left_over.contains(path)) path.clear();

@@ -163,8 +163,10 @@ Evaluated<Value> Evaluator::resolve(std::span<const std::string_view> path, cons
   // A single name is a variable, which may hide the beginning of a longer one.
   if (GapFilling::current() != nullptr && found.names > 1) {
     if (const auto definition = find_definition(evaluation_.scope, path)) {
+      // A definition may fail although its name has a value, such as the last good one.
+      auto value = run_definition(*definition, first);
       taken = definition->names;
-      return run_definition(*definition, first);
+      if (value || budget_.is_spent()) return value;
     }
   }
   if (found.names > 0) {
@@ -183,7 +185,8 @@ Evaluated<Value> Evaluator::run_definition(const Definition& definition, const E
   if (is_stack_nearly_full()) budget_.refuse("too many values are defined by each other");
   if (!budget_.take_steps(steps_per_definition)) return refuse(use);
   const Evaluation inside{*definition.scope, definition.file->name(), budget_};
-  return Evaluator(inside, is_fatal_).run(*definition.expression);
+  bool is_fatal = false;
+  return Evaluator(inside, is_fatal).run(*definition.expression);
 }
 
 Evaluated<Value> Evaluator::operator()(const syntax::IdentifierExpression& node) {

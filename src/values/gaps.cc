@@ -19,7 +19,7 @@ std::shared_ptr<const Definition> find_definition(const Scope& scope,
 bool visit_with_filled_gaps(const syntax::Expression& expression, const Evaluation& evaluation,
                             const std::function<void(const Value&)>& visit) {
   // The block's own budget would make the load fail for work that the user hasn't asked for.
-  EvaluationBudget budget({.steps = 2'000'000, .bytes = 64 << 20});
+  EvaluationBudget budget({.steps = 5'000'000, .bytes = 64 << 20});
   for (size_t gap = 0;; ++gap) {
     const GapFilling filling(gap);
     const auto value = evaluate(expression, {evaluation.scope, evaluation.file, budget});
@@ -34,7 +34,7 @@ void GapFilling::fill_if_due(const syntax::Expression& part, Value& value) {
   const bool is_empty =
       secret != nullptr ? secret->text().empty() : value.is_string() && value.as_string().empty();
   if (is_empty && part.kind != syntax::ExpressionKind::literal && seen_++ == gap_)
-    value = Value::string("x");
+    value = Value::string(gap_filler);
 }
 
 }  // namespace alloy

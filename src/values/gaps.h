@@ -31,6 +31,9 @@ inline constexpr std::string_view definitions_name = "definitions of values";
 std::shared_ptr<const Definition> find_definition(const Scope& scope,
                                                   std::span<const std::string_view> path);
 
+// A gap is filled with this text, which nobody writes and no change of case alters.
+inline constexpr std::string_view gap_filler = "73910482655";
+
 // Calls `visit` with the value for each gap that can be filled without an error. Returns false if
 // that is too much work, so that some gaps remain untried.
 bool visit_with_filled_gaps(const syntax::Expression& expression, const Evaluation& evaluation,

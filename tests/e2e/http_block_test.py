@@ -193,6 +193,11 @@ class Auth(Story):
                                          " authenticate_matching_paths = false\n }", module)
                 self.assertEqual(statuses, {"/-/ready": 401, "/metrics": 200, "/-/healthy": 401})
 
+    def test_a_folder_that_a_condition_chooses_is_exempt(self):
+        paths = 'if sys.env("NOT_SET_ANYWHERE") != "" then ["/-/ready"] else ["/-/", "/-/more/" + sys.env("NOT_SET_ANYWHERE")]'
+        self.assertEqual(self.statuses(f"filter {{\n paths = {paths}\n authenticate_matching_paths = false\n }}"),
+                         {"/-/ready": 200, "/metrics": 401, "/-/healthy": 200})
+
     def test_a_folder_that_a_local_value_spells_out_is_exempt(self):
         self.assertEqual(self.statuses("filter {\n paths = [locals.a]\n authenticate_matching_paths = false\n }", 'locals { a = "/-/" }'),
                          {"/-/ready": 200, "/metrics": 401, "/-/healthy": 200})

@@ -46,7 +46,8 @@ void StoredGuards::store(convert::KnownGuards names) {
   std::string text;
   for (const auto& [name, digests] : names_) text += fmt::format("{}\t{}\n", name, digests);
   if (const auto stored = replace_private_file(path_, text); !stored)
-    warnings_.push_back("the list of guards isn't kept: " + stored.error().message());
+    warnings_.push_back("what protects guards across a restart isn't kept: " +
+                        stored.error().message());
 }
 
 }  // namespace alloy::app
