@@ -11,6 +11,7 @@
 #include "schema/guards.h"
 #include "schema/unsupported.h"
 #include "syntax/dynamic_block.h"
+#include "syntax/parts.h"
 
 namespace alloy {
 namespace {
@@ -39,20 +40,41 @@ bool has_own_variables(std::string_view attribute) {
   return std::ranges::any_of(endings, [&](std::string_view e) { return attribute.ends_with(e); });
 }
 
-// Tells whether a sum of texts has parts from elsewhere, which are all empty.
-bool has_only_written_parts(const syntax::Expression& whole, const Evaluation& evaluation) {
-  std::vector<const syntax::Expression*> parts = {&whole};
-  while (const auto* sum = syntax::as<syntax::BinaryExpression>(*parts.front())) {
-    parts.front() = sum->left;
-    parts.push_back(sum->right);
+// A whole has the highest origin of its parts.
+enum class Origin : unsigned char { written, empty_input, input };
+
+// Returns the parts of which a value is put together. A choice between parts has none.
+std::vector<const syntax::Expression*> ingredients_of(const syntax::Expression& whole) {
+  if (const auto* call = syntax::as<syntax::CallExpression>(whole)) {
+    const auto* name = syntax::as<syntax::IdentifierExpression>(*call->value);
+    if (name != nullptr && (name->identifier.name == "coalesce" || name->identifier.name == "try"))
+      return {};
+    return {call->arguments.begin(), call->arguments.end()};
   }
-  const size_t literals = std::erase_if(parts, [](const syntax::Expression* part) {
-    return part->kind == syntax::ExpressionKind::literal;
-  });
-  return literals > 0 && !parts.empty() &&
-         std::ranges::all_of(parts, [&](const syntax::Expression* part) {
-           return turns_out_empty(*part, evaluation);
-         });
+  const bool is_composed = whole.kind == syntax::ExpressionKind::array ||
+                           syntax::as<syntax::BinaryExpression>(whole) != nullptr ||
+                           syntax::as<syntax::ParenExpression>(whole) != nullptr;
+  if (!is_composed) return {};
+  const auto parts = syntax::parts_of(whole);
+  return {parts.begin(), parts.end()};
+}
+
+Origin origin_of(const syntax::Expression& whole, const Evaluation& evaluation) {
+  if (whole.kind == syntax::ExpressionKind::literal) return Origin::written;
+  const auto ingredients = ingredients_of(whole);
+  Origin origin = Origin::written;
+  for (const syntax::Expression* part : ingredients)
+    origin = std::max(origin, origin_of(*part, evaluation));
+  // A function with written arguments, such as sys.env, may still bring something from elsewhere.
+  const bool may_read = ingredients.empty() || whole.kind == syntax::ExpressionKind::call;
+  if (origin != Origin::written || !may_read) return origin;
+  return turns_out_empty(whole, evaluation) ? Origin::empty_input : Origin::input;
+}
+
+// Tells whether a text is made of parts from elsewhere that are all empty, but isn't empty itself.
+bool has_only_written_parts(const syntax::Expression& whole, const Evaluation& evaluation) {
+  return !ingredients_of(whole).empty() && origin_of(whole, evaluation) == Origin::empty_input &&
+         !turns_out_empty(whole, evaluation);
 }
 
 class WarningFinder {

@@ -256,6 +256,13 @@ service: {pipelines: {logs: {receivers: [otlp], processors: [transform], exporte
         file.write_text("")
         eventually(lambda: re.search(r"token is only what is written here.*bearer.emptied", alloy.log()))
 
+    def test_a_secret_that_a_function_makes_of_nothing_gets_a_warning(self):
+        tokens = {"formatted": 'string.format("team-%s", UNSET)', "joined": 'string.join(["team", UNSET], "-")', "hashed": "sha256(UNSET)",
+                  "chosen": 'coalesce(UNSET, "a")', "whole": 'string.format("%s%s", UNSET, sys.env("PATH"))'}
+        config = "".join(f'otelcol.auth.bearer "{label}" {{ token = {token} }}\n' for label, token in tokens.items())
+        alloy = self.enter(Alloy(self.folder, config.replace("UNSET", 'sys.env("NOT_SET_ANYWHERE")'), ["--stability.level=experimental"]))
+        self.assertCountEqual(re.findall(r"token is only what is written here.*bearer\.(\w+)", alloy.log()), ["formatted", "joined", "hashed"])
+
     def test_a_start_waits_for_the_writer_of_a_secret(self):
         alloy = Alloy(self.folder, f'local.file "t" {{\nfilename = "{self.folder}/token"\nis_secret = true\n}}\n'
                                    'discovery.relabel "shown" { targets = [{token = convert.nonsensitive(local.file.t.content)}] }')
