@@ -110,6 +110,12 @@ class Masker {
     for (const auto& [start, end] : found_)
       for (size_t at = start.offset + 1; at < end.offset; ++at)
         if (text[at] != '\n') text[at] = '*';
+    // Without a scheme, nothing shows later that the text is a URL with a login.
+    for (const auto& [start, end] : urls_) {
+      const std::string_view url = text_.substr(start.offset, end.offset - start.offset);
+      if (!url.contains("://") && url.contains('@'))
+        text.replace(start.offset + 1, url.rfind('@') - 1, url.rfind('@') - 1, '*');
+    }
   }
 
  private:
@@ -194,8 +200,15 @@ class Masker {
   }
 
   void mask_credentials(const Expression& expression, CredentialTest is_credential) {
-    // A list contains names without values.
-    if (syntax::as<syntax::ArrayExpression>(expression) != nullptr) return;
+    // A list contains names without values, unless it has whole headers by mistake.
+    if (syntax::as<syntax::ArrayExpression>(expression) != nullptr) {
+      for (const Expression* part : syntax::parts_of(expression)) {
+        const auto* literal = syntax::as<syntax::LiteralExpression>(*part);
+        if (literal != nullptr && literal->text.find_first_of(":=") != std::string_view::npos)
+          mask(*part);
+      }
+      return;
+    }
     const auto* by_name = syntax::as<syntax::ObjectExpression>(expression);
     if (by_name == nullptr) return mask(expression);
     for (const syntax::ObjectField& each : by_name->fields)

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/executor.h"
+#include "base/formats/stray_password.h"
 #include "base/mutex.h"
 #include "services/cluster/cluster.h"
 #include "services/http/metrics_endpoint.h"
@@ -86,7 +87,7 @@ Target own_target(const Options& options, const ComponentHttp& http, std::string
                  {"__meta_component_name", name},
                  {"__metrics_path__", http.path_of(id) + "metrics"},
                  {"__scheme__", "http"},
-                 {"instance", instance.empty() ? "unknown" : instance},
+                 {"instance", instance.empty() ? "unknown" : without_stray_password(instance)},
                  {"job", "integrations/" + name.substr(name.rfind('.') + 1)}});
 }
 

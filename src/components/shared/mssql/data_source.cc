@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/stray_password.h"
 #include "net/socket/dial.h"
 #include "net/url.h"
 #include "text/go_strings.h"
@@ -87,6 +88,9 @@ Result<DataSource> DataSource::parse(std::string_view text) {
   source.port = place.port;
   for (const auto& [name, value] : net::parse_query(url->query))
     TRY(read_parameter(name, value, source));
+  for (std::string* name :
+       {&source.address, &source.host, &source.server_instance, &source.user, &source.database})
+    *name = without_stray_password(*name);
   return source;
 }
 

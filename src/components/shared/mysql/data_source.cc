@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/contains.h"
+#include "base/formats/stray_password.h"
 #include "net/url.h"
 #include "text/go_strings.h"
 
@@ -87,15 +88,16 @@ Result<DataSource> DataSource::parse(std::string_view text) {
     source.network = place;
     if (place == "unix") source.address = "/tmp/mysql.sock";
   }
+  for (std::string* name : {&source.user, &source.network, &source.address})
+    *name = without_stray_password(*name);
   if (source.network == "tcp" && !source.address.contains(':')) source.address += ":3306";
   if (source.network != "tcp" && source.network != "unix")
     return fail("invalid DSN: default addr for network '" + source.network + "' unknown",
                 ErrorKind::invalid);
   const size_t query = rest.find('?');
   // In the database name, "+" isn't a space, and a "%" that begins no escape is literal.
-  const std::string_view database = rest.substr(0, query);
-  source.database =
-      net::unescape_query(replace_text(database, "+", "%2B", -1)).value_or(std::string(database));
+  const std::string database = without_stray_password(rest.substr(0, query));
+  source.database = net::unescape_query(replace_text(database, "+", "%2B", -1)).value_or(database);
   if (query == rest.npos) return source;
   bool may_fall_back = false;
   for (auto& [name, value] : net::parse_query(rest.substr(query + 1))) {

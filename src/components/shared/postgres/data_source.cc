@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/contains.h"
+#include "base/formats/stray_password.h"
 #include "base/text.h"
 #include "net/url.h"
 
@@ -85,6 +86,8 @@ void DataSource::set(std::string_view keyword, std::string value) {
   if (contains(ignored, keyword)) return;
   if (keyword == "database") keyword = "dbname";  // Go's driver accepts both keywords.
   if (contains(libpq_keywords, keyword)) {
+    if (!keyword.ends_with("password") && keyword != "options")
+      value = without_stray_password(value);
     options_.insert_or_assign(std::string(keyword), std::move(value));
     return;
   }

@@ -4,6 +4,7 @@
 #include "base/contains.h"
 #include "base/executor.h"
 #include "base/file.h"
+#include "base/formats/stray_password.h"
 #include "components/prometheus/exporter/oracledb/client.h"
 #include "components/prometheus/exporter/oracledb/queries.h"
 #include "components/shared/exporter/client_library.h"
@@ -98,6 +99,7 @@ Result<Place> find_place(const DatabaseArguments& arguments) {
     if (url->password) place.database.password = *url->password;
     place.database.address = url->host + url->path;
   }
+  place.database.address = without_stray_password(place.database.address);
   // Uses the part before the service. A descriptor is used completely, because it contains no
   // password. What stands before an "@" is a login, whose scheme may have been forgotten.
   const std::string server = place.database.address.substr(place.database.address.rfind('@') + 1);

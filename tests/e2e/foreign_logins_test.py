@@ -1,0 +1,61 @@
+"""Gives each component that takes a database's login one in the syntax of another driver."""
+import pathlib
+import re
+import subprocess
+import tempfile
+import unittest
+
+from peers import ALLOY, Alloy, Story, free_port, http
+
+LOGINS = ("host=127.0.0.1;port=PORT;dbname=app;user=u;password=PRIVATE",
+          "dbname=app,user=u,password=PRIVATE host=127.0.0.1 port=PORT",
+          "postgres://127.0.0.1:PORT/app;user=u;password=PRIVATE",
+          "sqlserver://127.0.0.1:PORT/app;user=u;Pwd=PRIVATE",
+          "sqlserver://127.0.0.1;port=PORT;user=u;password=PRIVATE",
+          "tcp(127.0.0.1:PORT)/app;user=u;password=PRIVATE",
+          "mongodb://127.0.0.1:PORT/app;user=u;password=PRIVATE",
+          'user="u" password="PRIVATE" connectString="127.0.0.1:PORT/s"')
+ARGUMENT = re.compile(r"^\| `(data_source_names?|connection_string|mongodb_uri)` \|", re.MULTILINE)
+
+
+def components_with_logins():
+    """The pages are generated from the registry."""
+    for page in sorted((pathlib.Path(__file__).parents[2] / "docs/components").glob("*.md")):
+        if page.stem.startswith(("prometheus.exporter.", "database_observability.")) and (found := ARGUMENT.search(page.read_text())):
+            yield page.stem, found[1]
+
+
+class ForeignLogins(Story):
+    def test_no_part_of_a_login_shows_its_password(self):
+        components = list(components_with_logins())
+        self.assertGreaterEqual(len(components), 8)
+        for name, argument in components:
+            with self.subTest(name):
+                # A login whose port isn't understood must not lead to a real server.
+                alloy = self.enter(Alloy(tempfile.mkdtemp(dir=self.folder), "", ["--stability.level=experimental"],
+                                         wrap=["env", "PGHOST=127.0.0.1", f"PGPORT={free_port()}"]))
+                shown, loaded = "", 0
+                for number, login in enumerate(LOGINS):
+                    value = "`%s`" % login.replace("PORT", str(free_port()))
+                    value = f"[{value}]" if argument.endswith("names") else value
+                    more = "forward_to = []" if name.startswith("database") else ""
+                    status, answer = alloy.reload(f'{name} "l{number}" {{\n{argument} = {value}\n{more}\n}}\n')
+                    loaded += status == 200
+                    shown += answer
+                    if status == 200:
+                        shown += http(alloy.url(f"/api/v0/component/{name}.l{number}/metrics"))[1]
+                    shown += http(alloy.url(f"/api/v0/web/components/{name}.l{number}"))[1]
+                self.assertGreater(loaded, 0)
+                self.assertEqual(alloy.stop(), 0)
+                self.assertEqual(re.findall(".{0,120}PRIVATE", shown + alloy.log()), [])
+
+    def test_an_excerpt_hides_credentials_in_a_wrong_form(self):
+        for wrong in ('url = "http://a/"\nheaders = ["Authorization: Bearer PRIVATE"]', 'url = "u:PRIVATE@127.0.0.1:1/a"\nwrong = 1'):
+            (file := self.folder / "c.alloy").write_text(f'loki.write "w" {{\nendpoint {{\n{wrong}\n}}\n}}\n')
+            done = subprocess.run([ALLOY, "validate", "--strict", file], capture_output=True, text=True, timeout=60, check=False)
+            self.assertIn("url = ", done.stderr)
+            self.assertNotIn("PRIVATE", done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
