@@ -46,12 +46,12 @@ class Ceilings(Story):
         self.assertIn("the load more than 3 GiB", alloy.reload(MANY_COMPONENTS)[1])
         self.assertLess(peak_bytes(alloy.child.pid), 3500 * MIB)
 
-    def grow_foreach(self, template, count):
+    def grow_foreach(self, template, count, beside=""):
         """Lets a file give a foreach its items, under a small memory limit and without a reload."""
         (items := self.folder / "items").write_text("[]")
         alloy = self.enter(Alloy(self.folder, (
             f'local.file "items" {{ filename = "{items}" }}\nforeach "f" {{\ncollection = encoding.from_json(local.file.items.content)\n'
-            f'var = "item"\ntemplate {{\n{template}}}\n}}\n'), EXPERIMENTAL, wrap=["env", "GOMEMLIMIT=256MiB"]))
+            f'var = "item"\ntemplate {{\n{template}}}\n}}\n{beside}'), EXPERIMENTAL, wrap=["env", "GOMEMLIMIT=256MiB"]))
         items.write_text(json.dumps(list(range(count))))
         return alloy
 
@@ -65,6 +65,16 @@ class Ceilings(Story):
         alloy = self.grow_foreach(relabelling("r", 50, 999_999), 40)
         eventually(lambda: "a plan or a change gets less" in alloy.log())
         self.assertLess(peak_bytes(alloy.child.pid), 900 * MIB)
+
+    def test_a_change_at_its_ceiling_still_reaches_a_component_that_exists(self):
+        # It depends on the same file as the foreach, so it is part of the same change.
+        alloy = self.grow_foreach(relabelling("r", 50, 999_999), 40, (
+            'discovery.relabel "first" { targets = [{items = local.file.items.content}] }\n'
+            'discovery.relabel "last" { targets = discovery.relabel.first.output }\n'))
+        eventually(lambda: "a plan or a change gets less" in alloy.log())
+        (self.folder / "items").write_text(json.dumps(list(range(41))))
+        eventually(lambda: "39, 40]" in json.dumps(alloy.component("discovery.relabel.last")["exports"]))
+        self.assertNotRegex(alloy.log(), r"level=error.*discovery\.relabel\.(first|last)")
 
     def test_one_statement_cannot_multiply_a_record(self):
         port = free_port()

@@ -195,7 +195,7 @@ Task<std::expected<void, ImportNode::Rejection>> ImportNode::load(ConfigSource c
   }
   if (digests.contains(digest))
     co_return std::unexpected(invalid(name, "the module contains itself; does one import itself?"));
-  if (component_ceiling_bytes(environment_, /*is_running=*/false) == 0) {
+  if (component_ceiling_bytes(environment_, Building::new_node) == 0) {
     const MutexLock lock(mutex_);
     seen_.clear();  // The same content may fit into the next load.
     co_return std::unexpected(invalid(name, component_ceiling_error().message()));

@@ -62,12 +62,11 @@ Task<> apply_into(Component* component, std::shared_ptr<const void> arguments,
 
 }  // namespace
 
-uint64_t component_ceiling_bytes(const Environment& environment, bool is_running) {
+uint64_t component_ceiling_bytes(const Environment& environment, Building building) {
   const uint64_t now = recent_resident_bytes();
   uint64_t end = 2 * now + update_bytes_base;
   const bool is_loading = environment.load_budget.is_loading();
-  // Between loads, new targets and passwords must reach running components whatever others build.
-  if (is_loading || !is_running) {
+  if (is_loading || building == Building::new_node) {
     const uint64_t before = environment.load_budget.resident_bytes_before(now);
     end = std::min(end, std::max(2 * before + load_bytes_base, program_memory_limit()));
     if (!is_loading || environment.preparation != nullptr)
@@ -80,7 +79,7 @@ Error component_ceiling_error() {
   return Error(
       "it takes more than 1 GiB of memory, or the load more than 3 GiB, plus as much as the "
       "program had before; under a memory limit, a plan or a change gets less, and a higher "
-      "GOMEMLIMIT allows a larger load");
+      "GOMEMLIMIT or limit of the container allows a larger load");
 }
 
 Task<Result<>> apply_arguments(Component* component, std::shared_ptr<const void> arguments,

@@ -7,9 +7,13 @@ namespace alloy::runtime {
 
 struct Environment;
 
+enum class Building : unsigned char { new_node, existing_node };
+
 // Returns the ceiling for decoding or applying the arguments of one component: 1 GiB, plus a copy
 // of all that the program holds. It is less if the other components of the load have taken much.
-uint64_t component_ceiling_bytes(const Environment& environment, bool is_running);
+// Between loads, new targets and passwords must reach existing components whatever others build, so
+// only new ones share a ceiling then.
+uint64_t component_ceiling_bytes(const Environment& environment, Building building);
 Error component_ceiling_error();
 
 // Applies the arguments and turns exceptions into errors. The memory ceiling ends when the

@@ -37,6 +37,10 @@ class LabellingSink final : public MetricSink {
   const MetricLabels labels_;
 };
 
+Building building(const std::shared_ptr<const void>& instance) {
+  return instance != nullptr ? Building::existing_node : Building::new_node;
+}
+
 }  // namespace
 
 ComponentNode::ComponentNode(Environment& environment, const ComponentType& type,
@@ -65,7 +69,8 @@ std::expected<ComponentNode::Arguments, Failure> ComponentNode::decode_arguments
     const BlockContext& context) const {
   try {
     const CompilationStop compilation_stop(environment_.options.stop);
-    auto decoded = under_ceiling(component_ceiling_bytes(environment_, is_running_), [&] {
+    const uint64_t ceiling_bytes = component_ceiling_bytes(environment_, building(instance()));
+    auto decoded = under_ceiling(ceiling_bytes, [&] {
       return decode(*type_.arguments, context.block->body, context.evaluation());
     });
     if (!decoded) return failed("decoding configuration: " + component_ceiling_error().message());
@@ -187,7 +192,7 @@ void ComponentNode::warn_of_removed_guards(const void* before, const void* after
 
 Task<Result<>> ComponentNode::apply_to(Instance* instance, Arguments arguments) {
   Component* const component = instance->component.get();
-  const uint64_t ceiling_bytes = component_ceiling_bytes(environment_, is_running_);
+  const uint64_t ceiling_bytes = component_ceiling_bytes(environment_, building(this->instance()));
   const StopToken& stop = environment_.options.stop;
   if (exports_only_texts(type_))
     exports_of_copy = prepared_reading(environment_, join_path(module_id_, id()), *type_.arguments,
