@@ -227,10 +227,13 @@ TEST_CASE("ottl: a path into XML is refused if its predicate would take long") {
   CHECK_FALSE(is_refused("<r id='1'>" + items + "</r>", "//i[../@id = 'x']"));
   const std::string big =
       "<r>" + repeated("<i/>", 2000) + "<big>" + std::string(1'000'000, 'e') + "</big></r>";
-  for (const auto* text : {"..", "../big", "parent::r", "ancestor::r", "normalize-space(../big)"})
+  for (const auto* text : {"..", "../big", "parent::r", "ancestor::r", "normalize-space(../big)",
+                           "parent::r/big", "../../r/big"})
     CHECK(is_refused(big, fmt::format("//i[contains({}, 'x')]", text)));
-  for (const auto* path : {"//i[../i = 'x']", "//i[parent::r]", "//i[not(ancestor::r)]"})
+  for (const auto* path : {"//i[../i = 'x']", "//i[parent::r]", "//i[not(ancestor::r)]",
+                           "//i[not (../big)]", "//i[(../big)]", "//i[../a | ../big]"})
     CHECK_FALSE(is_refused(big, path));
+  CHECK(is_refused(big, "//i[(../a | ../big) = 'x']"));
   CHECK(is_refused(attributes, "//i[ancestor::r[@id = 'x']]"));
   const std::string pair = "<a><id>1</id></a><b><id>2</id></b>";
   CHECK(is_refused("<o>" + repeated(pair, 5000) + "</o>", "//o[a/id = b/id]"));

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/ascii.h"
+#include "base/contains.h"
 #include "base/text.h"
 #include "text/go_strings.h"
 
@@ -29,25 +30,40 @@ bool reads_attributes_above(std::string_view predicate) {
   return (climbs && has("@")) || has("lang(") || has("namespace-uri(");
 }
 
-// Tells whether a path that follows this text only has to exist, or is only counted or named.
-bool needs_no_text(std::string_view before) {
-  constexpr std::string_view endings[] = {"not(", "count(", "name(", "boolean(", " and", " or"};
-  return before.empty() || std::ranges::any_of(endings, [&](std::string_view each) {
-           return before.ends_with(each);
-         });
+// Tells whether the path between these texts only has to exist, or is only counted or named.
+bool needs_no_text(std::string_view before, std::string_view after) {
+  if (after.find_first_of("=!<>") == 0) return false;
+  // The other paths of a union, and parentheses that only group, change nothing.
+  while (before.ends_with('|')) {
+    before = trim(before, " \t\r\n|");
+    before = trim(before.substr(0, before.find_last_of(path_delimiters) + 1));
+  }
+  before = trim(before, " \t\r\n(");
+  const std::string_view word = before.substr(before.find_last_of(path_delimiters) + 1);
+  constexpr std::string_view functions[] = {"not", "count", "name", "local-name", "boolean"};
+  if (contains(functions, word)) return true;
+  const bool is_group_compared =
+      after.find_first_of(")|") == 0 && after.find_first_of("=<>") != after.npos;
+  return (before.empty() || word == "and" || word == "or") && !is_group_compared;
 }
 
-// Adds the names that follow a step, unless their text isn't needed.
-void add_names_read_as_text(std::string_view predicate, std::string_view step,
-                            PredicateCost::Names& names) {
-  for (size_t at = 0; (at = predicate.find(step, at)) != predicate.npos; at += step.size()) {
+// Returns the paths that follow a step, unless the text of their elements isn't needed.
+std::vector<std::string_view> paths_read_as_text(std::string_view predicate,
+                                                 std::string_view step) {
+  std::vector<std::string_view> paths;
+  for (size_t at = 0; (at = predicate.find(step, at)) != predicate.npos;) {
     const std::string_view rest = predicate.substr(at + step.size());
     const std::string_view path = rest.substr(0, rest.find_first_of(path_delimiters));
-    const bool is_compared = trim(rest.substr(path.size())).find_first_of("=!<>") == 0;
-    if (is_compared || !needs_no_text(trim(predicate.substr(0, at))))
-      names.emplace(path.substr(path.rfind('/') + 1));
+    if (!path.contains('@') &&
+        !needs_no_text(trim(predicate.substr(0, at)), trim(rest.substr(path.size()))))
+      paths.push_back(path);
+    at += step.size() + path.size();
   }
+  return paths;
 }
+
+std::string_view first_step(std::string_view path) { return path.substr(0, path.find('/')); }
+std::string_view last_step(std::string_view path) { return path.substr(path.rfind('/') + 1); }
 
 bool is_among(const PredicateCost::Names& names, pugi::xml_node node) {
   return names.contains(node.name()) || names.contains("*");
@@ -84,9 +100,15 @@ void PredicateCost::add_predicate(std::string_view written) {
   const std::string_view predicate = plain;
   for (size_t at = 0; (at = predicate.find("..", at)) != predicate.npos; at += 2)
     reads_text_above_ |= !predicate.substr(at).starts_with("../");
-  add_names_read_as_text(predicate, "../", read_siblings_);
+  for (const std::string_view path : paths_read_as_text(predicate, "../")) {
+    if (path.starts_with("../"))
+      read_relatives_.emplace(last_step(path));
+    else
+      read_siblings_.emplace(first_step(path));
+  }
   for (const std::string_view axis : {"parent::", "ancestor::", "ancestor-or-self::"})
-    add_names_read_as_text(predicate, axis, read_ancestors_);
+    for (const std::string_view path : paths_read_as_text(predicate, axis))
+      (path.contains('/') ? read_relatives_ : read_ancestors_).emplace(last_step(path));
   for (size_t at = 0; (at = predicate.find_first_of("=<>", at)) != predicate.npos; ++at) {
     std::string_view left = trim(predicate.substr(0, at), " \t\r\n!");
     left.remove_prefix(left.find_last_of(path_delimiters) + 1);
@@ -104,7 +126,7 @@ void PredicateCost::add_predicate(std::string_view written) {
 double PredicateCost::steps_in(const pugi::xml_document& document) const {
   double steps = 0;
   if (reads_attributes_above_ || reads_text_above_ || !compared_names_.empty() ||
-      !read_siblings_.empty() || !read_ancestors_.empty())
+      !read_siblings_.empty() || !read_ancestors_.empty() || !read_relatives_.empty())
     measure(document, 0, steps);
   return steps;
 }
@@ -123,10 +145,14 @@ PredicateCost::Subtree PredicateCost::measure(pugi::xml_node node, double attrib
     ++children;
     own.nodes += below.nodes;
     own.text_bytes += below.text_bytes;
+    own.relative_bytes = std::max(own.relative_bytes, below.relative_bytes);
     if (is_among(compared_names_, child)) own.compared_nodes += 1 + below.compared_nodes;
     if (is_among(read_siblings_, child))
       read_child_bytes = std::max(read_child_bytes, below.text_bytes);
   }
+  if (is_among(read_relatives_, node)) own.relative_bytes = own.text_bytes;
+  if (node.type() == pugi::node_document)
+    steps += own.nodes * own.relative_bytes / text_bytes_per_step;
   steps += children * (reads_text_above_ ? own.text_bytes : read_child_bytes) / text_bytes_per_step;
   if (is_among(read_ancestors_, node)) steps += own.nodes * own.text_bytes / text_bytes_per_step;
   // Each side has half of the nodes in the worst case.

@@ -23,6 +23,7 @@ class PredicateCost {
     double nodes = 1;
     double text_bytes = 0;
     double compared_nodes = 0;  // A path of compared names leads to these.
+    double relative_bytes = 0;  // It is the longest text of an element among `read_relatives_`.
   };
   void add_predicate(std::string_view written);
   Subtree measure(pugi::xml_node node, double attributes_above, double& steps) const;
@@ -34,6 +35,8 @@ class PredicateCost {
   // The text of elements with these names is read again for each sibling, or each node below them.
   Names read_siblings_;
   Names read_ancestors_;
+  // A path that climbs and then descends, such as ../../a, ends in these. Any node may read them.
+  Names read_relatives_;
 };
 
 }  // namespace alloy::ottl
