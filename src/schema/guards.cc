@@ -212,7 +212,9 @@ Paths find_left_over_folders(const std::vector<std::string>& paths,
   const bool is_finished = visit_with_filled_gaps(expression, evaluation, [&](const Value& list) {
     for (size_t i = 0; list.is_array() && i < list.as_array()->size(); ++i) {
       const std::string filled = to_text(list.as_array()->at(i)).value_or("");
-      const size_t slash = filled.find(fmt::format("/{}", gap_filler));
+      size_t slash = filled.find(fmt::format("/{}", gap_filler));
+      // A format may have cut the filler short.
+      if (slash == filled.npos) slash = filled.rfind(fmt::format("/{}", gap_filler.substr(0, 4)));
       if (slash == std::string::npos) continue;
       folders.insert(filled.substr(0, slash + 1));
       folders.insert(filled.substr(0, slash));  // file.path_join leaves no slash at the end.

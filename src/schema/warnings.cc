@@ -43,12 +43,19 @@ bool has_own_variables(std::string_view attribute) {
 // A whole has the highest origin of its parts.
 enum class Origin : unsigned char { written, empty_input, input };
 
-// Returns the parts of which a value is put together. A choice between parts has none.
+// Tells whether a function chooses one of its arguments, or looks its result up by them.
+bool only_selects(const syntax::Expression& function) {
+  const auto* const member = syntax::as<syntax::AccessExpression>(function);
+  const auto* const plain = syntax::as<syntax::IdentifierExpression>(function);
+  if (member == nullptr && plain == nullptr) return false;
+  const std::string_view name = member != nullptr ? member->name.name : plain->identifier.name;
+  return name == "coalesce" || name == "try" || name == "env";
+}
+
+// Returns the parts of which a value is put together.
 std::vector<const syntax::Expression*> ingredients_of(const syntax::Expression& whole) {
   if (const auto* call = syntax::as<syntax::CallExpression>(whole)) {
-    const auto* name = syntax::as<syntax::IdentifierExpression>(*call->value);
-    if (name != nullptr && (name->identifier.name == "coalesce" || name->identifier.name == "try"))
-      return {};
+    if (only_selects(*call->value)) return {};
     return {call->arguments.begin(), call->arguments.end()};
   }
   const bool is_composed = whole.kind == syntax::ExpressionKind::array ||
@@ -62,13 +69,14 @@ std::vector<const syntax::Expression*> ingredients_of(const syntax::Expression& 
 Origin origin_of(const syntax::Expression& whole, const Evaluation& evaluation) {
   if (whole.kind == syntax::ExpressionKind::literal) return Origin::written;
   const auto ingredients = ingredients_of(whole);
-  Origin origin = Origin::written;
+  Origin origin = ingredients.empty() ? Origin::input : Origin::written;
   for (const syntax::Expression* part : ingredients)
     origin = std::max(origin, origin_of(*part, evaluation));
-  // A function with written arguments, such as sys.env, may still bring something from elsewhere.
-  const bool may_read = ingredients.empty() || whole.kind == syntax::ExpressionKind::call;
-  if (origin != Origin::written || !may_read) return origin;
-  return turns_out_empty(whole, evaluation) ? Origin::empty_input : Origin::input;
+  // A call may leave nothing of its input, as of a file with only a line end. A sum can't.
+  const bool may_vanish = ingredients.empty() || whole.kind == syntax::ExpressionKind::call;
+  const bool has_vanished =
+      origin == Origin::input && may_vanish && turns_out_empty(whole, evaluation);
+  return has_vanished ? Origin::empty_input : origin;
 }
 
 // Tells whether a text is made of parts from elsewhere that are all empty, but isn't empty itself.

@@ -258,10 +258,13 @@ service: {pipelines: {logs: {receivers: [otlp], processors: [transform], exporte
 
     def test_a_secret_that_a_function_makes_of_nothing_gets_a_warning(self):
         tokens = {"formatted": 'string.format("team-%s", UNSET)', "joined": 'string.join(["team", UNSET], "-")', "hashed": "sha256(UNSET)",
-                  "chosen": 'coalesce(UNSET, "a")', "whole": 'string.format("%s%s", UNSET, sys.env("PATH"))'}
+                  "chosen": 'coalesce(UNSET, "a")', "whole": 'string.format("%s%s", UNSET, sys.env("PATH"))',
+                  "emptied": '"team-" + string.replace(sys.env("PATH"), sys.env("PATH"), "")', "looked_up": 'sys.env(UNSET + "PATH")',
+                  "with_constant": 'string.to_lower("TEAM-") + UNSET'}
         config = "".join(f'otelcol.auth.bearer "{label}" {{ token = {token} }}\n' for label, token in tokens.items())
         alloy = self.enter(Alloy(self.folder, config.replace("UNSET", 'sys.env("NOT_SET_ANYWHERE")'), ["--stability.level=experimental"]))
-        self.assertCountEqual(re.findall(r"token is only what is written here.*bearer\.(\w+)", alloy.log()), ["formatted", "joined", "hashed"])
+        self.assertCountEqual(re.findall(r"token is only what is written here.*bearer\.(\w+)", alloy.log()),
+                              ["formatted", "joined", "hashed", "emptied", "with_constant"])
 
     def test_a_start_waits_for_the_writer_of_a_secret(self):
         alloy = Alloy(self.folder, f'local.file "t" {{\nfilename = "{self.folder}/token"\nis_secret = true\n}}\n'

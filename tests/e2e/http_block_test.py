@@ -186,7 +186,8 @@ class Auth(Story):
         module = ('declare "d" {\nargument "a" { }\nexport "given" { value = argument.a.value }\n'
                   f'export "own" {{ value = "/-/" + {unset} }}\n}}\nd "d" {{ a = "/-/" + {unset} }}\n')
         for paths in (f'[string.join(["/-", {unset}], "/")]', f'[string.replace("/-/NAME", "NAME", {unset})]',
-                      f'string.split("/-/" + {unset} + ",/-/" + {unset}, ",")', "[d.d.own]", "[d.d.given]"):
+                      f'string.split("/-/" + {unset} + ",/-/" + {unset}, ",")', "[d.d.own]", "[d.d.given]",
+                      f'[string.format("/-/%.8s", {unset})]'):
             with self.subTest(paths):
                 self.folder = pathlib.Path(tempfile.mkdtemp(dir=self.folder))
                 statuses = self.statuses(f'filter {{\n paths = array.concat({paths}, [coalesce({unset}, "/metrics")])\n'
