@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/ascii.h"
+#include "base/formats/stray_password.h"
 #include "base/formats/url_credentials.h"
-#include "base/text.h"
 #include "schema/find_field.h"
 #include "values/secret.h"
 
@@ -70,6 +70,11 @@ bool is_request_body(const Field& field) {
   return field.name == "body" && field.type->kind == MemberKind::string;
 }
 
+// A URL in the path or the query doesn't give the address a scheme.
+bool begins_with_scheme(std::string_view address) {
+  return address.contains("://") && address.find_first_of("/?@") > address.find("://");
+}
+
 // Finds the names of a form's parameters as well as the keys of JSON.
 bool has_name_of_credentials(std::string_view text) {
   while (!text.empty()) {
@@ -102,12 +107,13 @@ Value shown_value(const Field& field, const Value& value) {
 }
 
 bool is_login_without_scheme(std::string_view attribute, std::string_view text) {
-  return (attribute.ends_with("url") || attribute.ends_with("endpoint")) && !text.contains("://") &&
-         text.contains('@') && text.find(':') < text.rfind('@');
+  if (!attribute.ends_with("url") && !attribute.ends_with("endpoint")) return false;
+  const bool has_user = text.contains('@') && text.find(':') < text.rfind('@');
+  return (has_user || text.contains('?')) && !begins_with_scheme(text);
 }
 
 std::string hide_address_secrets(std::string_view address) {
-  const std::string scheme = address.contains("://") ? "" : "http://";
+  const std::string scheme = begins_with_scheme(address) ? "" : "http://";
   return hide_url_secrets(scheme + std::string(address)).substr(scheme.size());
 }
 
@@ -119,14 +125,7 @@ bool is_login_to_database(std::string_view text) {
   // MySQL has "user:password@tcp(host)/". PostgreSQL and ODBC have lists of settings.
   const size_t user_end = std::min({text.find("@tcp("), text.find("@unix("), text.find("@(")});
   if (user_end != text.npos && text.find(':') < user_end) return true;
-  for (size_t end = 0; (end = text.find('=', end + 1)) != text.npos;) {
-    constexpr size_t name_size_max = 16;
-    const size_t begin = end - std::min(end, name_size_max);
-    const std::string_view near = trim(text.substr(begin, end - begin));
-    const std::string name = ascii::lower(near.substr(near.find_last_of(" ;\t\n") + 1));
-    if (name == "password" || name == "pwd") return true;
-  }
-  return false;
+  return find_password_setting(text, " ;\t\n") != text.npos;
 }
 
 bool may_be_secret(const Field& field) {

@@ -13,7 +13,7 @@ Value shown_value(const Field& field, const Value& value);
 // The same for a value whose field has this mark.
 Value shown_value(Secrecy secrecy, const Value& value);
 
-// Tells whether the text of an attribute is an address with a password whose scheme was forgotten.
+// Tells whether an attribute has an address with a password or a query whose scheme was forgotten.
 bool is_login_without_scheme(std::string_view attribute, std::string_view text);
 // Works like hide_url_secrets() for a text that is one URL, which may lack its scheme.
 std::string hide_address_secrets(std::string_view address);

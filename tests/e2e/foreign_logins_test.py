@@ -14,6 +14,7 @@ LOGINS = ("host=127.0.0.1;port=PORT;dbname=app;user=u;password=PRIVATE",
           "sqlserver://127.0.0.1;port=PORT;user=u;password=PRIVATE",
           "tcp(127.0.0.1:PORT)/app;user=u;password=PRIVATE",
           "mongodb://127.0.0.1:PORT/app;user=u;password=PRIVATE",
+          *(f"{scheme}://127.0.0.1:PORT;user=u;password=P@PRIVATE" for scheme in ("postgres", "sqlserver", "mongodb", "oracle")),
           'user="u" password="PRIVATE" connectString="127.0.0.1:PORT/s"')
 ARGUMENT = re.compile(r"^\| `(data_source_names?|connection_string|mongodb_uri)` \|", re.MULTILINE)
 
@@ -50,7 +51,9 @@ class ForeignLogins(Story):
                 self.assertEqual(re.findall(".{0,120}PRIVATE", shown + alloy.log()), [])
 
     def test_an_excerpt_hides_credentials_in_a_wrong_form(self):
-        for wrong in ('url = "http://a/"\nheaders = ["Authorization: Bearer PRIVATE"]', 'url = "u:PRIVATE@127.0.0.1:1/a"\nwrong = 1'):
+        for wrong in ('url = "http://a/"\nheaders = ["Authorization: Bearer PRIVATE"]', 'url = "u:PRIVATE@127.0.0.1:1/a"\nwrong = 1',
+                      'url = "http://a/"\nheaders = ["Authorization: Bearer " + "PRIVATE"]', 'url = "a/?api_key=PRIVATE"\nwrong = 1',
+                      'url = "u:PRIVATE@a/?next=http://b"\nwrong = 1'):
             (file := self.folder / "c.alloy").write_text(f'loki.write "w" {{\nendpoint {{\n{wrong}\n}}\n}}\n')
             done = subprocess.run([ALLOY, "validate", "--strict", file], capture_output=True, text=True, timeout=60, check=False)
             self.assertIn("url = ", done.stderr)

@@ -107,18 +107,23 @@ class Masker {
 
   // Every character stays in its column, since messages point at columns.
   void put_stars(std::string& text) const {
-    for (const auto& [start, end] : found_)
+    std::vector<Span> hidden = found_;
+    // Without a scheme, nothing shows later that the text is a URL.
+    std::ranges::copy_if(urls_, std::back_inserter(hidden), [this](const Span& span) {
+      const std::string url(content_of(span));
+      return (!url.contains("://") && url.contains('@')) ||
+             hide_address_secrets(url) != hide_url_secrets(url);
+    });
+    for (const auto& [start, end] : hidden)
       for (size_t at = start.offset + 1; at < end.offset; ++at)
         if (text[at] != '\n') text[at] = '*';
-    // Without a scheme, nothing shows later that the text is a URL with a login.
-    for (const auto& [start, end] : urls_) {
-      const std::string_view url = text_.substr(start.offset, end.offset - start.offset);
-      if (!url.contains("://") && url.contains('@'))
-        text.replace(start.offset + 1, url.rfind('@') - 1, url.rfind('@') - 1, '*');
-    }
   }
 
  private:
+  std::string_view content_of(const Span& string) const {
+    return text_.substr(string.start.offset + 1, string.end.offset - string.start.offset - 1);
+  }
+
   void add(const runtime::ModelBlock& block) {
     using enum runtime::BlockKind;
     const BlockStatement& text = *block.statement;
@@ -185,8 +190,7 @@ class Masker {
     std::vector<Span> parts;
     find_strings(expression, parts);
     std::string joined;
-    for (const auto& [start, end] : parts)
-      joined += text_.substr(start.offset + 1, end.offset - start.offset - 1);
+    for (const Span& part : parts) joined += content_of(part);
     if (parts.size() > 1 && hide_url_credentials(joined) != joined) mask(expression);
   }
 
@@ -202,10 +206,13 @@ class Masker {
   void mask_credentials(const Expression& expression, CredentialTest is_credential) {
     // A list contains names without values, unless it has whole headers by mistake.
     if (syntax::as<syntax::ArrayExpression>(expression) != nullptr) {
-      for (const Expression* part : syntax::parts_of(expression)) {
-        const auto* literal = syntax::as<syntax::LiteralExpression>(*part);
-        if (literal != nullptr && literal->text.find_first_of(":=") != std::string_view::npos)
-          mask(*part);
+      const auto has_value = [this](const Span& string) {
+        return content_of(string).find_first_of(":=") != std::string_view::npos;
+      };
+      for (const Expression* element : syntax::parts_of(expression)) {
+        std::vector<Span> parts;
+        find_strings(*element, parts);
+        if (std::ranges::any_of(parts, has_value)) mask(*element);
       }
       return;
     }

@@ -5,19 +5,17 @@
 #include <string>
 #include <string_view>
 
-#include "base/ascii.h"
-
 namespace alloy {
 
-// Replaces all that follows "password=" or "pwd=". No real host, user or database has such a name.
-inline std::string without_stray_password(std::string_view name) {
-  const std::string lower = ascii::lower(name);
-  for (size_t equals = 0; (equals = lower.find('=', equals + 1)) != std::string::npos;) {
-    const std::string_view key(lower.data(), lower.find_last_not_of(' ', equals - 1) + 1);
-    if (key.ends_with("password") || key.ends_with("pwd"))
-      return std::string(name.substr(0, equals + 1)) + "xxxxx";
-  }
-  return std::string(name);
-}
+// Returns where the value of a setting "password" or "pwd" begins, or npos. Such a setting stands
+// at the beginning of the text or behind one of the separators. If there are none, it may also end
+// a longer name, such as "sslpassword".
+size_t find_password_setting(std::string_view text, std::string_view separators);
+
+// Replaces all that follows such a setting. No real host, user or database has one in its name.
+std::string without_stray_password(std::string_view name);
+
+// Replaces what follows an "@" in such a setting, which a parser of URLs would take for the host.
+std::string without_stray_host(std::string_view url);
 
 }  // namespace alloy

@@ -72,7 +72,7 @@ std::string as_latin1(std::string_view text) {
 }  // namespace
 
 Result<DataSource> DataSource::parse(std::string_view text) {
-  const auto url = net::parse_url(text);
+  const auto url = net::parse_url(without_stray_host(text));
   if (!url)  // The parser's error is dropped, because it would show the password.
     return fail("failed to parse connection_string: it is no URL", ErrorKind::invalid);
   if (url->scheme != "sqlserver")

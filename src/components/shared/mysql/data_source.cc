@@ -67,7 +67,8 @@ Result<DataSource> DataSource::parse(std::string_view text) {
   const size_t slash = text.rfind('/');
   if (slash == text.npos)
     return fail("invalid DSN: missing the slash separating the database name", ErrorKind::invalid);
-  std::string_view place = text.substr(0, slash);
+  const std::string before_database = without_stray_host(text.substr(0, slash));
+  std::string_view place = before_database;
   std::string_view rest = text.substr(slash + 1);
   const size_t at = place.rfind('@');  // The password may contain "@" too.
   if (at != place.npos) {

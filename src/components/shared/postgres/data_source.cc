@@ -107,7 +107,7 @@ Result<DataSource> DataSource::parse(std::string_view text) {
   // A text from a file usually ends with a line break.
   text = trim(text, "\r\n");
   if (text.starts_with("postgresql://") || text.starts_with("postgres://")) {
-    const auto url = net::parse_url(text);
+    const auto url = net::parse_url(without_stray_host(text));
     if (!url) return fail("the URL can't be read", ErrorKind::invalid);
     if (!url->host_name().empty()) source.set("host", url->host_name());
     if (!url->port().empty()) source.set("port", url->port());

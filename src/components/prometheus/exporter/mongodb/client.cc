@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/stray_password.h"
 #include "base/formats/url_credentials.h"
 #include "base/system/dynamic_library.h"
 #include "base/text.h"
@@ -198,7 +199,7 @@ Result<std::unique_ptr<Client>> connect(ClientOptions options) {
   TRY(check_library());
   const Library& lib = library();
   bson_error_t error = {};
-  TRY(DriverUri rewritten, make_driver_uri(options.uri));
+  TRY(DriverUri rewritten, make_driver_uri(without_stray_host(options.uri)));
   mongoc_uri_t* uri = lib.uri_new(rewritten.text.c_str(), &error);
   // The library's message quotes the text, password and all.
   if (uri == nullptr) return fail("mongodb_uri can't be read", ErrorKind::invalid);
@@ -239,7 +240,7 @@ Result<std::vector<Document>> Client::list(const std::string& database,
 
 std::string hosts_of(std::string_view uri) {
   // The beginning of a password with a slash would pass for a port.
-  const std::string shown = hide_url_credentials(std::string(uri));
+  const std::string shown = hide_url_credentials(without_stray_host(uri));
   uri = shown;
   const size_t scheme = uri.find("://");
   if (scheme != uri.npos) uri.remove_prefix(scheme + 3);

@@ -91,7 +91,7 @@ Result<Place> find_place(const DatabaseArguments& arguments) {
               .instance = arguments.connection_string.value,
               .labels = arguments.labels};
   if (place.database.address.starts_with("oracle://")) {
-    const auto url = net::parse_url(place.database.address);
+    const auto url = net::parse_url(without_stray_host(place.database.address));
     if (!url)  // The error would show the password.
       return fail("unable to parse connection string: it is no URL", ErrorKind::invalid);
     if (url->host_name().empty()) return fail("no hostname in connection string");

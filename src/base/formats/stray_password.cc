@@ -1,0 +1,52 @@
+#include "base/formats/stray_password.h"
+
+#include <algorithm>
+
+#include "base/ascii.h"
+
+namespace alloy {
+namespace {
+
+constexpr std::string_view between_settings = " ;,&";
+
+// Tells "db:1433" from "ann:secret", the beginning of a login whose password has a separator.
+bool begins_with_host(std::string_view url) {
+  if (const size_t scheme = url.find("://"); scheme != url.npos) url.remove_prefix(scheme + 3);
+  std::string_view host = url.substr(0, url.find_first_of(between_settings));
+  host.remove_prefix(host.rfind('@') + 1);
+  const size_t colon = host.rfind(':');
+  return colon == host.npos ||
+         (colon + 1 < host.size() && std::ranges::all_of(host.substr(colon + 1), ascii::is_digit));
+}
+
+}  // namespace
+
+size_t find_password_setting(std::string_view text, std::string_view separators) {
+  for (size_t end = 0; (end = text.find('=', end + 1)) != text.npos;) {
+    const size_t key_end = text.find_last_not_of(" \t\r\n", end - 1) + 1;
+    for (const std::string_view name : {"password", "pwd"}) {
+      if (key_end < name.size()) continue;
+      const size_t begin = key_end - name.size();
+      const bool is_separate =
+          begin == 0 || separators.empty() || separators.contains(text[begin - 1]);
+      if (is_separate && ascii::lower(text.substr(begin, name.size())) == name) return end + 1;
+    }
+  }
+  return text.npos;
+}
+
+std::string without_stray_password(std::string_view name) {
+  const size_t password = find_password_setting(name, "");
+  return password == name.npos ? std::string(name)
+                               : std::string(name.substr(0, password)) + "xxxxx";
+}
+
+std::string without_stray_host(std::string_view url) {
+  const size_t password = find_password_setting(url.substr(0, url.find('?')), between_settings);
+  const size_t at = url.rfind('@');
+  if (password == url.npos || at == url.npos || at < password || !begins_with_host(url))
+    return std::string(url);
+  return std::string(url.substr(0, at + 1)) + "xxxxx.invalid";  // No resolver knows this domain.
+}
+
+}  // namespace alloy
