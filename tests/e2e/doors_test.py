@@ -277,6 +277,20 @@ class Language(DoorStory):
         eventually(lambda: http(alloy.url("/metrics"))[0] == 200)
         self.assert_open(self.doors, True)
 
+    def test_every_server_says_when_its_authority_is_gone(self):
+        self.doors = [door for door in self.doors if door.guard.endswith("ca_file")]
+        authority = self.folder / "authority"
+        authority.write_bytes(self.certificate.cert.read_bytes())
+        demand = '\nclient_auth_type = "RequireAndVerifyClientCert"'
+        alloy = self.run_with('otelcol.exporter.nop "end" { }\n' + "".join(
+            door.text(f'"{authority}"' + (demand if door.path.rpartition("/")[0] + "/client_auth_type" in PATHS else ""))
+            for door in self.doors))
+        self.assert_open(self.doors, False)
+        authority.unlink()
+        for door in self.doors:
+            warning = f"former certificates stay in use.*{door.label}.*{authority}"
+            eventually(lambda door=door, warning=warning: not door.is_open() and re.search(warning, alloy.log()), what=door.path)
+
     def test_a_new_guard_that_waits_for_its_file_leaves_no_door_open(self):
         alloy = self.run_with(self.each(None, None))
         self.assert_open(self.doors, True)

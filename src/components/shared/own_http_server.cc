@@ -196,6 +196,7 @@ void OwnHttpServer::Metrics::observe(const net::RequestRecord& record) {
 
 OwnHttpServer::OwnHttpServer(const Options& options, std::string prefix, Executor& executor)
     : executor_(executor.any()),
+      logger_(options.logger),
       admission_(options),
       metrics_(std::make_shared<Metrics>(options.metrics, std::move(prefix))),
       listener_(executor_) {
@@ -247,6 +248,7 @@ Task<Result<>> OwnHttpServer::update(HttpServerArguments arguments, net::Handler
   auto updated = co_await listener_.update(
       std::move(listening), [&](const Listening& now) -> Result<std::unique_ptr<net::HttpServer>> {
         TRY(auto options, now.arguments.options());
+        options.logger = logger_;
         incoming::count_rejections(admission_, options);
         options.on_request = [metrics = metrics_](const net::RequestRecord& record) {
           metrics->observe(record);

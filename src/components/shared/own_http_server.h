@@ -53,6 +53,7 @@ class OwnHttpServer {
   net::Handler measured(net::Handler handler) const;
 
   AnyExecutor executor_;
+  const Logger logger_;
   incoming::Admission admission_;
   std::shared_ptr<Metrics> metrics_;
   Listener<net::HttpServer, Listening> listener_;

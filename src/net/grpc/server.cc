@@ -26,7 +26,7 @@ struct Server::State : std::enable_shared_from_this<State> {
   State(AnyExecutor e, ServerOptions options, Clock& clock)
       : executor(std::move(e)),
         context(std::make_shared<ServerContext>(std::move(options), clock)),
-        tls(clock) {}
+        tls(context->options.logger, clock) {}
 
   const AnyExecutor executor;
   std::shared_ptr<ServerContext> context;

@@ -19,6 +19,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/log.h"
 #include "base/task.h"
 #include "net/grpc/message_stream.h"
 #include "net/grpc/status.h"
@@ -102,6 +103,7 @@ struct ServerOptions {
   std::string listen_address = "127.0.0.1:0";  // host:port; host may be empty (every address).
   std::string unix_socket;                     // A path to listen on in place of the above.
   std::optional<TlsServerOptions> tls;
+  Logger logger = {};  // It hears of files of certificates that can't be read again.
 
   std::map<std::string, Method, std::less<>> methods;  // The key is the full name of the method.
 

@@ -61,7 +61,7 @@ struct StreamServer::State : std::enable_shared_from_this<State> {
   const StreamServerOptions options;
   const Serve serve;
   tcp::acceptor acceptor;
-  FreshTls tls;
+  FreshTls tls{options.logger};
   std::string address;
   StopSource closing;  // It ends the connections that a stop has left open.
   std::optional<BoundPort> port = listening_port_of(acceptor.native_handle());
@@ -77,10 +77,6 @@ struct StreamServer::State : std::enable_shared_from_this<State> {
   void refuse(Rejection reason, std::string_view remote, std::string_view detail) const {
     if (options.on_refused) options.on_refused(rejection_name(reason), remote, detail);
   }
-  std::shared_ptr<TlsContext> current_tls() {
-    return tls.current(
-        [this](const Error& problem) { refuse(Rejection::tls_handshake, "", problem.message()); });
-  }
   void take(tcp::socket socket, TaskGroup& group, const StopToken& stop);
   // A connection that is `kept` takes the place of the socket.
   static Task<> serve_one(std::shared_ptr<State> self, tcp::socket socket, StopToken stop,
@@ -90,7 +86,7 @@ struct StreamServer::State : std::enable_shared_from_this<State> {
 Task<> StreamServer::State::serve_one(std::shared_ptr<State> self, tcp::socket socket,
                                       StopToken stop, std::shared_ptr<SocketStream> kept) {
   const AnyExecutor strand = co_await asio::this_coro::executor;
-  const auto transport = Transport::create(strand, std::move(socket), self->current_tls());
+  const auto transport = Transport::create(strand, std::move(socket), self->tls.current());
   if (kept != nullptr) transport->stream()->take_over(*kept);
   // A handshake can't be passed on, but may end with what has arrived.
   const auto is_served = std::make_shared<bool>(false);

@@ -9,6 +9,7 @@
 
 #include "base/duration.h"
 #include "base/error.h"
+#include "base/log.h"
 #include "base/task.h"
 #include "net/socket/transport.h"
 #include "net/tls/tls_server_options.h"
@@ -23,6 +24,7 @@ struct StreamServerOptions {
   std::string listen_address = "127.0.0.1:0";  // host:port; host may be empty (every address).
   std::string unix_socket;                     // A path to listen on in place of the above.
   std::optional<TlsServerOptions> tls;
+  Logger logger = {};                 // It hears of files of certificates that can't be read again.
   unsigned connections_max = 10'000;  // Further connections are refused.
   Duration handshake_timeout = 30s;
   // Called for each refused connection, with the reason as in the metrics ("too_many_connections",

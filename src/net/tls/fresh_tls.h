@@ -1,10 +1,11 @@
 // The certificates of a port, as they are now: files that change are read again.
 #pragma once
 
-#include <functional>
 #include <memory>
+#include <string>
 
 #include "base/clock.h"
+#include "base/log.h"
 #include "base/mutex.h"
 #include "net/tls/tls_context.h"
 
@@ -13,21 +14,22 @@ namespace alloy::net {
 // From any thread.
 class FreshTls {
  public:
-  using OnProblem = std::function<void(const Error&)>;
-
-  explicit FreshTls(Clock& clock = real_clock()) : clock_(clock) {}
+  explicit FreshTls(Logger logger, Clock& clock = real_clock())
+      : logger_(std::move(logger)), clock_(clock) {}
 
   // Null: no TLS.
   void set(std::shared_ptr<TlsContext> context);
   // Returns the current certificates. The old ones are kept while the new ones can't be read, and
-  // `on_problem` gets the reason.
-  std::shared_ptr<TlsContext> current(const OnProblem& on_problem = {});
+  // each new reason is logged.
+  std::shared_ptr<TlsContext> current();
 
  private:
+  const Logger logger_;
   Clock& clock_;
   Mutex mutex_;
   std::shared_ptr<TlsContext> context_ GUARDED_BY(mutex_);
   SteadyTime checked_at_ GUARDED_BY(mutex_) = SteadyTime::min();
+  std::string logged_problem_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::net

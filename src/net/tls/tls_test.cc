@@ -286,7 +286,10 @@ TEST_CASE("a TLS version too low for the client is refused") {
 TEST_CASE("the certificates of a port of any kind are those that lie there now") {
   Certificates certificates;
   ManualClock clock;
-  FreshTls tls(clock);
+  int warnings = 0;
+  const auto sink = std::make_shared<LogSink>([&](std::string_view) { ++warnings; });
+  sink->configure(LogLevel::warn, LogFormat::logfmt);
+  FreshTls tls{Logger(sink), clock};
   CHECK(tls.current() == nullptr);
   auto first = TlsContext::create(certificates.server());
   REQUIRE(first);
@@ -294,10 +297,11 @@ TEST_CASE("the certificates of a port of any kind are those that lie there now")
   CHECK(tls.current() == *first);
   std::ofstream(certificates.path("server.pem")) << "broken";
   CHECK(tls.current() == *first);  // Looked at a moment ago.
-  clock.advance(2s);
-  std::string problem;
-  CHECK(tls.current([&](const Error& error) { problem = error.message(); }) == *first);
-  CHECK_FALSE(problem.empty());
+  for (int look = 0; look < 2; ++look) {
+    clock.advance(2s);
+    CHECK(tls.current() == *first);
+    CHECK(warnings == 1);
+  }
   certificates.make("server", "DNS:renewed.example");
   clock.advance(2s);
   CHECK(tls.current() != *first);

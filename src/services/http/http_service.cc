@@ -320,7 +320,8 @@ HttpService::HttpService(HttpServiceOptions options)
 HttpService::~HttpService() = default;
 
 Result<> HttpService::listen() {
-  net::HttpServerOptions options{.listen_address = state_->options.listen_address};
+  net::HttpServerOptions options{.listen_address = state_->options.listen_address,
+                                 .logger = state_->options.logger};
   options.on_rejected = [logger = state_->options.logger](net::Rejection reason,
                                                           std::string_view remote_address,
                                                           std::string_view detail) {

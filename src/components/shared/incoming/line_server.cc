@@ -132,6 +132,7 @@ class StreamFeeder final : public SinkFeeder {
                      {.listen_address = options()->listen_address,
                       .unix_socket = options()->unix_socket,
                       .tls = options()->tls,
+                      .logger = logger_,
                       .on_refused = on_refused},
                      [this](std::shared_ptr<net::Transport> transport, StopToken stop) {
                        return serve(std::move(transport), std::move(stop));

@@ -55,21 +55,14 @@ struct HttpServer::State : std::enable_shared_from_this<State> {
   std::shared_ptr<ServerContext> context;
   tcp::acceptor acceptor;
   tcp::endpoint endpoint;
-  FreshTls tls;
+  FreshTls tls{context->options.logger};
   Current<StopSource> admitted;  // It ends the connections that the present rules have let in.
   StopSource silence_over;       // It ends the connections that have sent nothing.
 
-  std::shared_ptr<TlsContext> current_tls();
   void take(tcp::socket socket, TaskGroup& group);
   static Task<> serve(std::shared_ptr<State> self, tcp::socket socket, TaskGroup* group);
   Task<> serve_protocol(std::shared_ptr<Transport> transport, TaskGroup* group, StopToken revoked);
 };
-
-std::shared_ptr<TlsContext> HttpServer::State::current_tls() {
-  return tls.current([this](const Error& problem) {
-    context->reject(Rejection::tls_handshake, "", problem.message());
-  });
-}
 
 Task<> HttpServer::State::serve_protocol(std::shared_ptr<Transport> transport, TaskGroup* group,
                                          StopToken revoked) {
@@ -115,7 +108,7 @@ Task<> HttpServer::State::serve_protocol(std::shared_ptr<Transport> transport, T
 Task<> HttpServer::State::serve(std::shared_ptr<State> self, tcp::socket socket, TaskGroup* group) {
   const AnyExecutor strand = co_await asio::this_coro::executor;
   const StopToken revoked = self->admitted.get()->get_token();
-  const auto transport = Transport::create(strand, std::move(socket), self->current_tls());
+  const auto transport = Transport::create(strand, std::move(socket), self->tls.current());
   const std::stop_callback on_abort(self->context->abort.get_token(), closing(transport, strand));
   try {
     co_await self->serve_protocol(transport, group, revoked);

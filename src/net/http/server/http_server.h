@@ -12,6 +12,7 @@
 
 #include "base/duration.h"
 #include "base/error.h"
+#include "base/log.h"
 #include "base/task.h"
 #include "net/http/http_message.h"
 #include "net/tls/tls_server_options.h"
@@ -59,6 +60,7 @@ struct RequestRecord {
 struct HttpServerOptions {
   std::string listen_address = "127.0.0.1:0";  // host:port; host may be empty (every address).
   std::optional<TlsServerOptions> tls;
+  Logger logger = {};  // It hears of files of certificates that can't be read again.
   unsigned connections_max = 10'000;
   unsigned streams_max = 250;        // HTTP/2 requests side by side on one connection.
   size_t head_bytes_max = 64 << 10;  // Request line and headers.

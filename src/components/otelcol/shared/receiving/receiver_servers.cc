@@ -48,6 +48,7 @@ Task<net::grpc::Reply> reply_claimed(incoming::Admission* admission,
 Result<std::unique_ptr<net::HttpServer>> ReceiverServers::open_http(
     const HttpServerArguments& arguments, net::Handler handler) {
   TRY(auto server, arguments.options());
+  server.logger = options_.logger;
   incoming::count_rejections(admission_, server);
   handler = incoming::admitted(admission_, std::move(handler));
   if (!arguments.response_headers.empty()) {
@@ -67,6 +68,7 @@ Result<std::unique_ptr<net::grpc::Server>> ReceiverServers::open_grpc(
     const auto handler = std::make_shared<const net::grpc::UnaryHandler>(std::move(method.unary));
     method.unary = std::bind_front(reply_claimed, &admission_, handler);
   }
+  server.logger = options_.logger;
   server.methods = std::move(methods);
   server.gate = std::make_shared<GrpcGate>(arguments, admission_);
   return net::grpc::Server::create(options_.executor.any(), std::move(server), options_.clock);

@@ -50,6 +50,7 @@ Task<Result<>> PageServer::update(PageServerArguments arguments, net::Handler ha
       [this](const PageServerArguments& given) -> Result<std::unique_ptr<net::HttpServer>> {
     const HttpServerArguments server{.endpoint = given.endpoint, .tls = given.tls};
     TRY(auto options, server.options());
+    options.logger = logger_;
     return net::HttpServer::create(executor_, std::move(options),
                                    [current = handler_](net::ServerRequest request) {
                                      return answer_page_request(current->get(), std::move(request));

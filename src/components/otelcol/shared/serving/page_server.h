@@ -41,7 +41,7 @@ struct PageServerArguments {
 class PageServer {
  public:
   explicit PageServer(const Options& options)
-      : executor_(options.executor.any()), listener_(executor_) {}
+      : executor_(options.executor.any()), logger_(options.logger), listener_(executor_) {}
 
   // The handler gets the requests with GET and HEAD. It must not be a coroutine with captures.
   Task<Result<>> update(PageServerArguments arguments, net::Handler handler);
@@ -51,6 +51,7 @@ class PageServer {
 
  private:
   const AnyExecutor executor_;
+  const Logger logger_;
   const std::shared_ptr<Current<net::Handler>> handler_ = std::make_shared<Current<net::Handler>>();
   Listener<net::HttpServer, PageServerArguments> listener_;
 };
