@@ -278,6 +278,16 @@ service: {pipelines: {logs: {receivers: [otlp], processors: [transform], exporte
             writer.write(b" and half")
         eventually(lambda: "half and half" in json.dumps(alloy.component("discovery.relabel.shown")))
 
+    def test_half_a_word_is_not_exported_even_if_it_is_no_secret(self):
+        (self.folder / "token").write_text("former")
+        alloy = self.enter(Alloy(self.folder, f'local.file "t" {{ filename = "{self.folder}/token" }}'))
+        with open(self.folder / "token", "r+b", buffering=0) as writer:
+            writer.write(b"latter")
+            with self.assertRaises(AssertionError):
+                eventually(lambda: "latter" in json.dumps(alloy.component("local.file.t")), 3 / BUSY)  # Other texts get 2 s.
+            writer.write(b"-end\n")
+            eventually(lambda: "latter-end" in json.dumps(alloy.component("local.file.t")))
+
     def test_a_udp_listener_whose_guard_is_empty_does_not_listen(self):
         alloy = self.enter(Alloy(self.folder, f'loki.source.syslog "s" {{\nforward_to = []\nlistener {{\nprotocol = "udp"\n'
                                               f'address = "127.0.0.1:{free_port()}"\ntls_config {{ ca_file = sys.env("UNSET") }}\n}}\n}}'))

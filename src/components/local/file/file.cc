@@ -57,16 +57,19 @@ constexpr Duration writer_wait_max = 2s;
 constexpr Duration secret_writer_wait_max = 1min;
 constexpr Duration load_writer_wait_max = 5s;
 
-// Returns how long the rest of a secret that ends within a line may still be expected.
-Duration wait_for_rest(const std::string& filename) {
-  if (!is_being_written(filename)) return {};
-  const std::string text = read_file(filename).value_or("");
+// Tells whether a file may end within a token. Tokens are often read without `is_secret`, so a
+// single word counts as one too.
+bool may_lack_rest(const Arguments& arguments) {
+  if (!is_being_written(arguments.filename)) return false;
   std::error_code error;
-  const auto changed = std::filesystem::last_write_time(filename, error);
-  if (error || text.empty() || text.ends_with('\n')) return {};
-  const Duration age = std::max<Duration>(decltype(changed)::clock::now() - changed, {});
-  return secret_writer_wait_max - age;
+  const auto changed = std::filesystem::last_write_time(arguments.filename, error);
+  if (error || decltype(changed)::clock::now() - changed > secret_writer_wait_max) return false;
+  const std::string text = read_file(arguments.filename).value_or("");
+  if (text.empty() || text.ends_with('\n')) return false;
+  return arguments.is_secret || text.find_first_of(" \t\n") == std::string::npos;
 }
+
+bool has_open_writer(const Arguments& arguments) { return is_being_written(arguments.filename); }
 
 Result<> check_frequency(const Arguments& arguments) {
   if (arguments.poll_frequency > Duration::zero()) return {};
@@ -82,13 +85,15 @@ class File final : public AwaitingComponentWith<Arguments, Exports>, public Read
   std::string mount() const override;
 
  private:
+  using FileTest = bool (*)(const Arguments&);
+
   Task<Result<std::string>> read(std::string filename, FileSnapshotPointer files);
   void publish(std::string content);
   void notice(Result<std::string> content);
   std::pair<std::shared_ptr<const void>, FileSnapshotPointer> take_request();
   Task<bool> is_swapped(FileSnapshotPointer files);
-  Task<> wait_for_writer(std::string filename, Duration wait_max, StopToken stop);
-  Task<Result<>> wait_for_writer_at_load(std::string filename);
+  Task<bool> wait_while(FileTest holds, Arguments arguments, Duration wait_max, StopToken stop);
+  Task<Result<>> wait_for_writer_at_load(Arguments arguments);
   Task<> follow(StopToken stop);
   Task<> poll(Duration frequency, StopToken stop);
   Task<> watch(std::string filename, Duration frequency, StopToken stop);
@@ -118,7 +123,7 @@ Task<Result<>> File::update(Arguments arguments) {
   const auto prepared = take_prepared_exports<Exports>(options().host);
   std::string content = prepared != nullptr ? prepared->content.value : "";
   if (prepared == nullptr) {
-    if (arguments.is_secret) CO_TRY(co_await wait_for_writer_at_load(arguments.filename));
+    CO_TRY(co_await wait_for_writer_at_load(arguments));
     CO_TRY(content, co_await read(arguments.filename, files_of_load(options().host)));
   }
   arguments_ = std::move(arguments);
@@ -204,26 +209,26 @@ Task<bool> File::is_swapped(FileSnapshotPointer files) {
   co_return std::exchange(behind_links_, path) != path;
 }
 
-Task<> File::wait_for_writer(std::string filename, Duration wait_max, StopToken stop) {
+// Returns false if it was stopped while the test still held.
+Task<bool> File::wait_while(FileTest holds, Arguments arguments, Duration wait_max,
+                            StopToken stop) {
   constexpr Duration pause = 100ms;
   const int updates = updates_;
   for (Duration waited{}; waited < wait_max && updates == updates_; waited += pause) {
-    if (!co_await run_blocking(options().executor.blocking(),
-                               [&] { return is_being_written(filename); }))
-      co_return;
-    if (co_await Event().wait(stop, pause) == Wake::stopped) co_return;
+    if (!co_await run_blocking(options().executor.blocking(), [&] { return holds(arguments); }))
+      break;
+    if (co_await Event().wait(stop, pause) == Wake::stopped) co_return false;
   }
+  co_return true;
 }
 
 // A load holds up every component, so it only waits for long if a token may really be half written.
-Task<Result<>> File::wait_for_writer_at_load(std::string filename) {
+Task<Result<>> File::wait_for_writer_at_load(Arguments arguments) {
   const StopToken stop = LoadStop::of(options().services);
-  co_await wait_for_writer(filename, load_writer_wait_max, stop);
-  const Duration longer =
-      co_await run_blocking(options().executor.blocking(), [&] { return wait_for_rest(filename); });
-  co_await wait_for_writer(filename, longer, stop);
-  if (longer > Duration::zero() && stop.stop_requested())
-    co_return fail(filename + " is still open for writing");
+  if (arguments.is_secret)
+    co_await wait_while(has_open_writer, arguments, load_writer_wait_max, stop);
+  if (!co_await wait_while(may_lack_rest, arguments, secret_writer_wait_max, stop))
+    co_return fail(arguments.filename + " is still open for writing");
   co_return Result<>();
 }
 
@@ -233,8 +238,10 @@ Task<> File::follow(StopToken stop) {
   while (co_await changed_.wait(stop) == Wake::notified) {
     for (int round = 0; round < settle_rounds_max; ++round)
       if (co_await changed_.wait(stop, settle_time) != Wake::notified) break;
-    co_await wait_for_writer(arguments_.filename,
-                             arguments_.is_secret ? secret_writer_wait_max : writer_wait_max, stop);
+    co_await wait_while(has_open_writer, arguments_,
+                        arguments_.is_secret ? secret_writer_wait_max : writer_wait_max, stop);
+    if (updates == updates_ && !arguments_.is_secret)
+      co_await wait_while(may_lack_rest, arguments_, secret_writer_wait_max, stop);
     if (updates != updates_) changed_.notify();  // The next call owes the poll that is due.
     if (updates != updates_ || stop.stop_requested()) co_return;
     const auto [hold, files] = take_request();
