@@ -540,7 +540,8 @@ class Commands(Story):
             forward_to = []
             dynamic "stage.regex" {
                 for_each = range(5000)
-                content { expression = `(?P<a>\\pL{200})` }
+                iterator = "each"
+                content { expression = `(?P<a>\\pL{200})` + to_string(each.key) }
             }
         }""")
         before = alloy.metric_sum("process_resident_memory_bytes")
