@@ -40,9 +40,8 @@ struct OutlineCheck {
       if (has_word(outline.left_out, member.key)) {
         diagnostics.add_ignored(name_of(member), member.line);
       } else if (outline.keys != "*" && !has_word(outline.keys, member.key)) {
-        report_error(member.line,
-                     fmt::format("field {} not found in type {}", member.key, outline.type),
-                     purpose, reader, diagnostics);
+        report_error(member.line, stdlib::describe_unknown_key(member.key, outline.type), purpose,
+                     reader, diagnostics);
       }
     }
   }

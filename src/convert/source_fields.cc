@@ -89,7 +89,7 @@ void SourceReader::mistake(size_t line, std::string what) {
 }
 
 void SourceReader::unknown_field(const YamlMember& member, std::string_view type) {
-  mistake(member.line, fmt::format("field {} not found in type {}", member.key, type));
+  mistake(member.line, stdlib::describe_unknown_key(member.key, type));
 }
 
 void SourceReader::refuse(std::string what, size_t line) {

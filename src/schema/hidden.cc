@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/ascii.h"
+#include "base/formats/private_key_text.h"
 #include "base/formats/stray_password.h"
 #include "base/formats/url_credentials.h"
 #include "schema/find_field.h"
@@ -12,7 +13,7 @@ namespace alloy {
 namespace {
 
 Value shown_text(Secrecy secrecy, const std::string& text) {
-  switch (secrecy) {
+  switch (contains_private_key(text) ? Secrecy::whole : secrecy) {
     case Secrecy::none:
       return Value::string(hide_url_credentials(text));
     case Secrecy::url:

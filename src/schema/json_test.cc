@@ -37,8 +37,10 @@ struct WithHeaders {
 }  // namespace
 
 TEST_CASE("credentials among the headers are not shown") {
-  const auto text = body_json(
-      WithHeaders{{{"Authorization", "Bearer 1"}, {"X-API-Key", "2"}, {"X-Scope-OrgID", "team"}}});
+  const auto text = body_json(WithHeaders{{{"Authorization", "Bearer 1"},
+                                           {"Authentication", "Bearer 3"},
+                                           {"X-API-Key", "2"},
+                                           {"X-Scope-OrgID", "team"}}});
   REQUIRE(text);
   CAPTURE(*text);
   CHECK_FALSE(text->contains("Bearer"));

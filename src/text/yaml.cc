@@ -156,8 +156,11 @@ Result<> YamlTreeBuilder::count_copy(const Measured& copied) {
 
 Result<> YamlTreeBuilder::add_alias(const std::string& anchor, size_t line) {
   const auto found = anchors_.find(anchor);
+  // The name may be a password that lacks its quotation marks, so the message leaves it out.
   if (found == anchors_.end())
-    return yaml_error(fmt::format("unknown anchor '{}' referenced", anchor));
+    return yaml_error(fmt::format(
+        "line {}: unknown anchor referenced; a text that begins with * needs quotation marks",
+        line));
   const std::optional<Measured>& anchored = found->second;
   if (!anchored) return yaml_error(fmt::format("anchor '{}' value contains itself", anchor));
   TRY(count_copy(*anchored));

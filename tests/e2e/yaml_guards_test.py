@@ -64,6 +64,16 @@ class References(OtelStory):
         self.assertTrue(self.accepts("h"))
 
 
+class LaterSource(OtelStory):
+    def command(self):
+        return [*super().command(), "--config=yaml:receivers::otlp::protocols::http: ${file:%s/server}" % self.folder]
+
+    def test_a_reference_that_replaces_a_guard_is_logged(self):
+        (self.folder / "server").write_text(f"endpoint: 127.0.0.1:{self.port}\n...\n")
+        self.start(SERVICE + self.receiver + GUARD + TOKEN + "a\n")
+        self.assertRegex(self.program.log(), "a later source removes .*receivers: otlp: protocols: http: auth")
+
+
 class Otel(OtelStory):
     def test_what_is_left_of_a_token_lets_nobody_in(self):
         text = SERVICE + self.receiver + GUARD + TOKEN + "team-%s\n"
@@ -84,6 +94,19 @@ class Otel(OtelStory):
         pages = [http(f"http://{self.address}/api/v1/{page}")[1] for page in ("components/otelcol.exporter.otlphttp.default?with=values", "overview")]
         self.assertIn("/${env:KEY}", pages[0])
         self.assertNotIn("privatevalue", f"{pages} {self.program.log()}")
+
+    def test_a_slip_around_a_credential_does_not_show_it(self):
+        text = self.receiver + TOKEN + "a\n" + SERVICE.replace("debug: {}", "debug: {}, otlphttp: {endpoint: 'http://127.0.0.1:1', %s}").replace(
+            "[debug]", "[otlphttp]")
+        self.start(text % "compression: none")
+        for slip in ("headers: {api-key: *hunter2}", "auth: Bearer hunter2", "password:hunter2",
+                     r'tls: {cert_file: c, key_file: "-----BEGIN PRIVATE KEY-----\nhunter2"}'):
+            with self.subTest(slip):
+                self.file.write_text(text % slip)
+                shown = http(f"http://{self.address}/-/reload", method="POST")[1]
+                for page in ("v1/configuration", "v1/overview", "v0/web/components/otelcol.exporter.otlphttp.default"):
+                    shown += http(f"http://{self.address}/api/{page}")[1]
+                self.assertNotIn("hunter2", shown + self.program.log())
 
     def test_a_file_that_ends_before_its_guard_opens_nothing(self):
         beginning = SERVICE + TOKEN + "abcdefgh\n" + self.receiver

@@ -7,6 +7,7 @@
 
 #include "base/ascii.h"
 #include "base/contains.h"
+#include "base/formats/private_key_text.h"
 #include "base/formats/url_credentials.h"
 #include "base/text.h"
 #include "runtime/graph/model.h"
@@ -148,7 +149,8 @@ class Masker {
       if (const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement)) {
         const Field* field = schema ? find_field(schema->fields, attribute->name.name) : nullptr;
         const auto* literal = syntax::as<syntax::LiteralExpression>(*attribute->value);
-        if (field == nullptr || may_be_secret(*field)) {
+        if (field == nullptr || may_be_secret(*field) ||
+            (literal != nullptr && contains_private_key(literal->text))) {
           mask(*attribute->value);
           // A password of digits may lack its quotation marks.
           if (field != nullptr && literal != nullptr &&

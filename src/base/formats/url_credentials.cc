@@ -155,7 +155,8 @@ bool carries_credentials(std::string_view header) {
   constexpr std::array<std::string_view, 8> signs = {"authorization", "cookie",     "credential",
                                                      "honeycombteam", "passphrase", "passw",
                                                      "secret",        "token"};
-  constexpr std::array<std::string_view, 5> endings = {"auth", "dsn", "jwt", "key", "pwd"};
+  constexpr std::array<std::string_view, 6> endings = {
+      "auth", "authentication", "dsn", "jwt", "key", "pwd"};
   std::string name;
   for (const char c : header)
     if (c != '-' && c != '_') name += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;

@@ -109,7 +109,7 @@ const YamlNode* YamlMapping::find(std::string_view key) {
 void YamlMapping::refuse_others() {
   for (const YamlMember& member : node_.members)
     if (!known_.contains(member.key))
-      errors_.add(member.line, fmt::format("field {} not found in type {}", member.key, type_));
+      errors_.add(member.line, stdlib::describe_unknown_key(member.key, type_));
 }
 
 }  // namespace alloy

@@ -12,6 +12,7 @@
 #include "convert/prometheus/scrape.h"
 #include "convert/settings.h"
 #include "syntax/literal.h"
+#include "values/stdlib/yaml_scalar.h"
 
 namespace alloy::convert::agent {
 namespace {
@@ -404,10 +405,9 @@ void check_integrations(const Context& context, bool are_newer) {
     if (!is_known) note_unknown(context, member);
     if (is_exporter && are_newer && member.key == exporter->name &&
         member.key != exporter->newer_name())
-      report_error(
-          member.line,
-          fmt::format("field {} not found in type integrations.SubsystemOptions", member.key),
-          context.purpose, context.reader, context.diagnostics);
+      report_error(member.line,
+                   stdlib::describe_unknown_key(member.key, "integrations.SubsystemOptions"),
+                   context.purpose, context.reader, context.diagnostics);
     if (is_exporter && !are_newer && member.value.find("enabled") == nullptr)
       context.diagnostics.add(Severity::warning,
                               fmt::format("{} is left out: it lacks `enabled: true`", member.key),

@@ -11,6 +11,7 @@
 #include "schema/find_field.h"
 #include "schema/member_access.h"
 #include "text/number_text.h"
+#include "values/argument_credentials.h"
 #include "values/stdlib/yaml_scalar.h"
 
 namespace alloy::convert::otelcol {
@@ -141,7 +142,8 @@ void SettingsReader::report_missing(const YamlMember& member) const {
   using enum MissingSetting::Fate;
   const auto [fate, effect] = find_missing_setting(component_, member.key);
   const bool is_run = wiring_ == Wiring::as_collector;
-  std::string what = fmt::format("{}: there is no counterpart of \"{}\"", component_, member.key);
+  std::string what = fmt::format("{}: there is no counterpart of \"{}\"", component_,
+                                 without_credentials(member.key));
   if (fate == unknown || (is_run && fate == essential)) return reader_.mistake(member.line, what);
   if (is_run && fate == misplaced) what += " at this place";
   if (is_run && !effect.empty()) what += fmt::format(", so {}", effect);
@@ -157,9 +159,11 @@ void SettingsReader::read_attribute(const YamlMember& member, const Field& field
     return read_empty_guard(member, field, into);
   if (type.value_type == ValueType::capsule && !is_text(type) && node.is_scalar()) {
     const std::string handler = find_handler_(node.text);
+    // No id has a blank, but `auth: Bearer TOKEN` is a common mistake.
+    const std::string first_word = node.text.substr(0, node.text.find(' '));
     if (handler.empty())
       return reader_.mistake(member.line, fmt::format("{}: the extension \"{}\" is not in use",
-                                                      component_, node.text));
+                                                      component_, first_word));
     return into.set(field.name, Expression{handler});
   }
   // A reference has left both its text and what that means in YAML.

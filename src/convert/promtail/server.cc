@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "convert/outline.h"
+#include "values/stdlib/yaml_scalar.h"
 
 namespace alloy::convert::promtail {
 namespace {
@@ -165,8 +166,8 @@ void check_own_server(const YamlNode& server, Purpose purpose, SourceReader& rea
     if (is_among(of_own_server, key) || is_among(unsupported, key) || is_among(tuning, key) ||
         std::ranges::find(fields, key, &ServerField::source) != std::end(fields))
       continue;
-    report_error(member.line, fmt::format("field {} not found in type server.Config", key), purpose,
-                 reader, diagnostics);
+    report_error(member.line, stdlib::describe_unknown_key(key, "server.Config"), purpose, reader,
+                 diagnostics);
   }
   if (server.find("http_listen_port") != nullptr || server.find("http_listen_address") != nullptr)
     diagnostics.add(Severity::info, "Pass the server's address as --server.http.listen-addr");

@@ -124,7 +124,8 @@ TEST_CASE("YAML anchors are copied, merged and never endless") {
   CHECK(yaml("a: &x {k: 1, l: 2}\nb:\n  <<: *x\n  l: 3") ==
         "{a = {k = 1, l = 2}, b = {k = 1, l = 3}}");
   CHECK(yaml("a: &x [*x]").contains("anchor 'x' value contains itself"));
-  CHECK(yaml("a: *x").contains("unknown anchor 'x' referenced"));
+  CHECK(yaml("a: *x").contains("line 1: unknown anchor referenced"));
+  CHECK_FALSE(yaml("password: *hunter2").contains("hunter2"));
   std::string bomb = "a0: &a0 [x]\n";
   for (int i = 1; i < 40; ++i) {
     bomb += fmt::format("a{0}: &a{0} [*a{1}, *a{1}]\n", i, i - 1);

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "text/base64.h"
+#include "values/argument_credentials.h"
 
 namespace alloy::stdlib {
 namespace {
@@ -177,6 +178,10 @@ Result<Value> resolve_yaml_scalar(std::string_view tag, const std::string& text)
     if (tag == typed) return require_type(tag, text);
   }
   return Value::string(text);
+}
+
+std::string describe_unknown_key(std::string_view key, std::string_view type) {
+  return fmt::format("field {} not found in type {}", without_credentials(key), type);
 }
 
 std::string describe_yaml(const YamlNode& node) {
