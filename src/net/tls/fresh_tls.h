@@ -22,14 +22,19 @@ class FreshTls {
   // Returns the current certificates. The old ones are kept while the new ones can't be read, and
   // each new reason is logged.
   std::shared_ptr<TlsContext> current();
+  // Returns them without a look at their files.
+  std::shared_ptr<TlsContext> last() const;
 
  private:
+  // Returns why the files can't be read, or an empty text if they can or the reason is known.
+  std::string check_files();
+
   const Logger logger_;
   Clock& clock_;
-  Mutex mutex_;
+  mutable Mutex mutex_;
   std::shared_ptr<TlsContext> context_ GUARDED_BY(mutex_);
   SteadyTime checked_at_ GUARDED_BY(mutex_) = SteadyTime::min();
-  std::string logged_problem_ GUARDED_BY(mutex_);
+  std::string problem_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::net

@@ -8,7 +8,6 @@
 
 #include <fmt/format.h>
 
-#include "base/formats/private_key_text.h"
 #include "base/system/file_handle.h"
 #include "base/text.h"
 #include "net/socket/system_error.h"
@@ -19,13 +18,9 @@ namespace {
 // No real certificate or password is larger.
 constexpr size_t file_size_max = 16 << 20;
 
-std::string shown_path(const std::string& path) {
-  return contains_private_key(path) ? "(a private key instead of the name of its file)" : path;
-}
-
 std::unexpected<Error> path_error(std::string_view what, const std::string& path) {
   const int code = errno;
-  return fail(fmt::format("{} {}: {}", what, shown_path(path), errno_text(code)),
+  return fail(fmt::format("{} {}: {}", what, path, errno_text(code)),
               code == ENOENT ? ErrorKind::not_found : ErrorKind::failed);
 }
 
@@ -58,7 +53,7 @@ Result<std::string> text_or_file(const std::string& text, const std::string& fil
   auto content = files.read(file);
   if (!content) {
     return std::unexpected(std::move(content).error().with_context(
-        fmt::format("unable to read {}: unable to read file {}", what, shown_path(file))));
+        fmt::format("unable to read {}: unable to read file {}", what, file)));
   }
   return content;
 }
@@ -74,8 +69,7 @@ Result<std::string> read_file(const std::string& path) {
 Result<std::string> read_secret_file(const std::string& path) {
   auto content = read_file(path);
   if (!content) {
-    return std::unexpected(
-        std::move(content).error().with_context("unable to read file " + shown_path(path)));
+    return std::unexpected(std::move(content).error().with_context("unable to read file " + path));
   }
   return std::string(trim(*content));
 }

@@ -73,6 +73,12 @@ Task<ServerResponse> echo(ServerRequest request) {
                                                request.host, request.client_common_name)};
 }
 
+Logger counting_into(std::atomic<int>& warnings) {
+  const auto sink = std::make_shared<LogSink>([&warnings](std::string_view) { ++warnings; });
+  sink->configure(LogLevel::warn, LogFormat::logfmt);
+  return Logger(sink);
+}
+
 HttpServerOptions with(TlsServerOptions tls) {
   HttpServerOptions options;
   options.tls = std::move(tls);
@@ -286,10 +292,8 @@ TEST_CASE("a TLS version too low for the client is refused") {
 TEST_CASE("the certificates of a port of any kind are those that lie there now") {
   Certificates certificates;
   ManualClock clock;
-  int warnings = 0;
-  const auto sink = std::make_shared<LogSink>([&](std::string_view) { ++warnings; });
-  sink->configure(LogLevel::warn, LogFormat::logfmt);
-  FreshTls tls{Logger(sink), clock};
+  std::atomic<int> warnings = 0;
+  FreshTls tls(counting_into(warnings), clock);
   CHECK(tls.current() == nullptr);
   auto first = TlsContext::create(certificates.server());
   REQUIRE(first);
@@ -322,18 +326,22 @@ TEST_CASE("a certificate is for the names and addresses that it lists") {
 TEST_CASE("a renewed certificate is used, a broken one is not, and TLS can be switched") {
   Executor executor(2);
   Certificates certificates;
-  RunningServer server(executor, echo, with(certificates.server()));
+  std::atomic<int> warnings = 0;
+  HttpServerOptions options = with(certificates.server());
+  options.logger = counting_into(warnings);
+  RunningServer server(executor, echo, options);
   HttpClientOptions old_name = certificates.client();
   old_name.tls.server_name = "other.example";
   HttpClientOptions new_name = certificates.client();
   new_name.tls.server_name = "renewed.example";
   CHECK(outcome(executor, old_name, https(server)).starts_with("2 https"));
   std::ofstream(certificates.path("server.pem")) << "broken";
-  for (int i = 0; i < 5000 && server.rejected(Rejection::tls_handshake) == 0; ++i) {
+  for (int i = 0; i < 5000 && warnings == 0; ++i) {
     CHECK(outcome(executor, old_name, https(server)).starts_with("2 https"));
     std::this_thread::sleep_for(20ms);
   }
-  CHECK(server.rejected(Rejection::tls_handshake) > 0);
+  CHECK(warnings > 0);
+  CHECK(server.rejected(Rejection::tls_handshake) == 0);
   certificates.make("server", "DNS:renewed.example");
   std::string last;
   for (int i = 0; i < 5000 && !last.starts_with("2 https"); ++i) {

@@ -183,7 +183,7 @@ Result<> HttpServer::set_tls(std::optional<TlsServerOptions> tls) {
     TRY(context, TlsContext::create(*std::move(tls)));
   }
   const bool keeps_clients =
-      client_rules_of(context.get()) == client_rules_of(state_->tls.current().get());
+      client_rules_of(context.get()) == client_rules_of(state_->tls.last().get());
   state_->tls.set(std::move(context));
   if (keeps_clients) return {};
   StopSource former = *state_->admitted.get();
