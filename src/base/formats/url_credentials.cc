@@ -4,6 +4,8 @@
 #include <array>
 #include <string_view>
 
+#include "base/formats/private_key_text.h"
+
 namespace alloy {
 namespace {
 
@@ -171,6 +173,7 @@ std::string hide_url_credentials(std::string text) {
 }
 
 std::string hide_url_secrets(std::string text) {
+  text = hide_private_keys(std::move(text));
   if (!text.contains("://")) return text;
   return hide_in_urls(text, HiddenParameters::all);
 }

@@ -16,7 +16,8 @@ bool carries_credentials(std::string_view header);
 // "https://ann:xxxxx@host/?tenant=a&api_key=xxxxx".
 std::string hide_url_credentials(std::string text);
 
-// Works like hide_url_credentials(), but hides the values of all query parameters.
+// Works like hide_url_credentials(), but hides the values of all query parameters, and private
+// keys. Errors pass through it.
 std::string hide_url_secrets(std::string text);
 
 }  // namespace alloy

@@ -194,7 +194,7 @@ std::string describe_yaml(const YamlNode& node) {
     if (value->is_number())
       tag = value->as_number().kind() == NumberKind::floating ? "!!float" : "!!int";
   }
-  const std::string& text = node.text;
+  const std::string text = without_credentials(node.text);
   return fmt::format("{} `{}`", tag, text.size() > 10 ? text.substr(0, 7) + "..." : text);
 }
 
