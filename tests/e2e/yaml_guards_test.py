@@ -66,12 +66,19 @@ class References(OtelStory):
 
 class LaterSource(OtelStory):
     def command(self):
-        return [*super().command(), "--config=yaml:receivers::otlp::protocols::http: ${file:%s/server}" % self.folder]
+        return [*super().command(), f"--config=yaml:receivers::otlp::protocols::http: {self.later}"]
 
     def test_a_reference_that_replaces_a_guard_is_logged(self):
         (self.folder / "server").write_text(f"endpoint: 127.0.0.1:{self.port}\n...\n")
+        self.later = "${file:%s/server}" % self.folder
         self.start(SERVICE + self.receiver + GUARD + TOKEN + "a\n")
-        self.assertRegex(self.program.log(), "a later source removes .*receivers: otlp: protocols: http: auth")
+        self.assertRegex(self.program.log(), "a later source replaces the section of receiver/otlp: http without its auth")
+
+    def test_a_guard_that_is_removed_by_null_is_a_choice(self):
+        self.later = "{auth: null}"
+        self.start(SERVICE + self.receiver + GUARD + TOKEN + "a\n")
+        self.assertTrue(self.accepts())
+        self.assertNotIn("a later source replaces", self.program.log())
 
 
 class Otel(OtelStory):
@@ -99,13 +106,15 @@ class Otel(OtelStory):
         text = self.receiver + TOKEN + "a\n" + SERVICE.replace("debug: {}", "debug: {}, otlphttp: {endpoint: 'http://127.0.0.1:1', %s}").replace(
             "[debug]", "[otlphttp]")
         self.start(text % "compression: none")
-        for slip in ("headers: {api-key: *hunter2}", "auth: Bearer hunter2", "password:hunter2",
-                     r'tls: {cert_file: c, key_file: "-----BEGIN PRIVATE KEY-----\nhunter2"}'):
+        for slip, expected in {"headers: {api-key: *hunter2}": "unknown anchor", "auth: Bearer hunter2": "is not in use",
+                               "password:hunter2": "password:xxxxx",
+                               r'tls: {cert_file: c, key_file: "-----BEGIN PRIVATE KEY-----\nhunter2"}': "key_file"}.items():
             with self.subTest(slip):
                 self.file.write_text(text % slip)
                 shown = http(f"http://{self.address}/-/reload", method="POST")[1]
                 for page in ("v1/configuration", "v1/overview", "v0/web/components/otelcol.exporter.otlphttp.default"):
                     shown += http(f"http://{self.address}/api/{page}")[1]
+                self.assertIn(expected, shown + self.program.log())
                 self.assertNotIn("hunter2", shown + self.program.log())
 
     def test_a_file_that_ends_before_its_guard_opens_nothing(self):

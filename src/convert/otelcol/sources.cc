@@ -426,10 +426,6 @@ Result<MergedSources> merge_sources(std::span<const std::string> locations,
   KnownGuards kept;
   add_written_guards(merged.root, {}, kept);
   std::erase_if(merged.former_guards, [&](const auto& each) { return kept.contains(each.first); });
-  for (const auto& [name, digests] : merged.former_guards)
-    if (!name.starts_with("exporters: "))
-      merged.diagnostics.add(Severity::warning,
-                             fmt::format("a later source removes {}", quote(name)));
   const auto order_of = [](const ConfigText& text) {
     return std::pair(text.line, text.place.size());
   };

@@ -87,6 +87,17 @@ bool find_path_to(const YamlNode& wanted, const YamlNode& node, KeyPath& path) {
   return false;
 }
 
+// A null on the way is a choice, so the place doesn't count as left out then.
+bool is_left_out(const YamlNode& root, const KeyPath& place) {
+  const YamlNode* node = &root;
+  for (const std::string& key : place) {
+    if (node->is_null()) return false;
+    node = node->find(key);
+    if (node == nullptr) return true;
+  }
+  return false;
+}
+
 void add_guards_below(const YamlNode& node, const std::string& prefix, KnownGuards& guards) {
   constexpr std::string_view keys[] = {"auth", "client_ca_file", "client_ca_pem", "secret"};
   if (prefix.size() > key_path_bytes_max) return;
@@ -229,6 +240,13 @@ struct ServerReview {
               "remove it, or end that text with a line \"...\"",
               guard, cut->name);
         gone.insert(each->first);
+        if (owner == written && is_left_out(sources.root, place))
+          sources.diagnostics.add(
+              Severity::warning,
+              fmt::format("a later source replaces the section of {} without its {}; "
+                          "write null there if that is meant",
+                          server.name, guard),
+              server.settings.line);
       }
     }
     return "";
