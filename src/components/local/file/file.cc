@@ -56,6 +56,9 @@ constexpr int settle_rounds_max = 10;
 constexpr Duration writer_wait_max = 2s;
 constexpr Duration secret_writer_wait_max = 1min;
 constexpr Duration load_writer_wait_max = 5s;
+// A larger file is no token that anybody could guess, and too dear to read again and again.
+constexpr uintmax_t word_bytes_max = 4 << 10;
+constexpr uintmax_t secret_bytes_max = 1 << 20;
 
 // Tells whether a file may end within a token. Tokens are often read without `is_secret`, so a
 // single word counts as one too.
@@ -64,9 +67,11 @@ bool may_lack_rest(const Arguments& arguments) {
   std::error_code error;
   const auto changed = std::filesystem::last_write_time(arguments.filename, error);
   if (error || decltype(changed)::clock::now() - changed > secret_writer_wait_max) return false;
+  const uintmax_t bytes_max = arguments.is_secret ? secret_bytes_max : word_bytes_max;
+  if (std::filesystem::file_size(arguments.filename, error) > bytes_max) return false;
   const std::string text = read_file(arguments.filename).value_or("");
   if (text.empty() || text.ends_with('\n')) return false;
-  return arguments.is_secret || text.find_first_of(" \t\n") == std::string::npos;
+  return arguments.is_secret || text.find_first_of(" \t\n{[\"") == std::string::npos;
 }
 
 bool has_open_writer(const Arguments& arguments) { return is_being_written(arguments.filename); }
