@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <optional>
 
+#include <fmt/format.h>
+
+#include "app/collector/stored_guards.h"
 #include "base/contains.h"
 #include "base/file.h"
 #include "base/text.h"
@@ -43,13 +46,20 @@ bool configures_server(const syntax::SourcePointer& source) {
 
 }  // namespace
 
-Result<> check_server_block(const runtime::ConfigSource& next,
-                            std::span<const syntax::SourcePointer> in_force) {
+Result<std::vector<std::string>> check_server_block(const runtime::ConfigSource& next,
+                                                    std::span<const syntax::SourcePointer> in_force,
+                                                    const std::string& storage_path) {
+  const std::string file = "server-guard";
+  StoredGuards stored(storage_path, file);
+  if (std::ranges::any_of(next.files, configures_server)) return stored.replace({{"http", ""}});
   const auto open = std::ranges::find_if(next.files, runtime::is_open_for_writing);
-  if (open == next.files.end() || std::ranges::any_of(next.files, configures_server) ||
-      std::ranges::none_of(in_force, configures_server))
-    return {};
-  return fail((*open)->name + " is still open for writing, and the block http is gone");
+  if (open == next.files.end()) return stored.replace({});
+  const std::string problem =
+      (*open)->name + " is still open for writing, and the block http is gone";
+  if (std::ranges::any_of(in_force, configures_server)) return fail(problem);
+  if (!stored.names().empty())
+    return fail(fmt::format("{}; if that is meant, remove {}/{}", problem, storage_path, file));
+  return std::vector<std::string>();
 }
 
 Task<ConfigWatcher::Contents> ConfigWatcher::read() const {

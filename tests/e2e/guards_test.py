@@ -278,10 +278,21 @@ service: {pipelines: {logs: {receivers: [otlp], processors: [transform], exporte
             writer.write(b" and half")
         eventually(lambda: "half and half" in json.dumps(alloy.component("discovery.relabel.shown")))
 
+    def test_a_start_with_a_half_written_configuration_does_not_lose_the_password(self):
+        guard = 'http {\nauth {\nbasic {\nusername = "me"\npassword = "pw"\n}\nfilter {\npaths = ["/metrics"]\n}\n}\n}\n'
+        with Alloy(self.folder, "logging { }\n" + guard) as alloy:
+            self.assertEqual(http(alloy.url("/metrics"))[0], 401)
+        alloy = Alloy(self.folder, "logging { }\n")
+        with open(alloy.config_path, "a"):
+            self.enter(alloy.start_only())
+            self.assertEqual(alloy.child.wait(60 * BUSY), 1)
+        self.assertIn("and the block http is gone; if that is meant, remove", alloy.log())
+        with Alloy(self.folder, "logging { }\n") as alloy:
+            self.assertEqual(http(alloy.url("/metrics"))[0], 200)
+
     def test_half_a_word_is_not_exported_even_if_it_is_no_secret(self):
-        (self.folder / "token").write_text("former")
-        alloy = self.enter(Alloy(self.folder, f'local.file "t" {{ filename = "{self.folder}/token" }}'))
-        with open(self.folder / "token", "r+b", buffering=0) as writer:
+        with open(self.folder / "token", "wb", buffering=0) as writer:
+            alloy = self.enter(Alloy(self.folder, f'local.file "t" {{ filename = "{self.folder}/token" }}'))
             writer.write(b"latter")
             with self.assertRaises(AssertionError):
                 eventually(lambda: "latter" in json.dumps(alloy.component("local.file.t")), 3 / BUSY)  # Other texts get 2 s.

@@ -1,5 +1,5 @@
-// Keeps the names of the guards in a Collector's configuration on disk: the next load or start may
-// find a file cut off, and then has to know what is missing.
+// Keeps the names of the guards in a configuration on disk: the next load or start may find a file
+// cut off, and then has to know what is missing.
 #pragma once
 
 #include <string>

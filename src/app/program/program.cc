@@ -109,7 +109,9 @@ runtime::ControllerOptions Program::controller_options() {
             };
             TRY(runtime::ConfigSource source,
                 read_any_config(options_.source, path, warn, &converted_guards_));
-            TRY(check_server_block(source, controller_->sources()));
+            TRY(const auto warnings,
+                check_server_block(source, controller_->sources(), options_.storage_path));
+            std::ranges::for_each(warnings, warn);
             return source;
           },
           .stop = stop_.get_token()};
