@@ -18,6 +18,7 @@
 #include "values/elements.h"
 #include "values/function.h"
 #include "values/gaps.h"
+#include "values/loop_scope.h"
 #include "values/operators.h"
 #include "values/stdlib.h"
 #include "values/value_size.h"
@@ -47,34 +48,6 @@ bool has_name(const Expression& expression, EvaluationBudget& budget) {
   return !budget.take_steps(parts.size() / 4) ||
          std::ranges::any_of(parts, [&](const auto* part) { return has_name(*part, budget); });
 }
-
-// The names of a loop, for one element after the other.
-class LoopScope final : public Scope {
- public:
-  LoopScope(const syntax::LoopExpression& loop, const Elements& elements, const Scope& outer,
-            EvaluationBudget& budget)
-      : loop_(loop), elements_(elements), outer_(outer), budget_(budget) {}
-
-  void move_to(size_t index) {
-    index_ = index;
-    value_ = elements_.value(index);
-  }
-  Found resolve(std::span<const std::string_view> path) const override {
-    if (path.front() == loop_.value_name.name) return {value_, 1};
-    if (path.front() != loop_.key_name.name) return outer_.resolve(path);
-    Value key = elements_.key(index_);
-    budget_.take_bytes(unshared_size(key).bytes);
-    return {std::move(key), 1};
-  }
-
- private:
-  const syntax::LoopExpression& loop_;
-  const Elements& elements_;
-  const Scope& outer_;
-  EvaluationBudget& budget_;
-  size_t index_ = 0;
-  Value value_;
-};
 
 class Evaluator {
  public:

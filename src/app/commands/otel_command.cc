@@ -79,6 +79,25 @@ bool move_storage_into(const std::string& folder, const OtelOptions& options, Ru
   return moves;
 }
 
+// Sets the run's storage path, and returns warnings. `storage` is only set without --storage.path.
+std::vector<std::string> choose_storage(const OtelOptions& options,
+                                        const std::string& wal_directory, RunOptions& run,
+                                        std::optional<UnchosenStorage>& storage) {
+  std::vector<std::string> warnings;
+  if (!wal_directory.empty() && !move_storage_into(wal_directory, options, run)) {
+    warnings.emplace_back(
+        "wal.directory isn't used, because there is --storage.path or a folder data-alloy/");
+  }
+  if (options.storage_path.empty() && storage.emplace(run.storage_path).is_temporary()) {
+    warnings.push_back(
+        fmt::format("{} is in use or not writable, so queues and positions are in {} and end with "
+                    "this process; --storage.path names a lasting place",
+                    run.storage_path, storage->path()));
+  }
+  run.storage_path = storage ? storage->path() : options.storage_path;
+  return warnings;
+}
+
 // A signal and a request may ask for a reload at the same time.
 struct Reading {
   Mutex mutex;
@@ -102,19 +121,8 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
     sources.stop = LoadStop::of(services);
   };
   run.empties_queues = options.storage_path.empty();
-  std::vector<std::string> warnings;
-  if (!first->wal_directory.empty() && !move_storage_into(first->wal_directory, options, run)) {
-    warnings.emplace_back(
-        "wal.directory isn't used, because there is --storage.path or a folder data-alloy/");
-  }
   std::optional<UnchosenStorage> storage;
-  if (options.storage_path.empty() && storage.emplace(run.storage_path).is_temporary()) {
-    warnings.push_back(
-        fmt::format("{} is in use or not writable, so queues and positions are in {} and end with "
-                    "this process; --storage.path names a lasting place",
-                    run.storage_path, storage->path()));
-  }
-  run.storage_path = storage ? storage->path() : options.storage_path;
+  std::vector<std::string> warnings = choose_storage(options, first->wal_directory, run, storage);
   StoredGuards guards(run.storage_path);
   StoredGuards file_sizes(run.storage_path, "file-sizes");
   if (guards.names() != first->guards && !guards.names().empty()) {

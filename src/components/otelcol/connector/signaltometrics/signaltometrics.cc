@@ -8,10 +8,10 @@
 #include "components/otelcol/connector/signaltometrics/attribute_choice.h"
 #include "components/otelcol/connector/signaltometrics/number_arguments.h"
 #include "components/otelcol/shared/batches/replaced_batch.h"
+#include "components/otelcol/shared/histograms/recorded_histogram.h"
 #include "components/otelcol/shared/processing/connector_output.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/processor.h"
-#include "components/otelcol/shared/processing/recorded_histogram.h"
 #include "components/otelcol/shared/processing/regroup.h"
 #include "ottl/program.h"
 

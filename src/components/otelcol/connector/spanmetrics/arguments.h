@@ -9,8 +9,8 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/connector/spanmetrics/dimensions.h"
+#include "components/otelcol/shared/histograms/recorded_histogram.h"
 #include "components/otelcol/shared/processing/processor.h"
-#include "components/otelcol/shared/processing/recorded_histogram.h"
 
 namespace alloy::otelcol::spanmetrics {
 

@@ -10,7 +10,7 @@
 #include <boost/unordered/unordered_flat_map.hpp>
 
 #include "base/clock.h"
-#include "components/otelcol/shared/processing/recorded_histogram.h"
+#include "components/otelcol/shared/histograms/recorded_histogram.h"
 #include "signals/otlp/digest.h"
 
 namespace alloy::otelcol::spanmetrics {

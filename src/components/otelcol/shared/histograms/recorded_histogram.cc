@@ -1,4 +1,4 @@
-#include "components/otelcol/shared/processing/recorded_histogram.h"
+#include "components/otelcol/shared/histograms/recorded_histogram.h"
 
 #include <algorithm>
 #include <cmath>

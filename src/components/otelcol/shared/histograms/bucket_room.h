@@ -4,7 +4,7 @@
 
 #include "base/memory/memory_share.h"
 #include "component/component.h"
-#include "components/otelcol/shared/processing/recorded_histogram.h"
+#include "components/otelcol/shared/histograms/recorded_histogram.h"
 
 namespace alloy::otelcol {
 
