@@ -131,6 +131,21 @@ class ImportGit(Story):
         return subprocess.run(["git", "-C", self.repository, "-c", "user.name=a", "-c", "user.email=a@b", *arguments],
                               input=text, text=True, capture_output=True, check=True).stdout.strip()
 
+    def test_no_damaged_file_of_the_clone_keeps_a_newer_commit_from_a_start(self):
+        with Alloy(self.folder, self.config()) as self.alloy:
+            clone = self.alloy.storage / "import.git.m/repo/.git"
+        for version, pattern in enumerate(("**/*.pack", "**/*.idx", "HEAD", "index", "config", "refs/remotes/*/*"), 2):
+            with self.subTest(pattern):
+                files = list(clone.glob(pattern))
+                self.assertTrue(files)
+                for file in files:
+                    file.unlink()
+                    file.touch()
+                self.module.write_text(MODULE.format(version))
+                self.commit()
+                with Alloy(self.folder, self.config()) as self.alloy:
+                    self.assertEqual(self.value(), version)
+
     def test_a_small_repository_that_is_huge_when_it_is_checked_out(self):
         self.alloy = self.enter(Alloy(self.folder, self.config()))
         large = "100644 blob " + self.git("hash-object", "-w", "--stdin", text="x" * (1 << 20))

@@ -373,9 +373,10 @@ bool is_damaged(const Result<GitClone::Update>& update) {
 }
 
 // Does the blocking part of an update. A clone that a power failure has damaged is cloned again,
-// but kept until the new clone is complete, because the remote may be unreachable.
+// but kept until the new clone is complete, because the remote may be unreachable. libgit2 doesn't
+// name all damage as such, so each failure that differs from `last_failure` gets a new clone too.
 Result<GitClone::Update> update_folder(const std::string& folder, const GitRevision& wanted,
-                                       Progress& progress) {
+                                       Progress& progress, std::string& last_failure) {
   TRY(const GitLibrary* git, git_library());
   std::error_code ignored;
   if (!fs::exists(folder, ignored)) fs::rename(former_folder(folder), folder, ignored);
@@ -386,7 +387,10 @@ Result<GitClone::Update> update_folder(const std::string& folder, const GitRevis
     if (!repository) return make_anew(*git, folder, wanted, progress);
     update = update_repository(*git, repository->get(), folder, wanted, progress);
   }
-  if (progress.is_abandoned() || !is_damaged(update)) return update;
+  if (progress.is_abandoned()) return update;
+  const std::string failure = update ? "" : update.error().message();
+  const bool is_new_failure = std::exchange(last_failure, failure) != failure && !update;
+  if (!is_damaged(update) && !is_new_failure) return update;
   auto renewed = make_anew(*git, folder, wanted, progress);
   return renewed ? std::move(renewed) : std::move(update);
 }
@@ -396,6 +400,7 @@ Result<GitClone::Update> update_folder(const std::string& folder, const GitRevis
 struct GitClone::Work {
   std::atomic<bool> is_busy = false;
   std::atomic<int> abandoned_threads = 0;
+  std::string last_failure;  // It belongs to the thread that has set `is_busy`.
 };
 
 struct GitClone::Call {
@@ -436,7 +441,7 @@ Task<Result<GitClone::Update>> GitClone::run(std::shared_ptr<Call> call, StopTok
     co_return fail("the previous update has been given up, but has not ended");
   call->progress.hear();
   auto started = start_thread([call, folder = folder_, work = work_] {
-    call->result = update_folder(folder, call->wanted, call->progress);
+    call->result = update_folder(folder, call->wanted, call->progress, work->last_failure);
     if (call->progress.is_abandoned())
       --work->abandoned_threads;
     else
