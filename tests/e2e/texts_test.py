@@ -299,6 +299,13 @@ class Routes(Story):
                 'stage.json { expressions = {x = "%s"} }' % "|".join([step] * 40), '{"a":"b"}')))
         self.assert_unharmed()
 
+    def test_jmespath_may_join_fields_but_not_multiply_them(self):
+        joining = 'stage.json { expressions = {x = "join(a, l)"} }'
+        self.assertIn('"x":"b-c"', self.ask("/api/v1/logs/try", stages(joining, '{"a":"-","l":["b","c"]}')))
+        large = json.dumps({"a": "-" * 30_000, "l": [""] * 5_000})
+        self.assertRegex(self.ask("/api/v1/logs/try", stages(joining, large)), '"unmatched":true|too much to try')
+        self.assertLess(peak_bytes(self.alloy.child.pid) - self.resting_bytes, 120 * MIB)
+
     def test_no_stage_copies_a_line_for_each_of_its_settings(self):
         names = '{for i in range(500) : "n" + to_string(i) => "a"}'
         for blocks, line in (

@@ -48,22 +48,20 @@ size_t count_stages(std::span<const StageArguments> stages) {
   return count;
 }
 
-// Returns a bound for how many copies of a line the JMESPath expressions can make. Each comma or
-// to_string may double the result, and some functions multiply two of their arguments.
+// Estimates how many copies of a line the JMESPath expressions make: each comma or to_string may
+// double the result. Each expression has a limit of its own, but many of them take seconds to reach
+// it.
 size_t json_copies(std::span<const StageArguments> stages) {
   size_t copies = 0;
   for (const StageArguments& stage : stages) {
     if (stage.match) copies += json_copies(stage.match->stages);
     if (!stage.json) continue;
     for (const auto& [name, text] : stage.json->expressions) {
-      const bool multiplies =
-          text.contains('(') &&
-          (text.contains("replace") || text.contains("join") || text.contains("pad_"));
       const ptrdiff_t doublings =
           std::min<ptrdiff_t>(std::ranges::count(text, ',') +
                                   (text.contains("to_string") ? std::ranges::count(text, '(') : 0),
                               20);
-      copies += size_t{1} << (multiplies ? 20 : doublings);
+      copies += size_t{1} << doublings;
     }
   }
   return copies;
