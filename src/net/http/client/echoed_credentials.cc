@@ -75,24 +75,27 @@ void overwrite_login(std::string& body, const Request& request) {
 }
 
 // A key may travel under any name. Other values of this length help little in an error.
-void overwrite_long_values(std::string& body, const Headers& configured) {
+bool may_be_key(const Header& header) {
   constexpr size_t key_size_min = 16;
-  for (const Header& header : configured) {
-    const auto is_named = [&](std::string_view name) {
-      return equals_ignoring_case(header.name, name);
-    };
-    if (header.value.size() >= key_size_min &&
-        std::ranges::none_of(std::array{"X-Scope-OrgID", "Content-Type", "Accept"}, is_named))
-      overwrite(body, header.value);
-  }
+  constexpr std::array public_names = {
+      "Accept",     "Accept-Encoding", "Content-Type", "Date",         "Host",
+      "User-Agent", "X-Amz-Date",      "X-Amz-Target", "X-Scope-OrgID"};
+  return header.value.size() >= key_size_min &&
+         std::ranges::none_of(public_names, [&](std::string_view name) {
+           return equals_ignoring_case(header.name, name);
+         });
 }
 
 }  // namespace
 
 void hide_echoed_credentials(std::string& answer, const Headers& sent) {
-  for (const Header& header : sent)
-    if (names_credentials(header.name) || carries_credentials(header.name))
-      overwrite_field(answer, header.value);
+  for (const Header& header : sent) {
+    const bool is_credential = names_credentials(header.name) || carries_credentials(header.name);
+    if (!is_credential && !may_be_key(header)) continue;
+    // Under another name, a first word needn't be a scheme.
+    if (!is_credential) overwrite(answer, header.value);
+    overwrite_field(answer, header.value);
+  }
 }
 
 void hide_echoed_credentials(Response& response, const Request& request,
@@ -100,7 +103,6 @@ void hide_echoed_credentials(Response& response, const Request& request,
   if ((response.status < 400 && !request.success_has_errors) || response.body.empty()) return;
   overwrite_field(response.body, authorization);
   hide_echoed_credentials(response.body, options.headers);
-  overwrite_long_values(response.body, options.headers);
   hide_echoed_credentials(response.body, request.headers);
   if (const auto url = parse_url(request.url)) overwrite_parameters(response.body, url->query);
   if (response.status >= 400) overwrite_login(response.body, request);

@@ -1,6 +1,7 @@
 // Redirects lead to the right place, and only harmless headers go along.
 #include <fmt/format.h>
 
+#include "net/http/client/echoed_credentials.h"
 #include "net/http/client/http_client.h"
 #include "net/testing/http_test_support.h"
 
@@ -62,6 +63,15 @@ TEST_CASE("an error that quotes the request shows none of its credentials") {
   const auto client = make_redirected(executor, options);
   CHECK(get(executor, *client, server.url("/?api_key=key-in-url&a=tenant-name")).value().body ==
         "Basic xxxxxxxxxxxxxxxx xxxxxxxxxxxxx xxxxxxxxxx xxxxxxxxxx tenant-name");
+}
+
+TEST_CASE("a key under any name is also hidden if it belongs to a single request or call") {
+  Headers sent;
+  sent.add("x-license", "Bearer a-key-under-any-name");
+  sent.add("X-Scope-OrgID", "a-tenant-with-a-long-name");
+  std::string answer = "a-key-under-any-name is wrong for a-tenant-with-a-long-name";
+  hide_echoed_credentials(answer, sent);
+  CHECK(answer == "xxxxxxxxxxxxxxxxxxxx is wrong for a-tenant-with-a-long-name");
 }
 
 TEST_CASE("credentials are also hidden if they are escaped, have blanks or any header's name") {
