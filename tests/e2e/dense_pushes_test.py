@@ -3,13 +3,14 @@
 Each is within the limits of a single request, and becomes far more than its size, in its receiver or behind it."""
 import base64
 import gzip
+import select
 import socket
 import struct
 import tempfile
 import unittest
 
 from entrance_test import ENTRANCES, TIMEOUT, TO, call, post, together
-from peers import Alloy, Story, eventually, free_port, http
+from peers import BUSY, Alloy, Story, eventually, free_port, http
 from products_test import MIB, field, peak_bytes
 from sender_shapes_test import (DRAINED, JSON, NOP, PIPELINES, SENDERS, SERIES, SIGNALS, SPAN, THRIFT,
                                 is_listening, many, pair, push, snappy, times)
@@ -197,6 +198,26 @@ class DensePushes(Story):
                           limit=2 * LIMIT, otlp_signal="metrics")
         self.assertEqual(send(field(1, field(2, field(2, field(1, b"m") + field(9, points + b"\x10\2"))))), 200)
         self.assertLess(peak_bytes(self.alloy.child.pid), 2 * LIMIT)
+
+    def test_what_small_pushes_become_waits_for_a_silent_backend_only_up_to_a_limit(self):
+        backend, port = self.enter(socket.create_server(("127.0.0.1", 0))), free_port()
+        alloy = self.enter(Alloy(self.folder, f"""
+            otelcol.exporter.otlphttp "o" {{
+              client {{ endpoint = "http://127.0.0.1:{backend.getsockname()[1]}" }}
+              sending_queue {{ enabled = false }}
+            }}
+            otelcol.receiver.influxdb "a" {{
+              endpoint = "127.0.0.1:{port}"
+              output {{ metrics = [otelcol.exporter.otlphttp.o.input] }}
+            }}"""))
+        line = b"m,t=" + b"v" * 20_000 + b" " + b",".join(b"f%d=1" % i for i in range(4000))  # It becomes 80 MB.
+        clients = [self.enter(eventually(lambda: socket.create_connection(("127.0.0.1", port), 60 * BUSY))) for _ in range(8)]
+        for client in clients:
+            client.sendall(b"POST /write HTTP/1.0\r\nContent-Length: %d\r\n\r\n%s" % (len(line), line))
+        [answered] = select.select(clients, [], [], 30 * BUSY)[0]
+        self.assertIn(b" 500 ", answered.recv(100))  # InfluxDB's clients try again after this status.
+        self.assertEqual(alloy.metric_sum("otelcol_receiver_refused_metric_points_total"), 4000)
+        alloy.kill()
 
     def test_a_request_that_can_never_fit_is_refused_for_good(self):
         self.assertEqual(self.start(HEC)(events(150_000), JSON), 413)

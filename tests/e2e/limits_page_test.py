@@ -40,6 +40,7 @@ LIMITS = [
     ("tenants of `loki.write`", "components/loki/write", "tenants_max"),
     ("the body of a log record in", "components/otelcol/exporter/datadog", "message_bytes_max resource_length_max"),
     ("wait for the next collection", "components/database_observability/postgres", "entries_max"),
+    ("requests that wait in memory", "components/otelcol/shared/exporting", "unqueued_bytes_max"),
     ("one header of a response", "net/http/client", "head_line_bytes_max"),
     ("all headers of a response", "net/http/client", "head_size_max"),
     ("content of `remote.http`", "components/remote", "content_bytes_max"),

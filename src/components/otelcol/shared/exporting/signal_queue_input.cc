@@ -24,6 +24,9 @@ using Source = outgoing::DurableQueue::Source;
 constexpr size_t blocked_bytes_max = size_t{64} << 20;
 // A processor that holds data stops making more when so much waits for each of its outputs.
 constexpr uint64_t held_bytes_max = uint64_t{256} << 20;
+// Requests that bypass the queue wait in memory. They may be far larger than what was pushed, and
+// stay when their clients leave.
+constexpr uint64_t unqueued_bytes_max = uint64_t{512} << 20;
 // The numbers of requests that are in no log begin here.
 constexpr uint64_t first_unqueued = uint64_t{1} << 63;
 
@@ -78,6 +81,12 @@ queue::ReaderStats without(queue::ReaderStats all, const queue::ReaderStats& par
   return all;
 }
 
+Result<> check_unqueued(const outgoing::Sender& sender) {
+  if (without(sender.stats(), sender.queued()).pending[record_bytes_count] < unqueued_bytes_max)
+    return {};
+  return fail("too many requests wait for the backend, try again later", ErrorKind::full);
+}
+
 }  // namespace
 
 Result<> SignalQueue::take(const otlp::Batch& batch) {
@@ -98,12 +107,14 @@ Result<> SignalQueue::take(const otlp::Batch& batch) {
   if (bypasses_queues(batch)) {
     if (has_older_points && (has_backlog_ || is_backlog(*outlets_.front().sender, *log_)))
       return fail(context_.component_id + " has older points to send first");
+    for (const auto& outlet : outlets_) TRY(check_unqueued(*outlet.sender));
     for (const BypassingPart& part : cut_for_bypass(batch, settings_, options_.place.own()))
       send_unqueued(part.batch, part.output);
   } else if (settings_.queue.enabled || is_shared || needs_order) {
     TRY(admit(batch));
     options_.observer.accepted(options_.signal, batch.items);
   } else {
+    TRY(check_unqueued(*outlets_.front().sender));
     send_unqueued(batch, 0);
   }
   measure();
