@@ -24,6 +24,7 @@ constexpr Duration content_rest_time = 300ms;
 constexpr Duration writer_wait_max = 1min;
 // The pause between the attempts for one content doubles up to this.
 constexpr Duration config_retry_pause_max = 5min;
+constexpr const char* server_guard_file = "server-guard";
 
 // Tells whether the file has only blanks and comments, in our language or in YAML.
 bool has_no_blocks(const syntax::SourcePointer& source) {
@@ -46,20 +47,25 @@ bool configures_server(const syntax::SourcePointer& source) {
 
 }  // namespace
 
-Result<std::vector<std::string>> check_server_block(const runtime::ConfigSource& next,
-                                                    std::span<const syntax::SourcePointer> in_force,
-                                                    const std::string& storage_path) {
-  const std::string file = "server-guard";
-  StoredGuards stored(storage_path, file);
-  if (std::ranges::any_of(next.files, configures_server)) return stored.replace({{"http", ""}});
+Result<> check_server_block(const runtime::ConfigSource& next,
+                            std::span<const syntax::SourcePointer> in_force,
+                            const std::string& storage_path) {
   const auto open = std::ranges::find_if(next.files, runtime::is_open_for_writing);
-  if (open == next.files.end()) return stored.replace({});
+  if (open == next.files.end() || std::ranges::any_of(next.files, configures_server)) return {};
   const std::string problem =
       (*open)->name + " is still open for writing, and the block http is gone";
   if (std::ranges::any_of(in_force, configures_server)) return fail(problem);
-  if (!stored.names().empty())
-    return fail(fmt::format("{}; if that is meant, remove {}/{}", problem, storage_path, file));
-  return std::vector<std::string>();
+  if (StoredGuards(storage_path, server_guard_file).names().empty()) return {};
+  return fail(
+      fmt::format("{}; if that is meant, remove {}/{}", problem, storage_path, server_guard_file));
+}
+
+std::vector<std::string> remember_server_block(std::span<const syntax::SourcePointer> in_force,
+                                               const std::string& storage_path) {
+  if (in_force.empty()) return {};
+  convert::KnownGuards guards;
+  if (std::ranges::any_of(in_force, configures_server)) guards.emplace("http", "");
+  return StoredGuards(storage_path, server_guard_file).replace(std::move(guards));
 }
 
 Task<ConfigWatcher::Contents> ConfigWatcher::read() const {

@@ -16,11 +16,14 @@
 
 namespace alloy::app {
 
-// Refuses files that would take the server's guards away while one of them is being written. The
-// storage folder remembers the guards for the next start. Blocks, and returns warnings about that.
-Result<std::vector<std::string>> check_server_block(const runtime::ConfigSource& next,
-                                                    std::span<const syntax::SourcePointer> in_force,
-                                                    const std::string& storage_path);
+// Refuses files that would take the server's guards away while one of them is being written.
+// Blocks.
+Result<> check_server_block(const runtime::ConfigSource& next,
+                            std::span<const syntax::SourcePointer> in_force,
+                            const std::string& storage_path);
+// Stores what that check needs at the next start. Blocks, and returns warnings.
+std::vector<std::string> remember_server_block(std::span<const syntax::SourcePointer> in_force,
+                                               const std::string& storage_path);
 
 class ConfigWatcher {
  public:

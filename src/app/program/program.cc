@@ -109,9 +109,7 @@ runtime::ControllerOptions Program::controller_options() {
             };
             TRY(runtime::ConfigSource source,
                 read_any_config(options_.source, path, warn, &converted_guards_));
-            TRY(const auto warnings,
-                check_server_block(source, controller_->sources(), options_.storage_path));
-            std::ranges::for_each(warnings, warn);
+            TRY(check_server_block(source, controller_->sources(), options_.storage_path));
             return source;
           },
           .stop = stop_.get_token()};
