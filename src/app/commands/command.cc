@@ -8,6 +8,7 @@
 
 #include "app/commands/command_watchdog.h"
 #include "base/formats/closest_name.h"
+#include "base/formats/private_key_text.h"
 #include "base/text.h"
 
 namespace alloy::app {
@@ -124,7 +125,7 @@ int execute(const Command& root, const std::vector<std::string>& arguments, Cons
   }
   auto status = run(root, *found->command, *found, console);
   if (status) return *status;
-  console.err(fmt::format("Error: {}\n", status.error().message()));
+  console.err(fmt::format("Error: {}\n", hide_private_keys(status.error().message())));
   if (found->command->usage_on_error) console.err(usage_text(*found->command, found->path) + "\n");
   return 1;
 }

@@ -2,27 +2,45 @@
 
 #include <algorithm>
 
+#include "base/ascii.h"
+
 namespace alloy {
 namespace {
 
 // Both the first and the last line of a key in PEM end like this.
 constexpr std::string_view key_mark = "PRIVATE KEY-----";
 
+bool ends_first_line(std::string_view before_mark) {
+  constexpr size_t near_bytes = 16;  // A word such as "ENCRYPTED" may stand between.
+  return before_mark.substr(before_mark.size() - std::min(before_mark.size(), near_bytes))
+      .contains("BEGIN ");
+}
+
+// Overwrites Base64 with its line ends, which may be escaped, and returns where that ends.
+size_t overwrite_base64(std::string& text, size_t at) {
+  for (; at < text.size(); ++at) {
+    const char c = text[at];
+    if (c == '\\' && at + 1 < text.size())
+      ++at;
+    else if (ascii::is_letter_or_digit(c) || c == '+' || c == '/' || c == '=')
+      text[at] = 'x';
+    else if (!std::string_view(" \t\r\n").contains(c))
+      break;
+  }
+  return at;
+}
+
 }  // namespace
 
 bool contains_private_key(std::string_view text) { return text.contains(key_mark); }
 
 std::string hide_private_keys(std::string text) {
-  if (!contains_private_key(text)) return text;
-  std::string shown;
-  std::string_view rest = text;
-  for (bool is_in_key = false; !rest.empty(); is_in_key = !is_in_key) {
-    const size_t mark = std::min(rest.find(key_mark), rest.size());
-    const std::string_view part = rest.substr(0, mark + key_mark.size());
-    shown += is_in_key ? "xxxxx-----END PRIVATE KEY-----" : part;
-    rest.remove_prefix(part.size());
+  for (size_t at = 0; (at = text.find(key_mark, at)) != std::string::npos;) {
+    const bool is_beginning = ends_first_line(std::string_view(text).substr(0, at));
+    at += key_mark.size();
+    if (is_beginning) at = overwrite_base64(text, at);
   }
-  return shown;
+  return text;
 }
 
 }  // namespace alloy

@@ -8,7 +8,7 @@ namespace alloy {
 
 bool contains_private_key(std::string_view text);
 
-// Replaces what stands between the first and the last line of each key.
+// Overwrites the content of each key, also of one that is cut off. Lines and columns stay.
 std::string hide_private_keys(std::string text);
 
 }  // namespace alloy
