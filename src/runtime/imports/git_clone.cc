@@ -374,7 +374,8 @@ bool is_damaged(const Result<GitClone::Update>& update) {
 
 // Does the blocking part of an update. A clone that a power failure has damaged is cloned again,
 // but kept until the new clone is complete, because the remote may be unreachable. libgit2 doesn't
-// name all damage as such, so each failure that differs from `last_failure` gets a new clone too.
+// name all damage as such, so any failure gets a new clone, except `last_failure`, which one has
+// had too.
 Result<GitClone::Update> update_folder(const std::string& folder, const GitRevision& wanted,
                                        Progress& progress, std::string& last_failure) {
   TRY(const GitLibrary* git, git_library());
@@ -389,9 +390,11 @@ Result<GitClone::Update> update_folder(const std::string& folder, const GitRevis
   }
   if (progress.is_abandoned()) return update;
   const std::string failure = update ? "" : update.error().message();
-  const bool is_new_failure = std::exchange(last_failure, failure) != failure && !update;
-  if (!is_damaged(update) && !is_new_failure) return update;
+  if (update) last_failure.clear();
+  if (!is_damaged(update) && failure == last_failure) return update;
   auto renewed = make_anew(*git, folder, wanted, progress);
+  if (!progress.is_abandoned() && !renewed && renewed.error().message() == failure)
+    last_failure = failure;
   return renewed ? std::move(renewed) : std::move(update);
 }
 
