@@ -44,7 +44,9 @@ Task<LoadResult> Program::load(Program* self) {
   if (const std::string hash = self->controller_->hash(); !hash.empty())
     self->cluster_.set_configuration(hash);
   self->unowned_folders_.configuration_loaded();
+  if (!loaded) co_return loaded;
   co_await run_blocking(self->executor_.blocking(), [self] {
+    const SerialLock lock(self->storing_server_block_);
     for (const std::string& warning :
          remember_server_block(self->controller_->sources(), self->options_.storage_path))
       self->logger_.warn(warning);
