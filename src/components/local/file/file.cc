@@ -71,7 +71,8 @@ bool may_lack_rest(const Arguments& arguments) {
   if (std::filesystem::file_size(arguments.filename, error) > bytes_max) return false;
   const std::string text = read_file(arguments.filename).value_or("");
   if (text.empty() || text.ends_with('\n')) return false;
-  return arguments.is_secret || text.find_first_of(" \t\n{[\"") == std::string::npos;
+  const bool is_json = text.starts_with('{') || text.starts_with('[');
+  return arguments.is_secret || (text.find_first_of(" \t\n") == std::string::npos && !is_json);
 }
 
 bool has_open_writer(const Arguments& arguments) { return is_being_written(arguments.filename); }
