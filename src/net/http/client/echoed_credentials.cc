@@ -77,9 +77,20 @@ void overwrite_login(std::string& body, const Request& request) {
 // A key may travel under any name. Other values of this length help little in an error.
 bool may_be_key(const Header& header) {
   constexpr size_t key_size_min = 16;
-  constexpr std::array public_names = {
-      "Accept",     "Accept-Encoding", "Content-Type", "Date",         "Host",
-      "User-Agent", "X-Amz-Date",      "X-Amz-Target", "X-Scope-OrgID"};
+  constexpr std::array public_names = {"Accept",
+                                       "Accept-Encoding",
+                                       "Content-Type",
+                                       "Date",
+                                       "Host",
+                                       "User-Agent",
+                                       "X-Amz-Date",
+                                       "X-Amz-Target",
+                                       "X-Scope-OrgID",
+                                       "X-Amz-Storage-Class",
+                                       "X-TC-Action",
+                                       "X-Acs-Action",
+                                       "X-Goog-User-Project",
+                                       "X-Vault-Namespace"};
   return header.value.size() >= key_size_min &&
          std::ranges::none_of(public_names, [&](std::string_view name) {
            return equals_ignoring_case(header.name, name);
