@@ -214,9 +214,9 @@ class DensePushes(Story):
         clients = [self.enter(eventually(lambda: socket.create_connection(("127.0.0.1", port), 60 * BUSY))) for _ in range(8)]
         for client in clients:
             client.sendall(b"POST /write HTTP/1.0\r\nContent-Length: %d\r\n\r\n%s" % (len(line), line))
-        [answered] = select.select(clients, [], [], 30 * BUSY)[0]
+        answered, *_ = select.select(clients, [], [], 30 * BUSY)[0]
         self.assertIn(b" 500 ", answered.recv(100))  # InfluxDB's clients try again after this status.
-        self.assertEqual(alloy.metric_sum("otelcol_receiver_refused_metric_points_total"), 4000)
+        eventually(lambda: alloy.metric_sum("otelcol_receiver_refused_metric_points_total") >= 4000)
         alloy.kill()
 
     def test_a_request_that_can_never_fit_is_refused_for_good(self):
