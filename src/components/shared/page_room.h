@@ -43,10 +43,11 @@ class PageRoom {
 
  private:
   // What is kept for a series can be several times its lines, as for a summary. So a large page
-  // also stops growing when the program has little memory left, whoever has taken it.
+  // also stops growing when the program has little memory left, whoever has taken it. Series stay,
+  // so they must stop well before the level at which reading pauses: it would never resume.
   bool is_memory_short() const {
     return memory_ != nullptr && usual_bytes_ + long_bytes_ > memory_->limit() / 20 &&
-           memory_->is_at_least(MemoryLevel::high);
+           memory_->is_at_least(MemoryLevel::tight);
   }
 
   MemoryBudget* memory_;
