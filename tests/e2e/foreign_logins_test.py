@@ -50,6 +50,16 @@ class ForeignLogins(Story):
                 self.assertEqual(alloy.stop(), 0)
                 self.assertEqual(re.findall(".{0,120}PRIVATE", shown + alloy.log()), [])
 
+    def test_the_labels_of_an_exporter_hide_a_key_in_its_address(self):
+        address = f"//127.0.0.1:{free_port()}/?api_key=PRIVATE"
+        alloy = self.enter(Alloy(self.folder, f"""
+            prometheus.exporter.redis "e" {{ redis_addr = "redis:{address}" }}
+            prometheus.exporter.elasticsearch "e" {{ address = "http:{address}" }}"""))
+        for page in ("web/components/prometheus.exporter.redis.e", "component/prometheus.exporter.elasticsearch.e/metrics"):
+            shown = http(alloy.url("/api/v0/" + page))[1]
+            self.assertIn("api_key=xxxxx", shown)
+            self.assertNotIn("PRIVATE", shown)
+
     def test_an_excerpt_hides_credentials_in_a_wrong_form(self):
         for wrong in ('url = "http://a/"\nheaders = ["Authorization: Bearer PRIVATE"]', 'url = "u:PRIVATE@127.0.0.1:1/a"\nwrong = 1',
                       'url = "http://a/"\nheaders = ["Authorization: Bearer " + "PRIVATE"]', 'url = "a/?api_key=PRIVATE"\nwrong = 1',

@@ -7,6 +7,7 @@
 
 #include "base/executor.h"
 #include "base/formats/stray_password.h"
+#include "base/formats/url_credentials.h"
 #include "base/mutex.h"
 #include "services/cluster/cluster.h"
 #include "services/http/metrics_endpoint.h"
@@ -82,12 +83,13 @@ Target own_target(const Options& options, const ComponentHttp& http, std::string
   // "prometheus.exporter.redis". Within a module, both begin with the module's id.
   const std::string id = options.global_id();
   const std::string name = id.substr(0, id.size() - options.label.size() - 1);
+  const std::string shown = hide_url_credentials(without_stray_password(instance));
   return Target({{"__address__", http.memory_address()},
                  {"__meta_component_id", id},
                  {"__meta_component_name", name},
                  {"__metrics_path__", http.path_of(id) + "metrics"},
                  {"__scheme__", "http"},
-                 {"instance", instance.empty() ? "unknown" : without_stray_password(instance)},
+                 {"instance", instance.empty() ? "unknown" : shown},
                  {"job", "integrations/" + name.substr(name.rfind('.') + 1)}});
 }
 

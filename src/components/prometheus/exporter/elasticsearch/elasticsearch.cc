@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/file.h"
+#include "base/formats/url_credentials.h"
 #include "base/mutex.h"
 #include "components/prometheus/exporter/elasticsearch/answers.h"
 #include "components/shared/exporter/exporter.h"
@@ -245,7 +246,7 @@ Task<bool> Elasticsearch::refresh_information(Scrape scrape) {
 
 void Elasticsearch::add_information(Metrics& out) {
   const MutexLock lock(mutex_);
-  const Metrics::Pairs url = {{"url", url_}};
+  const Metrics::Pairs url = {{"url", hide_url_credentials(url_)}};
   out.gauge("elasticsearch_clusterinfo_up", "Up metric for the cluster info collector", url,
             information_.is_up ? 1 : 0);
   if (information_.succeeded > 0)
