@@ -10,6 +10,7 @@ import tempfile
 import unittest
 
 from entrance_test import ENTRANCES, TIMEOUT, TO, call, post, together
+from http_targets import Quiet, Server
 from peers import BUSY, Alloy, Story, eventually, free_port, http
 from products_test import MIB, field, peak_bytes
 from sender_shapes_test import (DRAINED, JSON, NOP, PIPELINES, SENDERS, SERIES, SIGNALS, SPAN, THRIFT,
@@ -218,6 +219,43 @@ class DensePushes(Story):
         self.assertIn(b" 500 ", answered.recv(100))  # InfluxDB's clients try again after this status.
         eventually(lambda: alloy.metric_sum("otelcol_receiver_refused_metric_points_total") >= 4000)
         alloy.kill()
+
+    def test_what_a_small_push_becomes_reaches_a_backend_whole_and_near_the_limit(self):
+        tag, numbers = b"v" * 20_000, range(4000)  # They become 80 MB.
+        pushes = {
+            "influxdb": ("/write", b"m,t=%s %s" % (tag, b",".join(b"f%d=1" % i for i in numbers))),
+            "datadog": ("/api/v1/series", b'{"series":[{"metric":"m","tags":["t:%s"],"points":[%s]}]}' % (
+                tag, b",".join(b"[%d,1]" % i for i in numbers))),
+            "splunkhec": ("/services/collector", b'{"event":"metric","fields":{"t":"%s",%s}}' % (
+                tag, b",".join(b'"metric_name:m%d":1' % i for i in numbers)))}
+        limit, points = 160 * MIB, []
+
+        class Backend(Quiet):
+            def do_POST(self):
+                points.append(gzip.decompress(self.rfile.read(int(self.headers["Content-Length"]))).count(tag))
+                self.send_response(200)
+                self.end_headers()
+        backend = self.enter(Server(Backend))
+        for name, (path, body) in pushes.items():
+            with self.subTest(name):
+                port = free_port()
+                points.clear()
+                alloy = self.enter(Alloy(tempfile.mkdtemp(dir=self.folder), f"""
+                    otelcol.exporter.otlphttp "o" {{
+                      client {{ endpoint = "http://{backend.address}" }}
+                    }}
+                    otelcol.processor.batch "b" {{
+                      output {{ metrics = [otelcol.exporter.otlphttp.o.input] }}
+                    }}
+                    otelcol.receiver.{name} "a" {{
+                      endpoint = "127.0.0.1:{port}"
+                      output {{ metrics = [otelcol.processor.batch.b.input] }}
+                    }}""", ["--stability.level=experimental"], wrap=["env", f"GOMEMLIMIT={limit}"]))
+                eventually(lambda port=port: is_listening("http", port))
+                self.assertIn(post(port, path, body, JSON), TAKEN)
+                eventually(lambda: sum(points) >= len(numbers))
+                self.assertLess(peak_bytes(alloy.child.pid), limit * 5 // 4)
+                self.assertEqual((alloy.stop(), sum(points)), (0, len(numbers)))
 
     def test_a_request_that_can_never_fit_is_refused_for_good(self):
         self.assertEqual(self.start(HEC)(events(150_000), JSON), 413)

@@ -11,6 +11,7 @@
 #include "signals/otlp/any_value.h"
 #include "signals/otlp/bucket_limit.h"
 #include "signals/otlp/field_table.h"
+#include "signals/otlp/pieces.h"
 #include "signals/otlp/request_budget.h"
 
 namespace alloy::otlp {
@@ -196,10 +197,6 @@ bool check(Shape shape, const char* at, const char* end, int depth, Tally& tally
   return true;
 }
 
-constexpr Shape shape_of(Signal signal) {
-  return signal == Signal::traces ? traces_data : signal == Signal::logs ? logs_data : metrics_data;
-}
-
 Result<Tally> examine(Signal signal, std::string_view encoded) {
   Tally tally;
   if (!check(shape_of(signal), encoded.data(), encoded.data() + encoded.size(), 0, tally)) {
@@ -263,90 +260,6 @@ size_t count(Shape shape, std::string_view message) {
   return items;
 }
 
-// Rebuilds a message from its parts: what is repeated in each of them (resource, scope, name), and
-// the items that fit.
-class Splitter {
- public:
-  Splitter(size_t first_items_max, size_t items_max, const RequestBudget& budget)
-      : first_items_max_(first_items_max), items_max_(items_max), budget_(budget) {}
-
-  // `number` is the field's in the message around it; the outermost has none.
-  void add(Shape shape, std::string_view message, uint32_t number = 0) {
-    open_.push_back({number, {}, {}});
-    const size_t level = open_.size() - 1;
-    const Fields& fields = fields_of[shape];
-    // The fields around the items may follow them, so they are collected first.
-    for (ProtobufReader reader(message); reader.next();) {
-      if (!is_part(field_shape(fields, reader))) open_[level].around += reader.whole_field();
-    }
-    for (ProtobufReader reader(message); reader.next();) {
-      const Shape field = field_shape(fields, reader);
-      if (!is_part(field)) continue;
-      if (is_item(field)) {
-        // Each part repeats its resource. Beyond the budget, the rest stays together.
-        if (items_ == (parts_.empty() ? first_items_max_ : items_max_) && !budget_.is_exceeded())
-          finish();
-        open_[level].parts += reader.whole_field();
-        ++items_;
-      } else {
-        add(field, reader.bytes(), reader.field());
-      }
-    }
-    close(level);
-  }
-
-  std::vector<Part> take() {
-    if (items_ > 0) finish();
-    return std::move(parts_);
-  }
-
- private:
-  struct Level {
-    uint32_t number;
-    std::string around;  // Repeated in each part.
-    std::string parts;
-  };
-
-  static Shape field_shape(const Fields& fields, const ProtobufReader& reader) {
-    return reader.field() < fields.size() ? fields[reader.field()] : unknown_field;
-  }
-  static bool is_part(Shape shape) {
-    return is_item(shape) ||
-           (shape >= traces_data && shape != status && shape != exemplar && shape != quantile &&
-            shape != exponential_buckets && shape != span_event && shape != span_link);
-  }
-
-  // Moves what the deepest open level has into the one above.
-  void fold(size_t level) {
-    Level& from = open_[level];
-    if (from.parts.empty()) return;
-    protobuf::append_tag(open_[level - 1].parts, from.number, WireType::bytes);
-    protobuf::append_varint(open_[level - 1].parts, from.around.size() + from.parts.size());
-    open_[level - 1].parts += from.around;
-    open_[level - 1].parts += from.parts;
-    from.parts.clear();
-  }
-  void close(size_t level) {
-    if (level == 0) return;
-    fold(level);
-    open_.pop_back();
-  }
-  void finish() {
-    for (size_t level = open_.size() - 1; level > 0; --level) fold(level);
-    parts_.push_back({open_[0].around + open_[0].parts, items_});
-    budget_.add_repeated(parts_.back().encoded.size());
-    open_[0].parts.clear();
-    items_ = 0;
-  }
-
-  const size_t first_items_max_;
-  const size_t items_max_;
-  RequestBudget budget_;
-  size_t items_ = 0;
-  std::vector<Level> open_;
-  std::vector<Part> parts_;
-};
-
 }  // namespace
 
 std::string_view name_of(Signal signal) {
@@ -392,9 +305,13 @@ std::vector<Part> split(Signal signal, std::string_view encoded, size_t items_ma
 
 std::vector<Part> split(Signal signal, std::string_view encoded, size_t first_items_max,
                         size_t items_max) {
-  Splitter splitter(first_items_max, items_max, RequestBudget(encoded.size()));
-  splitter.add(shape_of(signal), encoded);
-  return splitter.take();
+  std::vector<Part> parts;
+  for_each_piece(signal, encoded, {.first_items = first_items_max, .items = items_max},
+                 [&](Part part) {
+                   parts.push_back(std::move(part));
+                   return true;
+                 });
+  return parts;
 }
 
 }  // namespace alloy::otlp

@@ -5,6 +5,7 @@
 #include "base/protobuf.h"
 #include "signals/otlp/bucket_limit.h"
 #include "signals/otlp/messages.h"
+#include "signals/otlp/pieces.h"
 #include "signals/otlp/request_budget.h"
 
 namespace alloy::otlp {
@@ -157,6 +158,22 @@ TEST_CASE("otlp: a batch is cut into parts that have all items once and in order
     CHECK(items == 12);
     CHECK(joined == whole);
   }
+}
+
+TEST_CASE("otlp: pieces of a size have all items, and end when nobody wants more") {
+  const std::string whole = logs(5, 3, 100);
+  std::string joined;
+  for_each_piece(Signal::logs, whole, {.bytes = 500}, [&](const Part& piece) {
+    CHECK(piece.encoded.size() < 600);
+    CHECK(piece.items == count_items(Signal::logs, piece.encoded));
+    joined += piece.encoded;
+    return true;
+  });
+  CHECK(records_of(joined) == records_of(whole));
+  CHECK(joined.size() < whole.size() * 11 / 10);
+  int calls = 0;
+  for_each_piece(Signal::logs, whole, {.bytes = 500}, [&](const Part&) { return ++calls < 2; });
+  CHECK(calls == 2);
 }
 
 TEST_CASE("otlp: a metric with many points is cut, too") {

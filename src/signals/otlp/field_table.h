@@ -4,6 +4,8 @@
 #include <array>
 #include <cstdint>
 
+#include "signals/otlp/batch.h"
+
 namespace alloy::otlp::field_table {
 
 enum Shape : uint8_t {
@@ -112,6 +114,10 @@ inline constexpr auto fields_of = [] {
                    binary,        binary,        fixed64, key_value};
   return all;
 }();
+
+constexpr Shape shape_of(Signal signal) {
+  return signal == Signal::traces ? traces_data : signal == Signal::logs ? logs_data : metrics_data;
+}
 
 constexpr bool is_item(Shape shape) {
   return shape == span || shape == log_record || shape == number_point ||

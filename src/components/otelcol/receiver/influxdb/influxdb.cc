@@ -79,7 +79,8 @@ class WriteService final : public HttpService {
         co_await forwarder_->take(otlp::Signal::metrics, metrics->encoded, metrics->items,
                                   admitted->client, "http", request.stop);
     if (!refusal) co_return net::ServerResponse{.status = 204};
-    co_return net::ServerResponse{.status = refusal->is_permanent ? 400 : 500};
+    co_return net::ServerResponse{.status = refusal->is_permanent ? 400 : 500,
+                                  .body = refusal->message};
   }
 
  private:

@@ -12,7 +12,7 @@
 #include "components/otelcol/shared/exporting/resource_groups.h"
 #include "components/otelcol/shared/exporting/signal_queue.h"
 #include "components/shared/outgoing/write_behind.h"
-#include "signals/otlp/batch_cost.h"
+#include "signals/otlp/pieces.h"
 #include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol {
@@ -60,17 +60,24 @@ std::string with_place(std::string client, const std::vector<std::string>& value
 }
 
 // Each sender may have one record under way whatever memory says, and reads the next one ahead. So
-// records have to be small enough for many senders. Returns no parts if the batch is.
-std::vector<otlp::Part> cut_for_memory(const otlp::Batch& batch, const MemoryBudget* memory) {
+// records have to be small enough for many senders. Returns nothing if the batch is.
+std::optional<otlp::PieceLimits> cut_for_memory(const otlp::Batch& batch,
+                                                const MemoryBudget* memory) {
   constexpr uint64_t whole_bytes_min = 2 << 20;
   const uint64_t bytes_max = std::max(bytes_of_share(memory, {.parts = 64}), whole_bytes_min);
-  if (batch.encoded.size() <= bytes_max || batch.items < 2) return {};
-  // Each part repeats its resource, which must not become most of it.
-  const uint64_t part_bytes =
-      std::max(bytes_max / 2, 4 * otlp::repeated_bytes(batch) / batch.items);
-  const size_t count = batch.encoded.size() / part_bytes;
-  if (count < 2) return {};
-  return otlp::split(batch.signal, batch.encoded, (batch.items + count - 1) / count);
+  if (batch.encoded.size() <= bytes_max || batch.items < 2) return std::nullopt;
+  return otlp::PieceLimits{.bytes = bytes_max / 2};
+}
+
+// Each piece has memory of its own, which `take` may share.
+void take_pieces(const otlp::Batch& whole, std::optional<otlp::PieceLimits> cut, const auto& take) {
+  if (!cut) return take(whole);
+  otlp::for_each_piece(whole.signal, whole.encoded, *cut, [&](otlp::Part part) {
+    const auto memory = std::make_shared<std::string>(std::move(part.encoded));
+    take(otlp::Batch{whole.signal, *memory, part.items, whole.delivery, whole.client,
+                     whole.is_stored, memory});
+    return true;
+  });
 }
 
 // The two are measured one after the other, so the part may be the larger one.
@@ -81,9 +88,13 @@ queue::ReaderStats without(queue::ReaderStats all, const queue::ReaderStats& par
   return all;
 }
 
-Result<> check_unqueued(const outgoing::Sender& sender) {
-  if (without(sender.stats(), sender.queued()).pending[record_bytes_count] < unqueued_bytes_max)
-    return {};
+// The rest of a request that is partly taken only has to fit the fixed limit.
+Result<> check_unqueued(const outgoing::Sender& sender, const otlp::Batch& batch,
+                        const MemoryBudget* memory) {
+  const bool is_rest = batch.delivery && batch.delivery->admit() == Admit::beyond_size;
+  const uint64_t bytes_max =
+      bytes_of_share(is_rest ? nullptr : memory, {.parts = 3, .bytes_max = unqueued_bytes_max});
+  if (without(sender.stats(), sender.queued()).pending[record_bytes_count] < bytes_max) return {};
   return fail("too many requests wait for the backend, try again later", ErrorKind::full);
 }
 
@@ -107,14 +118,14 @@ Result<> SignalQueue::take(const otlp::Batch& batch) {
   if (bypasses_queues(batch)) {
     if (has_older_points && (has_backlog_ || is_backlog(*outlets_.front().sender, *log_)))
       return fail(context_.component_id + " has older points to send first");
-    for (const auto& outlet : outlets_) TRY(check_unqueued(*outlet.sender));
+    for (const auto& outlet : outlets_) TRY(check_unqueued(*outlet.sender, batch, context_.memory));
     for (const BypassingPart& part : cut_for_bypass(batch, settings_, options_.place.own()))
       send_unqueued(part.batch, part.output);
   } else if (settings_.queue.enabled || is_shared || needs_order) {
     TRY(admit(batch));
     options_.observer.accepted(options_.signal, batch.items);
   } else {
-    TRY(check_unqueued(*outlets_.front().sender));
+    TRY(check_unqueued(*outlets_.front().sender, batch, context_.memory));
     send_unqueued(batch, 0);
   }
   measure();
@@ -251,16 +262,17 @@ std::shared_ptr<queue::Log> SignalQueue::parking_log() {
 void SignalQueue::add(const otlp::Batch& whole, std::string_view client, Share share) {
   const bool is_awaited = waits_for_result(whole);
   const auto parking = parking_log();
-  std::vector<otlp::Part> parts = cut_for_memory(whole, context_.memory);
+  const auto cut = cut_for_memory(whole, context_.memory);
   if (settings_.queue.batch && !parking) {
     // Such data joins no other of its sender, and must keep its place in the order.
     const bool is_withheld = otlp::without_withheld(client) != client;
     if (is_withheld) batcher_->close_all();
     const bool had_open = batcher_->has_open();
     const auto waits = is_awaited ? Batcher::Waits::until_sent : Batcher::Waits::until_safe;
-    if (parts.empty()) batcher_->add({client, whole.encoded}, whole.items, whole.delivery, waits);
-    for (otlp::Part& part : parts)
-      batcher_->add({client, std::exchange(part.encoded, {})}, part.items, whole.delivery, waits);
+    take_pieces(whole, cut, [&](const otlp::Batch& piece) {
+      mutex_.assume_held();
+      batcher_->add({client, piece.encoded}, piece.items, piece.delivery, waits);
+    });
     if (is_stopping_ || is_withheld) batcher_->close_all();
     if (!had_open && batcher_->has_open()) batch_opened_.notify();
     return;
@@ -268,10 +280,10 @@ void SignalQueue::add(const otlp::Batch& whole, std::string_view client, Share s
   using enum outgoing::WriteBehind::Wait;
   const DeliveryPointer delivery = is_awaited ? nullptr : whole.delivery;
   const bool may_stay_in_memory =
-      parts.empty() && !is_awaited && (delivery || (whole.is_stored && !queue_.is_synced()));
+      !cut && !is_awaited && (delivery || (whole.is_stored && !queue_.is_synced()));
   const auto writer =
       parking ? std::make_shared<outgoing::WriteBehind>(parking, context_.clock) : write_behind_;
-  const auto add_record = [&](otlp::Batch batch) {
+  take_pieces(whole, cut, [&](otlp::Batch batch) {
     mutex_.assume_held();
     queue::RecordInfo info = queue_record_info(batch.items, batch.encoded.size());
     info.counts[record_further_count] = std::exchange(share, Share::further) == Share::further;
@@ -285,13 +297,7 @@ void SignalQueue::add(const otlp::Batch& whole, std::string_view client, Share s
                                                                        : briefly});
     if (!is_awaited) batch.delivery = nullptr;
     note_record(sequence, batch);
-  };
-  if (parts.empty()) add_record(whole);
-  for (otlp::Part& part : parts) {
-    const auto memory = std::make_shared<std::string>(std::move(part.encoded));
-    add_record(
-        {whole.signal, *memory, part.items, whole.delivery, whole.client, whole.is_stored, memory});
-  }
+  });
 }
 
 // The delivery of the batch waits for the backend's answer. The record can't be settled before the

@@ -1,0 +1,118 @@
+#include "signals/otlp/pieces.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/protobuf.h"
+#include "signals/otlp/field_table.h"
+#include "signals/otlp/request_budget.h"
+
+namespace alloy::otlp {
+namespace {
+
+using namespace field_table;
+
+// Rebuilds a message from its parts: what is repeated in each of them (resource, scope, name), and
+// the items that fit.
+class Splitter {
+ public:
+  Splitter(PieceLimits limits, const RequestBudget& budget, const std::function<bool(Part)>& take)
+      : limits_(limits), items_max_(limits.first_items), budget_(budget), take_(take) {}
+
+  // `number` is the field's in the message around it; the outermost has none.
+  void add(Shape shape, std::string_view message, uint32_t number = 0) {
+    open_.push_back({number, {}, {}});
+    const size_t level = open_.size() - 1;
+    const Fields& fields = fields_of[shape];
+    // The fields around the items may follow them, so they are collected first.
+    for (ProtobufReader reader(message); reader.next();) {
+      if (!is_part(field_shape(fields, reader))) open_[level].around += reader.whole_field();
+    }
+    for (ProtobufReader reader(message); is_wanted_ && reader.next();) {
+      const Shape field = field_shape(fields, reader);
+      if (!is_part(field)) continue;
+      if (is_item(field)) {
+        // Each part repeats its resource. Beyond the budget, the rest stays together.
+        if (is_full() && !budget_.is_exceeded()) finish();
+        open_[level].parts += reader.whole_field();
+        ++items_;
+      } else {
+        add(field, reader.bytes(), reader.field());
+      }
+    }
+    close(level);
+  }
+
+  void finish() {
+    if (items_ == 0 || !is_wanted_) return;
+    for (size_t level = open_.size() - 1; level > 0; --level) fold(level);
+    Part part{open_[0].around + open_[0].parts, std::exchange(items_, 0)};
+    open_[0].parts.clear();
+    items_max_ = limits_.items;
+    budget_.add_repeated(part.encoded.size());
+    is_wanted_ = take_(std::move(part));
+  }
+
+ private:
+  struct Level {
+    uint32_t number;
+    std::string around;  // Repeated in each part.
+    std::string parts;
+  };
+
+  static Shape field_shape(const Fields& fields, const ProtobufReader& reader) {
+    return reader.field() < fields.size() ? fields[reader.field()] : unknown_field;
+  }
+  static bool is_part(Shape shape) {
+    return is_item(shape) ||
+           (shape >= traces_data && shape != status && shape != exemplar && shape != quantile &&
+            shape != exponential_buckets && shape != span_event && shape != span_link);
+  }
+
+  bool is_full() const {
+    if (items_ == items_max_) return true;
+    if (limits_.bytes == SIZE_MAX) return false;
+    size_t own_bytes = 0;
+    size_t repeated_bytes = 0;
+    for (const Level& level : open_) {
+      own_bytes += level.parts.size();
+      repeated_bytes += level.around.size();
+    }
+    return own_bytes >= limits_.bytes && own_bytes >= 3 * repeated_bytes;
+  }
+  // Moves what the deepest open level has into the one above.
+  void fold(size_t level) {
+    Level& from = open_[level];
+    if (from.parts.empty()) return;
+    protobuf::append_tag(open_[level - 1].parts, from.number, WireType::bytes);
+    protobuf::append_varint(open_[level - 1].parts, from.around.size() + from.parts.size());
+    open_[level - 1].parts += from.around;
+    open_[level - 1].parts += from.parts;
+    from.parts.clear();
+  }
+  void close(size_t level) {
+    if (level == 0) return;
+    fold(level);
+    open_.pop_back();
+  }
+
+  const PieceLimits limits_;
+  size_t items_max_;
+  RequestBudget budget_;
+  const std::function<bool(Part)>& take_;
+  bool is_wanted_ = true;
+  size_t items_ = 0;
+  std::vector<Level> open_;
+};
+
+}  // namespace
+
+void for_each_piece(Signal signal, std::string_view encoded, PieceLimits limits,
+                    const std::function<bool(Part)>& take) {
+  Splitter splitter(limits, RequestBudget(encoded.size()), take);
+  splitter.add(shape_of(signal), encoded);
+  splitter.finish();
+}
+
+}  // namespace alloy::otlp
