@@ -16,15 +16,24 @@ bool ends_first_line(std::string_view before_mark) {
       .contains("BEGIN ");
 }
 
-// Overwrites Base64 with its line ends, which may be escaped, and returns where that ends.
+// Returns where the last line of the key at `at` begins, or 0 if the key is cut off.
+size_t find_last_line(std::string_view text, size_t at) {
+  const size_t mark = text.find(key_mark, at);
+  if (mark == text.npos) return 0;
+  const size_t last_line = text.substr(at, mark - at).rfind("-----END ");
+  return last_line == text.npos ? 0 : at + last_line;
+}
+
+// Overwrites Base64 with its line ends, which may be escaped, and returns where that ends. Before a
+// last line, headers and quotation marks may stand between.
 size_t overwrite_base64(std::string& text, size_t at) {
-  for (; at < text.size(); ++at) {
+  for (const size_t last_line = find_last_line(text, at); at < text.size(); ++at) {
     const char c = text[at];
     if (c == '\\' && at + 1 < text.size())
       ++at;
     else if (ascii::is_letter_or_digit(c) || c == '+' || c == '/' || c == '=')
       text[at] = 'x';
-    else if (!std::string_view(" \t\r\n").contains(c))
+    else if (at >= last_line && !std::string_view(" \t\r\n").contains(c))
       break;
   }
   return at;

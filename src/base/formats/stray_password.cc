@@ -42,9 +42,13 @@ std::string without_stray_password(std::string_view name) {
 }
 
 std::string without_stray_host(std::string_view url) {
-  const size_t password = find_password_setting(url.substr(0, url.find('?')), between_settings);
   const size_t at = url.rfind('@');
-  if (password == url.npos || at == url.npos || at < password || !begins_with_host(url))
+  if (at == url.npos || !begins_with_host(url)) return std::string(url);
+  // Behind a separator, a longer name counts too, such as "trustStorePassword".
+  const std::string_view login = url.substr(0, std::min(at, url.find('?')));
+  const size_t separator = std::min(login.find_first_of(between_settings), login.size());
+  if (find_password_setting(login, between_settings) == url.npos &&
+      find_password_setting(login.substr(separator), "") == url.npos)
     return std::string(url);
   return std::string(url.substr(0, at + 1)) + "xxxxx.invalid";  // No resolver knows this domain.
 }
