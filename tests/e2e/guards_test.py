@@ -290,6 +290,17 @@ service: {pipelines: {logs: {receivers: [otlp], processors: [transform], exporte
         with Alloy(self.folder, "logging { }\n") as alloy:
             self.assertEqual(http(alloy.url("/metrics"))[0], 200)
 
+    def test_a_guard_is_remembered_if_it_came_with_a_component_that_fails(self):
+        guard = 'http {\nauth {\nbasic {\nusername = "me"\npassword = "pw"\n}\nfilter {\npaths = ["/metrics"]\n}\n}\n}\n'
+        with Alloy(self.folder, "logging { }\n") as alloy:
+            self.assertEqual(alloy.reload(f'{guard}local.file "f" {{ filename = "{self.folder}/missing" }}\n')[0], 400)
+            self.assertEqual(http(alloy.url("/metrics"))[0], 401)
+        alloy = Alloy(self.folder, "logging { }\n")
+        with open(alloy.config_path, "a"):
+            self.enter(alloy.start_only())
+            self.assertEqual(alloy.child.wait(60 * BUSY), 1)
+        self.assertIn("and the block http is gone", alloy.log())
+
     def test_half_a_word_is_not_exported_even_if_it_is_no_secret(self):
         with open(self.folder / "token", "wb", buffering=0) as writer:
             alloy = self.enter(Alloy(self.folder, f'local.file "t" {{ filename = "{self.folder}/token" }}'))

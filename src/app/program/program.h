@@ -138,6 +138,7 @@ class Program {
                  metrics_.registry()};
   HttpService http_ = make_http_service();
   ServiceBlocks blocks_{http_, live_debugging_, logger_};
+  std::atomic<bool> has_loaded_ = false;
   SerialMutex storing_server_block_;                      // Two reloads may end at the same time.
   StoredGuards converted_guards_{options_.storage_path};  // They are for --config.format.
   runtime::ModuleLock module_lock_;

@@ -44,7 +44,10 @@ Task<LoadResult> Program::load(Program* self) {
   if (const std::string hash = self->controller_->hash(); !hash.empty())
     self->cluster_.set_configuration(hash);
   self->unowned_folders_.configuration_loaded();
-  if (!loaded) co_return loaded;
+  // A reload whose components fail is in force, but a start isn't.
+  if (loaded) self->has_loaded_ = true;
+  if (!loaded && (!self->has_loaded_ || loaded.error().stage != LoadFailure::Stage::evaluation))
+    co_return loaded;
   co_await run_blocking(self->executor_.blocking(), [self] {
     const SerialLock lock(self->storing_server_block_);
     for (const std::string& warning :
