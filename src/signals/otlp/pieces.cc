@@ -47,8 +47,8 @@ class Splitter {
   void finish() {
     if (items_ == 0 || !is_wanted_) return;
     for (size_t level = open_.size() - 1; level > 0; --level) fold(level);
-    Part part{open_[0].around + open_[0].parts, std::exchange(items_, 0)};
-    open_[0].parts.clear();
+    Part part{std::exchange(open_[0].parts, {}), std::exchange(items_, 0)};
+    part.encoded.insert(0, open_[0].around);
     items_max_ = limits_.items;
     budget_.add_repeated(part.encoded.size());
     is_wanted_ = take_(std::move(part));
@@ -85,11 +85,17 @@ class Splitter {
   void fold(size_t level) {
     Level& from = open_[level];
     if (from.parts.empty()) return;
-    protobuf::append_tag(open_[level - 1].parts, from.number, WireType::bytes);
-    protobuf::append_varint(open_[level - 1].parts, from.around.size() + from.parts.size());
-    open_[level - 1].parts += from.around;
-    open_[level - 1].parts += from.parts;
-    from.parts.clear();
+    std::string& into = open_[level - 1].parts;
+    protobuf::append_tag(into, from.number, WireType::bytes);
+    protobuf::append_varint(into, from.around.size() + from.parts.size());
+    into += from.around;
+    if (into.size() >= from.parts.size()) {
+      into += std::exchange(from.parts, {});
+    } else {
+      // A large piece is in memory only once, and not once for each level.
+      from.parts.insert(0, into);
+      into = std::exchange(from.parts, {});
+    }
   }
   void close(size_t level) {
     if (level == 0) return;

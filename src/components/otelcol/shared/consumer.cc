@@ -142,8 +142,7 @@ Task<std::optional<Refusal>> hand_over(Next next, otlp::Batch batch, StopToken s
   batch.delivery = handover->delivery;
   if (batch.is_stored) batch.delivery->mark_stored();
   if (admit != Admit::within_size) batch.delivery->set_admit(admit);
-  const auto offer = [&](const otlp::Batch& piece) { return offer_to(next, piece); };
-  if (auto received = offer_in_pieces(batch, offer); !received) {
+  if (auto received = offer_to(next, batch); !received) {
     Refusal refusal = Refusal::of(received.error());
     if (kept != nullptr && !refusal.is_permanent) {
       *kept = std::move(handover);

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/exporting/cut_to_size.h"
+#include "base/memory/memory_share.h"
 #include "components/otelcol/shared/exporting/queue_record.h"
 
 namespace alloy::otelcol {
@@ -15,22 +15,32 @@ constexpr uint64_t queue_memory_bytes_max = uint64_t{32} << 20;
 // The rest of a record is for the sender's identity.
 constexpr size_t telemetry_bytes_max = queue::record_payload_bytes_max - (size_t{4} << 20);
 
-Result<> add_queue_parts(otlp::Signal signal, otlp::Part whole, std::vector<otlp::Part>& parts) {
-  TRY(auto smaller, cut_for_queue(signal, whole.encoded));
-  if (smaller.empty()) parts.push_back(std::move(whole));
-  std::ranges::move(smaller, std::back_inserter(parts));
-  return {};
-}
-
 }  // namespace
 
-Result<std::vector<otlp::Part>> cut_for_queue(otlp::Signal signal, std::string_view encoded) {
-  std::vector<otlp::Part> parts;
-  if (encoded.size() <= queue_part_bytes_max) return parts;
-  for (otlp::Part& half : cut_in_half(signal, encoded))
-    TRY(add_queue_parts(signal, std::move(half), parts));
-  if (!parts.empty() || encoded.size() <= telemetry_bytes_max) return parts;
-  return fail(fmt::format("an item of {} bytes is too large for the sending queue", encoded.size()),
+// Each sender may have one record under way whatever memory says, and reads the next one ahead. So
+// records have to be small enough for many senders.
+std::optional<otlp::PieceLimits> cut_for_queue(const otlp::Batch& batch,
+                                               const MemoryBudget* memory) {
+  constexpr uint64_t whole_bytes_min = 2 << 20;
+  const uint64_t bytes_max = std::max(
+      bytes_of_share(memory, {.parts = 64, .bytes_max = queue_part_bytes_max}), whole_bytes_min);
+  if (batch.encoded.size() <= bytes_max || batch.items < 2) return std::nullopt;
+  return otlp::PieceLimits{.bytes = bytes_max / 2};
+}
+
+Result<> check_record_sizes(const otlp::Batch& batch, const MemoryBudget* memory) {
+  if (batch.encoded.size() <= telemetry_bytes_max) return {};
+  // A request that is first sorted by destination is cut in other places, so there is a margin.
+  constexpr size_t piece_bytes_max = telemetry_bytes_max - queue_part_bytes_max / 2;
+  size_t bytes = batch.encoded.size();
+  if (const auto cut = cut_for_queue(batch, memory)) {
+    otlp::for_each_piece(batch.signal, batch.encoded, *cut, [&](const otlp::Part& piece) {
+      bytes = piece.encoded.size();
+      return bytes <= piece_bytes_max;
+    });
+  }
+  if (bytes <= piece_bytes_max) return {};
+  return fail(fmt::format("an item of {} bytes is too large for the sending queue", bytes),
               ErrorKind::invalid);
 }
 

@@ -2,19 +2,22 @@
 // for a disk that refuses, and the size of a record. Beyond them, senders are refused.
 #pragma once
 
-#include <vector>
+#include <optional>
 
+#include "base/memory/memory_budget.h"
 #include "components/otelcol/shared/arguments/sending_arguments.h"
 #include "queue/log.h"
-#include "signals/otlp/batch.h"
+#include "signals/otlp/pieces.h"
 
 namespace alloy::otelcol {
 
 // A larger request is stored in parts.
 inline constexpr size_t queue_part_bytes_max = size_t{64} << 20;
-// Returns these parts, or none if the request is stored as it is. Fails (invalid) if a part that
-// can't be cut any further is too large for a record.
-Result<std::vector<otlp::Part>> cut_for_queue(otlp::Signal signal, std::string_view encoded);
+// Returns how the request is cut, or nothing if it is stored as it is. `memory` may be null.
+std::optional<otlp::PieceLimits> cut_for_queue(const otlp::Batch& batch,
+                                               const MemoryBudget* memory);
+// Fails (invalid) if a part that can't be cut any further is too large for a record.
+Result<> check_record_sizes(const otlp::Batch& batch, const MemoryBudget* memory);
 
 // Returns the same with the number of requests in place of that of records.
 queue::ReaderStats in_requests(queue::ReaderStats waiting);

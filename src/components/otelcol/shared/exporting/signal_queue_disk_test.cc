@@ -401,9 +401,16 @@ TEST_CASE("a request that is too large for one record is stored in parts") {
   const std::string item = encode_log(std::string(1 << 20, 'x'));
   std::string encoded;
   while (encoded.size() <= queue_part_bytes_max) encoded += item;
-  const auto parts = cut_for_queue(otlp::Signal::logs, encoded);
-  REQUIRE((parts && parts->size() == 2));
-  CHECK((*parts)[0].encoded.size() + (*parts)[1].encoded.size() == encoded.size());
+  const otlp::Batch batch{otlp::Signal::logs, encoded, encoded.size() / item.size()};
+  const auto cut = cut_for_queue(batch, nullptr);
+  REQUIRE(cut);
+  std::vector<size_t> sizes;
+  otlp::for_each_piece(batch.signal, encoded, *cut, [&](const otlp::Part& part) {
+    sizes.push_back(part.encoded.size());
+    return true;
+  });
+  REQUIRE(sizes.size() == 2);
+  CHECK(sizes[0] + sizes[1] == encoded.size());
 }
 
 TEST_CASE("the backlog of one tenant never goes to the next, and waits for its return") {

@@ -59,16 +59,6 @@ std::string with_place(std::string client, const std::vector<std::string>& value
   return client;
 }
 
-// Each sender may have one record under way whatever memory says, and reads the next one ahead. So
-// records have to be small enough for many senders. Returns nothing if the batch is.
-std::optional<otlp::PieceLimits> cut_for_memory(const otlp::Batch& batch,
-                                                const MemoryBudget* memory) {
-  constexpr uint64_t whole_bytes_min = 2 << 20;
-  const uint64_t bytes_max = std::max(bytes_of_share(memory, {.parts = 64}), whole_bytes_min);
-  if (batch.encoded.size() <= bytes_max || batch.items < 2) return std::nullopt;
-  return otlp::PieceLimits{.bytes = bytes_max / 2};
-}
-
 // Each piece has memory of its own, which `take` may share.
 void take_pieces(const otlp::Batch& whole, std::optional<otlp::PieceLimits> cut, const auto& take) {
   if (!cut) return take(whole);
@@ -88,12 +78,8 @@ queue::ReaderStats without(queue::ReaderStats all, const queue::ReaderStats& par
   return all;
 }
 
-// The rest of a request that is partly taken only has to fit the fixed limit.
-Result<> check_unqueued(const outgoing::Sender& sender, const otlp::Batch& batch,
-                        const MemoryBudget* memory) {
-  const bool is_rest = batch.delivery && batch.delivery->admit() == Admit::beyond_size;
-  const uint64_t bytes_max =
-      bytes_of_share(is_rest ? nullptr : memory, {.parts = 3, .bytes_max = unqueued_bytes_max});
+Result<> check_unqueued(const outgoing::Sender& sender, const MemoryBudget* memory) {
+  const uint64_t bytes_max = bytes_of_share(memory, {.parts = 3, .bytes_max = unqueued_bytes_max});
   if (without(sender.stats(), sender.queued()).pending[record_bytes_count] < bytes_max) return {};
   return fail("too many requests wait for the backend, try again later", ErrorKind::full);
 }
@@ -118,14 +104,14 @@ Result<> SignalQueue::take(const otlp::Batch& batch) {
   if (bypasses_queues(batch)) {
     if (has_older_points && (has_backlog_ || is_backlog(*outlets_.front().sender, *log_)))
       return fail(context_.component_id + " has older points to send first");
-    for (const auto& outlet : outlets_) TRY(check_unqueued(*outlet.sender, batch, context_.memory));
+    for (const auto& outlet : outlets_) TRY(check_unqueued(*outlet.sender, context_.memory));
     for (const BypassingPart& part : cut_for_bypass(batch, settings_, options_.place.own()))
       send_unqueued(part.batch, part.output);
   } else if (settings_.queue.enabled || is_shared || needs_order) {
     TRY(admit(batch));
     options_.observer.accepted(options_.signal, batch.items);
   } else {
-    TRY(check_unqueued(*outlets_.front().sender, batch, context_.memory));
+    TRY(check_unqueued(*outlets_.front().sender, context_.memory));
     send_unqueued(batch, 0);
   }
   measure();
@@ -136,14 +122,13 @@ Result<> SignalQueue::admit(const otlp::Batch& batch) {
   if (!log_) open_log();
   if (!log_) return fail(context_.component_id + " has no output at present");
   was_used_ = true;
-  const auto parts = cut_for_queue(batch.signal, batch.encoded);
-  Result<> room = parts ? check_room(batch) : std::unexpected(parts.error());
+  Result<> room = check_record_sizes(batch, context_.memory);
+  if (room) room = check_room(batch);
   // A source with its own disk waits there. Here it couldn't take the batch back when it stops.
   const bool blocks =
       !room && room.error().kind() == ErrorKind::full && settings_.queue.block_on_overflow;
   if (blocks && is_from_store(batch)) return room;
   if (blocks && blocked_bytes_ + batch.encoded.size() <= blocked_bytes_max) {
-    static_assert(blocked_bytes_max <= queue_part_bytes_max, "A blocked request is one record.");
     Blocked& blocked = blocked_.emplace_back(std::make_shared<std::string>(batch.encoded), batch);
     blocked.batch.encoded = *(blocked.batch.memory = blocked.encoded);
     blocked_bytes_ += batch.encoded.size();
@@ -153,10 +138,7 @@ Result<> SignalQueue::admit(const otlp::Batch& batch) {
     options_.observer.not_queued(options_.signal, batch.items);
     return blocks ? fail("too many wait for the sending queue", ErrorKind::full) : room;
   }
-  const std::string client = client_of(batch);
-  if (parts->empty()) add_by_place(batch, client);
-  for (const otlp::Part& part : *parts)
-    add_by_place({batch.signal, part.encoded, part.items, batch.delivery}, client);
+  add_by_place(batch, client_of(batch));
   return {};
 }
 
@@ -184,16 +166,15 @@ Result<> SignalQueue::check_room(const otlp::Batch& batch) {
 Result<> SignalQueue::hold(std::shared_ptr<std::string> encoded, size_t items,
                            std::string_view client) {
   follow_destinations();
-  TRY(std::vector<otlp::Part> parts, cut_for_queue(options_.signal, *encoded));
+  const otlp::Batch batch{options_.signal, *encoded, items, nullptr, nullptr, true, encoded};
+  TRY(check_record_sizes(batch, context_.memory));
   const MutexLock lock(mutex_);
   if (outlets_.empty()) return {};
   if (!log_) open_log();
   holds_tenants_ = holds_tenants_ || !tenant_of(client).empty();
   has_new_input_ = false;
   TRY(queue_.admit(nullptr, Source::cannot_wait));
-  if (parts.empty())
-    add({options_.signal, *encoded, items, nullptr, nullptr, true, encoded}, client);
-  for (const otlp::Part& part : parts) add({options_.signal, part.encoded, part.items}, client);
+  add(batch, client);
   measure();
   return {};
 }
@@ -262,7 +243,7 @@ std::shared_ptr<queue::Log> SignalQueue::parking_log() {
 void SignalQueue::add(const otlp::Batch& whole, std::string_view client, Share share) {
   const bool is_awaited = waits_for_result(whole);
   const auto parking = parking_log();
-  const auto cut = cut_for_memory(whole, context_.memory);
+  const auto cut = cut_for_queue(whole, context_.memory);
   if (settings_.queue.batch && !parking) {
     // Such data joins no other of its sender, and must keep its place in the order.
     const bool is_withheld = otlp::without_withheld(client) != client;

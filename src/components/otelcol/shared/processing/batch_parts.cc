@@ -51,7 +51,7 @@ Result<> receive_halves(Receiver<otlp::Batch>& next, const otlp::Batch& batch, s
                         Halving& halving) {
   Result<> both;
   number *= 2;
-  for (const otlp::Part& half : otlp::split(batch.signal, batch.encoded, (batch.items + 1) / 2)) {
+  const auto receive_half = [&](const otlp::Part& half) {
     const otlp::Batch part{batch.signal,   half.encoded, half.items,
                            batch.delivery, batch.client, batch.is_stored};
     const bool may_halve = half.items > 1 && 2 * number < PartName::numbers_max &&
@@ -67,55 +67,17 @@ Result<> receive_halves(Receiver<otlp::Batch>& next, const otlp::Batch& batch, s
     } else if (!taken) {
       halving.refused_items += taken.error().refused_items().value_or(half.items);
     }
-    if (!taken && taken.error().kind() != ErrorKind::invalid) return taken;
     if (taken && halving.admits_rest) batch.delivery->set_admit(Admit::beyond_size);
     if (!taken) both = std::move(taken);
     ++number;
-  }
+    return both || both.error().kind() == ErrorKind::invalid;
+  };
+  const size_t items = (batch.items + 1) / 2;
+  otlp::for_each_piece(batch.signal, batch.encoded, {items, items}, receive_half);
   return both;
 }
 
-// The number of a part gives way to that of the whole.
-Result<> with_refused_items(Result<> taken, size_t items) {
-  if (taken || taken.error().kind() != ErrorKind::invalid) return taken;
-  constexpr std::string_view before_number = "; items that were not passed on: ";
-  const std::string_view why = taken.error().message();
-  std::string message =
-      fmt::format("{}{}{}", why.substr(0, why.find(before_number)), before_number, items);
-  return std::unexpected(std::move(taken).error().with_refused_items(items, std::move(message)));
-}
-
 }  // namespace
-
-Result<> offer_in_pieces(const otlp::Batch& batch,
-                         const std::function<Result<>(const otlp::Batch&)>& offer) {
-  constexpr size_t whole_bytes_min = 8 << 20;
-  // Its address tells the pieces of a delivery from its halves.
-  static constexpr char pieces = 0;
-  const uint64_t limit = otlp::RequestBudget::memory_limit();
-  const size_t whole_bytes_max = std::max<size_t>(limit / 8, whole_bytes_min);
-  if (limit == 0 || batch.encoded.size() <= whole_bytes_max) return offer(batch);
-  const Admit admit = batch.delivery->admit();
-  Result<> all;
-  size_t number = 0;
-  size_t refused_items = 0;
-  const auto offer_piece = [&](const otlp::Part& piece) {
-    Result<> taken = pass_part(batch.delivery, {&pieces, number++}, [&] {
-      return offer({batch.signal, piece.encoded, piece.items, batch.delivery, batch.client,
-                    batch.is_stored});
-    });
-    // A client that is refused after the first piece may come back as a stranger, and repeat it.
-    if (taken && admit == Admit::within_size && !batch.is_stored)
-      batch.delivery->set_admit(Admit::beyond_size);
-    if (taken) return true;
-    refused_items += taken.error().refused_items().value_or(piece.items);
-    all = std::move(taken);
-    return all.error().kind() == ErrorKind::invalid;
-  };
-  otlp::for_each_piece(batch.signal, batch.encoded, {.bytes = whole_bytes_max / 8}, offer_piece);
-  batch.delivery->set_admit(admit);
-  return with_refused_items(std::move(all), refused_items);
-}
 
 Offer::Terms terms_of_whole(const otlp::Batch& batch) {
   return {.batch_bytes = batch.encoded.size(),
@@ -130,7 +92,14 @@ Result<> halve_if_too_large(Result<> taken, Receiver<otlp::Batch>& next, const o
   if (!may_halve) halving.refused_items = batch.items;
   if (may_halve) taken = receive_halves(next, batch, 1, halving);
   if (halving.admits_rest) batch.delivery->set_admit(Admit::within_size);
-  return with_refused_items(std::move(taken), halving.refused_items);
+  if (taken || taken.error().kind() != ErrorKind::invalid) return taken;
+  // The number of a half gives way to that of the whole.
+  constexpr std::string_view before_number = "; items that were not passed on: ";
+  const std::string_view why = taken.error().message();
+  std::string message = fmt::format("{}{}{}", why.substr(0, why.find(before_number)), before_number,
+                                    halving.refused_items);
+  return std::unexpected(
+      std::move(taken).error().with_refused_items(halving.refused_items, std::move(message)));
 }
 
 }  // namespace alloy::otelcol

@@ -1,8 +1,5 @@
-// Offers a batch of OTLP in parts: at once if it is large beside the memory limit, and again in
-// halves if a component finds it too large.
+// Offers a batch of OTLP again in halves if a component finds it too large.
 #pragma once
-
-#include <functional>
 
 #include "components/otelcol/shared/processing/offer.h"
 #include "signals/otlp/batch.h"
@@ -10,11 +7,6 @@
 #include "signals/receiver.h"
 
 namespace alloy::otelcol {
-
-// Gives a source's batch to `offer`, whole or piece by piece. The components behind make several
-// copies of what they get, and a small request can have become most of the memory limit.
-Result<> offer_in_pieces(const otlp::Batch& batch,
-                         const std::function<Result<>(const otlp::Batch&)>& offer);
 
 // Returns the terms for the first offer of a batch, whose result goes to halve_if_too_large().
 Offer::Terms terms_of_whole(const otlp::Batch& batch);
