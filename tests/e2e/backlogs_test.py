@@ -38,6 +38,18 @@ def write_lines(path, count, filling=str):
     return items
 
 
+class Spellings(StoreStory):
+    def test_lines_keep_their_tenant_when_its_header_becomes_an_argument(self):
+        client = Client("api")
+
+        def config(tenant):
+            return client.receiver(f"{LOKI}.out") + block(LOKI, "out", endpoint(LOKI, self.backend.url("hosted"), tenant))
+        self.alloy = self.enter(Alloy(self.folder, config('headers = {"X-Scope-OrgID" = "a"}')))
+        client.send(ITEMS)
+        self.reload(config('tenant_id = "a"'))
+        self.assertEqual(self.check_arrivals({"hosted/a": client.acknowledged}), 0)
+
+
 class Tenants(StoreStory):
     """The endpoints have one URL and no names. Each tenant gets the samples of its own team."""
 

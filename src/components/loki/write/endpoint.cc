@@ -28,6 +28,10 @@ net::Headers headers_of(const EndpointArguments& arguments, const Identity& iden
   for (const auto& [name, value] : arguments.headers) {
     if (!headers.contains(name)) headers.set(name, value);
   }
+  // A backlog has no tenant of its own if `headers` named the tenant when it was stored.
+  const std::string& tenant = arguments.tenant_id;
+  if (!tenant.empty() && is_tenant_sendable(tenant) && !headers.contains(tenant_header))
+    headers.set(std::string(tenant_header), tenant);
   return headers;
 }
 
