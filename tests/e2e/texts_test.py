@@ -64,7 +64,8 @@ CALLS = {
     "ends_with": "ends_with(text, text)",
     "file.path_join": "file.path_join(" + "text, " * 500 + ")",
     "flatten": "flatten(shared)",
-    "json_path": 'json_path("[" + string.join(range(20000), ",") + "]", "$[?($[?($[*] == @)] == @)]")',
+    "json_path": '[json_path("[1]", "$[?(@==" + string.join(range(15000), "+") + ")]"), '
+                 'json_path("[" + string.join(range(20000), ",") + "]", "$[?($[?($[*] == @)] == @)]")]',
     "keys": "keys(wide)",
     "length": "length(text)",
     "lookup": "lookup(wide, text, text)",

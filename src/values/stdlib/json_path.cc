@@ -69,6 +69,8 @@ class Finder {
     };
     return budget_.take_steps(1 + (bytes(left) + bytes(right)) / 128);
   }
+  std::vector<Operand> combine(Kind kind, const std::vector<Operand>& left,
+                               const std::vector<Operand>& right);
   Operand apply(Kind kind, const Operand& left, const Operand& right);
 
   const Value& root_;
@@ -208,14 +210,24 @@ std::vector<Finder::Operand> Finder::evaluate(const JsonFilter& filter) {
     if (argument.kind != Kind::path) return {{}};
     return {{Value::integer(static_cast<int64_t>(run(argument.path).size()))}};
   }
-  const std::vector<Operand> left = evaluate(filter.operands[0]);
-  const std::vector<Operand> right =
-      filter.operands.size() > 1 ? evaluate(filter.operands[1]) : std::vector<Operand>{{}};
+  std::vector<Operand> left = evaluate(filter.operands[0]);
+  if (filter.kind != Kind::chain) {
+    return combine(
+        filter.kind, left,
+        filter.operands.size() > 1 ? evaluate(filter.operands[1]) : std::vector<Operand>{{}});
+  }
+  for (size_t i = 0; i < filter.operators.size() && !left.empty(); ++i)
+    left = combine(filter.operators[i], left, evaluate(filter.operands[i + 1]));
+  return left;
+}
+
+std::vector<Finder::Operand> Finder::combine(Kind kind, const std::vector<Operand>& left,
+                                             const std::vector<Operand>& right) {
   std::vector<Operand> results;
   for (const Operand& a : left) {
     for (const Operand& b : right) {
       if (results.size() == results_max || !take_operands(a, b)) return results;
-      results.push_back(apply(filter.kind, a, b));
+      results.push_back(apply(kind, a, b));
     }
   }
   return results;

@@ -46,6 +46,7 @@ struct JsonFilter {
     literal,
     nothing,  // The result of a path that leads nowhere.
     path,
+    chain,   // Operands that `operators` join from left to right. A long one isn't a deep tree.
     either,  // ||
     both,    // &&
     none,    // !
@@ -73,6 +74,7 @@ struct JsonFilter {
   Value literal;
   JsonPath path;
   std::vector<JsonFilter> operands;
+  std::vector<Kind> operators;
 };
 
 Result<JsonPath> parse_json_path(std::string_view text);

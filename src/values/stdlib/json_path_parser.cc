@@ -48,6 +48,12 @@ bool is_name_character(char c) {
          (lower >= 'a' && lower <= 'z') || others.contains(c);
 }
 
+JsonFilter applied(Kind kind, JsonFilter operand) {
+  JsonFilter filter{.kind = kind};
+  filter.operands.push_back(std::move(operand));
+  return filter;
+}
+
 class PathParser {
  public:
   explicit PathParser(std::string_view text) : text_(text) {}
@@ -237,7 +243,9 @@ Result<JsonFilter> PathParser::read_condition(int precedence) {
     if (found->precedence <= precedence) return left;
     at_ += found->token.size();
     TRY(JsonFilter right, read_condition(found->precedence));
-    left = {.kind = found->kind, .operands = {std::move(left), std::move(right)}};
+    if (left.kind != Kind::chain) left = applied(Kind::chain, std::move(left));
+    left.operators.push_back(found->kind);
+    left.operands.push_back(std::move(right));
   }
 }
 
@@ -254,7 +262,7 @@ Result<JsonFilter> PathParser::read_operand() {
     TRY(enter());
     TRY(JsonFilter inner, read_operand());
     --depth_;
-    return JsonFilter{.kind = Kind::none, .operands = {std::move(inner)}};
+    return applied(Kind::none, std::move(inner));
   }
   if (is_at('@') || is_at('$')) {
     TRY(JsonPath path, read_path());
@@ -274,7 +282,9 @@ Result<JsonFilter> PathParser::read_operand() {
 }
 
 Result<JsonFilter> PathParser::read_number() {
-  const std::string_view rest = text_.substr(at_);
+  // Signs belong to the search, so without a limit it would pass a whole sum at each of its terms.
+  constexpr size_t number_bytes_max = 400;
+  const std::string_view rest = text_.substr(at_, number_bytes_max);
   const size_t size = std::min(rest.find_first_not_of("+-.0123456789eE"), rest.size());
   const char* begin = rest.data();
   int64_t whole = 0;

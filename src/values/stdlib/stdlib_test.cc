@@ -184,6 +184,10 @@ TEST_CASE("json_path finds values") {
   CHECK(find("$.a[?@.t].b") == "[1]");
   CHECK(find("$.a[?(!@.t || @.t =~ '^x$')].b") == "[1, 2, 3]");
   CHECK(find("$.a[?(@.b in [1, 3])].b") == "[1, 3]");
+  CHECK(find("$.a[?(@.b == (9 - 3 - 2) * 2 - 3 * 2)].b") == "[2]");
+  std::string sum;
+  for (int i = 0; i < 20'000; ++i) sum += "+0";
+  CHECK(find("$.a[?(@.b == 3" + sum + ")].b") == "[3]");
   CHECK(find("$.nothing") == "[]");
   CHECK(find("$[") == "1:1: json_path not terminated at 3 in $[");
   CHECK(result_of("json_path(`{\"b\": {\"a\": 1, \"c\": {\"a\": 2}}, \"a\": 3}`, `$..a`)") ==

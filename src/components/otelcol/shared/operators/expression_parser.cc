@@ -13,6 +13,8 @@ namespace alloy::otelcol::operators {
 namespace {
 
 constexpr int expression_depth_max = 100;
+// Each operator or member of a chain makes the tree one level deeper, without any nesting.
+constexpr int expression_links_max = 5000;
 
 struct Precedence {
   std::string_view mark;
@@ -78,6 +80,11 @@ class ExpressionParser {
     if (++depth_ > expression_depth_max) return fail("the expression is nested too deeply");
     return {};
   }
+  Result<> add_link() {
+    if (++links_ <= expression_links_max) return {};
+    return fail(
+        fmt::format("the expression has more than {} operators and members", expression_links_max));
+  }
   // Returns a name for a value that is needed twice. No expression can spell it.
   std::string hidden_name() const { return fmt::format("at {}", now().place); }
 
@@ -133,6 +140,7 @@ class ExpressionParser {
     TRY(go_deeper());
     TRY(auto left, unary());
     for (int level = level_now(); level >= level_min; level = level_now()) {
+      TRY(add_link());
       if (skip("|")) {
         TRY(left, call_with(std::move(left)));
         continue;
@@ -356,6 +364,7 @@ class ExpressionParser {
 
   // Parses brackets, or what follows a dot.
   Result<NodePointer> member(NodePointer node) {
+    TRY(add_link());
     if (skip("[")) return element(std::move(node));
     if (now().kind != Token::Kind::name) return refuse();
     const std::string_view name = tokens_[at_++].text;
@@ -386,6 +395,7 @@ class ExpressionParser {
   Scratch& constants_;
   size_t at_ = 0;
   int depth_ = 0;
+  int links_ = 0;
   int in_predicate_ = 0;
   std::vector<std::string> locals_;  // Names that "let" has given.
 };

@@ -36,6 +36,17 @@ TEST_CASE("expressions name values and choose") {
   CHECK(result_of("let x 5; x").contains("unexpected token \"5\""));
 }
 
+TEST_CASE("a chain of operators or members has a limit, since it is as deep as it is long") {
+  const auto chain = [](std::string_view link, int count) {
+    std::string text = "len(body)";
+    while (count-- > 0) text += link;
+    return result_of(text);
+  };
+  CHECK(chain("+1", 5000) == "5016");
+  for (const char* link : {"+1", ".a", "[0]", "|abs()", " or true"})
+    CHECK(chain(link, 100'000).contains("more than 5000 operators and members"));
+}
+
 TEST_CASE("a chain of comparisons holds if each of them does") {
   CHECK(result_of("3 < len(body) <= 16") == "true");
   CHECK(result_of("3 < len(body) < 16") == "false");
