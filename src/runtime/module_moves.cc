@@ -26,6 +26,13 @@ Task<> Module::stop_moving_servers(StructurePointer next, const UpdateOrder* ord
   std::map<uint32_t, std::vector<NodeForecast::Move>> moves;
   for (const uint32_t index : order->changing_servers)
     moves[index] = (co_await add_to(&forecast, next, index)).moves;
+  if (removed.empty() && std::ranges::all_of(moves, [](auto& each) { return each.second.empty(); }))
+    co_return;
+  // A new module only shows its sources once it is evaluated.
+  for (const uint32_t index : next->order)
+    if (const Node& node = *next->members[index].node;
+        !moves.contains(index) && is_module_node(node) && !previous->find(node))
+      co_await add_to(&forecast, next, index);
   const auto is_wanted = [&](const std::string& port) { return forecast.is_wanted(port); };
   std::optional<std::set<uint32_t>> redirected;
   std::vector<RunningNode> moving;
@@ -46,11 +53,6 @@ Task<> Module::stop_moving_servers(StructurePointer next, const UpdateOrder* ord
       moving.push_back(source);
     }
   }
-  // A new module only shows its sources once it is evaluated.
-  for (const uint32_t index : next->order)
-    if (const Node& node = *next->members[index].node;
-        !removed.empty() && !moves.contains(index) && is_module_node(node) && !previous->find(node))
-      co_await add_to(&forecast, next, index);
   // A source that is renamed is a removed one whose port another one wants.
   for (auto& [source, ports, given_up] : removed) {
     if (std::ranges::none_of(given_up, is_wanted)) continue;

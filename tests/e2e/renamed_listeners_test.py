@@ -48,7 +48,7 @@ class Sender(threading.Thread):
 
 
 class RenamedListeners(Story):
-    def rename(self, source, flags=()):
+    def rename(self, source, flags=(), beside=lambda number: ""):
         sink, port = self.enter(LogSink()), free_port()
         config = writer([sink.url]) + source.replace("PORT", str(port))
         alloy = self.enter(Alloy(self.folder, config.replace("NAME", "s0"), [*flags, "--stability.level=experimental"]))
@@ -57,7 +57,7 @@ class RenamedListeners(Story):
         sender.start()
         self.addCleanup(sender.done.set)
         for number in range(1, 6):
-            self.assertEqual(alloy.reload(config.replace("NAME", f"s{number}"))[0], 200)
+            self.assertEqual(alloy.reload(config.replace("NAME", f"s{number}") + beside(number))[0], 200)
             count = len(sender.sent)
             eventually(lambda: len(sender.sent) > count + 20 or not sender.is_alive())
         self.assertTrue(sender.is_alive())
@@ -116,6 +116,11 @@ class RenamedListeners(Story):
 
     def test_a_module(self):
         self.rename(MODULE)
+
+    def test_a_source_that_leaves_a_module_which_stays(self):
+        def former_modules(count):
+            return "".join(f'declare "s{i}" {{\nargument "to" {{ }}\n}}\ns{i} "x" {{ to = 0 }}\n' for i in range(count))
+        self.rename(MODULE.replace('declare "m"', 'declare "NAME"').replace('m "NAME"', 'NAME "x"'), beside=former_modules)
 
 
 if __name__ == "__main__":
