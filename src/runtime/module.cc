@@ -135,10 +135,13 @@ Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
   if (previous != nullptr) co_await await_readers(environment_);
   auto trees = content.statements;  // The evaluations below need the syntax trees alive.
   auto stop_senders = std::exchange(content.stop_senders, nullptr);
+  const auto variables = content.variables;
   auto built = build_structure(*factory_, options_.kind, previous.get(), std::move(content));
-  if (!built)
+  if (!built) {
+    hide_quoted_secrets(built.error(), variables.get());
     co_return std::unexpected(
         ModuleFailure{.is_structure = true, .diagnostics = std::move(built).error()});
+  }
   const StructurePointer next = *std::move(built);
   accept_prepared_texts(*next);
   UpdateOrder order = order_change(previous.get(), *next);
@@ -318,9 +321,9 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
   if (outcome) environment_.load_budget.keep(share);
   note_evaluation(*structure, member, outcome);
   const std::string lacking = outcome ? std::string() : scope->lacking_path();
-  if (const auto* component = dynamic_cast<const ComponentNode*>(member.node.get());
-      !outcome && component != nullptr)
-    hide_quoted_secrets(outcome.error(), *component->type().arguments, context);
+  if (const auto* component = dynamic_cast<const ComponentNode*>(member.node.get()); !outcome)
+    hide_quoted_secrets(outcome.error(), component ? component->type().arguments : nullptr,
+                        context);
   if (!outcome && !outcome.error().is_of_inner_nodes)
     co_await shut_failed_node(structure, index, std::move(context));
   const Node* const awaited = lacking.empty() ? nullptr : scope->node_at(split(lacking, '.'));

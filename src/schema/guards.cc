@@ -66,14 +66,20 @@ void visit_attributes(const Schema& schema, const void* object, const std::strin
   }
 }
 
+// `echo "$UNSET" > file` leaves a line end.
+bool is_empty_guard(const MemberType& type, const void* value) {
+  if (type.kind == MemberKind::secret)
+    return static_cast<const Secret*>(value)->value.find_first_not_of("\r\n") == std::string::npos;
+  return type.kind != MemberKind::boolean && is_zero(type, value);
+}
+
 std::vector<WrittenGuard> written_guards(const Schema& schema, const void* object) {
   std::vector<WrittenGuard> found;
   visit_attributes(schema, object, "",
                    [&](const std::string& blocks, const Field& field, const void* value) {
                      if (field.is_guard && value != nullptr)
                        found.push_back({blocks + std::string(field.name),
-                                        field.type->element->kind != MemberKind::boolean &&
-                                            is_zero(*field.type->element, value),
+                                        is_empty_guard(*field.type->element, value),
                                         field.type->element, value});
                    });
   return found;

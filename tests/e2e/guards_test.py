@@ -301,6 +301,22 @@ service: {pipelines: {logs: {receivers: [otlp], processors: [transform], exporte
             self.assertEqual(alloy.child.wait(60 * BUSY), 1)
         self.assertIn("and the block http is gone", alloy.log())
 
+    def test_errors_of_a_module_do_not_quote_its_secret_text(self):
+        alloy = self.enter(Alloy(self.folder, "", wrap=["env", "KEY=hunter2PRIVATE"]))
+        for wrong in ("filename = %s", 'filename = 1 + "%s"', 'filename = "a"\npoll_frequency = "%s"', 'filename = "a" %s'):
+            text = f'`declare "m" {{\nlocal.file "f" {{\n{wrong}\n}}\n}}`'
+            status, answer = alloy.reload(f'import.string "i" {{ content = string.format({text}, to_secret(sys.env("KEY"))) }}\ni.m "x" {{ }}')
+            self.assertEqual(status, 400)
+            self.assertNotIn("PRIVATE", answer + alloy.log())
+
+    def test_a_key_that_is_only_a_line_end_refuses_a_tried_reload(self):
+        source = (f'loki.source.awsfirehose "f" {{\nhttp {{\nlisten_address = "127.0.0.1"\nlisten_port = {free_port()}\n}}\n'
+                  'forward_to = []\naccess_key = sys.env("%s")\n}\n')
+        alloy = self.enter(Alloy(self.folder, source % "GOOD", ["--config.on-failure=keep"], wrap=["env", "GOOD=key", "BAD=\n"]))
+        status, answer = alloy.reload(source % "BAD")
+        self.assertEqual(status, 400)
+        self.assertIn("access_key is set but empty", answer)
+
     def test_half_a_word_is_not_exported_even_if_it_is_no_secret(self):
         with open(self.folder / "token", "wb", buffering=0) as writer:
             alloy = self.enter(Alloy(self.folder, f'local.file "t" {{ filename = "{self.folder}/token" }}'))

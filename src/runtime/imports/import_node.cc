@@ -4,10 +4,12 @@
 #include "base/text.h"
 #include "runtime/nodes/apply_arguments.h"
 #include "runtime/nodes/node_scope.h"
+#include "runtime/nodes/quoted_secrets.h"
 #include "runtime/reload/preparation.h"
 #include "schema/guards.h"
 #include "syntax/parser.h"
 #include "text/digest.h"
+#include "values/secret.h"
 
 namespace alloy::runtime {
 namespace {
@@ -201,17 +203,22 @@ Task<std::expected<void, ImportNode::Rejection>> ImportNode::load(ConfigSource c
     co_return std::unexpected(invalid(name, component_ceiling_error().message()));
   }
   ModuleContent module_content{.module_path = content.module_path, .occasion = occasion};
-  for (const auto& source : content.files) {
-    auto parsed = syntax::parse_file(source);
-    if (!parsed) co_return std::unexpected(unparsable(source->name, parsed.error().summary()));
-    for (auto& statement : statements_of((*parsed)->body(), *parsed))
-      module_content.statements.push_back(std::move(statement));
-  }
   const auto variables = std::make_shared<ModuleVariables>();
   variables->set("module_path", Value::string(content.module_path));
   if (source_->has_gap()) variables->set(std::string(text_has_gap_name), Value::boolean(true));
   variables->set(std::string(import_digests_name), Value::string(digests + digest));
+  if (source_->is_secret())
+    variables->set(std::string(secret_text_name), encapsulate(Secret{content.files.front()->text}));
   module_content.variables = variables;
+  for (const auto& source : content.files) {
+    auto parsed = syntax::parse_file(source);
+    if (!parsed) {
+      hide_quoted_secrets(parsed.error(), variables.get());
+      co_return std::unexpected(unparsable(source->name, parsed.error().summary()));
+    }
+    for (auto& statement : statements_of((*parsed)->body(), *parsed))
+      module_content.statements.push_back(std::move(statement));
+  }
 
   std::shared_ptr<Module> imported;
   {

@@ -35,9 +35,11 @@ class StringSource final : public ImportSource {
       const auto* content = syntax::as<syntax::AttributeStatement>(*statement);
       return content != nullptr && has_empty_quotation(*content->value, context.evaluation());
     });
+    is_secret_ = arguments->content.is_secret;
     co_return config_from_text(std::string(context.block->label), arguments->content.value, "");
   }
   bool has_gap() const override { return has_gap_; }
+  bool is_secret() const override { return is_secret_; }
   Task<> run(std::function<Task<>(ConfigSource)>, std::function<void(const Error&)>,
              StopToken stop) override {
     co_await wait_for_stop(std::move(stop));
@@ -45,6 +47,7 @@ class StringSource final : public ImportSource {
 
  private:
   std::atomic<bool> has_gap_ = false;
+  std::atomic<bool> is_secret_ = false;
 };
 
 enum class Detector : unsigned char { fsnotify, poll };

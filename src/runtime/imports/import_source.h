@@ -34,6 +34,7 @@ class ImportSource {
   virtual bool is_remote() const { return false; }
   // Tells whether the content has been put together with a part that is empty.
   virtual bool has_gap() const { return false; }
+  virtual bool is_secret() const { return false; }
   // Only a source of files that lie in a mount (file_snapshot.h) needs these three.
   virtual std::string mount() const { return ""; }
   virtual Task<Result<ConfigSource>> read_from(FileSnapshotPointer) { co_return fail("no file"); }

@@ -101,15 +101,33 @@ std::string without_parts(std::string_view whole, const std::vector<std::string>
   return message.size() < whole.size() ? shown + "..." : shown;
 }
 
+std::vector<std::string> secret_text_in(const Scope* variables) {
+  std::vector<std::string> secrets;
+  if (variables != nullptr)
+    add_texts(nullptr, false, variables->resolve({&secret_text_name, 1}).value, secrets);
+  return secrets;
+}
+
+void hide_parts(syntax::Diagnostics& diagnostics, const std::vector<std::string>& secrets) {
+  for (syntax::Diagnostic& each : diagnostics) {
+    each.message = without_parts(each.message, secrets);
+    for (std::string& note : each.notes) note = without_parts(note, secrets);
+  }
+}
+
 }  // namespace
 
-void hide_quoted_secrets(Failure& failure, const Schema& schema, const BlockContext& context) {
-  std::vector<std::string> secrets;
-  add_secrets(schema, context.block->body, context.evaluation(), secrets);
+void hide_quoted_secrets(Failure& failure, const Schema* schema, const BlockContext& context) {
+  std::vector<std::string> secrets = secret_text_in(context.scope.get());
+  if (schema != nullptr) add_secrets(*schema, context.block->body, context.evaluation(), secrets);
   if (secrets.empty()) return;
   failure.message = without_parts(failure.message, secrets);
-  for (syntax::Diagnostic& each : failure.diagnostics)
-    each.message = without_parts(each.message, secrets);
+  hide_parts(failure.diagnostics, secrets);
+}
+
+void hide_quoted_secrets(syntax::Diagnostics& diagnostics, const Scope* variables) {
+  if (const auto secrets = secret_text_in(variables); !secrets.empty())
+    hide_parts(diagnostics, secrets);
 }
 
 }  // namespace alloy::runtime

@@ -6,6 +6,12 @@
 
 namespace alloy::runtime {
 
-void hide_quoted_secrets(Failure& failure, const Schema& schema, const BlockContext& context);
+// A module whose text is a secret has that text in this variable, which no expression can spell.
+inline constexpr std::string_view secret_text_name = "secret text";
+
+// `schema` is null for a block that is no built-in component.
+void hide_quoted_secrets(Failure& failure, const Schema* schema, const BlockContext& context);
+// Does so for errors in the text of a module with these variables, which may be null.
+void hide_quoted_secrets(syntax::Diagnostics& diagnostics, const Scope* variables);
 
 }  // namespace alloy::runtime
