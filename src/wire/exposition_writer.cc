@@ -26,7 +26,8 @@ struct Family {
 
 class Writer {
  public:
-  Writer(const SeriesStore& store, exposition::Dialect style) : store_(store), style_(style) {}
+  Writer(const SeriesStore& store, exposition::Dialect style, size_t bytes_max)
+      : store_(store), style_(style), bytes_max_(bytes_max) {}
 
   Line* add(const Series& series);
   void describe(const SeriesMetadata& known);
@@ -46,10 +47,14 @@ class Writer {
 
   const SeriesStore& store_;
   const exposition::Dialect style_;
+  const size_t bytes_max_;
+  size_t bytes_ = 0;
+  size_t help_bytes_ = 0;
   std::map<std::string, Family> families_;
 };
 
 Line* Writer::add(const Series& series) {
+  if (bytes_ >= bytes_max_) return nullptr;
   const std::string name = family_of(series);
   if (name.empty()) return nullptr;
   std::vector<std::string> key;
@@ -60,12 +65,16 @@ Line* Writer::add(const Series& series) {
     exposition::add_label(text, escape_name(label.name, exposition::NameOf::label), label.value);
   }
   Line& line = families_[name].lines[std::move(key)];
+  bytes_ += name.size() + text.size();
   line.labels = std::move(text);
   return &line;
 }
 
 void Writer::describe(const SeriesMetadata& known) {
-  families_[family_of(*known.series)].help = known.metadata.help;
+  if (help_bytes_ >= bytes_max_) return;
+  const auto [family, is_new] = families_.try_emplace(family_of(*known.series));
+  if (is_new) help_bytes_ += family->first.size() + known.metadata.help.size();
+  family->second.help = known.metadata.help;
 }
 
 void Writer::write_line(std::string& out, const std::string& name, const Line& line) const {
@@ -110,8 +119,8 @@ void Writer::write(std::string& out) const {
 }  // namespace
 
 void write_exposition(std::string& out, const MetricBatch& batch, const SeriesStore& store,
-                      exposition::Dialect style) {
-  Writer writer(store, style);
+                      exposition::Dialect style, size_t bytes_max) {
+  Writer writer(store, style, bytes_max);
   for (const SeriesMetadata& metadata : batch.metadata) writer.describe(metadata);
   for (const Sample& sample : batch.samples) {
     if (Line* line = writer.add(*sample.series)) line->sample = &sample;

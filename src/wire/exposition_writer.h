@@ -9,8 +9,9 @@
 
 namespace alloy::wire {
 
-// Appends the batch, a line a sample, grouped under the metadata of its families.
+// Appends the batch, a line a sample, grouped under the metadata of its families. Once names,
+// labels and help come to `bytes_max`, the other samples are left out.
 void write_exposition(std::string& out, const MetricBatch& batch, const SeriesStore& store,
-                      exposition::Dialect style);
+                      exposition::Dialect style, size_t bytes_max = SIZE_MAX);
 
 }  // namespace alloy::wire

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/formats/exposition_text.h"
+#include "base/memory/memory_share.h"
 #include "base/protobuf.h"
 #include "base/text.h"
 #include "wire/float_text.h"
@@ -355,8 +356,8 @@ void ExpositionWriter::write_created(std::string_view timestamp) {
 
 Result<> write_as_text(std::string_view body, NativeHistograms mode, std::string& text,
                        std::vector<NativeLine>& natives, StartTimes start_times) {
-  const size_t bytes_max =
-      std::min(rewritten_bytes_base + body.size() * rewritten_growth_max, rewritten_bytes_max);
+  const size_t bytes_max = std::min(rewritten_bytes_base + body.size() * rewritten_growth_max,
+                                    bytes_of_share({.parts = 2, .bytes_max = rewritten_bytes_max}));
   ExpositionWriter writer(mode, start_times, text, natives, bytes_max);
   ProtobufReader stream(body);
   size_t left = body.size();

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/memory/memory_budget.h"
+#include "base/memory/memory_limit.h"
 
 namespace alloy {
 
@@ -17,6 +18,12 @@ struct MemoryShare {
 inline uint64_t bytes_of_share(const MemoryBudget* memory, MemoryShare share) {
   const bool has_limit = memory != nullptr && memory->limit() > 0;
   return has_limit ? std::min(share.bytes_max, memory->limit() / share.parts) : share.bytes_max;
+}
+
+// The same for code that no component's services reach, such as a parser.
+inline uint64_t bytes_of_share(MemoryShare share) {
+  const uint64_t limit = program_memory_limit();
+  return limit > 0 ? std::min(share.bytes_max, limit / share.parts) : share.bytes_max;
 }
 
 }  // namespace alloy

@@ -53,26 +53,20 @@ void Outbox::receive(const LogBatch& batch) {
   take(batch.delivery, [&] {
     mutex_.assume_held();
     if (settings_.lanes == 0) set_lanes(lane_choice_.lanes(clock().steady()));
-    if (drops) {
-      drop(batch, "queue_is_full");
-      // These have streams too, and a queue may be full for days.
-      streams_.trim();
-      return;
-    }
+    if (drops) return drop(batch, "queue_is_full");
     // A batch may have a stream for each entry, and streams are only forgotten between two slices.
     constexpr size_t slice_entries_max = 16'384;
     LogBatch slice{.read_at_ns = batch.read_at_ns};
-    for (auto rest = batch.entries; !rest.empty(); rest = rest.subspan(slice.entries.size())) {
+    for (auto rest = batch.entries; !rest.empty(); rest = rest.subspan(write(slice)))
       slice.entries = rest.first(std::min(rest.size(), slice_entries_max));
-      write(slice);
-    }
   });
 }
 
-void Outbox::write(const LogBatch& batch) {
+// Returns how many of the entries it has written.
+size_t Outbox::write(const LogBatch& batch) {
   const int64_t read_at_ns =
       batch.read_at_ns != 0 ? batch.read_at_ns : clock().wall().time_since_epoch().count();
-  group(batch);
+  const size_t entries = group(batch);
   if (is_crowded())
     std::ranges::sort(streams_of_batch_, {}, [](const Stream* stream) {
       return std::pair(stream->tenant.get(), stream->first);
@@ -85,6 +79,7 @@ void Outbox::write(const LogBatch& batch) {
     }
   }
   streams_.trim();
+  return entries;
 }
 
 // That of the endpoint which is furthest behind.
@@ -98,8 +93,9 @@ LaneChoice::Backlog Outbox::backlog() const {
   return longest;
 }
 
-// Makes a list of the entries of each stream.
-void Outbox::group(const LogBatch& batch) {
+// Makes a list of the entries of each stream, until there is no room for further streams. Returns
+// how many entries are in the lists.
+size_t Outbox::group(const LogBatch& batch) {
   ++batch_number_;
   streams_of_batch_.clear();
   if (next_.size() < batch.entries.size()) next_.resize(batch.entries.size());
@@ -107,6 +103,7 @@ void Outbox::group(const LogBatch& batch) {
   Stream* stream = nullptr;
   for (uint32_t i = 0; i < batch.entries.size(); ++i) {
     if (batch.entries[i].labels != series) {
+      if (i > 0 && streams_.is_full()) return i;
       series = batch.entries[i].labels;
       stream = &streams_.find(*series);
     }
@@ -120,6 +117,7 @@ void Outbox::group(const LogBatch& batch) {
     stream->last = i;
     next_[i] = no_more;
   }
+  return batch.entries.size();
 }
 
 PushRequest& Outbox::request_of(const Stream& stream) {
@@ -177,8 +175,11 @@ bool Outbox::write(PushRequest& request, Stream& stream, const LogEntry& entry,
 }
 
 void Outbox::drop(const LogBatch& batch, std::string_view reason) {
-  for (const LogEntry& entry : batch.entries)
+  for (const LogEntry& entry : batch.entries) {
     count_dropped(streams_.find(*entry.labels), reason, entry);
+    // These have streams too, and a queue may be full for days.
+    streams_.trim();
+  }
 }
 
 void Outbox::count_dropped(const Stream& stream, std::string_view reason, const LogEntry& entry) {

@@ -54,8 +54,8 @@ class Outbox final : public outgoing::Outbox {
   void sweep() override REQUIRES(mutex_);
   PushRequest& request_of(const Stream& stream) REQUIRES(mutex_);
   LaneChoice::Backlog backlog() const REQUIRES(mutex_);
-  void group(const LogBatch& batch) REQUIRES(mutex_);
-  void write(const LogBatch& batch) REQUIRES(mutex_);
+  size_t group(const LogBatch& batch) REQUIRES(mutex_);
+  size_t write(const LogBatch& batch) REQUIRES(mutex_);
   void write(const LogBatch& batch, Stream& stream, int64_t read_at_us) REQUIRES(mutex_);
   bool write(PushRequest& request, Stream& stream, const LogEntry& entry, int64_t read_at_us)
       REQUIRES(mutex_);

@@ -86,8 +86,7 @@ uint64_t Streams::number_of(uint64_t hash) {
 }
 
 void Streams::trim() {
-  constexpr size_t labels_bytes_max = 32 << 20;
-  if (!limit_.is_reached(size()) && labels_bytes_ <= labels_bytes_max) return;
+  if (!limit_.is_reached(size()) && !is_full()) return;
   limit_.note_emptied(size());
   sets_in_period_ += size();
   by_uid_.clear();

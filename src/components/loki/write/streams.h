@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/memory/memory_share.h"
 #include "base/memory/scratch.h"
 #include "components/loki/shared/cache_limit.h"
 #include "components/loki/shared/hashed_list.h"
@@ -51,6 +52,8 @@ class Streams {
 
   // The result is valid until the next trim() or sweep().
   Stream& find(const Series& series);
+  // Tells whether the texts of the streams take so much memory that trim() has to come first.
+  bool is_full() const { return labels_bytes_ > labels_bytes_max_; }
   // Forgets the streams if they are many, as when a label differs in each entry. One that comes
   // back has the same number as before.
   void trim();
@@ -84,6 +87,7 @@ class Streams {
   std::string tenant_id_;
   std::unique_ptr<Scratch> memory_ = std::make_unique<Scratch>();  // It holds the streams.
   size_t labels_bytes_ = 0;
+  size_t labels_bytes_max_ = bytes_of_share({.parts = 16, .bytes_max = 32 << 20});
   HashedList<KnownSeries> by_uid_;
   CacheLimit limit_{label_sets_max};
   HashedList<Stream*> by_hash_;

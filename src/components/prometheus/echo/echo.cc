@@ -61,7 +61,9 @@ Result<> Receiver::receive(const MetricBatch& batch) {
     logger_.warn("unknown format, using text", {{"format", format}});
   }
   std::string text;
-  wire::write_exposition(text, batch, store_, style);
+  // The log cuts a value at half of this, and says so.
+  constexpr size_t text_bytes_max = 2 << 20;
+  wire::write_exposition(text, batch, store_, style, text_bytes_max);
   logger_.info("received metrics", {{"metrics", text}});
   return {};
 }

@@ -7,6 +7,7 @@
 #include "components/pyroscope/receive_http/profile_name.h"
 #include "components/pyroscope/receive_http/push_request.h"
 #include "net/url.h"
+#include "signals/many_labels.h"
 
 namespace alloy::pyroscope::receive_http {
 namespace {
@@ -21,6 +22,7 @@ constexpr std::string_view upload_prefix = "/debuginfo.v1alpha1.DebuginfoService
 
 constexpr size_t body_bytes_max = 256 << 20;
 // Each series becomes a request of its own.
+constexpr size_t series_labels_bytes_max = 4 << 20;
 constexpr size_t pushed_series_max = 100'000;
 
 // Nothing but an identifier may follow, or clients would reach what else the backend has, with the
@@ -168,6 +170,11 @@ Task<net::ServerResponse> Service::push(std::shared_ptr<Service> self, net::Serv
   for (const PushRequest::Series& series : pushed.series()) {
     if (series.labels.empty()) {
       receipt->fail("a series has no labels");
+      continue;
+    }
+    // Each component on the way copies the labels.
+    if (label_bytes(series.labels) > series_labels_bytes_max) {
+      receipt->fail("the labels of a series take more than 4 MiB");
       continue;
     }
     LabelBuilder labels;

@@ -4,6 +4,7 @@
 #include <random>
 #include <xxhash.h>
 
+#include "base/memory/memory_share.h"
 #include "base/protobuf.h"
 
 namespace alloy::pyroscope::scrape {
@@ -101,7 +102,7 @@ Result<PprofView> PprofView::read(std::string_view profile) {
 
 bool PprofView::charge(size_t bytes) {
   charged_bytes_ += bytes;
-  return charged_bytes_ <= view_bytes_max;
+  return charged_bytes_ <= bytes_of_share({.parts = 2, .bytes_max = view_bytes_max});
 }
 
 bool PprofView::read_fields(std::string_view profile) {

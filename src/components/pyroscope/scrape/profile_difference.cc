@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/memory/memory_share.h"
 #include "base/protobuf.h"
 #include "components/pyroscope/scrape/pprof_view.h"
 #include "net/http/body_codec.h"
@@ -103,7 +104,8 @@ int64_t growth(int64_t before, int64_t now) {
 Result<std::optional<std::string>> ProfileDifference::take(std::string_view encoded) {
   std::string unpacked;
   if (encoded.starts_with("\x1f\x8b")) {
-    TRY(unpacked, net::unpack_body("gzip", encoded, profile_bytes_max));
+    const size_t bytes_max = bytes_of_share({.parts = 4, .bytes_max = profile_bytes_max});
+    TRY(unpacked, net::unpack_body("gzip", encoded, bytes_max));
     encoded = unpacked;
   }
   TRY(const PprofView profile, PprofView::read(encoded));

@@ -189,10 +189,23 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
       if (!is_complete) return wait_for_other_side(std::move(key), std::move(fresh));
       total_.add();
     }
-    if (!is_complete) return;
-    count(*call);
     waiting_bytes_ -= call->counted_bytes;
+    if (is_complete) {
+      count(*call);
+    } else if (call->text_bytes() <= call->counted_bytes || has_room_for_texts()) {
+      // The same side has come again, perhaps with longer texts.
+      call->counted_bytes = call->text_bytes();
+      waiting_bytes_ += call->counted_bytes;
+      return;
+    } else {
+      dropped_.add();
+    }
     if (call != &fresh) waiting_.erase(waiting);
+  }
+
+  bool has_room_for_texts() const REQUIRES(mutex_) {
+    constexpr size_t waiting_bytes_max = 256 << 20;
+    return waiting_bytes_ < waiting_bytes_max && !share_.is_used_up(0, 2 * waiting_bytes_);
   }
 
   static std::string first_of(const std::vector<std::string>& keys,
@@ -212,7 +225,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     const auto is_full = [this] {
       mutex_.assume_held();
       return static_cast<int64_t>(waiting_.size()) >= arguments_.store.max_items ||
-             share_.is_used_up(0, 2 * waiting_bytes_);
+             !has_room_for_texts();
     };
     if (is_full()) expire();
     if (is_full()) return dropped_.add();

@@ -6,6 +6,7 @@
 #include "components/otelcol/shared/processing/batch_parts.h"
 #include "components/otelcol/shared/processing/flow_signal.h"
 #include "components/shared/outgoing/storage/stored_data.h"
+#include "signals/otlp/pieces.h"
 
 namespace alloy::otelcol::exporter_file {
 namespace {
@@ -35,24 +36,23 @@ class Input final : public ExportedReceiver<otlp::Batch> {
   Result<> take(const otlp::Batch& batch) override {
     if (batch.empty()) return {};
     if (channel_.is_watched()) publish(channel_, batch);
-    return write(batch, 1);
-  }
-
-  // JSON takes many times the size of a batch, so a large one becomes several records. The halves
-  // of the part n have the numbers 2n and 2n + 1.
-  Result<> write(const otlp::Batch& batch, size_t number) {
+    // JSON takes many times the size of a batch, so a large one becomes several records.
     constexpr size_t record_bytes_max = 4 << 20;
-    constexpr size_t halved_parts_max = 256;
-    if (batch.encoded.size() <= record_bytes_max || batch.items < 2 || number >= halved_parts_max)
-      return pass_part(number > 1 ? batch.delivery : nullptr, {&files_, number},
-                       [&] { return write_record(batch); });
-    number *= 2;
-    for (const otlp::Part& half : otlp::split(batch.signal, batch.encoded, (batch.items + 1) / 2)) {
-      Result<> written = write({batch.signal, half.encoded, half.items, batch.delivery}, number++);
-      if (!written && written.error().kind() != ErrorKind::invalid) return written;
-      if (!written) count_failed(batch.signal, half.items, written.error().message());
-    }
-    return {};
+    if (batch.encoded.size() <= record_bytes_max || batch.items < 2) return write_record(batch);
+    Result<> written;
+    size_t number = 0;
+    const auto write_piece = [&](const otlp::Part& piece) {
+      written = pass_part(batch.delivery, {&files_, number++}, [&] {
+        return write_record({batch.signal, piece.encoded, piece.items, batch.delivery});
+      });
+      if (!written && written.error().kind() == ErrorKind::invalid) {
+        count_failed(batch.signal, piece.items, written.error().message());
+        written = {};
+      }
+      return written.has_value();
+    };
+    otlp::for_each_piece(batch.signal, batch.encoded, {.bytes = record_bytes_max / 2}, write_piece);
+    return written;
   }
 
   Result<> write_record(const otlp::Batch& batch) {

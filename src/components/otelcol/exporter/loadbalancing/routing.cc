@@ -22,27 +22,25 @@ std::string service_of(const otlp::Attributes& attributes) {
   return name == nullptr ? std::string() : name->to_text();
 }
 
-std::string key_of(RoutingKey key, const otlp::Resource& resource, const otlp::Scope& scope,
-                   const Lazy<otlp::Span>& span) {
-  if (key == RoutingKey::trace_id) return std::string(span.read().trace_id);
-  for (const otlp::Attributes* attributes :
-       {&resource.attributes, &scope.attributes, &span.read().attributes}) {
-    if (attributes->find(service_attribute) != nullptr) {
-      return fmt::format("{}={}|", service_attribute, service_of(*attributes));
-    }
-  }
-  return fmt::format("{}=|", service_attribute);
+std::string span_service_key(std::string_view service) {
+  return fmt::format("{}={}|", service_attribute, service);
 }
 
-std::string key_of(RoutingKey key, const otlp::Resource& resource, const otlp::Scope&,
-                   const Lazy<otlp::LogRecord>& record) {
-  if (key == RoutingKey::service) return service_of(resource.attributes);
-  if (key == RoutingKey::resource) return resource_identity(resource);
+std::string key_of(RoutingKey key, const Lazy<otlp::Span>& span) {
+  if (key == RoutingKey::trace_id) return std::string(span.read().trace_id);
+  return span_service_key(service_of(span.read().attributes));
+}
+
+std::string key_of(RoutingKey, const Lazy<otlp::LogRecord>& record) {
   const std::string_view trace = record.read().trace_id;
   if (!trace.empty()) return to_hex(trace);
   // Records without a trace go anywhere, but the same one always to the same place.
   const std::string_view encoded = record.encoded();
   return fmt::format("{:x}", XXH64(encoded.data(), encoded.size(), 0));
+}
+
+std::string key_of(RoutingKey, const Lazy<Metric>& metric) {
+  return std::string(metric.read().name);
 }
 
 template <class Item>
@@ -53,9 +51,13 @@ class Router {
 
   std::vector<RoutedPart> run(otlp::Signal signal) {
     for (const auto& resource : telemetry_.read().resources) {
-      for (const auto& scope : resource.read().scopes) {
-        for (const Lazy<Item>& item : scope.read().items) place(resource, scope, item);
+      if constexpr (std::is_same_v<Item, Metric>) {
+        if (key_ == RoutingKey::stream_id) {
+          place_points(resource);
+          continue;
+        }
       }
+      place_items(resource);
     }
     std::vector<RoutedPart> parts;
     for (auto& [owner, encoded] : parts_.encode()) {
@@ -67,32 +69,49 @@ class Router {
 
  private:
   using InResource = Lazy<otlp::ResourceItems<Item>>;
-  using InScope = Lazy<otlp::ScopeItems<Item>>;
 
-  void place(const InResource& resource, const InScope& scope, const Lazy<Item>& item) {
-    const otlp::Resource& from = resource.read().resource.read();
-    std::string key;
-    if constexpr (std::is_same_v<Item, Metric>) {
-      if (key_ == RoutingKey::stream_id) return place_points(resource, scope, item);
-      key = key_ == RoutingKey::metric     ? std::string(item.read().name)
-            : key_ == RoutingKey::resource ? resource_identity(from)
-                                           : service_of(from.attributes);
-    } else {
-      key = key_of(key_, from, scope.read().scope.read(), item);
+  // Keys of a resource or scope are hashed once, since they may be long and have many items.
+  void place_items(const InResource& resource) {
+    const auto of_resource = owner_of(resource.read().resource.read());
+    for (const auto& scope : resource.read().scopes) {
+      const auto shared =
+          of_resource ? of_resource : owner_of_spans(scope.read().scope.read().attributes);
+      for (const Lazy<Item>& item : scope.read().items)
+        parts_.add(shared ? *shared : ring_.owner(key_of(key_, item)), resource, scope, item);
     }
-    parts_.add(ring_.owner(key), resource, scope, item);
+  }
+
+  // These two return nothing if the items decide.
+  std::optional<size_t> owner_of(const otlp::Resource& resource) const {
+    if (std::is_same_v<Item, otlp::Span>) return owner_of_spans(resource.attributes);
+    if (key_ == RoutingKey::resource) return ring_.owner(resource_identity(resource));
+    const bool is_by_service =
+        std::is_same_v<Item, Metric> ? key_ != RoutingKey::metric : key_ == RoutingKey::service;
+    if (!is_by_service) return std::nullopt;
+    return ring_.owner(service_of(resource.attributes));
+  }
+  std::optional<size_t> owner_of_spans(const otlp::Attributes& around) const {
+    if (!std::is_same_v<Item, otlp::Span> || key_ == RoutingKey::trace_id ||
+        around.find(service_attribute) == nullptr)
+      return std::nullopt;
+    return ring_.owner(span_service_key(service_of(around)));
   }
 
   // The points of one metric may belong to several backends.
-  void place_points(const InResource& resource, const InScope& scope, const Lazy<Metric>& metric) {
-    otlp::visit_data(metric.read(), [&](const auto& data) {
-      for (const auto& point : data.read().points) {
-        const std::string key =
-            stream_identity(resource.read().resource.read(), scope.read().scope.read(),
-                            metric.read(), point.read().attributes);
-        parts_.add_point(ring_.owner(key), resource, scope, metric, data, point);
+  void place_points(const InResource& resource) {
+    const StreamIdentity of_resource(resource.read().resource.read());
+    for (const auto& scope : resource.read().scopes) {
+      const StreamIdentity of_scope = of_resource.in(scope.read().scope.read());
+      for (const Lazy<Metric>& metric : scope.read().items) {
+        const StreamIdentity of_metric = of_scope.in(metric.read());
+        otlp::visit_data(metric.read(), [&](const auto& data) {
+          for (const auto& point : data.read().points) {
+            const size_t owner = ring_.owner(of_metric.of_point(point.read().attributes));
+            parts_.add_point(owner, resource, scope, metric, data, point);
+          }
+        });
       }
-    });
+    }
   }
 
   const RoutingKey key_;

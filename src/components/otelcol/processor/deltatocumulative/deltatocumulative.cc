@@ -45,6 +45,7 @@ struct Arguments {
 };
 
 struct Total : LastPoint {
+  uint64_t start_time = 0;
   uint64_t late_points = 0;
 };
 
@@ -162,16 +163,19 @@ class DeltaToCumulative final : public Processor<Arguments> {
     }
     const bool was_refused = !refused_.empty() && refused_.erase({time, key}) > 0;
     if (!total->encoded.empty()) {
-      const Lazy<Point> earlier(context.scratch.keep(std::string_view(total->encoded)),
-                                context.scratch);
+      // A point that is left out needs no copy of the total, which may be large.
+      const auto copy_total = [&] {
+        return Lazy<Point>(context.scratch.keep(std::string_view(total->encoded)), context.scratch);
+      };
       // Later points have gone on without this one, so it shows in the next total.
       if (was_refused && time < total->time) {
+        const Lazy<Point> earlier = copy_total();
         if (!add_total(earlier.edit(), point.read(), context.scratch))
           count_error("delta.ErrOutOfOrder");
         step(key, *total, earlier, time);
         return false;
       }
-      if (point.read().start_time_unix_nano < earlier.read().start_time_unix_nano) {
+      if (point.read().start_time_unix_nano < total->start_time) {
         count_error("delta.ErrOlderStart");
         return false;
       }
@@ -179,6 +183,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
         count_error("delta.ErrOutOfOrder");
         return false;
       }
+      const Lazy<Point> earlier = copy_total();
       Point sum = point.read();
       if (add_total(sum, earlier.read(), context.scratch)) {
         sum.start_time_unix_nano = earlier.read().start_time_unix_nano;
@@ -194,6 +199,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
             uint64_t point_time) REQUIRES(mutex_) {
     Total next;
     next.time = next_total.read().time_unix_nano;
+    next.start_time = next_total.read().start_time_unix_nano;
     next.late_points = total.late_points + (point_time < next.time ? 1 : 0);
     next_total.append_to(next.encoded);
     forks_.step(key, total, std::move(next), point_time);

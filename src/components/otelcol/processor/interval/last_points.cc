@@ -59,10 +59,14 @@ bool LastPoints::keep(const otlp::Attributes& attributes, uint64_t time, std::st
   if (known != by_key_.end()) {
     Node& point = *known->second;
     if (time <= point.time) return true;
+    // Known series may grow a little beyond the room.
+    point.is_overtaken = encoded.size() > point.own.size() && bytes_ >= room_bytes_ / 8 * 9;
+    if (point.is_overtaken) encoded = {};
     bytes_ += encoded.size() - point.own.size();
     point.own = encoded;
+    if (point.own.capacity() > 2 * encoded.size()) point.own.shrink_to_fit();
     point.time = time;
-    return true;
+    return !point.is_overtaken;
   }
   if (series_ >= series_max || bytes_ >= room_bytes_) return false;
   Node& data = node_at(Level::data);
@@ -122,7 +126,7 @@ void LastPoints::append_inner(Node& node, size_t& room, std::string& out) {
     room = std::max(room, inner.own.size());
     std::string content = inner.own;
     append_inner(inner, room, content);
-    protobuf::append_bytes_field(out, inner.field, content);
+    if (!inner.is_overtaken) protobuf::append_bytes_field(out, inner.field, content);
     room -= std::min(room, inner.own.size());
     if (inner.passed == inner.inner.size()) ++node.passed;
   }

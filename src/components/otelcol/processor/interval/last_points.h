@@ -37,9 +37,10 @@ class LastPoints {
   enum class Level : uint8_t { sender, resource, scope, metric, data };
   // A message without those that it lists.
   struct Node {
-    uint32_t field = 0;  // Its number in the message around it.
-    std::string own;     // Encoded; for a sender, its identity.
-    uint64_t time = 0;   // That of a point.
+    uint32_t field = 0;         // Its number in the message around it.
+    std::string own;            // Encoded; for a sender, its identity.
+    uint64_t time = 0;          // That of a point.
+    bool is_overtaken = false;  // A later point had no room, and has been passed on.
     std::vector<Node*> inner;
     size_t passed = 0;  // So many of the inner nodes have been passed on whole.
   };

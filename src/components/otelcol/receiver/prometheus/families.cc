@@ -205,7 +205,9 @@ Family& Families::family_of(const Series& series, const Place& place,
   Family*& known = scope.by_name[key_of_family(name, kind)];
   if (known == nullptr) {
     known = scope.families.emplace_back(std::make_unique<Family>()).get();
-    budget_.add_bytes(metadata.help.size() + metadata.unit.size());
+    // Each scope and target repeats these texts, and so does each form on the way to a backend.
+    constexpr size_t copies = 3;
+    budget_.add_written(copies * (metadata.help.size() + metadata.unit.size()));
     known->name = name;
     known->metadata = metadata;
     known->kind = kind;

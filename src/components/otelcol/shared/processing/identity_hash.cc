@@ -75,9 +75,9 @@ void append_pairs(std::string& out, const Attributes& attributes) {
   }
 }
 
-// FNV-1a of 64 bits.
-uint64_t fnv_of(std::initializer_list<std::string_view> texts) {
-  uint64_t value = 0xcbf29ce484222325;
+// FNV-1a of 64 bits. `value` may be the hash of earlier texts.
+uint64_t fnv_of(std::initializer_list<std::string_view> texts,
+                uint64_t value = 0xcbf29ce484222325) {
   for (const std::string_view text : texts) {
     for (const char c : text) {
       value = (value ^ static_cast<unsigned char>(c)) * 0x100000001b3;
@@ -113,11 +113,19 @@ std::string resource_identity(const otlp::Resource& resource) {
   return fmt::format("resource/{:x}", fnv_of({hash_of(resource.attributes)}));
 }
 
-std::string stream_identity(const otlp::Resource& resource, const otlp::Scope& scope,
-                            const otlp::Metric& metric, const Attributes& point) {
-  return fmt::format("stream/{:x}", fnv_of({hash_of(resource.attributes), scope.name, scope.version,
-                                            hash_of(scope.attributes), metric.name, metric.unit,
-                                            kind_of(metric), hash_of(point)}));
+StreamIdentity::StreamIdentity(const otlp::Resource& resource)
+    : hash_(fnv_of({hash_of(resource.attributes)})) {}
+
+StreamIdentity StreamIdentity::in(const otlp::Scope& scope) const {
+  return StreamIdentity(fnv_of({scope.name, scope.version, hash_of(scope.attributes)}, hash_));
+}
+
+StreamIdentity StreamIdentity::in(const otlp::Metric& metric) const {
+  return StreamIdentity(fnv_of({metric.name, metric.unit, kind_of(metric)}, hash_));
+}
+
+std::string StreamIdentity::of_point(const Attributes& point) const {
+  return fmt::format("stream/{:x}", fnv_of({hash_of(point)}, hash_));
 }
 
 }  // namespace alloy::otelcol

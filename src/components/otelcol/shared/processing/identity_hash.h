@@ -12,8 +12,20 @@ namespace alloy::otelcol {
 std::string hash_of(const otlp::Attributes& attributes);
 // "resource/1f2e…"
 std::string resource_identity(const otlp::Resource& resource);
-// "stream/1f2e…"; `metric` is the one that has the point.
-std::string stream_identity(const otlp::Resource& resource, const otlp::Scope& scope,
-                            const otlp::Metric& metric, const otlp::Attributes& point);
+
+// Identifies a stream level by level, so that a resource isn't read again for each of its points.
+class StreamIdentity {
+ public:
+  explicit StreamIdentity(const otlp::Resource& resource);
+  StreamIdentity in(const otlp::Scope& scope) const;
+  StreamIdentity in(const otlp::Metric& metric) const;
+  // "stream/1f2e…"
+  std::string of_point(const otlp::Attributes& point) const;
+
+ private:
+  explicit StreamIdentity(uint64_t hash) : hash_(hash) {}
+
+  uint64_t hash_;
+};
 
 }  // namespace alloy::otelcol

@@ -1,0 +1,142 @@
+"""Sends small inputs whose long text a component would repeat for each of many parts, or keep for each of them."""
+import gzip
+import struct
+import unittest
+
+from entrance_test import post
+from http_targets import Quiet, Server
+from peers import Alloy, Story, eventually, free_port
+from products_test import MIB, field, peak_bytes, varint
+from sender_shapes_test import is_listening
+
+LIMIT = 128 * MIB
+LONG = b"x" * MIB
+NOP = "[otelcol.exporter.nop.end.input]"
+PROTOBUF = "application/vnd.google.protobuf; proto=io.prometheus.client.MetricFamily; encoding=delimited"
+
+
+def attribute(number, key, value):
+    return field(number, field(1, key) + field(2, field(1, value)))
+
+
+def request(items, resource=b""):
+    return field(1, field(1, resource) + field(2, items))
+
+
+def histogram(points, temporality):
+    return request(field(2, field(1, b"m") + field(9, points + bytes([0x10, temporality]))))
+
+
+def times(start, end):
+    return b"\x11" + struct.pack("<Q", start) + b"\x19" + struct.pack("<Q", end)
+
+
+class RepeatedTexts(Story):
+    def start(self, config, limit=LIMIT):
+        self.alloy = self.enter(Alloy(self.folder, config + 'otelcol.exporter.nop "end" { }\n', ["--stability.level=experimental"],
+                                      wrap=["env", f"GOMEMLIMIT={limit}"]))
+
+    def push(self, signal, kind, arguments, bodies, more="", limit=LIMIT):
+        port = free_port()
+        self.start(f'otelcol.receiver.otlp "in" {{\nhttp {{ endpoint = "127.0.0.1:{port}" }}\n'
+                   f'output {{ {signal} = [otelcol.{kind}.a.input] }}\n}}\notelcol.{kind} "a" {{\n{arguments}\n}}\n{more}', limit)
+        eventually(lambda: is_listening("http", port))
+        for body in bodies:
+            self.assertEqual(post(port, f"/v1/{signal}", body), 200)
+
+    def target(self, page, content_type="text/plain; version=0.0.4"):
+        packed = gzip.compress(page, 1)
+
+        class Handler(Quiet):
+            def do_GET(self):
+                self.send_response(200)
+                self.send_header("Content-Type", content_type)
+                self.send_header("Content-Encoding", "gzip")
+                self.send_header("Content-Length", str(len(packed)))
+                self.end_headers()
+                self.wfile.write(packed)
+        return f'targets = [{{__address__ = "{self.enter(Server(Handler)).address}"}}]\nscrape_interval = "3s"\nscrape_timeout = "3s"\n'
+
+    def assert_peak_below(self, size):
+        self.assertLess(peak_bytes(self.alloy.child.pid), size)
+
+    def test_streams_that_share_a_long_label(self):
+        records = b"".join(field(2, attribute(6, b"loki.attribute.labels", b"a") + attribute(6, b"a", b"%d" % i)) for i in range(2500))
+        resource = attribute(1, b"service.name", LONG[:100_000]) + attribute(1, b"loki.format", b"raw")
+        self.push("logs", "exporter.loki", "forward_to = [loki.write.w.receiver]", [request(records, resource)],
+                  f'loki.write "w" {{\nendpoint {{ url = "http://127.0.0.1:{free_port()}/" }}\n}}\n')
+        self.assert_peak_below(LIMIT)
+
+    def test_an_echo_of_buckets_that_share_a_long_label(self):
+        buckets = field(6, bytes(8 * 20_001)) + field(7, struct.pack("<20000d", *range(20_000)))
+        point = field(1, times(1, 2) + attribute(9, b"k", LONG[:32_000]) + buckets)
+        self.push("metrics", "exporter.prometheus", "forward_to = [prometheus.echo.e.receiver]", [histogram(point, 2)],
+                  'prometheus.echo "e" { }\n')
+        eventually(lambda: "received metrics" in self.alloy.log())
+        self.assert_peak_below(LIMIT)
+
+    def test_records_that_are_balanced_by_a_long_name(self):
+        backend = f'resolver {{\nstatic {{ hostnames = ["127.0.0.1:{free_port()}"] }}\n}}\nprotocol {{\notlp {{\nclient {{ }}\n}}\n}}'
+        # The answer would take ten minutes if each record's key were made anew.
+        self.push("logs", "exporter.loadbalancing", f'routing_key = "service"\n{backend}',
+                  [request(field(2, b"") * 300_000, attribute(1, b"service.name", LONG * 8))], limit="off")
+
+    def test_waiting_calls_that_come_again_with_a_long_name(self):
+        def spans(numbers, service):
+            return request(b"".join(field(2, field(1, b"t" * 16) + field(2, struct.pack(">Q", i + 1)) + b"\x30\3") for i in numbers),
+                           attribute(1, b"service.name", service))
+        bodies = [spans(range(900), b"s"), *(spans(range(i, i + 60), 2 * LONG) for i in range(0, 900, 60))]
+        self.push("traces", "connector.servicegraph", f'store {{ ttl = "1h" }}\noutput {{ metrics = {NOP} }}', bodies, limit="off")
+        self.assertGreater(self.alloy.metric_sum("otelcol_connector_servicegraph_dropped_spans_total"), 0)
+        self.assert_peak_below(400 * MIB)
+
+    def test_kept_points_that_come_again_with_a_long_exemplar(self):
+        def points(numbers, time, more=b""):
+            return histogram(b"".join(field(1, times(1, time) + attribute(9, b"k", b"%d" % i) + more) for i in numbers), 2)
+        exemplar = field(8, attribute(7, b"a", LONG))
+        bodies = (points(range(i, i + 15), 3, exemplar) if i >= 0 else points(range(600), 2) for i in range(-15, 600, 15))
+        self.push("metrics", "processor.interval", f'interval = "1h"\noutput {{ metrics = {NOP} }}', bodies, limit="off")
+        self.assert_peak_below(450 * MIB)
+        self.assertEqual(self.alloy.stop(), 0)
+
+    def test_late_points_of_a_total_with_a_long_exemplar(self):
+        points = field(1, times(1, 9) + field(8, attribute(7, b"a", LONG))) + field(1, times(1, 5)) * 5000
+        self.push("metrics", "processor.deltatocumulative", f"output {{ metrics = {NOP} }}", [histogram(points, 1)])
+        self.assert_peak_below(LIMIT)
+
+    def test_a_page_in_protobuf_whose_long_name_stands_in_each_line(self):
+        metrics = b"".join(field(4, field(1, field(1, b"a") + field(2, b"%d" % i)) + field(2, b"")) for i in range(60_000))
+        family = field(1, LONG[:10_000]) + b"\x18\1" + metrics + field(2, LONG * 8)
+        self.start(f'prometheus.scrape "s" {{\n{self.target(varint(len(family)) + family, PROTOBUF)}forward_to = []\n}}\n')
+        eventually(lambda: "more than 64 MiB as text" in str(self.alloy.component("prometheus.scrape.s")))
+        self.assert_peak_below(2 * LIMIT)
+
+    def scrape_into_otlp(self, page, behind=NOP, more=""):
+        self.start(f'prometheus.scrape "s" {{\n{self.target(page)}honor_metadata = true\n'
+                   'forward_to = [otelcol.receiver.prometheus.p.receiver]\n}\n'
+                   f'otelcol.receiver.prometheus "p" {{\noutput {{ metrics = {behind} }}\n}}\n{more}')
+
+    def test_scopes_that_share_a_long_help(self):
+        self.scrape_into_otlp(b"# HELP m %s\n# TYPE m gauge\n" % LONG[:16_000]
+                              + b"".join(b'm{otel_scope_name="%d"} 1\n' % i for i in range(8000)))
+        eventually(lambda: "too large to process" in self.alloy.log())
+        self.assert_peak_below(LIMIT)
+
+    def test_a_profile_that_unpacks_to_more_than_the_memory_limit(self):
+        profile = gzip.compress(field(6, b"") + field(6, LONG * 200), 1)
+        self.start(f'pyroscope.scrape "s" {{\n{self.target(profile, "application/octet-stream")}'
+                   'delta_profiling_duration = "2s"\nforward_to = []\n}\n')
+        eventually(lambda: "33554432" in self.alloy.log() or "32 MiB" in self.alloy.log())
+        self.assert_peak_below(LIMIT)
+
+    def test_a_profile_with_a_long_name(self):
+        port = free_port()
+        self.start(f'pyroscope.receive_http "r" {{\nhttp {{\nlisten_address = "127.0.0.1"\nlisten_port = {port}\n}}\nforward_to = []\n}}\n')
+        eventually(lambda: is_listening("http", port))
+        for name, status in ((LONG, 200), (LONG * 5, 500)):
+            series = field(1, field(1, field(1, b"__name__") + field(2, name)) + field(2, field(1, b"a")))
+            self.assertEqual(post(port, "/push.v1.PusherService/Push", series, {"Content-Type": "application/proto"}), status)
+
+
+if __name__ == "__main__":
+    unittest.main()
