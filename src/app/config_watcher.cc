@@ -47,6 +47,12 @@ bool configures_server(const syntax::SourcePointer& source) {
 
 }  // namespace
 
+bool has_lost_server_block(std::span<const syntax::SourcePointer> files,
+                           const std::string& storage_path) {
+  return !StoredGuards(storage_path, server_guard_file).names().empty() &&
+         std::ranges::none_of(files, configures_server);
+}
+
 Result<> check_server_block(const runtime::ConfigSource& next,
                             std::span<const syntax::SourcePointer> in_force,
                             const std::string& storage_path) {
@@ -55,7 +61,7 @@ Result<> check_server_block(const runtime::ConfigSource& next,
   const std::string problem =
       (*open)->name + " is still open for writing, and the block http is gone";
   if (std::ranges::any_of(in_force, configures_server)) return fail(problem);
-  if (StoredGuards(storage_path, server_guard_file).names().empty()) return {};
+  if (!has_lost_server_block(next.files, storage_path)) return {};
   return fail(
       fmt::format("{}; if that is meant, remove {}/{}", problem, storage_path, server_guard_file));
 }

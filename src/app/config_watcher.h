@@ -16,6 +16,10 @@
 
 namespace alloy::app {
 
+// Tells whether the files lack the block `http` that remember_server_block() has noted.
+bool has_lost_server_block(std::span<const syntax::SourcePointer> files,
+                           const std::string& storage_path);
+
 // Refuses files that would take the server's guards away while one of them is being written.
 // Blocks.
 Result<> check_server_block(const runtime::ConfigSource& next,

@@ -3,6 +3,7 @@ import base64
 import hashlib
 import io
 import json
+import os
 import re
 import subprocess
 import unittest
@@ -289,6 +290,17 @@ service: {pipelines: {logs: {receivers: [otlp], processors: [transform], exporte
         self.assertIn("and the block http is gone; if that is meant, remove", alloy.log())
         with Alloy(self.folder, "logging { }\n") as alloy:
             self.assertEqual(http(alloy.url("/metrics"))[0], 200)
+            self.assertIn("the block http of the last run is gone", alloy.log())
+
+    def test_a_start_waits_for_the_late_writer_of_a_named_pipe(self):
+        alloy = Alloy(self.folder, "")
+        alloy.config_path.unlink()
+        os.mkfifo(alloy.config_path)
+        self.enter(alloy.start_only())
+        with open(eventually(lambda: os.open(alloy.config_path, os.O_WRONLY | os.O_NONBLOCK)), "w") as pipe:
+            pipe.write('http {\nauth {\nbasic {\nusername = "me"\npassword = "pw"\n}\nfilter {\npaths = ["/metrics"]\n}\n}\n}\n')
+        alloy.wait_ready()
+        self.assertEqual(http(alloy.url("/metrics"))[0], 401)
 
     def test_a_guard_is_remembered_if_it_came_with_a_component_that_fails(self):
         guard = 'http {\nauth {\nbasic {\nusername = "me"\npassword = "pw"\n}\nfilter {\npaths = ["/metrics"]\n}\n}\n}\n'

@@ -45,11 +45,14 @@ Task<LoadResult> Program::load(Program* self) {
     self->cluster_.set_configuration(hash);
   self->unowned_folders_.configuration_loaded();
   // A reload whose components fail is in force, but a start isn't.
-  if (loaded) self->has_loaded_ = true;
+  const bool is_start = loaded && !self->has_loaded_.exchange(true);
   if (!loaded && (!self->has_loaded_ || loaded.error().stage != LoadFailure::Stage::evaluation))
     co_return loaded;
-  co_await run_blocking(self->executor_.blocking(), [self] {
+  co_await run_blocking(self->executor_.blocking(), [self, is_start] {
     const SerialLock lock(self->storing_server_block_);
+    if (is_start &&
+        has_lost_server_block(self->controller_->sources(), self->options_.storage_path))
+      self->logger_.warn("the block http of the last run is gone, and with it the server's guards");
     for (const std::string& warning :
          remember_server_block(self->controller_->sources(), self->options_.storage_path))
       self->logger_.warn(warning);
