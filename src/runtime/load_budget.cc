@@ -7,8 +7,20 @@
 #include "base/clock.h"
 #include "base/linux/heap.h"
 #include "base/memory/memory_limit.h"
+#include "base/memory/memory_share.h"
 
 namespace alloy::runtime {
+namespace {
+
+// Values that take more than the whole memory limit would leave no room for data.
+EvaluationLimits limits_of_load() {
+  constexpr uint64_t bytes_min = 64 << 20;
+  EvaluationLimits limits;
+  limits.bytes = std::max(bytes_of_share({.bytes_max = limits.bytes}), bytes_min);
+  return limits;
+}
+
+}  // namespace
 
 void LoadBudget::begin_load() {
   const MutexLock lock(mutex_);
@@ -58,7 +70,7 @@ LoadBudget::Share LoadBudget::share_for_block(uint64_t input_bytes, StopToken st
   constexpr uint64_t own_steps = 2000;
   constexpr uint64_t steps_per_input_byte = 8;
   constexpr uint64_t shared_steps_max = 1'000'000'000;
-  const EvaluationLimits limits;
+  const EvaluationLimits limits = limits_of_load();
   auto budget = std::make_unique<EvaluationBudget>(limits, std::move(stop));
   const MutexLock lock(mutex_);
   budget->allow_for_input((growth_.is_too_large ? 0 : own_input_bytes) + input_bytes);
@@ -90,7 +102,7 @@ void LoadBudget::keep(const Share& share) {
   // Measuring the heap takes too long to do it for each change.
   if (!growth_.heap_before && growth_.made_bytes > bytes_between_looks)
     growth_.heap_before = heap_bytes_in_use();
-  const uint64_t limit = EvaluationLimits().bytes;
+  const uint64_t limit = limits_of_load().bytes;
   if (!growth_.heap_before || growth_.made_bytes <= limit) return;
   growth_.made_bytes = limit - bytes_between_looks;
   // The heap is measured because many components keep far less memory than their values took.

@@ -11,6 +11,9 @@ namespace alloy {
 bool TextBuilder::append(std::string_view text) {
   // Many short pieces take longer than their bytes say.
   if (!budget_.take_bytes(text.size()) || !budget_.take_steps(text_.empty() ? 0 : 1)) return false;
+  // A text that grows beyond its capacity is in memory twice for a moment.
+  const bool moves = text_.size() + text.size() > text_.capacity();
+  if (moves && !budget_.require_bytes(2 * text_.size())) return false;
   text_ += text;
   return true;
 }

@@ -52,7 +52,10 @@ class OutputMeter {
 
   bool may_write(uint64_t bytes_max) {
     const size_t written = out_.size() - std::exchange(charged_, out_.size());
-    return budget_.take_steps(1) && budget_.take_bytes(written) && budget_.require_bytes(bytes_max);
+    // A text that grows beyond its capacity is in memory twice for a moment.
+    const size_t moved = out_.size() + bytes_max > out_.capacity() ? 2 * out_.size() : 0;
+    return budget_.take_steps(1) && budget_.take_bytes(written) &&
+           budget_.require_bytes(bytes_max + moved);
   }
 
   // Digits are slow to work out, also those that aren't written in the end.
