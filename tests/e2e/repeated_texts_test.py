@@ -43,6 +43,7 @@ class RepeatedTexts(Story):
         eventually(lambda: is_listening("http", port))
         for body in bodies:
             self.assertEqual(post(port, f"/v1/{signal}", body), 200)
+        return port
 
     def target(self, page, content_type="text/plain; version=0.0.4"):
         packed = gzip.compress(page, 1)
@@ -122,11 +123,39 @@ class RepeatedTexts(Story):
         eventually(lambda: "too large to process" in self.alloy.log())
         self.assert_peak_below(LIMIT)
 
+    def test_series_of_a_scope_with_a_long_label(self):
+        self.scrape_into_otlp(b'otel_scope_info{otel_scope_name="s",a="%s"} 1\n' % (LONG * 8)
+                              + b"".join(b'm%d{otel_scope_name="s"} 1\n' % i for i in range(20_000)),
+                              "[otelcol.exporter.prometheus_endpoint.e.input]",
+                              f'otelcol.exporter.prometheus_endpoint "e" {{ endpoint = "127.0.0.1:{free_port()}" }}\n')
+        eventually(lambda: self.alloy.metric_sum("otelcol_exporter_prometheus_endpoint_points_total") >= 20_000)
+        self.assert_peak_below(LIMIT)
+
+    def test_a_scraped_label_of_control_characters_is_left_out_alone(self):
+        self.scrape_into_otlp(b'a 1\nm{a="%s"} 1\nz 1\n' % (b"\1" * 12 * MIB), "[otelcol.exporter.file.f.input]",
+                              f'otelcol.exporter.file "f" {{ path = "{self.folder}/out" }}\n')
+        eventually(lambda: all(b'"name":"%s"' % name in (self.folder / "out").read_bytes() for name in (b"a", b"z")))
+        self.assertLess((self.folder / "out").stat().st_size, MIB)
+        self.assert_peak_below(2 * LIMIT)
+
+    def test_a_pushed_record_of_control_characters_is_refused(self):
+        port = self.push("logs", "exporter.file", f'path = "{self.folder}/out"', [request(field(2, field(5, field(1, LONG * 12))))])
+        self.assertEqual(post(port, "/v1/logs", request(field(2, field(5, field(1, b"\1" * 12 * MIB))))), 400)
+        self.assert_peak_below(LIMIT)
+
+    def test_a_text_that_a_load_makes_stays_within_the_memory_limit(self):
+        self.start("")
+        wide = 'string.format("%99999d", 1)'
+        for call in ('string.format("%999999v", range(100000))', f'regex.replace({wide}, "", {wide})',
+                     '[for i in range(500) : string.format("%999999d", i)]'):
+            self.assertIn("more than 128 MiB of values", self.alloy.reload(f"locals {{ a = {call} }}")[1])
+        self.assert_peak_below(LIMIT * 3 // 2)
+
     def test_a_profile_that_unpacks_to_more_than_the_memory_limit(self):
-        profile = gzip.compress(field(6, b"") + field(6, LONG * 200), 1)
+        profile = field(6, b"") + field(6, LONG * 200)
         self.start(f'pyroscope.scrape "s" {{\n{self.target(profile, "application/octet-stream")}'
                    'delta_profiling_duration = "2s"\nforward_to = []\n}\n')
-        eventually(lambda: "33554432" in self.alloy.log() or "32 MiB" in self.alloy.log())
+        eventually(lambda: "gzip: too large" in self.alloy.log())
         self.assert_peak_below(LIMIT)
 
     def test_a_profile_with_a_long_name(self):

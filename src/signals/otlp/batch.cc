@@ -229,9 +229,8 @@ Result<Tally> examine_incoming(Signal signal, std::string_view encoded) {
 // Returns a message that was checked, with U+FFFD for the bytes of its texts that are no UTF-8.
 std::string with_valid_texts(Shape shape, std::string_view message) {
   std::string repaired;
-  const Fields& fields = fields_of[shape];
   for (ProtobufReader reader(message); reader.next();) {
-    const Shape field = reader.field() < fields.size() ? fields[reader.field()] : unknown_field;
+    const Shape field = shape_of(shape, reader.field());
     if (field != text && field < any_value) {
       repaired += reader.whole_field();
       continue;
@@ -247,10 +246,9 @@ std::string with_valid_texts(Shape shape, std::string_view message) {
 // Counts without looking into items.
 size_t count(Shape shape, std::string_view message) {
   size_t items = 0;
-  const Fields& fields = fields_of[shape];
   ProtobufReader reader(message);
   while (reader.next()) {
-    const Shape field = reader.field() < fields.size() ? fields[reader.field()] : unknown_field;
+    const Shape field = shape_of(shape, reader.field());
     if (is_item(field)) {
       ++items;
     } else if (field >= traces_data) {

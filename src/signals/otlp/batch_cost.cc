@@ -3,8 +3,12 @@
 #include <algorithm>
 #include <array>
 
+#include <fmt/format.h>
+
 #include "base/contains.h"
+#include "base/memory/memory_share.h"
 #include "base/protobuf.h"
+#include "signals/otlp/field_table.h"
 #include "signals/otlp/request_budget.h"
 
 namespace alloy::otlp {
@@ -50,7 +54,44 @@ size_t repeated_metric_bytes(std::string_view encoded) {
   return bytes;
 }
 
+bool is_escaped_as_six(char c) {
+  const bool is_control = static_cast<unsigned char>(c) < ' ';
+  return is_control ? c != '\n' && c != '\r' && c != '\t' : c == '<' || c == '>' || c == '&';
+}
+
+// Returns the count of the item that has most. Parts of up to `small_bytes` aren't looked at.
+size_t most_escapes(field_table::Shape shape, std::string_view message, size_t small_bytes) {
+  using namespace field_table;
+  size_t own = 0;
+  size_t most_inside = 0;
+  for (ProtobufReader fields(message); fields.next();) {
+    const Shape field = shape_of(shape, fields.field());
+    if (field == text) {
+      own += static_cast<size_t>(std::ranges::count_if(fields.bytes(), is_escaped_as_six));
+    } else if (!is_or_has_items(field)) {
+      if (field >= any_value) own += most_escapes(field, fields.bytes(), small_bytes);
+    } else if (fields.bytes().size() > small_bytes) {
+      most_inside = std::max(most_inside, most_escapes(field, fields.bytes(), small_bytes));
+    }
+  }
+  return own + most_inside;
+}
+
 }  // namespace
+
+Result<> check_escapes(const Batch& batch) {
+  constexpr size_t item_escapes_min = 2 << 20;
+  constexpr size_t item_escapes_max = 8 << 20;
+  if (batch.encoded.size() <= item_escapes_min) return {};
+  const size_t escapes_max =
+      std::max(bytes_of_share({.parts = 64, .bytes_max = item_escapes_max}), item_escapes_min);
+  const auto shape = field_table::shape_of(batch.signal);
+  if (most_escapes(shape, batch.encoded, escapes_max / 4) <= escapes_max) return {};
+  return std::unexpected(Error::too_large(fmt::format(
+      "the request is too large to process: an item has more than {} MiB of control characters "
+      "and markup",
+      escapes_max >> 20)));
+}
 
 size_t repeated_bytes(const Batch& batch) {
   size_t bytes = 0;

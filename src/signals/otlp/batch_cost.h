@@ -19,4 +19,8 @@ size_t repeated_bytes(const Batch& batch);
 // just to look at the resource of each item.
 Result<> check_cost(const Batch& batch);
 
+// Fails in the same way if one item, with what is around it, has megabytes of characters that JSON
+// writes as six. No exporter can cut an item, and each holds several copies of what it becomes.
+Result<> check_escapes(const Batch& batch);
+
 }  // namespace alloy::otlp

@@ -124,4 +124,15 @@ constexpr bool is_item(Shape shape) {
          shape == histogram_point || shape == exponential_point || shape == summary_point;
 }
 
+constexpr bool is_or_has_items(Shape shape) {
+  return shape >= traces_data
+             ? shape != status && shape != exemplar && shape != quantile &&
+                   shape != exponential_buckets && shape != span_event && shape != span_link
+             : is_item(shape);
+}
+
+constexpr Shape shape_of(Shape message, uint32_t field) {
+  return field < fields_of[message].size() ? fields_of[message][field] : unknown_field;
+}
+
 }  // namespace alloy::otlp::field_table

@@ -24,14 +24,14 @@ class Splitter {
   void add(Shape shape, std::string_view message, uint32_t number = 0) {
     open_.push_back({number, {}, {}});
     const size_t level = open_.size() - 1;
-    const Fields& fields = fields_of[shape];
     // The fields around the items may follow them, so they are collected first.
     for (ProtobufReader reader(message); reader.next();) {
-      if (!is_part(field_shape(fields, reader))) open_[level].around += reader.whole_field();
+      if (!is_or_has_items(shape_of(shape, reader.field())))
+        open_[level].around += reader.whole_field();
     }
     for (ProtobufReader reader(message); is_wanted_ && reader.next();) {
-      const Shape field = field_shape(fields, reader);
-      if (!is_part(field)) continue;
+      const Shape field = shape_of(shape, reader.field());
+      if (!is_or_has_items(field)) continue;
       if (is_item(field)) {
         // Each part repeats its resource. Beyond the budget, the rest stays together.
         if (is_full() && !budget_.is_exceeded()) finish();
@@ -60,15 +60,6 @@ class Splitter {
     std::string around;  // Repeated in each part.
     std::string parts;
   };
-
-  static Shape field_shape(const Fields& fields, const ProtobufReader& reader) {
-    return reader.field() < fields.size() ? fields[reader.field()] : unknown_field;
-  }
-  static bool is_part(Shape shape) {
-    return is_item(shape) ||
-           (shape >= traces_data && shape != status && shape != exemplar && shape != quantile &&
-            shape != exponential_buckets && shape != span_event && shape != span_link);
-  }
 
   bool is_full() const {
     if (items_ == items_max_) return true;

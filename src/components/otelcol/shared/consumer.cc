@@ -13,6 +13,7 @@
 #include "components/shared/outgoing/storage/ways.h"
 #include "components/shared/outgoing/storage/withholding.h"
 #include "signals/ask_once.h"
+#include "signals/otlp/batch_cost.h"
 #include "wire/otlp_json.h"
 
 namespace alloy::otelcol {
@@ -35,7 +36,9 @@ bool is_withheld(const otlp::Batch& batch, const auto& find) {
 
 Result<> offer_to(const ConsumerPointer& next, const otlp::Batch& batch) {
   if (is_withheld(batch, [&] { return destinations_of(*next, batch.signal); })) return {};
-  return halve_if_too_large(offer_whole(*next, batch), *next, batch);
+  Result<> taken = otlp::check_escapes(batch);
+  if (taken) taken = offer_whole(*next, batch);
+  return halve_if_too_large(std::move(taken), *next, batch);
 }
 Result<> offer_to(Outputs* next, const otlp::Batch& batch) { return next->receive(batch); }
 
@@ -196,7 +199,9 @@ Result<> Outputs::receive(const otlp::Batch& batch, otlp::Batch* spare) {
   show(batch);
   const auto signal = static_cast<size_t>(batch.signal);
   // Several outputs are branches, which make offers of their own, so none of them frees the batch.
-  Result<> taken = offer_whole(fanouts_[signal], batch, spare);
+  Result<> taken = otlp::check_escapes(batch);
+  if (taken || next_of(batch.signal).size() != 1)
+    taken = offer_whole(fanouts_[signal], batch, spare);
   if (!taken && taken.error().kind() == ErrorKind::invalid) {
     // With several outputs, each branch has seen to that.
     const std::vector<ConsumerPointer> next = next_of(batch.signal);

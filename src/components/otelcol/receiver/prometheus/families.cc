@@ -4,6 +4,7 @@
 #include <array>
 #include <cmath>
 
+#include "signals/many_labels.h"
 #include "signals/otlp/bucket_limit.h"
 #include "wire/float_text.h"
 
@@ -304,9 +305,15 @@ Result<> Families::add(const MetricBatch& batch) {
   }
   for (const Sample& sample : batch.samples) {
     TRY(Place place, place_of(*sample.series));
-    if (place.name == "target_info") {
+    // Later components read the labels of such a series once for each point.
+    constexpr size_t origin_bytes_max = 256 << 10;
+    const bool is_scope_info = place.name == "otel_scope_info" && rules_ == nullptr;
+    if ((is_scope_info || place.name == "target_info") &&
+        label_bytes(place.labels) > origin_bytes_max) {
+      ++dropped_;
+    } else if (place.name == "target_info") {
       place.target->attributes = std::move(place.labels);
-    } else if (place.name == "otel_scope_info" && rules_ == nullptr) {
+    } else if (is_scope_info) {
       place.target->scope_details[place.scope] = std::move(place.labels);
     } else {
       add_sample(sample, place);

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "signals/otlp/batch_cost.h"
 #include "signals/otlp/pieces.h"
 #include "signals/otlp/request_budget.h"
 
@@ -59,7 +60,8 @@ Result<> receive_halves(Receiver<otlp::Batch>& next, const otlp::Batch& batch, s
     Result<> taken = pass_part(batch.delivery, {&next, number}, [&] {
       const Offer offer(
           {.batch_bytes = half.encoded.size(), .is_half = true, .may_be_halved = may_halve});
-      return next.receive(part);
+      const Result<> fits = otlp::check_escapes(part);
+      return fits ? next.receive(part) : fits;
     });
     if (may_halve && is_too_large(taken)) {
       if (number >= halving.parts_max) --halving.further_left;
