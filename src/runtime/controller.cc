@@ -406,6 +406,15 @@ Result<std::vector<ComponentInfo>> Controller::list_components(std::string_view 
   return module->components();
 }
 
+std::set<std::string> Controller::ports() const {
+  std::set<std::string> numbers;
+  const RunningNodes nodes = nodes_of(state_->root);
+  for (const auto& [id, running] : nodes)
+    if (const auto* const component = find_node<ComponentNode>(nodes, id))
+      numbers.merge(component->ports());
+  return numbers;
+}
+
 std::vector<std::string> Controller::unhealthy_components() const {
   return state_->root->unhealthy_components();
 }

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -35,6 +36,8 @@ class ConfiguredService {
   virtual const Schema* arguments() const = 0;
   // Fails if configure() would, as far as that is known without changing anything.
   virtual Result<> check(const void*) const { return {}; }
+  // Returns the numbers of the ports that are free once configure() has had these arguments.
+  virtual std::set<std::string> ports_freed_by(const void*) const { return {}; }
   // Applies new arguments, which differ from the last ones. Without a block it gets the defaults
   // (first load: always called once).
   virtual Task<Result<>> configure(std::shared_ptr<const void> arguments) = 0;
@@ -132,6 +135,8 @@ class Controller final : public ComponentDirectory {
   void collect_metrics(MetricSink& out) const;
   // Returns the names that a block of this module could use now; null if there is no such module.
   std::unique_ptr<Scope> scope_of(std::string_view module_id) const;
+  // Returns the numbers of the ports that the components listen on.
+  std::set<std::string> ports() const;
   const ControllerOptions& options() const;
   // Returns the source texts of the configuration in force.
   std::vector<syntax::SourcePointer> sources() const;

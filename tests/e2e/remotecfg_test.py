@@ -238,6 +238,17 @@ class RemoteConfiguration(Story):
         self.assertEqual(self.alloy.reload(self.config())[0], 200)
         eventually(self.runs, what="the remote configuration to run again")
 
+    def test_its_listener_moves_into_the_file_in_one_reload(self):
+        port = free_port()
+        source = f'loki.source.api "in" {{\nhttp {{\nlisten_address = "127.0.0.1"\nlisten_port = {port}\n}}\nforward_to = []\n}}\n'
+        self.serve(GOOD + source)
+        for mode in ("keep", "apply"):
+            with self.subTest(mode), Alloy(self.folder, self.config(), [f"--config.on-failure={mode}"]) as self.alloy:
+                eventually(lambda: ask(f"http://127.0.0.1:{port}/ready")[0] == 200)
+                self.assertEqual(self.alloy.reload(source)[0], 200)
+                self.assertFalse(self.runs())
+                self.assertEqual(ask(f"http://127.0.0.1:{port}/ready")[0], 200)
+
     def test_the_support_bundle_holds_it(self):
         self.serve(GOOD)
         self.run_alloy()

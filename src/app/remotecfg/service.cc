@@ -23,6 +23,7 @@ constexpr Duration poll_frequency_min = 10s;
 constexpr int64_t jitter_milliseconds = 100;
 // Each attempt interrupts the configuration that runs, so they become rarer up to this.
 constexpr Duration retry_pause_max = 1h;
+constexpr Duration unload_wait_max = 30s;
 // Such a file has a byte for each load of the cached configuration that has not come to its end.
 constexpr const char* loading_suffix = ".loading";
 constexpr size_t unfinished_loads_max = 2;
@@ -150,8 +151,15 @@ Task<Result<>> Service::configure(std::shared_ptr<const void> given) {
     MutexLock lock(mutex_);
     connection_ = std::move(connection);
   }
+  const bool frees_ports = !ports_freed_by(&arguments).empty();
   changed_.notify();
+  if (frees_ports) co_await unloaded_.wait(LoadStop::of(options_.services), unload_wait_max);
   co_return Result<>();
+}
+
+std::set<std::string> Service::ports_freed_by(const void* arguments) const {
+  if (!static_cast<const Arguments*>(arguments)->url.empty()) return {};
+  return options_.controller.ports();
 }
 
 std::shared_ptr<Service::Connection> Service::current() {
@@ -166,7 +174,9 @@ Task<> Service::run(StopToken stop) {
       if (stop.stop_requested())
         (void)co_await connection->client.unregister_collector(connection->collector, StopToken());
     } else {
+      const bool has_ports = !options_.controller.ports().empty();
       co_await unload();
+      if (has_ports) unloaded_.notify();
       co_await changed_.wait(stop);
     }
   }

@@ -57,7 +57,9 @@ class Service final : public runtime::ConfiguredService {
 
   std::string_view block_name() const override { return "remotecfg"; }
   const Schema* arguments() const override { return &schema_of<Arguments>; }
-  // Registers with the server. Fails if that fails, unless a configuration is kept on disk.
+  std::set<std::string> ports_freed_by(const void* arguments) const override;
+  // Registers with the server. Fails if that fails, unless a configuration is kept on disk. Without
+  // a server, it waits for the end of the listeners, whose ports the same load may need.
   Task<Result<>> configure(std::shared_ptr<const void> arguments) override;
 
   // Polls the server until it is asked to stop, and then unregisters.
@@ -136,6 +138,7 @@ class Service final : public runtime::ConfiguredService {
   ServiceOptions options_;
   Metrics metrics_;
   Event changed_;
+  Event unloaded_;
   // The content that runs, and whether there is any. Only while polling.
   std::string loaded_;
   bool is_loaded_ = false;

@@ -19,6 +19,9 @@ namespace {
 
 using Loaded = std::expected<void, ModuleFailure>;
 
+// This stands for the id of a port's holder if that is a service, which gives it up by itself.
+constexpr const char* held_by_service = "";
+
 std::unexpected<ModuleFailure> refused(std::string_view id, std::string_view message) {
   ModuleFailure failure{.may_pass = true};
   failure.diagnostics.add_error({}, fmt::format("{}: {}", id, message));
@@ -55,6 +58,16 @@ Task<std::vector<Preparation::PortWish>> find_held_ports(Environment* copies) {
   }
   const std::vector<net::BoundPort> served = net::served_ports();
   std::vector<Preparation::PortWish> held;
+  for (const ConfiguredService* service : copies->options.configured_services) {
+    const auto arguments = preparation.service_arguments.find(service->block_name());
+    if (arguments == preparation.service_arguments.end()) continue;
+    const std::set<std::string> freed = service->ports_freed_by(arguments->second.get());
+    for (const net::BoundPort& bound : served) {
+      const std::string number = net::port_number_of(bound);
+      if (freed.contains(number) && !named.contains(number))
+        held.push_back({held_by_service, {bound.port, bound.host, Error("")}});
+    }
+  }
   for (const auto& [id, component] : listeners) {
     co_await component->build_copy(copies);
     preparation.ports.take_bound();
@@ -105,6 +118,7 @@ Task<Loaded> settle_ports(Environment* copies) {
     if (preparation.yielding.contains(holder.component) && std::ranges::any_of(wishes, wants))
       preparation.handed_over.push_back(holder.bind);
   }
+  preparation.yielding.erase(held_by_service);
   co_return Loaded();
 }
 
@@ -305,13 +319,13 @@ Task<bool> LoadOrKeep::decide_texts(std::shared_ptr<Module> root, ModuleContent 
 Task<std::expected<void, Refusal>> LoadOrKeep::commit(std::shared_ptr<Module> root, Next next,
                                                       std::unique_ptr<Preparation> preparation) {
   const ControllerOptions& options = environment_.options;
+  const std::unique_ptr<net::KeptPorts> kept_ports = std::move(preparation->kept_ports);
+  for (const auto& bind : preparation->handed_over) kept_ports->keep({bind.port, bind.host});
   Loaded configured = co_await configure_services(&options, preparation.get());
   if (!configured) co_return std::unexpected(Refusal{std::move(configured).error()});
 
   const std::set<std::string> failed_before =
       with_their_modules(failed_ids_of(preparation->running));
-  const std::unique_ptr<net::KeptPorts> kept_ports = std::move(preparation->kept_ports);
-  for (const auto& bind : preparation->handed_over) kept_ports->keep({bind.port, bind.host});
   for (const std::string& id : preparation->yielding) {
     const RunningNode& holder = preparation->running.at(id);
     co_await holder.module->stop_for_rebuilding(holder.member.node);
