@@ -241,12 +241,39 @@ service: {pipelines: {logs: {receivers: [otlp], processors: [transform], exporte
         for guard in ("client_auth_type: '${UNSET}'", "client_auth_type: RequireAndVerifyClientCert, client_ca_file: '${UNSET}'"):
             jobs.append("loki_push_api: {server: {http_listen_address: 127.0.0.1, http_listen_port: %d, grpc_listen_address: 127.0.0.1, "
                         "grpc_listen_port: %d, http_tls_config: {%s, %s}}}" % (free_port(), free_port(), files, guard))
+        server = "\n      loki_push_api: {server: {http_listen_address: 127.0.0.1, http_listen_port: %d, http_tls_config: %s}}"
+        for tls in ("${UNSET} ", "{%s, client_ca_file: &ca '${UNSET}'}" % files, "{%s, client_ca_file: *ca }" % files):
+            jobs.append(server % (free_port(), tls))
         config = (f"logs:\n  positions_directory: {self.folder}\n  configs:\n  - name: a\n    clients: [url: 'http://127.0.0.1:{free_port()}/']\n"
                   "    scrape_configs:\n" + "".join(f"    - {{job_name: j{i}, {job}}}\n" for i, job in enumerate(jobs)))
         alloy = self.enter(Alloy(self.folder, config, ["--config.format=static", "--config.extra-args=-config.expand-env",
                                                        "--config.bypass-conversion-errors"]))
-        for name in ("syslog.logs_a_j0", "api.logs_a_j1", "api.logs_a_j2"):
+        for name in ("syslog.logs_a_j0", *(f"api.logs_a_j{i}" for i in range(1, 6))):
             self.assertIn("every client is refused", alloy.component("loki.source." + name)["health"]["message"])
+        converted = subprocess.run([ALLOY, "convert", "-f", "static", "-b", "--extra-args=-config.expand-env", alloy.config_path],
+                                   capture_output=True, text=True, timeout=60, check=True).stdout
+        self.assertEqual(len(re.findall(r'client_ca_file += sys.env\(""\)', converted)), 4)
+
+    def test_a_client_ca_of_promtail_without_a_certificate_gets_a_warning(self):
+        alloy = self.enter(Alloy(self.folder, f"""positions: {{filename: {self.folder}/positions}}
+clients: [url: 'http://127.0.0.1:{free_port()}/']
+scrape_configs:
+- job_name: a
+  loki_push_api: {{server: {{http_listen_address: 127.0.0.1, http_listen_port: {free_port()}, http_tls_config: {{client_ca_file: a}}}}}}
+""", ["--config.format=promtail"]))
+        self.assertIn("its client CA lets everybody in", alloy.log())
+
+    def test_graphql_shows_references_instead_of_their_values(self):
+        config = (f"receivers: {{otlp: {{protocols: {{http: {{endpoint: '127.0.0.1:{free_port()}'}}}}}}}}\n"
+                  f"exporters: {{otlphttp: {{endpoint: 'http://127.0.0.1:{free_port()}', headers: {{X-License: '${{env:K}}'}}}}}}\n"
+                  "service: {pipelines: {logs: {receivers: [otlp], exporters: [otlphttp]}}}\n")
+        flags = ["--config.format=otelcol", "--server.http.enable-graphql", "--stability.level=experimental"]
+        alloy = self.enter(Alloy(self.folder, config, flags, wrap=["env", "K=verylongPRIVATE"]))
+        query = urllib.request.Request(alloy.url("/graphql"), b'{"query":"{components{arguments}}"}', {"Content-Type": "application/json"})
+        with urllib.request.urlopen(query, timeout=60) as answer:
+            shown = answer.read().decode()
+        self.assertIn("${env:K}", shown)
+        self.assertNotIn("PRIVATE", shown)
 
     def test_a_secret_of_which_only_the_written_part_is_left_gets_a_warning(self):
         config = 'otelcol.auth.bearer "%s" { token = "team-" + sys.env("%s") }\n'

@@ -99,6 +99,20 @@ void convert_all(const Context& context, const Flags& flags) {
 // It stands for an empty guard until the result is written. YAML can't contain it.
 constexpr std::string_view lost_guard = "\x01lost";
 
+// Adds the lines with an alias whose anchor stands in a line with a gap.
+void add_aliases_to_gaps(std::string_view text, std::set<size_t>& gaps) {
+  std::set<std::string_view> anchors;
+  size_t number = 0;
+  for (const std::string_view line : split(text, '\n')) {
+    ++number;
+    for (std::string_view word : split(line, ' ')) {
+      word = trim(word, ",}]\r\t");
+      if (word.starts_with('&') && gaps.contains(number)) anchors.insert(word.substr(1));
+      if (word.starts_with('*') && anchors.contains(word.substr(1))) gaps.insert(number);
+    }
+  }
+}
+
 // A literal empty guard would let everybody in, so one that a variable has left empty is marked.
 void mark_lost_guards(YamlNode& node, const std::set<size_t>& gaps, bool is_syslog = false) {
   constexpr std::string_view of_servers[] = {"client_auth_type", "client_ca", "client_ca_file"};
@@ -113,9 +127,14 @@ void mark_lost_guards(YamlNode& node, const std::set<size_t>& gaps, bool is_sysl
         gaps.contains(member.line) ||
         (gaps.contains(member.line + 1) &&
          std::ranges::count(node.members, member.line + 1, &YamlMember::line) == 0);
-    if (is_guard && trim(value.text).empty() && has_gap)
-      value = {
-          .kind = YamlNode::Kind::scalar, .text = std::string(lost_guard), .line = member.line};
+    const YamlNode lost{
+        .kind = YamlNode::Kind::scalar, .text = std::string(lost_guard), .line = member.line};
+    if (is_guard && trim(value.text).empty() && has_gap) value = lost;
+    if (member.key.ends_with("_tls_config") && value.is_null() && has_gap) {
+      value.kind = YamlNode::Kind::map;
+      for (const char* key : {"cert_file", "key_file", "client_ca_file"})
+        value.members.push_back({key, member.line, lost});
+    }
   }
 }
 
@@ -141,13 +160,14 @@ Conversion convert(const Input& input) {
       return result;
     }
     text = *std::move(expanded);
+    add_aliases_to_gaps(text, gaps);
   }
   auto root = read_source_file(text);
   if (!root) {
     refuse(root.error().message());
     return result;
   }
-  if (input.purpose == Purpose::run) mark_lost_guards(*root, gaps);
+  mark_lost_guards(*root, gaps);
   SourceReader reader;
   rename_old_sections(*root, reader);
   std::vector<Component> components;
@@ -163,6 +183,9 @@ Conversion convert(const Input& input) {
     return result;
   }
   finish(std::move(components), input.catalogue, result);
+  if (result.text.contains(quote(lost_guard)))
+    result.diagnostics.add(Severity::warning,
+                           "a variable that guards a server is empty, so it lets nobody in");
   result.text = replace_text(result.text, quote(lost_guard), R"(sys.env(""))", -1);
   return result;
 }

@@ -109,7 +109,8 @@ constexpr Rename tls_fields[] = {{"cert", "cert_pem"},
                                  {"client_ca", "client_ca"}};
 
 // Without a certificate there is no TLS.
-void convert_tls(const YamlNode& tls, SourceReader& reader, Draft& block) {
+void convert_tls(const YamlNode& tls, SourceReader& reader, Diagnostics& diagnostics,
+                 Draft& block) {
   Draft ours;
   for (const YamlMember& member : tls.members) {
     auto known = std::ranges::find(tls_fields, member.key, &Rename::source);
@@ -119,7 +120,13 @@ void convert_tls(const YamlNode& tls, SourceReader& reader, Draft& block) {
       ours.set(known->ours, Value::string(member.value.text));
     }
   }
-  if (ours.has("cert_pem") || ours.has("cert_file")) block.add("tls", std::move(ours));
+  if (ours.has("cert_pem") || ours.has("cert_file")) {
+    block.add("tls", std::move(ours));
+  } else if (!tls.text_of("client_ca").empty() || !tls.text_of("client_ca_file").empty()) {
+    diagnostics.add(Severity::warning,
+                    "a server without a certificate has no TLS, so its client CA lets everybody in",
+                    tls.line);
+  }
 }
 
 bool is_given(const YamlNode& node) {
@@ -138,9 +145,9 @@ void convert_server(const YamlNode* server, SourceReader& reader, Diagnostics& d
     into.set("graceful_shutdown_timeout", field_value(*timeout, Type::duration, reader));
   for (const YamlMember& member : server->members) {
     if (member.key == "http_tls_config") {
-      convert_tls(member.value, reader, into.block("http"));
+      convert_tls(member.value, reader, diagnostics, into.block("http"));
     } else if (member.key == "grpc_tls_config") {
-      convert_tls(member.value, reader, into.block("grpc"));
+      convert_tls(member.value, reader, diagnostics, into.block("grpc"));
     } else if (auto known = std::ranges::find(fields, member.key, &ServerField::source);
                known != std::end(fields)) {
       into.block(known->block).set(known->ours, field_value(member.value, known->type, reader));
