@@ -76,7 +76,8 @@ bool begins_with_scheme(std::string_view address) {
   return address.contains("://") && address.find_first_of("/?@") > address.find("://");
 }
 
-// Finds the names of a form's parameters as well as the keys of JSON.
+}  // namespace
+
 bool has_name_of_credentials(std::string_view text) {
   while (!text.empty()) {
     const auto end = std::ranges::find_if_not(text, ascii::is_letter_or_digit);
@@ -86,8 +87,6 @@ bool has_name_of_credentials(std::string_view text) {
   }
   return false;
 }
-
-}  // namespace
 
 CredentialTest credential_test_of(const Field& field) {
   if (field.name.ends_with("headers")) return carries_credentials;
@@ -108,14 +107,19 @@ Value shown_value(const Field& field, const Value& value) {
 }
 
 bool is_login_without_scheme(std::string_view attribute, std::string_view text) {
-  if (!attribute.ends_with("url") && !attribute.ends_with("endpoint")) return false;
+  constexpr std::string_view endings[] = {"url",     "uri",    "endpoint", "addr",
+                                          "address", "server", "host"};
+  if (std::ranges::none_of(endings, [&](auto end) { return attribute.ends_with(end); }))
+    return false;
   const bool has_user = text.contains('@') && text.find(':') < text.rfind('@');
-  return (has_user || text.contains('?')) && !begins_with_scheme(text);
+  return (has_user || text.contains('?') || find_password_setting(text, ",;") != text.npos) &&
+         !begins_with_scheme(text);
 }
 
 std::string hide_address_secrets(std::string_view address) {
   const std::string scheme = begins_with_scheme(address) ? "" : "http://";
-  return hide_url_secrets(scheme + std::string(address)).substr(scheme.size());
+  std::string shown = hide_url_secrets(scheme + std::string(address)).substr(scheme.size());
+  return find_password_setting(shown, ",;") != shown.npos ? without_stray_password(shown) : shown;
 }
 
 Value shown_value(Secrecy secrecy, const Value& value) {

@@ -18,6 +18,9 @@ bool is_login_without_scheme(std::string_view attribute, std::string_view text);
 // Works like hide_url_secrets() for a text that is one URL, which may lack its scheme.
 std::string hide_address_secrets(std::string_view address);
 
+// Finds such names among a form's parameters as well as the keys of JSON.
+bool has_name_of_credentials(std::string_view text);
+
 // Some arguments map the names of a request's headers or parameters to values. For these, it
 // returns the test that tells from a name whether its value is a credential, and otherwise null.
 using CredentialTest = bool (*)(std::string_view name);

@@ -59,7 +59,9 @@ Typing typing_of(const MemberType& type) {
 }
 
 // Nothing marks the secrets among a module's arguments, so their names have to.
-bool is_secret_name(std::string_view name) { return name != "key" && carries_credentials(name); }
+bool is_secret_name(std::string_view name) {
+  return name != "key" && (carries_credentials(name) || name.ends_with("connection_string"));
+}
 
 Value shown_under(std::string_view name, const Value& value, Typing typing) {
   if (typing != Typing::none || !is_secret_name(name)) return value;

@@ -5,7 +5,7 @@ import subprocess
 import tempfile
 import unittest
 
-from peers import ALLOY, Alloy, Story, free_port, http
+from peers import ALLOY, Alloy, Story, eventually, free_port, http
 
 LOGINS = ("host=127.0.0.1;port=PORT;dbname=app;user=u;password=PRIVATE",
           "dbname=app,user=u,password=PRIVATE host=127.0.0.1 port=PORT",
@@ -59,6 +59,36 @@ class ForeignLogins(Story):
             shown = http(alloy.url("/api/v0/" + page))[1]
             self.assertIn("api_key=xxxxx", shown)
             self.assertNotIn("PRIVATE", shown)
+
+    def test_logins_in_unusual_places_show_nowhere(self):
+        nobody = f"127.0.0.1:{free_port()}"
+        probe = "{modules: {m: {prober: http, http: {body: password=PRIVATE}, tcp: {query_response: [send: AUTH PRIVATE]}}}}"
+        scrape = f'targets = [{{__address__ = "{nobody}"}}]\nparams = {{api_key = ["PRIVATE"]}}\nforward_to = []'
+        alloy = self.enter(Alloy(self.folder, f"""
+            prometheus.exporter.redis "a" {{ redis_addr = "ann:PRIVATE@{nobody}" }}
+            prometheus.exporter.redis "b" {{ redis_addr = "{nobody},password=PRIVATE" }}
+            discovery.consul "a" {{ server = "ann:PRIVATE@{nobody}" }}
+            prometheus.exporter.blackbox "a" {{ config = to_secret("{probe}") }}
+            pyroscope.scrape "a" {{\n{scrape}\n}}
+            prometheus.scrape "a" {{
+              {scrape}
+              scrape_interval         = "100ms"
+              scrape_timeout          = "100ms"
+              scrape_failure_log_file = "{self.folder}/failures"
+            }}
+            declare "m" {{
+              argument "connection_string" {{ }}
+            }}
+            m "a" {{ connection_string = "Endpoint=sb://a/;SharedAccessKey=PRIVATE" }}"""))
+        eventually(lambda: "__param_api_key" in str(alloy.component("pyroscope.scrape.a")))
+        shown = eventually((self.folder / "failures").read_text)
+        for page in ("redis.a/metrics", "redis.b/metrics", f"blackbox.a/metrics?module=m&debug=true&target={nobody}"):
+            status, text = http(alloy.url("/api/v0/component/prometheus.exporter." + page))
+            self.assertEqual(status, 200)
+            shown += text
+        for name in ("prometheus.exporter.redis.a", "prometheus.exporter.redis.b", "discovery.consul.a", "pyroscope.scrape.a", "m.a"):
+            shown += str(alloy.component(name))
+        self.assertEqual(re.findall(".{0,120}PRIVATE", shown + alloy.log()), [])
 
     def test_an_excerpt_hides_credentials_in_a_wrong_form(self):
         for wrong in ('url = "http://a/"\nheaders = ["Authorization: Bearer PRIVATE"]', 'url = "u:PRIVATE@127.0.0.1:1/a"\nwrong = 1',

@@ -421,7 +421,8 @@ Task<ServerResponse> HttpService::answer(ServerRequest request) const {
 Task<ServerResponse> HttpService::State::serve_restated(ServerRequest request) const {
   const bool is_restated =
       options.restate && !request.path.starts_with("/api/v0/component/") &&
-      (request.path.contains("/api/") || request.path.starts_with("/-/reload"));
+      (request.path.contains("/api/") || request.path.starts_with("/-/reload") ||
+       request.path.contains("/graphql"));
   auto response = serve(std::move(request));
   if (!is_restated) return response;
   return restated(std::move(response), &options);

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/url_credentials.h"
 #include "base/system/open_output.h"
 #include "base/text.h"
 #include "base/time/time_text.h"
@@ -27,11 +28,11 @@ FailureLog::~FailureLog() { ::close(file_); }
 void FailureLog::write(WallTime time, std::string_view job, std::string_view url,
                        std::string_view error) {
   std::string line = fmt::format(R"({{"time":"{}","level":"ERROR","msg":)", format_rfc3339(time));
-  append_json_string(line, error);
+  append_json_string(line, hide_url_secrets(std::string(error)));
   line += R"(,"job_name":)";
   append_json_string(line, job);
   line += R"(,"target":)";
-  append_json_string(line, url);
+  append_json_string(line, hide_url_credentials(std::string(url)));
   line += "}\n";
   (void)output_.write_or_skip(line);
 }

@@ -1,6 +1,7 @@
 // pyroscope.scrape asks targets for their profiles, as Go programs offer them, and passes them on.
 #include <map>
 
+#include "base/formats/url_credentials.h"
 #include "base/time/time_text.h"
 #include "component/component.h"
 #include "components/pyroscope/scrape/target_loop.h"
@@ -185,8 +186,10 @@ std::optional<Described> Scrape::debug_info() const {
                    .last_error = status.last_error,
                    .last_scrape = format_rfc3339(status.last_scrape),
                    .last_scrape_duration = format_duration(status.last_duration)});
-    for (const Label& label : status.labels.labels())
-      target.labels.emplace(label.name, label.value);
+    for (const Label& label : status.labels.labels()) {
+      const bool is_secret = label.name.starts_with("__param_") && names_credentials(label.name);
+      target.labels.emplace(label.name, is_secret ? "xxxxx" : label.value);
+    }
   });
   return described(std::move(info));
 }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/contains.h"
+#include "base/formats/stray_password.h"
 #include "base/text.h"
 #include "net/url.h"
 #include "text/go_strings.h"
@@ -31,7 +32,9 @@ Result<Address> Address::parse(std::string_view text) {
   if (text.starts_with("unix://")) text.remove_prefix(7);
   if (text.starts_with("tcp://")) text.remove_prefix(6);
   if (text.starts_with('/') || !text.contains("://")) {
-    address.place = text;
+    // Errors quote the place, and a login in the syntax of another client can't be part of one.
+    address.place = text.starts_with('/') ? std::string(text)
+                                          : without_stray_password(without_credentials(text));
     return address;
   }
   const auto url = net::parse_url(text);

@@ -9,6 +9,7 @@
 #include "base/formats/url_credentials.h"
 #include "base/text.h"
 #include "components/prometheus/exporter/blackbox/dns_names.h"
+#include "schema/hidden.h"
 #include "text/number_text.h"
 #include "text/patterns/compile_pattern.h"
 
@@ -95,9 +96,12 @@ void read_grpc(const YamlNode& node, GrpcModule& grpc, YamlErrors& errors) {
 }
 
 // Tells whether the value of a key is confidential. `parent` is the key of the mapping around it.
-bool is_secret(std::string_view parent, std::string_view key) {
-  static constexpr std::string_view names[] = {"password",     "credentials", "client_secret",
-                                               "bearer_token", "key",         "secrets"};
+bool is_secret(std::string_view parent, const YamlMember& member) {
+  const std::string_view key = member.key;
+  if (key == "body") return has_name_of_credentials(member.value.text);
+  if (parent.ends_with("params")) return names_credentials(key);
+  static constexpr std::string_view names[] = {
+      "password", "credentials", "client_secret", "bearer_token", "key", "secrets", "send"};
   if (std::ranges::find(names, key) != std::end(names)) return true;
   if (parent == "headers" || parent == "http_headers") return carries_credentials(key);
   return parent == "proxy_connect_header";
@@ -126,7 +130,7 @@ void write_node(const YamlNode& node, size_t depth, std::string_view name, std::
   }
   for (const YamlMember& member : node.members) {
     out += fmt::format("{}{}:", indent, member.key);
-    if (is_secret(name, member.key)) {
+    if (is_secret(name, member)) {
       out += " <secret>\n";
     } else {
       write_node(member.value, depth + 1, member.key, out);

@@ -102,7 +102,7 @@ Task<bool> talk(Probe* probe, net::ClientConnection* connection, std::string hos
     std::string send = step.send;
     if (step.expect && !co_await expect(probe, &lines, &step, &send)) co_return false;
     if (!send.empty()) {
-      probe->debug("Sending line", {{"line", send}});
+      probe->debug("Sending line", {{"bytes", send.size()}});
       const auto sent = co_await connection->write(send + "\n");
       if (!sent) {
         probe->error("Failed to send", {{"err", sent.error()}});
