@@ -4,10 +4,12 @@
 #include <cstddef>
 #include <string_view>
 
+#include "base/memory/memory_share.h"
+
 namespace alloy {
 
 inline constexpr std::string_view too_many_long_targets =
-    "what the targets get beyond 4 KiB each takes more than 128 MiB";
+    "what the targets get beyond 4 KiB each takes more than 128 MiB or half the memory limit";
 
 // Takes a LabelSet or a list of labels.
 size_t bytes_of_labels(const auto& labels) {
@@ -24,7 +26,7 @@ inline bool admit_target(size_t& long_bytes, size_t bytes, size_t former_bytes =
   constexpr size_t long_bytes_max = 128 << 20;
   if (bytes <= former_bytes + usual_bytes_max) return true;
   long_bytes += bytes - former_bytes - usual_bytes_max;
-  return long_bytes <= long_bytes_max;
+  return long_bytes <= bytes_of_share({.parts = 2, .bytes_max = long_bytes_max});
 }
 
 }  // namespace alloy

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "components/shared/target_allowance.h"
 #include "signals/long_targets.h"
 
 namespace alloy::discovery {
@@ -83,17 +84,27 @@ std::vector<Target> TargetGroups::list() const {
 }
 
 Target TargetBuilder::build() {
-  return admit_target(long_targets_bytes_, bytes_of_labels(labels())) ? labels_.build() : Target();
+  constexpr size_t target_bytes = 96;
+  constexpr size_t label_bytes = 8;
+  const size_t bytes = bytes_of_labels(labels());
+  const bool is_admitted = admit_target(long_targets_bytes_, bytes);
+  TargetAllowance::take(target_bytes + (is_admitted ? bytes + label_bytes * labels().size() : 0));
+  return is_admitted ? labels_.build() : Target();
+}
+
+std::string_view TargetBuilder::keep(std::string_view text) {
+  TargetAllowance::require(kept_bytes_ += text.size());
+  return labels_.keep(text);
 }
 
 void TargetBuilder::put_sanitized(std::string_view prefix, std::string_view name,
                                   std::string_view value) {
-  labels_.put(labels_.keep(std::string(prefix) + sanitize_label_name(name)), value);
+  labels_.put(keep(std::string(prefix) + sanitize_label_name(name)), value);
 }
 
 void TargetBuilder::put_tags(std::string_view name, std::span<const std::string_view> tags,
                              std::string_view separator) {
-  if (!tags.empty()) labels_.put(name, labels_.keep(join_tags(tags, separator)));
+  if (!tags.empty()) labels_.put(name, keep(join_tags(tags, separator)));
 }
 
 std::string sanitize_label_name(std::string_view name) {

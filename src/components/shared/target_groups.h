@@ -32,22 +32,24 @@ class TargetGroups {
   std::map<std::string, std::vector<Target>, std::less<>> groups_;
 };
 
-// A target under construction. Names and values given as views must outlive build().
+// A target under construction. Names and values given as views must outlive build(). Its texts
+// count against the thread's TargetAllowance, so the functions that copy them may throw.
 class TargetBuilder {
  public:
   // Starts over with the labels that a group's targets have in common.
-  void reset(std::span<const Label> common = {}) { labels_.reset(common); }
+  void reset(std::span<const Label> common = {}) {
+    labels_.reset(common);
+    kept_bytes_ = 0;
+  }
   // Keeps empty values, as discovery does.
   void put(std::string_view name, std::string_view value) { labels_.put(name, value); }
-  void put_copy(std::string_view name, std::string_view value) {
-    labels_.put(labels_.keep(name), labels_.keep(value));
-  }
+  void put_copy(std::string_view name, std::string_view value) { put(keep(name), keep(value)); }
   // Adds a label whose name is `prefix` plus `name`, with invalid characters replaced by "_".
   void put_sanitized(std::string_view prefix, std::string_view name, std::string_view value);
   // Adds a label with the result of join_tags(), unless there are no tags.
   void put_tags(std::string_view name, std::span<const std::string_view> tags,
                 std::string_view separator);
-  std::string_view keep(std::string_view text) { return labels_.keep(text); }
+  std::string_view keep(std::string_view text);
   // Builds the target. Since targets repeat their object's labels, the total size of large targets
   // is limited per builder. Beyond that limit, large targets are returned empty.
   Target build();
@@ -56,6 +58,7 @@ class TargetBuilder {
  private:
   LabelBuilder labels_;
   size_t long_targets_bytes_ = 0;
+  size_t kept_bytes_ = 0;
 };
 
 // Replaces characters that are invalid in label names: "a.b/c" becomes "a_b_c".

@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/task.h"
+#include "components/shared/target_allowance.h"
 
 namespace alloy::discovery::aws_roles {
 
@@ -20,7 +21,11 @@ struct SideBySide {
   static Task<> work_off(std::shared_ptr<SideBySide> all) {
     while (all->next < all->results.size() && !all->problem) {
       const size_t index = all->next++;
-      auto result = co_await all->work(index);
+      Result<T> result = TargetAllowance::refusal();
+      try {
+        result = co_await all->work(index);
+      } catch (const TargetAllowance::Exceeded&) {  // NOLINT: the result says so.
+      }
       if (result) {
         all->results[index] = *std::move(result);
       } else if (!all->problem) {

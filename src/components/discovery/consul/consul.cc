@@ -4,6 +4,7 @@
 #include "components/discovery/shared/consul_client.h"
 #include "components/discovery/shared/refresh.h"
 #include "components/shared/http_client_arguments.h"
+#include "components/shared/target_allowance.h"
 
 namespace alloy::discovery::consul {
 namespace {
@@ -87,6 +88,7 @@ class Consul final : public Discoverer {
   // Waits between two requests of either watch.
   Task<> pause(SteadyTime started, bool has_failed, StopToken stop) const;
   // Fails, and changes nothing, if the answer isn't a list of services.
+  Result<> add_targets(const JsonDocument& answer, TargetGroup& service) const;
   Result<> take_services(const JsonDocument& answer, TargetSink* sink, TaskGroup* tasks);
   void publish(std::vector<TargetGroup> groups, TargetSink* sink);
   bool is_wanted(std::string_view name, const std::vector<std::string_view>& tags) const;
@@ -279,6 +281,18 @@ Target Consul::target_of(const std::string& name, JsonNode entry) const {
   return builder.build();
 }
 
+Result<> Consul::add_targets(const JsonDocument& answer, TargetGroup& service) const {
+  try {
+    TargetAllowance allowance;
+    const TargetAllowance::Scope scope(&allowance);
+    for (const JsonNode& entry : answer.root().elements())
+      service.targets.push_back(target_of(service.source, entry));
+  } catch (const TargetAllowance::Exceeded&) {
+    return TargetAllowance::refusal();
+  }
+  return answer.check();
+}
+
 Task<> Consul::watch_service(std::string name, TargetSink* sink, StopToken stop) {
   uint64_t index = 0;
   while (!stop.stop_requested()) {
@@ -294,9 +308,7 @@ Task<> Consul::watch_service(std::string name, TargetSink* sink, StopToken stop)
       failed("Error refreshing service", std::move(answer).error(), *sink);
     } else if (is_news(*answer, index)) {
       TargetGroup group{.source = name, .targets = {}};
-      for (const JsonNode& entry : answer->document.root().elements())
-        group.targets.push_back(target_of(name, entry));
-      auto checked = answer->document.check();
+      auto checked = add_targets(answer->document, group);
       index = next_index(*answer, index, checked);
       if (checked) publish(single_group(std::move(group.source), std::move(group.targets)), sink);
       sink->report(std::move(checked));

@@ -227,7 +227,7 @@ Task<Result<>> Docker::refresh_at_events(std::shared_ptr<net::AnswerStream> even
     if (news && news->empty()) co_return Result<>();
     if (events->status() != 200) continue;
     sink->publish_promptly();
-    if (auto groups = co_await refresh(stop)) sink->replace(*std::move(groups));
+    if (auto groups = co_await refresh_within_allowance(stop)) sink->replace(*std::move(groups));
     for (MissedJobs::Start& start : missed_.read(news.value_or("")))
       co_await missed_.count_if_ended(&client_.engine(), std::move(start), stop);
     again = news ? std::optional(clock.steady() + target_life_min) : std::nullopt;

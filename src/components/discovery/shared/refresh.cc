@@ -1,6 +1,12 @@
 // Asking at an interval.
 #include "components/discovery/shared/refresh.h"
 
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/this_coro.hpp>
+
+#include "base/scoped_executor.h"
+#include "components/shared/target_allowance.h"
+
 namespace alloy::discovery {
 
 RefreshDiscoverer::RefreshDiscoverer(std::string mechanism, Duration interval,
@@ -32,9 +38,20 @@ Task<> RefreshDiscoverer::run(TargetSink& sink, StopToken stop) {
   }
 }
 
+Task<Result<std::vector<TargetGroup>>> RefreshDiscoverer::refresh_within_allowance(StopToken stop) {
+  namespace asio = boost::asio;
+  const AnyExecutor counting = ScopedExecutor<TargetAllowance>{co_await asio::this_coro::executor,
+                                                               std::make_shared<TargetAllowance>()};
+  try {
+    co_return co_await asio::co_spawn(counting, refresh(std::move(stop)), asio::use_awaitable);
+  } catch (const TargetAllowance::Exceeded&) {
+    co_return TargetAllowance::refusal();
+  }
+}
+
 Task<> RefreshDiscoverer::look(TargetSink& sink, StopToken stop) {
   const SteadyTime started = context_.clock.steady();
-  auto groups = co_await refresh(stop);
+  auto groups = co_await refresh_within_allowance(stop);
   if (stop.stop_requested()) co_return;
   const Duration duration = context_.clock.steady() - started;
   durations_.observe(duration, {{"config", ""}, {"mechanism", mechanism_}});

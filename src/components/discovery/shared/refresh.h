@@ -14,13 +14,15 @@ class RefreshDiscoverer : public Discoverer {
   Task<> run(TargetSink& sink, StopToken stop) override;
 
  protected:
-  // All groups that there are now.
-  virtual Task<Result<std::vector<TargetGroup>>> refresh(StopToken stop) = 0;
+  // Calls refresh(), and fails if its targets exceed the TargetAllowance.
+  Task<Result<std::vector<TargetGroup>>> refresh_within_allowance(StopToken stop);
 
   const DiscoveryContext& context() const { return context_; }
   Duration interval() const { return interval_; }
 
  private:
+  // All groups that there are now.
+  virtual Task<Result<std::vector<TargetGroup>>> refresh(StopToken stop) = 0;
   Task<> look(TargetSink& sink, StopToken stop);
 
   std::string mechanism_;

@@ -5,39 +5,12 @@
 #include <fmt/format.h>
 
 #include "base/memory/memory_claim.h"
+#include "base/scoped_executor.h"
 
 namespace alloy::incoming {
 namespace {
 
 namespace asio = boost::asio;
-
-// A claim is thread-local, and a coroutine shares its thread with others. This executor runs each
-// step of one coroutine, from one wait to the next, in the scope of its claim.
-struct ClaimingExecutor {
-  AnyExecutor strand;
-  std::shared_ptr<MemoryClaim> claim;
-
-  template <class Step>
-  void execute(Step step) const {
-    strand.execute([claim = claim, step = std::move(step)]() mutable {
-      const MemoryClaim::Scope scope(claim.get());
-      step();
-    });
-  }
-  template <class Property>
-  auto query(Property property) const -> decltype(asio::query(strand, property)) {
-    return asio::query(strand, property);
-  }
-  ClaimingExecutor require(asio::execution::blocking_t::never_t never) const {
-    return {asio::require(strand, never), claim};
-  }
-  template <class Property>
-    requires asio::can_prefer_v<const AnyExecutor&, Property>
-  ClaimingExecutor prefer(Property property) const {
-    return {asio::prefer(strand, property), claim};
-  }
-  bool operator==(const ClaimingExecutor&) const noexcept = default;
-};
 
 Task<> run_until_interrupted(Task<> work) {
   try {
@@ -56,7 +29,8 @@ Task<Result<>> run_claimed(Admission* admission, Task<> work, uint64_t arrived_b
     co_return Result<>();
   }
   const auto claim = std::make_shared<MemoryClaim>(process, arrived_bytes);
-  const AnyExecutor claiming = ClaimingExecutor{co_await asio::this_coro::executor, claim};
+  const AnyExecutor claiming =
+      ScopedExecutor<MemoryClaim>{co_await asio::this_coro::executor, claim};
   std::exception_ptr thrown;
   try {
     co_await asio::co_spawn(claiming, run_until_interrupted(std::move(work)), asio::use_awaitable);
