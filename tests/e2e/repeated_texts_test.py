@@ -1,11 +1,12 @@
 """Sends small inputs whose long text a component would repeat for each of many parts, or keep for each of them."""
 import gzip
+import json
 import struct
 import unittest
 
 from entrance_test import post
 from http_targets import Quiet, Server
-from peers import Alloy, Story, eventually, free_port
+from peers import Alloy, Story, eventually, free_port, http
 from products_test import MIB, field, peak_bytes, varint
 from sender_shapes_test import is_listening
 
@@ -150,6 +151,61 @@ class RepeatedTexts(Story):
                      '[for i in range(500) : string.format("%999999d", i)]'):
             self.assertIn("more than 128 MiB of values", self.alloy.reload(f"locals {{ a = {call} }}")[1])
         self.assert_peak_below(LIMIT * 3 // 2)
+
+    def server(self, answer_for):
+        class Handler(Quiet):
+            def do_GET(self):
+                self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                self.answer(200, answer_for(self.path).encode(), "application/json")
+            do_POST = do_GET
+        return self.enter(Server(Handler)).address
+
+    def test_answers_that_stand_for_too_many_targets(self):
+        long = LONG[:200_000].decode()
+        answers = {"/v2/apps": {"apps": [{"id": "a", "portDefinitions": [{}] * 3000, "tasks": [{"host": "h"}] * 3000}]},
+                   "/pdb/query": [{"certname": "c", "parameters": {long: {str(i): "v" for i in range(10_000)}}}],
+                   "/v1/agent/self": {"Config": {"Datacenter": long}}, "/v1/catalog": {"s": []}, "/v1/health": [{}] * 10_000}
+        address = self.server(lambda path: json.dumps(next(answer for begin, answer in answers.items() if path.startswith(begin))))
+        for name, arguments in (("marathon", f'servers = ["http://{address}"]'), ("consul", f'server = "{address}"'),
+                                ("puppetdb", f'url = "http://{address}"\nquery = "q"\ninclude_parameters = true')):
+            with self.subTest(name):
+                self.start(f'discovery.{name} "a" {{\n{arguments}\n}}\n')
+                eventually(lambda name=name: "the targets take more than 128 MiB"
+                           in self.alloy.log() + str(self.alloy.component(f"discovery.{name}.a")))
+                self.assert_peak_below(2 * LIMIT)
+                self.assertEqual(self.alloy.stop(), 0)
+
+    def test_workers_of_a_balancer_with_a_long_name(self):
+        page = f"ProxyBalancer[0]Name: {LONG.decode()}\n" + "".join(
+            f"ProxyBalancer[0]Worker[{i}]Name: w{i}\nProxyBalancer[0]Worker[{i}]Busy: 1\n" for i in range(4000))
+        self.start(f'prometheus.exporter.apache "a" {{ scrape_uri = "http://{self.server(lambda _: page)}/" }}\n')
+        self.assertEqual(http(self.alloy.url("/api/v0/component/prometheus.exporter.apache.a/metrics"))[1].count("_busy{balancer"), 4000)
+        self.assert_peak_below(LIMIT)
+
+    def test_counted_series_that_share_a_long_attribute(self):
+        port = self.push("metrics", "exporter.otlphttp", f'client {{ endpoint = "http://{self.server(lambda _: "{}")}" }}', [])
+        self.assertEqual(http(self.alloy.url("/api/v1/cost"))[0], 200)
+        points = b"".join(field(1, attribute(7, b"k", b"%d" % i)) for i in range(20_000))
+        body = request(field(2, field(1, b"m") + field(5, points)), attribute(1, b"a", LONG[:60_000]))
+        self.assertEqual(post(port, "/v1/metrics", body), 200)
+        eventually(lambda: self.alloy.metric_sum("otelcol_exporter_sent_metric_points_total") == 20_000)
+        eventually(lambda: any(self.alloy.storage.glob("alloy_cost*")))
+        self.assert_peak_below(LIMIT)
+
+    def test_grok_definitions_that_repeat_a_long_name(self):
+        definitions = f'["B={"%{A}" * 200}", "C=a", "A=%{{C:{LONG[:100_000].decode()}}}"]'
+        statement = f'set(log.attributes["a"], ExtractGrokPatterns(log.body, "{"%{B}" * 200}", true, {definitions}))'
+        self.start("")
+        config = f'otelcol.processor.transform "t" {{\nstatements {{ log = [`{statement}`] }}\noutput {{ }}\n}}'
+        self.assertEqual(self.alloy.reload(config)[0], 400)
+        self.assert_peak_below(LIMIT)
+
+    def test_an_archive_of_long_lines(self):
+        # It would take a quarter of an hour if the file were unpacked anew for each line.
+        (path := self.folder / "log.gz").write_bytes(gzip.compress(LONG + b"\n") * 900)
+        self.start(f'loki.source.file "f" {{\ntargets = [{{__path__ = "{path}"}}]\nforward_to = []\n'
+                   'decompression {\nenabled = true\nformat = "gz"\n}\n}\n')
+        eventually(lambda: self.alloy.metric_sum("loki_source_file_read_lines_total") == 900)
 
     def test_a_profile_that_unpacks_to_more_than_the_memory_limit(self):
         profile = field(6, b"") + field(6, LONG * 200)

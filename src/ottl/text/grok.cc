@@ -28,7 +28,8 @@ class GrokPattern::Builder {
     while (true) {
       const size_t start = std::min(pattern.find("%{"), pattern.size());
       expression_ += pattern.substr(0, start);
-      if (expression_.size() > expression_bytes_max) return fail("the pattern is too large");
+      if (expression_.size() + names_bytes_ > expression_bytes_max)
+        return fail("the pattern is too large");
       if (start == pattern.size()) return {};
       const size_t end = pattern.find('}', start);
       if (end == std::string_view::npos) return fail("%{ without }");
@@ -61,6 +62,7 @@ class GrokPattern::Builder {
       expression_ += "(?:";
     } else {
       fmt::format_to(std::back_inserter(expression_), "(?P<{}{}>", group_prefix, fields_.size());
+      names_bytes_ += field.name.size();
       fields_.push_back(std::move(field));
     }
     TRY(expand(definition, depth + 1));
@@ -92,6 +94,7 @@ class GrokPattern::Builder {
 
   GrokNames names_;
   GrokDefinitions definitions_;
+  size_t names_bytes_ = 0;
 };
 
 Result<GrokPattern> GrokPattern::create(std::string_view pattern, GrokNames names,

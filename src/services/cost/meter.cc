@@ -5,6 +5,7 @@
 #include <xxhash.h>
 
 #include "base/file.h"
+#include "base/memory/memory_share.h"
 #include "base/protobuf.h"
 #include "services/appended_file.h"
 #include "services/checked_file.h"
@@ -31,6 +32,12 @@ constexpr std::string_view file_kind = "cost 1";
 
 double wall_seconds(const Clock& clock) {
   return std::chrono::duration<double>(clock.wall().time_since_epoch()).count();
+}
+
+size_t journal_bytes_limit() {
+  constexpr size_t journal_bytes_max = 256 << 20;
+  return std::max<size_t>(bytes_of_share({.parts = 8, .bytes_max = journal_bytes_max}),
+                          2 * journal_bytes_usual);
 }
 
 }  // namespace
@@ -171,6 +178,12 @@ bool Meter::restore(std::string_view saved) {
 
 bool Meter::has_room_in_journal() const { return journal_bytes_ < journal_bytes_usual; }
 
+// A series is noted with all its labels, also those that a whole request shares.
+size_t Meter::journal_bytes_left() const {
+  const size_t bytes_max = journal_bytes_limit();
+  return std::min(bytes_max - std::min<size_t>(journal_bytes_, bytes_max), bytes_max / 8);
+}
+
 void Meter::add_to_journal(std::string_view notes, Signal signal, uint32_t now) noexcept {
   if (notes.empty() || journal_path_.empty() || !is_counting_) return;
   try {
@@ -247,8 +260,8 @@ Task<> Meter::resume(const std::string& storage_path, AnyExecutor blocking, Logg
     if (!is_counting_) std::filesystem::remove(file.path, ignored);
   }
   journal_path_ = file.path + "_journal";
-  const auto former = read_file(journal_path_ + "_former", SIZE_MAX / 2);
-  const auto last = read_file(journal_path_, SIZE_MAX / 2);
+  const auto former = read_file(journal_path_ + "_former", 2 * journal_bytes_limit());
+  const auto last = read_file(journal_path_, 2 * journal_bytes_limit());
   if (former) replay(*former);
   if (last) replay(*last);
   if (former || last) {

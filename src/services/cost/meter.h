@@ -58,8 +58,9 @@ class Meter {
                 StopToken stop);
 
   // The journal has what was counted since the last saving, so that a crash loses nothing. Once it
-  // is large, it only gets new series.
+  // is large, it only gets new series, and those only up to a limit.
   bool has_room_in_journal() const;
+  size_t journal_bytes_left() const;
   void add_to_journal(std::string_view notes, Signal signal, uint32_t now) noexcept;
 
   // Leaves what is sent until the next look() or tidy() out of the items and bytes.

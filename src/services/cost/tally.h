@@ -60,7 +60,8 @@ class Tally {
  private:
   void push(const Label& label);
   void note(const Table::Cursor& cursor, const Sent& sent) {
-    if (notes_amounts_ || cursor.is_new) write_note(cursor, sent);
+    if ((notes_amounts_ || cursor.is_new) && journal_.size() < journal_bytes_max_)
+      write_note(cursor, sent);
   }
   void write_note(const Table::Cursor& cursor, const Sent& sent);
 
@@ -73,6 +74,7 @@ class Tally {
   Table::Cursor item_cursor_;
   Table::Cursor attribute_cursor_;
   const bool notes_amounts_ = meter_.has_room_in_journal();
+  const size_t journal_bytes_max_ = meter_.journal_bytes_left();
   std::string journal_;  // Meter::replay() reads it.
 };
 

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/memory/memory_share.h"
 #include "components/shared/incoming/request_weight.h"
 #include "net/http/content_decoder.h"
 #include "text/json/json_parser.h"
@@ -123,7 +124,7 @@ Result<std::string> unpack(std::string_view payload) {
     return std::string(payload);
   }
   std::string unpacked;
-  net::BodySink sink(unpacked, message_bytes_max);
+  net::BodySink sink(unpacked, bytes_of_share({.parts = 16, .bytes_max = message_bytes_max}));
   TRY(decoder->decode(payload, sink));
   TRY(decoder->finish());
   return unpacked;

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/cut_at_character.h"
 #include "base/text.h"
 #include "text/number_text.h"
 
@@ -100,6 +101,16 @@ Result<double> number(std::string_view text) {
   return *value;
 }
 
+MetricFamily& family_of(MetricFamilies& out, std::string_view name) {
+  const auto known = std::ranges::find(metrics, name, &Known::name);
+  ASSERT(known != metrics.end());
+  MetricFamily& family = out[std::string(name)];
+  family.name = name;
+  family.help = known->help;
+  family.type = known->type;
+  return family;
+}
+
 class Reader {
  public:
   explicit Reader(MetricFamilies& out) : out_(out) {}
@@ -111,8 +122,10 @@ class Reader {
   Result<> read_version(std::string_view value);
   void read_scoreboard(std::string_view value);
   Result<> read_balancer(std::string_view key, std::string_view value);
+  Result<> set_of_worker(std::string_view name, double value, MetricLabels labels);
 
   MetricFamilies& out_;
+  std::map<std::pair<std::string_view, MetricLabels>, size_t> places_;  // In their families.
   std::string version_ = "UNKNOWN";
   std::string mpm_ = "UNKNOWN";
   std::string balancer_ = "UNKNOWN";
@@ -146,6 +159,21 @@ void Reader::read_scoreboard(std::string_view value) {
     set_metric(out_, "apache_scoreboard", count, {{"state", state}});
 }
 
+// Works like set_metric(), whose search would take quadratic time for many workers.
+Result<> Reader::set_of_worker(std::string_view name, double value, MetricLabels labels) {
+  constexpr size_t worker_samples_max = 25'000;
+  const auto [place, is_new] = places_.try_emplace({name, labels});
+  if (places_.size() > worker_samples_max)
+    return fail(fmt::format("the balancers have more than {} samples", worker_samples_max));
+  std::vector<MetricSample>& samples = family_of(out_, name).samples;
+  if (is_new) {
+    place->second = samples.size();
+    samples.push_back({std::string(name), std::move(labels), value});
+  }
+  samples[place->second].value = value;
+  return {};
+}
+
 // ProxyBalancer[0]Name, then ProxyBalancer[0]Worker[0]Name and what that worker does.
 Result<> Reader::read_balancer(std::string_view key, std::string_view value) {
   const auto labels = [this] { return MetricLabels{{"balancer", balancer_}, {"worker", worker_}}; };
@@ -153,15 +181,17 @@ Result<> Reader::read_balancer(std::string_view key, std::string_view value) {
     std::string_view digits = value;
     while (digits.ends_with('k') || digits.ends_with('K')) digits.remove_suffix(1);
     TRY(const double count, number(digits));
-    set_metric(out_, metric, count, labels());
-    return {};
+    return set_of_worker(metric, count, labels());
   };
+  // Each sample of a worker repeats these texts.
+  constexpr size_t name_bytes_max = 512;
+  value = cut_at_character(value, name_bytes_max);
   if (key.ends_with("]Name")) {
     (key.contains("]Worker[") ? worker_ : balancer_) = value;
   } else if (key.ends_with("]Status")) {
     MetricLabels all = labels();
     all.insert(all.begin() + 1, {"status", std::string(value)});
-    set_metric(out_, "apache_proxy_balancer_status", 1, std::move(all));
+    return set_of_worker("apache_proxy_balancer_status", 1, std::move(all));
   } else if (key.ends_with("]Elected")) {
     return set("apache_proxy_balancer_accesses_total");
   } else if (key.ends_with("]Busy")) {
@@ -206,12 +236,7 @@ void Reader::finish() {
 }  // namespace
 
 void set_metric(MetricFamilies& out, std::string_view name, double value, MetricLabels labels) {
-  const auto known = std::ranges::find(metrics, name, &Known::name);
-  ASSERT(known != metrics.end());
-  MetricFamily& family = out[std::string(name)];
-  family.name = name;
-  family.help = known->help;
-  family.type = known->type;
+  MetricFamily& family = family_of(out, name);
   const auto sample = std::ranges::find(family.samples, labels, &MetricSample::labels);
   if (sample == family.samples.end()) {
     family.samples.push_back({std::string(name), std::move(labels), value});

@@ -155,13 +155,17 @@ class CompressedSource final : public ByteSource {
       : file_(descriptor), compression_(compression), headers_(headers), packed_(packed) {}
 
   Result<size_t> read(int64_t position, std::span<char> into) override {
-    if (inflater_ == nullptr || position < window_begin_) restart();
+    if (inflater_ == nullptr || position < window_begin_) {
+      note_step_back(position);
+      restart();
+    }
     while (position + static_cast<int64_t>(into.size()) > ready_end() && !is_at_end_) {
-      // Data before the requested position is no longer needed.
-      const auto used = static_cast<size_t>(
-          std::clamp<int64_t>(position - window_begin_, 0, ready_end() - window_begin_));
-      window_.erase(0, used);
-      window_begin_ += static_cast<int64_t>(used);
+      // Data well before the requested position is no longer needed.
+      const int64_t used = std::min(position, ready_end()) - kept_behind_ - window_begin_;
+      if (used > kept_behind_ / 4) {
+        window_.erase(0, static_cast<size_t>(used));
+        window_begin_ += used;
+      }
       TRY(inflate_more());
       zero_tar_headers();
     }
@@ -179,6 +183,15 @@ class CompressedSource final : public ByteSource {
   int64_t window_end() const { return window_begin_ + static_cast<int64_t>(window_.size()); }
   // Returns the end of the usable data. A possible tar header is held back until it is complete.
   int64_t ready_end() const { return std::min(window_end(), next_header_.value_or(window_end())); }
+
+  // A reader that has searched the end of a long line comes back to its beginning. It would unpack
+  // the file from its start for each such line.
+  void note_step_back(int64_t position) {
+    constexpr int64_t kept_behind_max = 17 << 20;
+    const int64_t distance = window_end() - position;
+    if (position > 0 && distance <= kept_behind_max)
+      kept_behind_ = std::max(kept_behind_, std::min(distance + distance / 2, kept_behind_max));
+  }
 
   void zero_tar_headers() {
     const auto offset = [&](int64_t at) {
@@ -251,6 +264,7 @@ class CompressedSource final : public ByteSource {
   std::unique_ptr<Inflater> inflater_;
   std::string window_;  // The decompressed data from `window_begin_` on.
   int64_t window_begin_ = 0;
+  int64_t kept_behind_ = 0;
   std::vector<char> input_;
   std::span<char> pending_;  // The input that hasn't been decompressed yet.
   int64_t file_position_ = 0;
