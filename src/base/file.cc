@@ -51,16 +51,18 @@ Result<std::string> read_file(const std::string& path, size_t bytes_max) {
     content.reserve(size + 1);
   }
   char buffer[16384];
-  while (true) {
-    // A named pipe whose writer hasn't come yet would read as an empty file.
+  // A named pipe whose writer hasn't come yet would read as an empty file.
+  for (bool waits = S_ISFIFO(info.st_mode);;) {
     pollfd readable = {.fd = file.get(), .events = POLLIN, .revents = 0};
-    const int ready = S_ISFIFO(info.st_mode) ? ::poll(&readable, 1, 5000) : 1;
+    const int ready = waits ? ::poll(&readable, 1, 5000) : 1;
     if (ready == 0) {
       return fail(fmt::format("read {}: nothing was written to it for 5s", path),
                   ErrorKind::timeout);
     }
     const ssize_t size = ready < 0 ? -1 : ::read(file.get(), buffer, sizeof buffer);
-    if (size < 0 && (errno == EINTR || (errno == EAGAIN && S_ISFIFO(info.st_mode)))) continue;
+    if (size < 0 && errno == EINTR) continue;
+    waits = size < 0 && errno == EAGAIN && S_ISFIFO(info.st_mode);
+    if (waits) continue;
     if (size < 0) return std::unexpected(Error::from_errno(fmt::format("read {}", path)));
     if (size == 0) return content;
     if (content.size() + static_cast<size_t>(size) > bytes_max) return too_large();

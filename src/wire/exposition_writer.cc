@@ -65,7 +65,7 @@ Line* Writer::add(const Series& series) {
     exposition::add_label(text, escape_name(label.name, exposition::NameOf::label), label.value);
   }
   Line& line = families_[name].lines[std::move(key)];
-  bytes_ += name.size() + text.size();
+  if (line.sample == nullptr && line.histogram == nullptr) bytes_ += name.size() + text.size();
   line.labels = std::move(text);
   return &line;
 }

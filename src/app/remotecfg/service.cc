@@ -147,11 +147,14 @@ Task<Result<>> Service::configure(std::shared_ptr<const void> given) {
                             {{"err", registered.error()}});
     connection->is_registered = registered.has_value();
   }
+  const bool frees_ports = !ports_freed_by(&arguments).empty();
+  // An earlier wait may have ended before its notification.
+  if (frees_ports) co_await unloaded_.wait({}, 0s);
   {
     MutexLock lock(mutex_);
-    connection_ = std::move(connection);
+    connection_.swap(connection);
   }
-  const bool frees_ports = !ports_freed_by(&arguments).empty();
+  if (connection != nullptr && arguments.url.empty()) connection->abandoned.request_stop();
   changed_.notify();
   if (frees_ports) co_await unloaded_.wait(LoadStop::of(options_.services), unload_wait_max);
   co_return Result<>();
@@ -170,7 +173,8 @@ std::shared_ptr<Service::Connection> Service::current() {
 Task<> Service::run(StopToken stop) {
   while (!stop.stop_requested()) {
     if (auto connection = current()) {
-      co_await follow(connection, stop);
+      const std::stop_callback at_stop(stop, [&] { connection->abandoned.request_stop(); });
+      co_await follow(connection, connection->abandoned.get_token());
       if (stop.stop_requested())
         (void)co_await connection->client.unregister_collector(connection->collector, StopToken());
     } else {

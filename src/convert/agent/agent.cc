@@ -130,10 +130,14 @@ void mark_lost_guards(YamlNode& node, const std::set<size_t>& gaps, bool is_sysl
     const YamlNode lost{
         .kind = YamlNode::Kind::scalar, .text = std::string(lost_guard), .line = member.line};
     if (is_guard && trim(value.text).empty() && has_gap) value = lost;
-    if (member.key.ends_with("_tls_config") && value.is_null() && has_gap) {
-      value.kind = YamlNode::Kind::map;
+    if (member.key != "server") continue;
+    for (YamlMember& section : value.members) {
+      if (section.key != "http_tls_config" || !section.value.is_null() ||
+          !gaps.contains(section.line))
+        continue;
+      section.value.kind = YamlNode::Kind::map;
       for (const char* key : {"cert_file", "key_file", "client_ca_file"})
-        value.members.push_back({key, member.line, lost});
+        section.value.members.push_back({key, section.line, lost});
     }
   }
 }

@@ -262,6 +262,10 @@ Task<> Meter::resume(const std::string& storage_path, AnyExecutor blocking, Logg
   journal_path_ = file.path + "_journal";
   const auto former = read_file(journal_path_ + "_former", 2 * journal_bytes_limit());
   const auto last = read_file(journal_path_, 2 * journal_bytes_limit());
+  for (const auto* journal : {&former, &last}) {
+    if (!*journal && journal->error().kind() == ErrorKind::full)
+      logger.warn("the page Cost lacks its latest counts", {{"err", journal->error()}});
+  }
   if (former) replay(*former);
   if (last) replay(*last);
   if (former || last) {

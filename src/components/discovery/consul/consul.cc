@@ -87,8 +87,8 @@ class Consul final : public Discoverer {
   Task<> watch_service(std::string name, TargetSink* sink, StopToken stop);
   // Waits between two requests of either watch.
   Task<> pause(SteadyTime started, bool has_failed, StopToken stop) const;
-  // Fails, and changes nothing, if the answer isn't a list of services.
   Result<> add_targets(const JsonDocument& answer, TargetGroup& service) const;
+  // Fails, and changes nothing, if the answer isn't a list of services.
   Result<> take_services(const JsonDocument& answer, TargetSink* sink, TaskGroup* tasks);
   void publish(std::vector<TargetGroup> groups, TargetSink* sink);
   bool is_wanted(std::string_view name, const std::vector<std::string_view>& tags) const;

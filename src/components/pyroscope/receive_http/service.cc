@@ -22,8 +22,8 @@ constexpr std::string_view upload_prefix = "/debuginfo.v1alpha1.DebuginfoService
 
 constexpr size_t body_bytes_max = 256 << 20;
 // Each series becomes a request of its own.
-constexpr size_t series_labels_bytes_max = 4 << 20;
 constexpr size_t pushed_series_max = 100'000;
+constexpr size_t series_labels_bytes_max = 4 << 20;
 
 // Nothing but an identifier may follow, or clients would reach what else the backend has, with the
 // credentials of this program.

@@ -76,6 +76,25 @@ TEST_CASE("otelcol.processor.interval holds a share of the memory, and passes it
   CHECK(interval.consumer().take().size() == 4);
 }
 
+TEST_CASE("a known series that outgrows the room is passed on, also when it comes again") {
+  MemoryBudget memory(12 << 20, real_clock(), [] { return uint64_t{0}; });
+  TestProcessor interval(otelcol_processor_interval, "", memory);
+  interval.harness().start();
+  const auto passed = [&](std::string_view name, int time, size_t bytes) {
+    const std::string gauge =
+        fmt::format(R"({{"name":"{}","gauge":{{"dataPoints":[{{"timeUnixNano":{},)"
+                    R"("exemplars":[{{"filteredAttributes":[{{"key":"{}"}}]}}]}}]}}}})",
+                    name, time, std::string(bytes, 'x'));
+    return !interval.passed(otlp::Signal::metrics, metrics_json(gauge)).empty();
+  };
+  CHECK(!passed("a", 1, 1));
+  CHECK(!passed("b", 1, 6 << 20));
+  CHECK(passed("a", 2, 100));
+  CHECK(passed("a", 2, 100));
+  CHECK(!passed("a", 1, 1));
+  interval.harness().stop();
+}
+
 TEST_CASE("otelcol.processor.interval keeps a resource once for all its points") {
   TestProcessor interval(otelcol_processor_interval, "");
   interval.harness().start();

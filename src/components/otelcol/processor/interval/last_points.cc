@@ -58,7 +58,8 @@ bool LastPoints::keep(const otlp::Attributes& attributes, uint64_t time, std::st
   const auto known = by_key_.find(key);
   if (known != by_key_.end()) {
     Node& point = *known->second;
-    if (time <= point.time) return true;
+    // A point that was passed on comes again if it was refused.
+    if (time < point.time || (time == point.time && !point.is_overtaken)) return true;
     // Known series may grow a little beyond the room.
     point.is_overtaken = encoded.size() > point.own.size() && bytes_ >= room_bytes_ / 8 * 9;
     if (point.is_overtaken) encoded = {};
