@@ -2,6 +2,7 @@
 #include "text/json_document.h"
 
 #include <algorithm>
+#include <atomic>
 #include <bit>
 #include <charconv>
 #include <cstdlib>
@@ -34,7 +35,8 @@ struct JsonNode::State {
   int64_t untouched_bytes = 0;  // This part of the parser's memory doesn't count for a ceiling.
   simdjson::dom::parser parser;
   element root;
-  mutable std::string problem;  // The first wrong type that was met.
+  mutable std::string problem;                         // The first wrong type that was met.
+  mutable std::atomic<uint64_t> searched_members = 0;  // Only those of wide objects count.
 };
 
 namespace {
@@ -143,6 +145,15 @@ JsonNode JsonNode::operator[](std::string_view name) const {
   simdjson::dom::object object;
   if (std::bit_cast<element>(element_).get(object) != simdjson::SUCCESS) {
     refuse("an object");
+    return found;
+  }
+  // A wide object may be searched again for each element of a long list.
+  constexpr size_t narrow_members_max = 256;
+  constexpr uint64_t searched_members_max = 500'000'000;
+  if (const size_t members = object.size();
+      members > narrow_members_max &&
+      (state_->searched_members += members) > searched_members_max) {
+    if (state_->problem.empty()) state_->problem = "its objects have too many members to be read";
     return found;
   }
   for (const auto& [key, member] : object) {

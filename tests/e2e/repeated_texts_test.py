@@ -182,6 +182,26 @@ class RepeatedTexts(Story):
         self.assertEqual(http(self.alloy.url("/api/v0/component/prometheus.exporter.apache.a/metrics"))[1].count("_busy{balancer"), 4000)
         self.assert_peak_below(LIMIT)
 
+    def test_assets_of_a_release_with_many_members(self):
+        release = '[{%s,"assets":[%s]}]' % (",".join(['"a":0'] * 400_000), ",".join(["{}"] * 200_000))
+        address = self.server(lambda path: release if "releases" in path else "[]" if "pulls" in path else "{}")
+        self.start(f'prometheus.exporter.github "a" {{\napi_url = "http://{address}"\nrepositories = ["a/b"]\n}}\n')
+        self.assertIn(http(self.alloy.url("/api/v0/component/prometheus.exporter.github.a/metrics"), timeout=120)[0], (200, 500))
+
+    def test_text_files_with_many_series_and_label_names(self):
+        (self.folder / "a.prom").write_text("# TYPE h summary\n" + "".join(f'h_sum{{a="{i}"}} 1\n' for i in range(300_000))
+                                            + "".join(f'm{{l{i}="v"}} 1\n' for i in range(2000)))
+        self.start(f'prometheus.exporter.unix "a" {{\nset_collectors = ["textfile"]\ntextfile {{ directory = "{self.folder}" }}\n}}\n', "off")
+        page = http(self.alloy.url("/api/v0/component/prometheus.exporter.unix.a/metrics"), timeout=120)[1]
+        self.assertEqual((page.count("\nh_sum{"), page.count("\nm{")), (300_000, 2000))
+
+    def test_a_container_with_very_many_networks(self):
+        stats = '{"networks":{%s}}' % ",".join(['"a":{}'] * 500_000)
+        address = self.server(lambda path: '[{"Id":"a"}]' if "containers/json" in path else stats if "/stats" in path else "{}")
+        self.start(f'otelcol.receiver.docker_stats "a" {{\nendpoint = "tcp://{address}"\ninitial_delay = "0s"\noutput {{ metrics = {NOP} }}\n}}\n')
+        eventually(lambda: "the limit of 262144 points" in str(self.alloy.component("otelcol.receiver.docker_stats.a")))
+        self.assert_peak_below(2 * LIMIT)
+
     def test_counted_series_that_share_a_long_attribute(self):
         port = self.push("metrics", "exporter.otlphttp", f'client {{ endpoint = "http://{self.server(lambda _: "{}")}" }}', [])
         self.assertEqual(http(self.alloy.url("/api/v1/cost"))[0], 200)
@@ -206,6 +226,18 @@ class RepeatedTexts(Story):
         self.start(f'loki.source.file "f" {{\ntargets = [{{__path__ = "{path}"}}]\nforward_to = []\n'
                    'decompression {\nenabled = true\nformat = "gz"\n}\n}\n')
         eventually(lambda: self.alloy.metric_sum("loki_source_file_read_lines_total") == 900)
+
+    def test_a_fingerprint_that_is_larger_than_the_memory(self):
+        (self.folder / "a.txt").write_text("a line\n")
+        self.start(f'otelcol.receiver.filelog "f" {{\ninclude = ["{self.folder}/*.txt"]\nstart_at = "beginning"\n'
+                   f'fingerprint_size = "1000GiB"\noutput {{ logs = {NOP} }}\n}}\n')
+        eventually(lambda: self.alloy.metric_sum("otelcol_exporter_nop_discarded_log_records_total") == 1)
+        self.assert_peak_below(LIMIT)
+
+    def test_a_stop_ends_a_search_for_millions_of_names(self):
+        self.start('local.file_match "m" {\npath_targets = [for i in range(50000) : {__path__ = "%s/none/%s" + to_string(i)}]\n}\n'
+                   % (self.folder, "{a,b}" * 12))
+        self.assertEqual(self.alloy.stop(), 0)
 
     def test_a_profile_that_unpacks_to_more_than_the_memory_limit(self):
         profile = field(6, b"") + field(6, LONG * 200)

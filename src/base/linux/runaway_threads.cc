@@ -13,14 +13,17 @@
 namespace alloy {
 namespace {
 
-// proc(5): utime is the twelfth field after the name, which may contain anything.
-int64_t user_ticks_in(std::string_view stat) {
-  constexpr size_t user_time_field = 12;
+// proc(5): utime and stime are the twelfth and thirteenth field after the name, which may contain
+// anything. A search for files takes mostly the second.
+int64_t ticks_in(std::string_view stat) {
   const std::vector<std::string_view> fields = split(stat.substr(stat.rfind(')') + 1), ' ');
-  int64_t ticks = 0;
-  if (fields.size() > user_time_field)
-    std::from_chars(fields[user_time_field].begin(), fields[user_time_field].end(), ticks);
-  return ticks;
+  int64_t all = 0;
+  for (const size_t field : {12U, 13U}) {
+    int64_t ticks = 0;
+    if (field < fields.size()) std::from_chars(fields[field].begin(), fields[field].end(), ticks);
+    all += ticks;
+  }
+  return all;
 }
 
 // Tells whether a thread is blocked writing to a pipe or socket; waiting for a disk is state D.
@@ -44,7 +47,7 @@ Duration RunawayThreads::longest_run() {
     const std::string status = read_file(thread->path() / "status").value_or("");
     const size_t line = status.find("\nvoluntary_ctxt_switches:");
     if (!stat || line == std::string::npos) continue;
-    const Run now{status.substr(line, status.find('\n', line + 1) - line), user_ticks_in(*stat),
+    const Run now{status.substr(line, status.find('\n', line + 1) - line), ticks_in(*stat),
                   real_clock().steady()};
     Run& run = runs_[thread->path()];
     if (run.waits != now.waits) run = now;

@@ -8,6 +8,7 @@
 #include <re2/re2.h>
 #include <re2/set.h>
 
+#include "base/formats/cut_at_character.h"
 #include "base/mutex.h"
 #include "base/text.h"
 
@@ -151,6 +152,9 @@ std::string joined(const std::array<std::string, 5>& parts, size_t count) {
 UserAgent parse_user_agent(std::string_view text) {
   static Rules programs("user_agent_parsers");
   static Rules systems("os_parsers");
+  // Hundreds of patterns search the text, and no program says more than this of itself.
+  constexpr size_t agent_bytes_max = 4096;
+  text = cut_at_character(text, agent_bytes_max);
   UserAgent agent;
   if (const auto found = programs.find(text); !found[0].empty()) {
     agent.name = found[0];

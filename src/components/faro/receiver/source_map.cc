@@ -4,6 +4,7 @@
 #include <array>
 #include <limits>
 
+#include "base/memory/memory_share.h"
 #include "components/shared/incoming/request_weight.h"
 #include "net/url.h"
 
@@ -145,7 +146,9 @@ Result<> SourceMap::add_mappings(std::string_view text, uint32_t first_line, uin
       if (name >= names_.size()) return damaged();
       mapping.name = static_cast<int32_t>(name);
     }
-    if (mappings_.size() == mappings_max) return too_large();
+    if (mappings_.size() * sizeof mapping >=
+        bytes_of_share({.parts = 3, .bytes_max = mappings_max * sizeof mapping}))
+      return too_large();
     mappings_.push_back(mapping);
   }
   return {};

@@ -102,10 +102,11 @@ Task<> FileMatch::run(StopToken stop) {
     Found found = co_await run_blocking(options().executor.blocking(), [=, this] {
       return search({.patterns = arguments->path_targets,
                      .ignore_older_than = arguments->ignore_older_than,
-                     .table = options().services.find<file_tail::FileTable>()},
+                     .table = options().services.find<file_tail::FileTable>(),
+                     .stop = stop},
                     former, mounts_.look());
     });
-    if (arguments != arguments_) continue;
+    if (arguments != arguments_ || stop.stop_requested()) continue;
     if (found.is_incomplete()) {  // The previous result is used until the next search.
       logger().error("error getting paths", {{"err", found.errors.front().second}});
       searched_->notify();

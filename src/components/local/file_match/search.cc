@@ -18,6 +18,7 @@ Found search_once(const Query& query, const TargetList& former,
   LabelBuilder builder;
   size_t long_bytes = 0;
   for (const Target& target : query.patterns) {
+    if (query.stop.stop_requested()) break;
     FileQuery files_of{
         .pattern = std::string(target.get(path_label)),
         .exclude = std::string(target.get(exclude_label)),

@@ -18,6 +18,7 @@ struct Query {
   TargetList patterns;
   Duration ignore_older_than = Duration::zero();
   file_tail::FileTable* table = nullptr;  // It learns of the files that are too old.
+  StopToken stop = {};                    // It ends the search, whose result is then of no use.
 };
 
 // The targets of a search and what went wrong in it.

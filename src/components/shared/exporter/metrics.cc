@@ -144,6 +144,8 @@ void Metrics::add(MetricKind kind, std::string_view family_name, std::string_vie
   if (known != none) add_line(known, {.series = add_series(sample, labels), .value = value});
 }
 
+bool Metrics::is_refused() const { return memory_->has_refused(); }
+
 void Metrics::add_at(int64_t time, MetricKind kind, std::string_view name, std::string_view help,
                      LabelViews labels, double value) {
   const uint32_t known = family(kind, name, help);

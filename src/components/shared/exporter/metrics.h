@@ -75,6 +75,8 @@ class Metrics {
   // Appends metric families in Prometheus' text format. They must differ from all other families.
   void add_text(std::string_view exposition);
 
+  // Tells whether the page has got too large, so that nothing more is added.
+  bool is_refused() const;
   // Returns the reasons for omitted metrics; at most a few of them.
   const std::vector<std::string>& conflicts() const { return conflicts_; }
   size_t conflict_count() const { return conflict_count_; }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/memory/memory_share.h"
 #include "text/number_text.h"
 
 namespace alloy::redis {
@@ -53,7 +54,9 @@ Result<std::optional<ReplyReader::Open>> ReplyReader::element() {
   if (*count == -1) return simple(Reply::Kind::null);
   const auto size = static_cast<size_t>(*count);
   if (type == '*') {
-    if (size > items_max - items_ || open_.size() >= depth_max)
+    const size_t allowed =
+        bytes_of_share({.parts = 2, .bytes_max = items_max * sizeof(Reply)}) / sizeof(Reply);
+    if (size > allowed - items_ || open_.size() >= depth_max)
       return fail("an answer of Redis is too large");
     element.reply.kind = Reply::Kind::array;
     element.missing = size;

@@ -46,6 +46,7 @@ std::string read_beginning(const std::string& path, size_t size) {
   std::string text(size, '\0');
   const ssize_t got = ::pread(file->get(), text.data(), size, 0);
   text.resize(got > 0 ? static_cast<size_t>(got) : 0);
+  text.shrink_to_fit();
   return text;
 }
 
@@ -125,7 +126,10 @@ Result<FileSearch> FileSearch::create(const Arguments& arguments) {
   TRY(search.excluded_, parse_patterns(arguments.exclude, "exclude"));
   search.age_max_ = arguments.exclude_older_than;
   search.respects_locks_ = arguments.acquire_fs_lock;
-  search.fingerprint_bytes_ = static_cast<size_t>(arguments.fingerprint_size.bytes);
+  // The beginnings of all files are in memory at once. Files that share one are compared further.
+  constexpr int64_t fingerprint_bytes_max = 1 << 20;
+  search.fingerprint_bytes_ =
+      static_cast<size_t>(std::min(arguments.fingerprint_size.bytes, fingerprint_bytes_max));
   if (arguments.ordering_criteria) TRY(search.read_ordering(*arguments.ordering_criteria));
   return search;
 }

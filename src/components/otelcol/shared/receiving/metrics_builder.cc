@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "base/memory/memory_share.h"
+
 namespace alloy::otelcol {
 namespace {
 
@@ -9,6 +11,12 @@ using otlp::AnyValue;
 
 constexpr size_t collection_points_max = 2'000'000;
 constexpr size_t collection_bytes_max = 256 << 20;
+
+size_t points_max() {
+  constexpr size_t point_bytes = 512;
+  return bytes_of_share({.bytes_max = collection_points_max * point_bytes}) / point_bytes;
+}
+size_t bytes_max() { return bytes_of_share({.parts = 2, .bytes_max = collection_bytes_max}); }
 
 AnyValue copy_of_value(const AnyValue& value, Scratch& scratch) {
   if (value.is(otlp::AnyKind::text)) return AnyValue::text(scratch.keep(value.as_text()));
@@ -30,15 +38,18 @@ size_t text_bytes_in(const AnyValue& value) {
 }  // namespace
 
 Result<> check_collection_size(const otlp::Part& metrics) {
-  if (metrics.items < collection_points_max && metrics.encoded.size() < collection_bytes_max)
-    return {};
-  return fail(fmt::format("the collection reaches the limit of {} points or {} MiB",
-                          collection_points_max, collection_bytes_max >> 20),
+  if (metrics.items < points_max() && metrics.encoded.size() < bytes_max()) return {};
+  return fail(fmt::format("the collection reaches the limit of {} points or {} MiB", points_max(),
+                          bytes_max() >> 20),
               ErrorKind::full);
 }
 
 bool MetricsBuilder::is_full() const {
-  return points_ >= collection_points_max || text_bytes_ >= collection_bytes_max;
+  return points_ >= points_max() || text_bytes_ >= bytes_max();
+}
+
+otlp::Part MetricsBuilder::build() const {
+  return is_full() ? otlp::Part{.encoded = {}, .items = points_max()} : builder_.build();
 }
 
 void MetricsBuilder::keep_texts(otlp::Attributes& attributes) {
@@ -69,6 +80,7 @@ otlp::NumberDataPoint* MetricsBuilder::add_point(const MetricKind& kind,
   if (is_full()) return nullptr;
   ++points_;
   if (scope_ == nullptr) {
+    points_ += 2;
     Builder::ResourceItems& resource = builder_.add_resource();
     for (const otlp::KeyValue& pair : resource_)
       resource.resource.edit().attributes.push_back(builder_.scratch(), pair);

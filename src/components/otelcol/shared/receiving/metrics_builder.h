@@ -85,8 +85,9 @@ class MetricsBuilder {
                                    std::span<const Pair> attributes);
   bool is_full() const;
 
-  // Resources without a metric are left out.
-  otlp::Part build() const { return builder_.build(); }
+  // Resources without a metric are left out. A full builder only returns a count that fails the
+  // check.
+  otlp::Part build() const;
 
  private:
   using Builder = TelemetryBuilder<otlp::Metric>;
@@ -96,8 +97,8 @@ class MetricsBuilder {
   Origin origin_;
   const WallTime now_;
   Builder builder_;
-  size_t points_ = 0;
-  size_t text_bytes_ = 0;  // It is never more than the size of the encoded result.
+  size_t points_ = 0;  // A resource takes as much memory as two of them, and counts so.
+  size_t text_bytes_ = 0;
   // A resource only takes the builder's memory once it has a point.
   Scratch resource_memory_{4 << 10};
   otlp::Attributes resource_;

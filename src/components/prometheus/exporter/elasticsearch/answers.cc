@@ -178,7 +178,8 @@ void add_health(JsonNode answer, Metrics& out) {
 
 void add_nodes(JsonNode answer, Metrics& out) {
   const std::string_view cluster = answer["cluster_name"].text();
-  for (const auto& [id, node] : answer["nodes"].members()) add_node(node, cluster, out);
+  for (const auto& [id, node] : answer["nodes"].members())
+    if (!out.is_refused()) add_node(node, cluster, out);
 }
 
 void add_indices(JsonNode answer, std::string_view cluster, Metrics& out) {

@@ -246,7 +246,8 @@ Task<bool> Elasticsearch::refresh_information(Scrape scrape) {
 
 void Elasticsearch::add_information(Metrics& out) {
   const MutexLock lock(mutex_);
-  const Metrics::Pairs url = {{"url", hide_url_credentials(url_)}};
+  const std::string shown = hide_url_credentials(url_);
+  const Metrics::Pairs url = {{"url", shown}};
   out.gauge("elasticsearch_clusterinfo_up", "Up metric for the cluster info collector", url,
             information_.is_up ? 1 : 0);
   if (information_.succeeded > 0)

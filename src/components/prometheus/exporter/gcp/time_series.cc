@@ -28,15 +28,22 @@ Duration duration_of(std::string_view text) {
 // Integers come as texts, since JSON's numbers are too small for them.
 double number_of(JsonNode node) { return parse_double(node.scalar_text()).value_or(0); }
 
+// Cloud Monitoring allows 200 buckets. A larger count would cost memory that the answer doesn't.
+int finite_buckets_of(JsonNode options) {
+  constexpr double buckets_max = 1000;
+  const double count = number_of(options["numFiniteBuckets"]);
+  return count > 0 ? static_cast<int>(std::min(count, buckets_max)) : 0;
+}
+
 // The upper bounds of a distribution's buckets; the last one has none.
 std::vector<double> bounds_of(JsonNode options) {
   std::vector<double> bounds;
   if (const JsonNode linear = options["linearBuckets"]) {
-    const auto count = static_cast<int>(number_of(linear["numFiniteBuckets"]));
+    const auto count = finite_buckets_of(linear);
     for (int i = 0; i <= count; ++i)
       bounds.push_back(number_of(linear["offset"]) + number_of(linear["width"]) * i);
   } else if (const JsonNode exponential = options["exponentialBuckets"]) {
-    const auto count = static_cast<int>(number_of(exponential["numFiniteBuckets"]));
+    const auto count = finite_buckets_of(exponential);
     for (int i = 0; i <= count; ++i)
       bounds.push_back(number_of(exponential["scale"]) *
                        std::pow(number_of(exponential["growthFactor"]), i));

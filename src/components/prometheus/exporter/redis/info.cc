@@ -1,6 +1,7 @@
 #include "components/prometheus/exporter/redis/info.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -245,8 +246,10 @@ double microseconds_of(const Info& info, std::string_view command) {
 }  // namespace
 
 void add_latency_histogram(const Reply& histogram, const Info& info, Namer out) {
+  std::set<std::string_view> commands;
   for (size_t i = 0; i + 1 < histogram.items.size(); i += 2) {
     const std::string& command = histogram.items[i].text;
+    if (!commands.insert(command).second) continue;
     const Reply& numbers = histogram.items[i + 1];
     const Reply* calls = numbers.find("calls");
     const Reply* buckets = numbers.find("histogram_usec");

@@ -319,8 +319,14 @@ Task<Result<>> KeyReader::read(int databases) {
   for (const Place& place : options_->streams) note(co_await add_stream(place));
   for (const Place& place : options_->counted) note(co_await count(place));
   const SteadyTime start = real_clock().steady();
-  if (!options_->groups.empty())
-    for (int i = 0; i < databases; ++i) note(co_await add_groups(std::to_string(i)));
+  // The server states their number, and a lost connection fails each of them at once.
+  constexpr int failures_max = 1000;
+  for (int i = 0, failures = 0;
+       !options_->groups.empty() && i < databases && failures < failures_max; ++i) {
+    Result<> added = co_await add_groups(std::to_string(i));
+    failures += added ? 0 : 1;
+    note(std::move(added));
+  }
   const auto took = std::chrono::duration<double, std::milli>(real_clock().steady() - start);
   out_.gauge("last_key_groups_scrape_duration_milliseconds",
              "Duration of the last key group metrics scrape in milliseconds", {},

@@ -36,9 +36,11 @@ const Extras& BatchExtras::look_up(const Series& series, int64_t timestamp_ms) {
   auto exemplar = std::ranges::lower_bound(
       exemplars_, &series, {},
       [](const Attachment& attachment) { return attachment.exemplar->series; });
-  for (; exemplar != exemplars_.end() && exemplar->exemplar->series == &series; ++exemplar) {
-    if (!std::exchange(exemplar->is_attached, true)) found_.push_back(exemplar->exemplar);
-  }
+  // The first sample of a series gets all its exemplars.
+  for (; exemplar != exemplars_.end() && exemplar->exemplar->series == &series &&
+         !std::exchange(exemplar->is_attached, true);
+       ++exemplar)
+    found_.push_back(exemplar->exemplar);
   extras_.exemplars = found_;
   return extras_;
 }

@@ -100,6 +100,7 @@ class FamilyReader {
   LabelBuilder keeper_;
   std::vector<TextFamily> families_;
   std::map<std::string, size_t, std::less<>> places_;
+  std::map<std::string, std::map<LabelText, size_t>> points_;  // Those of histograms and summaries.
 };
 
 std::optional<double> FamilyReader::take_bound(LabelText& labels, std::string_view name) {
@@ -111,10 +112,9 @@ std::optional<double> FamilyReader::take_bound(LabelText& labels, std::string_vi
 }
 
 TextPoint& FamilyReader::point(TextFamily& family, LabelText labels) {
-  const auto found = std::ranges::find(family.points, labels, &TextPoint::labels);
-  if (found != family.points.end()) return *found;
-  family.points.push_back({.labels = std::move(labels)});
-  return family.points.back();
+  const auto [place, is_new] = points_[family.name].try_emplace(labels, family.points.size());
+  if (is_new) family.points.push_back({.labels = std::move(labels)});
+  return family.points[place->second];
 }
 
 void FamilyReader::add_series() {
@@ -147,9 +147,10 @@ void FamilyReader::add_series() {
 std::vector<Label> labels_of(const TextPoint& point, const std::set<std::string_view>& names) {
   std::vector<Label> labels(point.labels.begin(), point.labels.end());
   for (const std::string_view name : names) {
-    if (std::ranges::find(labels, name, &Label::first) == labels.end()) {
+    if (!std::ranges::binary_search(point.labels, name, {}, [](const auto& label) {
+          return std::string_view(label.first);
+        }))
       labels.emplace_back(name, "");
-    }
   }
   return labels;
 }
@@ -189,6 +190,7 @@ void add_text_family(const TextFamily& family, std::string_view help, Metrics& o
     for (const auto& [name, value] : point.labels) names.insert(name);
   }
   for (const TextPoint& point : family.points) {
+    if (out.is_refused()) return;
     std::vector<Label> labels = labels_of(point, names);
     if (family.kind == Kind::histogram || family.kind == Kind::summary) {
       add_whole(family, help, point, std::move(labels), out);
