@@ -357,9 +357,15 @@ scrape_configs:
         self.assertIn("access_key is set but empty", answer)
 
     def test_half_a_word_is_not_exported_even_if_it_is_no_secret(self):
+        self.assert_waits_for_the_rest(b"latter")
+
+    def test_half_a_password_in_a_list_of_users_is_not_exported(self):
+        self.assert_waits_for_the_rest(b"ann:first\nbob:latter")
+
+    def assert_waits_for_the_rest(self, beginning):
         with open(self.folder / "token", "wb", buffering=0) as writer:
             alloy = self.enter(Alloy(self.folder, f'local.file "t" {{ filename = "{self.folder}/token" }}'))
-            writer.write(b"latter")
+            writer.write(beginning)
             with self.assertRaises(AssertionError):
                 eventually(lambda: "latter" in json.dumps(alloy.component("local.file.t")), 3 / BUSY)  # Other texts get 2 s.
             writer.write(b"-end\n")

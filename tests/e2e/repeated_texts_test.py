@@ -1,7 +1,10 @@
 """Sends small inputs whose long text a component would repeat for each of many parts, or keep for each of them."""
+import contextlib
 import gzip
 import json
+import socketserver
 import struct
+import threading
 import unittest
 
 from entrance_test import post
@@ -201,6 +204,20 @@ class RepeatedTexts(Story):
         self.start(f'otelcol.receiver.docker_stats "a" {{\nendpoint = "tcp://{address}"\ninitial_delay = "0s"\noutput {{ metrics = {NOP} }}\n}}\n')
         eventually(lambda: "the limit of 262144 points" in str(self.alloy.component("otelcol.receiver.docker_stats.a")))
         self.assert_peak_below(2 * LIMIT)
+
+    def test_a_long_value_of_redis(self):
+        class Handler(socketserver.BaseRequestHandler):
+            def handle(self):
+                with contextlib.suppress(ConnectionError):
+                    self.request.sendall(b"$%d\r\n" % (300 * MIB))
+                    for _ in range(300):
+                        self.request.sendall(LONG)
+        server = self.enter(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Handler))
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.shutdown)
+        self.start(f'prometheus.exporter.redis "a" {{ redis_addr = "127.0.0.1:{server.server_address[1]}" }}\n')
+        self.assertIn("an answer of Redis is too large", http(self.alloy.url("/api/v0/component/prometheus.exporter.redis.a/metrics"))[1])
+        self.assert_peak_below(LIMIT)
 
     def test_counted_series_that_share_a_long_attribute(self):
         port = self.push("metrics", "exporter.otlphttp", f'client {{ endpoint = "http://{self.server(lambda _: "{}")}" }}', [])

@@ -61,18 +61,20 @@ constexpr uintmax_t word_bytes_max = 4 << 10;
 constexpr uintmax_t secret_bytes_max = 1 << 20;
 
 // Tells whether a file may end within a token. Tokens are often read without `is_secret`, so a
-// single word counts as one too.
+// single word counts as one too, and so does a last line such as "user:password".
 bool may_lack_rest(const Arguments& arguments) {
   if (!is_being_written(arguments.filename)) return false;
   std::error_code error;
   const auto changed = std::filesystem::last_write_time(arguments.filename, error);
   if (error || decltype(changed)::clock::now() - changed > secret_writer_wait_max) return false;
-  const uintmax_t bytes_max = arguments.is_secret ? secret_bytes_max : word_bytes_max;
-  if (std::filesystem::file_size(arguments.filename, error) > bytes_max) return false;
+  if (std::filesystem::file_size(arguments.filename, error) > secret_bytes_max) return false;
   const std::string text = read_file(arguments.filename).value_or("");
   if (text.empty() || text.ends_with('\n')) return false;
   const bool is_json = text.starts_with('{') || text.starts_with('[');
-  return arguments.is_secret || (text.find_first_of(" \t\n") == std::string::npos && !is_json);
+  const std::string_view last = std::string_view(text).substr(text.rfind('\n') + 1);
+  const bool is_word = last.size() <= word_bytes_max && last.find_first_of(" \t") == last.npos;
+  return arguments.is_secret ||
+         (is_word && !is_json && (last.size() == text.size() || last.contains(':')));
 }
 
 bool has_open_writer(const Arguments& arguments) { return is_being_written(arguments.filename); }

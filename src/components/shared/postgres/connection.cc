@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/file.h"
+#include "base/memory/memory_share.h"
 #include "base/system/dynamic_library.h"
 #include "base/text.h"
 #include "components/shared/sql/authority_file.h"
@@ -194,6 +195,7 @@ Result<sql::Rows> PostgresConnection::query_one(const std::string& statement) {
 Result<sql::Rows> PostgresConnection::read_results() {
   const Library& pq = library();
   constexpr size_t answer_bytes_max = 256 << 20;
+  const size_t bytes_max = bytes_of_share({.parts = 2, .bytes_max = answer_bytes_max});
   // Without single-row mode, libpq would buffer a result of any size before we could limit it.
   pq.set_single_row_mode(handle_);
   Result<sql::Rows> last;
@@ -205,8 +207,8 @@ Result<sql::Rows> PostgresConnection::read_results() {
     if (result == nullptr) return last;
     // The remaining rows are still read, so that the connection can be used again.
     if (last) bytes += add_values(result, values);
-    if (last && bytes > answer_bytes_max)
-      last = fail(fmt::format("the answer takes more than {} MiB", answer_bytes_max >> 20));
+    if (last && bytes > bytes_max)
+      last = fail(fmt::format("the answer takes more than {} MiB", bytes_max >> 20));
     if (last && pq.result_status(result) != PGRES_SINGLE_TUPLE)
       last = read_result(result, std::exchange(values, {}));
     pq.clear(result);

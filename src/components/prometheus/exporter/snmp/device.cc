@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/memory/memory_share.h"
 #include "components/prometheus/exporter/snmp/value_text.h"
 
 namespace alloy::prometheus::exporter_snmp {
@@ -45,7 +46,8 @@ Result<> Reader::make_room(const net::SnmpVariable& variable) {
   constexpr size_t bytes_max = size_t{256} << 20;
   bytes_ +=
       variable.bytes.size() + sizeof(uint32_t) * (2 * variable.id.size() + variable.object.size());
-  if (bytes_ > bytes_max) return fail("the device has too many values");
+  if (bytes_ > bytes_of_share({.parts = 2, .bytes_max = bytes_max}))
+    return fail("the device has too many values");
   return {};
 }
 
