@@ -242,7 +242,7 @@ service: {pipelines: {logs: {receivers: [otlp], processors: [transform], exporte
             jobs.append("loki_push_api: {server: {http_listen_address: 127.0.0.1, http_listen_port: %d, grpc_listen_address: 127.0.0.1, "
                         "grpc_listen_port: %d, http_tls_config: {%s, %s}}}" % (free_port(), free_port(), files, guard))
         server = "\n      loki_push_api: {server: {http_listen_address: 127.0.0.1, http_listen_port: %d, http_tls_config: %s}}"
-        for tls in ("${UNSET} ", "{%s, client_ca_file: &ca '${UNSET}'}" % files, "{%s, client_ca_file: *ca }" % files):
+        for tls in ("\n        ${UNSET}\n        ", "{%s, client_ca_file: &ca '${UNSET}'}" % files, "{%s, client_ca_file: *ca }" % files):
             jobs.append(server % (free_port(), tls))
         config = (f"logs:\n  positions_directory: {self.folder}\n  configs:\n  - name: a\n    clients: [url: 'http://127.0.0.1:{free_port()}/']\n"
                   "    scrape_configs:\n" + "".join(f"    - {{job_name: j{i}, {job}}}\n" for i, job in enumerate(jobs)))

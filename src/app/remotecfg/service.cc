@@ -154,7 +154,8 @@ Task<Result<>> Service::configure(std::shared_ptr<const void> given) {
     MutexLock lock(mutex_);
     connection_.swap(connection);
   }
-  if (connection != nullptr && arguments.url.empty()) connection->abandoned.request_stop();
+  if (connection != nullptr && connection->url != arguments.url)
+    connection->abandoned.request_stop();
   changed_.notify();
   if (frees_ports) co_await unloaded_.wait(LoadStop::of(options_.services), unload_wait_max);
   co_return Result<>();

@@ -109,7 +109,7 @@ class Service final : public runtime::ConfiguredService {
     std::string cache_path;
     // Goes on when only other arguments change.
     std::shared_ptr<Conversation> conversation;
-    StopSource abandoned;  // Its calls end when the program stops, or no server is left.
+    StopSource abandoned;  // Its calls end when the program stops, or its server is replaced.
     bool is_registered = false;
     uint64_t idle_polls = 0;  // These polls brought nothing new while no configuration ran.
   };

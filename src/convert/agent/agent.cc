@@ -99,12 +99,13 @@ void convert_all(const Context& context, const Flags& flags) {
 // It stands for an empty guard until the result is written. YAML can't contain it.
 constexpr std::string_view lost_guard = "\x01lost";
 
-// Adds the lines with an alias whose anchor stands in a line with a gap.
-void add_aliases_to_gaps(std::string_view text, std::set<size_t>& gaps) {
+// Adds the lines whose value is a gap elsewhere: at an anchor, or alone on the next line.
+void add_indirect_gaps(std::string_view text, std::set<size_t>& gaps) {
   std::set<std::string_view> anchors;
   size_t number = 0;
   for (const std::string_view line : split(text, '\n')) {
     ++number;
+    if (gaps.contains(number) && trim(line).empty()) gaps.insert(number - 1);
     for (std::string_view word : split(line, ' ')) {
       word = trim(word, ",}]\r\t");
       if (word.starts_with('&') && gaps.contains(number)) anchors.insert(word.substr(1));
@@ -164,7 +165,7 @@ Conversion convert(const Input& input) {
       return result;
     }
     text = *std::move(expanded);
-    add_aliases_to_gaps(text, gaps);
+    add_indirect_gaps(text, gaps);
   }
   auto root = read_source_file(text);
   if (!root) {

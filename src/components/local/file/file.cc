@@ -56,7 +56,8 @@ constexpr int settle_rounds_max = 10;
 constexpr Duration writer_wait_max = 2s;
 constexpr Duration secret_writer_wait_max = 1min;
 constexpr Duration load_writer_wait_max = 5s;
-// A larger file is no token that anybody could guess, and too dear to read again and again.
+// A longer word is no token that anybody could guess, and a larger file is too dear to read again
+// and again.
 constexpr uintmax_t word_bytes_max = 4 << 10;
 constexpr uintmax_t secret_bytes_max = 1 << 20;
 

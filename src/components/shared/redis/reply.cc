@@ -14,9 +14,6 @@ constexpr size_t answer_bytes_max = 512 << 20;
 constexpr size_t items_max = 4'000'000;
 constexpr size_t depth_max = 32;
 
-// A value is copied several times on its way to a page.
-size_t allowed_bytes() { return bytes_of_share({.parts = 6, .bytes_max = answer_bytes_max}); }
-
 }  // namespace
 
 std::optional<double> Reply::number() const {
@@ -30,8 +27,13 @@ const Reply* Reply::find(std::string_view name) const {
   return nullptr;
 }
 
+// A value is copied several times on its way to a page.
+size_t ReplyReader::bytes_max() {
+  return bytes_of_share({.parts = 6, .bytes_max = answer_bytes_max});
+}
+
 Result<std::optional<ReplyReader::Open>> ReplyReader::element() {
-  if (at_ > allowed_bytes()) return fail("an answer of Redis is too large");
+  if (at_ > bytes_max()) return fail("an answer of Redis is too large");
   const size_t end = buffer_.find("\r\n", at_);
   if (end == buffer_.npos) {
     if (buffer_.size() - at_ > line_size_max)
@@ -67,7 +69,7 @@ Result<std::optional<ReplyReader::Open>> ReplyReader::element() {
     at_ = end + 2;
     return element;
   }
-  if (at_ + size > allowed_bytes()) return fail("an answer of Redis is too large");
+  if (at_ + size > bytes_max()) return fail("an answer of Redis is too large");
   if (buffer_.size() - end - 2 < size + 2) return std::nullopt;
   element.reply.kind = Reply::Kind::text;
   element.reply.text = buffer_.substr(end + 2, size);

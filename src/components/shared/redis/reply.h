@@ -31,6 +31,8 @@ struct Reply {
 // Parses replies from bytes that arrive in arbitrary pieces.
 class ReplyReader {
  public:
+  static size_t bytes_max();
+
   void add(std::string_view bytes) { buffer_ += bytes; }
   // Returns the next complete reply, or nothing if more bytes are needed. Fails for invalid RESP.
   Result<std::optional<Reply>> next();

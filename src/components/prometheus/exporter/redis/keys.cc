@@ -143,7 +143,10 @@ Task<Result<>> KeyReader::add_text(Place place) {
   CO_TRY(const Reply size, co_await ask(client_, is_counter ? "PFCOUNT" : "STRLEN", place.name));
   out_.gauge("key_size", "The length or size of \"key\"", {{"db", database}, {"key", place.name}},
              size.number().value_or(0));
-  if (is_counter || !options_->with_values) co_return Result<>();
+  // An answer beyond the limit would fail all later commands too.
+  const bool is_too_large =
+      size.number().value_or(0) > static_cast<double>(redis::ReplyReader::bytes_max() / 2);
+  if (is_counter || is_too_large || !options_->with_values) co_return Result<>();
   CO_TRY(const Reply value, co_await ask(client_, "GET", place.name));
   if (const auto number = value.number()) {
     out_.gauge("key_value", "The value of \"key\"", {{"db", database}, {"key", place.name}},
