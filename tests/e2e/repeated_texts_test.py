@@ -251,6 +251,14 @@ class RepeatedTexts(Story):
         eventually(lambda: self.alloy.metric_sum("otelcol_exporter_nop_discarded_log_records_total") == 1)
         self.assert_peak_below(LIMIT)
 
+    def test_the_longest_chains_of_an_expression_fit_the_stack(self):
+        (self.folder / "a.txt").write_text("a line\n")
+        operators = ", ".join(f'{{type = "filter", expr = `{text}`}}' for text in (
+            "1" + " + 1" * 4999 + " == 0", "(1" + " | abs()" * 4999 + ") == 0", "false" + " or false" * 5000, "body" + "[0:]" * 4999 + " == 0"))
+        self.start(f'otelcol.receiver.filelog "f" {{\ninclude = ["{self.folder}/*.txt"]\nstart_at = "beginning"\n'
+                   f'operators = [{operators}]\noutput {{ logs = {NOP} }}\n}}\n')
+        eventually(lambda: self.alloy.metric_sum("otelcol_exporter_nop_discarded_log_records_total") == 1)
+
     def test_a_stop_ends_a_search_for_millions_of_names(self):
         self.start('local.file_match "m" {\npath_targets = [for i in range(50000) : {__path__ = "%s/none/%s" + to_string(i)}]\n}\n'
                    % (self.folder, "{a,b}" * 12))

@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "components/shared/target_allowance.h"
 #include "signals/long_targets.h"
 
 namespace alloy::discovery {

@@ -7,7 +7,7 @@
 
 #include "base/error.h"
 #include "base/task.h"
-#include "components/shared/target_allowance.h"
+#include "signals/long_targets.h"
 
 namespace alloy::discovery::aws_roles {
 

@@ -4,7 +4,7 @@
 #include "components/discovery/shared/consul_client.h"
 #include "components/discovery/shared/refresh.h"
 #include "components/shared/http_client_arguments.h"
-#include "components/shared/target_allowance.h"
+#include "signals/long_targets.h"
 
 namespace alloy::discovery::consul {
 namespace {
