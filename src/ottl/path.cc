@@ -3,6 +3,7 @@
 
 #include "ottl/expression.h"
 #include "ottl/key_index.h"
+#include "signals/otlp/value_depth.h"
 
 namespace alloy::ottl {
 namespace {
@@ -204,6 +205,7 @@ Result<> Path::set_keyed(Context& context, const AnyValue& value) const {
     }
     return {};
   }
+  TRY(otlp::check_depth(value, keys_.size()));
   otlp::List<Value> keys;
   keys.reserve(context.scratch, static_cast<uint32_t>(keys_.size()));
   for (const ExpressionPointer& each : keys_) {

@@ -348,6 +348,15 @@ scrape_configs:
             self.assertEqual(status, 400)
             self.assertNotIn("PRIVATE", answer + alloy.log())
 
+    def test_a_gap_in_the_text_of_an_import_shuts_the_server_of_an_import_in_it(self):
+        server = (f'declare "m" {{\nfaro.receiver "f" {{\nserver {{\nlisten_port = {free_port()}\napi_key = "KEY"\n}}\noutput {{ }}\n}}\n}}')
+        (self.folder / "text").write_text(f'declare "m" {{\nimport.string "inner" {{ content = `{server}` }}\ninner.m "x" {{ }}\n}}')
+        alloy = self.enter(Alloy(self.folder, f"""
+            local.file "t" {{ filename = "{self.folder}/text" }}
+            import.string "outer" {{ content = string.replace(local.file.t.content, "KEY", sys.env("UNSET")) }}
+            outer.m "x" {{ }}"""))
+        self.assertIn("api_key is set but empty, so every client is refused", alloy.log())
+
     def test_a_key_that_is_only_a_line_end_refuses_a_tried_reload(self):
         source = (f'loki.source.awsfirehose "f" {{\nhttp {{\nlisten_address = "127.0.0.1"\nlisten_port = {free_port()}\n}}\n'
                   'forward_to = []\naccess_key = sys.env("%s")\n}\n')

@@ -259,6 +259,26 @@ class RepeatedTexts(Story):
                    f'operators = [{operators}]\noutput {{ logs = {NOP} }}\n}}\n')
         eventually(lambda: self.alloy.metric_sum("otelcol_exporter_nop_discarded_log_records_total") == 1)
 
+    def test_a_statement_with_a_very_deep_path(self):
+        statement = 'set(log.attributes%s, 1)' % ('["a"]' * 50_000)
+        self.push("logs", "processor.transform", f'error_mode = "ignore"\nstatements {{ log = [`{statement}`] }}\noutput {{ logs = {NOP} }}',
+                  [request(field(2, b""))])
+        eventually(lambda: "nested more than 1000 levels" in self.alloy.log())
+
+    def test_operators_that_nest_a_value_deeper_and_deeper(self):
+        (self.folder / "a.txt").write_text("a line\n")
+        deeper = '{type = "move", from = "body", to = "body%s"}, ' % (".a" * 900)
+        self.start(f'otelcol.receiver.filelog "f" {{\ninclude = ["{self.folder}/*.txt"]\nstart_at = "beginning"\n'
+                   f'operators = [{deeper * 70}]\noutput {{ logs = {NOP} }}\n}}\n')
+        eventually(lambda: self.alloy.metric_sum("otelcol_exporter_nop_discarded_log_records_total") == 1)
+
+    def test_very_many_operators_or_stages_are_refused(self):
+        self.start("")
+        operators = 'operators = [for i in range(20000) : {type = "noop"}]'
+        self.assertIn("more than 5000 operators",
+                      self.alloy.reload(f'otelcol.receiver.filelog "f" {{\ninclude = ["{self.folder}/none"]\n{operators}\noutput {{ }}\n}}')[1])
+        self.assertIn("more than 5000 stages", self.alloy.reload('loki.process "p" {\nforward_to = []\n' + "stage.cri { }\n" * 40_000 + "}")[1])
+
     def test_a_stop_ends_a_search_for_millions_of_names(self):
         self.start('local.file_match "m" {\npath_targets = [for i in range(50000) : {__path__ = "%s/none/%s" + to_string(i)}]\n}\n'
                    % (self.folder, "{a,b}" * 12))

@@ -5,6 +5,7 @@
 #include "component/named_components.h"
 #include "runtime/graph/blocks.h"
 #include "runtime/imports/component_import.h"
+#include "runtime/nodes/quoted_secrets.h"
 #include "runtime/reload/config_watch.h"
 #include "runtime/testing/test_files.h"
 #include "schema/guards.h"
@@ -31,11 +32,17 @@ class StringSource final : public ImportSource {
   Task<std::expected<ConfigSource, Failure>> evaluate(BlockContext context) override {
     auto arguments = decode_import<StringArguments>(context);
     if (!arguments) co_return std::unexpected(std::move(arguments).error());
-    has_gap_ = std::ranges::any_of(context.block->body, [&](const syntax::Statement* statement) {
-      const auto* content = syntax::as<syntax::AttributeStatement>(*statement);
-      return content != nullptr && has_empty_quotation(*content->value, context.evaluation());
-    });
-    is_secret_ = arguments->content.is_secret;
+    // A text within the text of another import has that one's gaps and secrets.
+    const auto inherits = [&](std::string_view name) {
+      return context.scope->resolve({&name, 1}).names > 0;
+    };
+    has_gap_ =
+        inherits(text_has_gap_name) ||
+        std::ranges::any_of(context.block->body, [&](const syntax::Statement* statement) {
+          const auto* content = syntax::as<syntax::AttributeStatement>(*statement);
+          return content != nullptr && has_empty_quotation(*content->value, context.evaluation());
+        });
+    is_secret_ = arguments->content.is_secret || inherits(secret_text_name);
     co_return config_from_text(std::string(context.block->label), arguments->content.value, "");
   }
   bool has_gap() const override { return has_gap_; }

@@ -11,6 +11,9 @@ Result<StageChain> StageChain::create(std::span<const StageArguments> arguments,
                                       StageContext& context) {
   StageChain chain;
   for (const StageArguments& stage : arguments) {
+    // Each stage calls the next one.
+    constexpr size_t stages_max = 5000;
+    if (++context.stages_made > stages_max) return fail("there are more than 5000 stages");
     auto made = make_stage(stage, context);
     if (!made) return fail("invalid stage config " + made.error().message());
     (*made)->report_to(context);

@@ -35,6 +35,7 @@ struct StageContext {
   std::function<std::unique_ptr<Stage>()> make_check = nullptr;
   std::string selectors = {};  // Those of the `match` stages around the one that is made.
   std::vector<class JoiningStage*> joining = {};  // They enter themselves.
+  size_t stages_made = 0;
 };
 
 // Says it where an expression subtracts what is meant as one name.

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/memory/memory_share.h"
 #include "components/otelcol/shared/operators/container_parser.h"
 
 namespace alloy::otelcol::operators {
@@ -30,8 +31,16 @@ std::vector<size_t> sort_by_outputs(const std::vector<std::vector<size_t>>& outp
 
 }  // namespace
 
+size_t Chain::bytes_base() {
+  constexpr size_t bytes_min = 64 << 20;
+  return std::max<size_t>(bytes_of_share({.bytes_max = Batch::operators_bytes_base}), bytes_min);
+}
+
 Result<std::unique_ptr<Chain>> Chain::create(const OperatorList& settings,
                                              const OperatorContext& around) {
+  // Each operator calls the next one.
+  constexpr size_t operators_max = 5000;
+  if (settings.size() > operators_max) return fail("there are more than 5000 operators");
   auto chain = std::make_unique<Chain>();
   chain->logger_ = around.logger;
   for (const auto& each : settings) {
@@ -103,7 +112,7 @@ void Chain::process(std::span<Entry> entries, Batch& batch) {
   if (has_state_) lock.lock();
   constexpr size_t operators_growth_max = 64;
   const size_t too_large = batch.too_large;
-  batch.bytes_max = batch.scratch.bytes() + Batch::operators_bytes_base;
+  batch.bytes_max = batch.scratch.bytes() + bytes_base();
   batch.entries.reserve(entries.size());
   for (Entry& entry : entries) {
     const bool has_text = entry.body.is(AnyKind::text) || entry.body.is(AnyKind::bytes);
@@ -116,7 +125,7 @@ void Chain::process(std::span<Entry> entries, Batch& batch) {
 
 void Chain::flush(SteadyTime now, Batch& batch) {
   const SerialLock lock(mutex_);
-  batch.bytes_max = batch.scratch.bytes() + Batch::operators_bytes_base;
+  batch.bytes_max = batch.scratch.bytes() + bytes_base();
   const size_t too_large = batch.too_large;
   // The flush stops at an operator with records left, since they may join a group of the next.
   for (Operator* each : in_order_)

@@ -33,6 +33,7 @@ class Chain {
   bool is_cut_line(std::string_view line) const;
 
  private:
+  static size_t bytes_base();
   Result<> name_operators();
   Result<> connect();
   void report_too_large(size_t records) const;

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "signals/otlp/attributes_filler.h"
+#include "signals/otlp/value_depth.h"
 
 namespace alloy::otelcol::operators {
 namespace {
@@ -173,6 +174,7 @@ Result<> Field::set(Entry& entry, const AnyValue& value, Scratch& scratch) const
     merge(root_ == Root::attributes ? entry.attributes : entry.resource, value, scratch);
     return {};
   }
+  TRY(otlp::check_depth(value, keys_.size()));
   Attributes& map = *map_of_last(entry, &scratch);
   const AnyValue* known = map.find(keys_.back());
   if (value.is(AnyKind::map) && known != nullptr && known->is(AnyKind::map)) {
