@@ -357,6 +357,15 @@ scrape_configs:
             outer.m "x" {{ }}"""))
         self.assertIn("api_key is set but empty, so every client is refused", alloy.log())
 
+    def test_an_error_quotes_neither_the_end_nor_a_line_of_a_variable(self):
+        for statement, value in ((r'replace_pattern(log.body, "a=${env:K}\\s", "")', "x[Zq77PRIVATE"), ("set(log.body, ${env:K})", "One1\nZq77PRIVATE\n")):
+            (file := self.folder / "c.yaml").write_text(
+                f"receivers: {{otlp: {{protocols: {{http: {{}}}}}}}}\nprocessors: {{transform: {{log_statements: ['{statement}']}}}}\nexporters: {{nop: {{}}}}\n"
+                "service: {pipelines: {logs: {receivers: [otlp], processors: [transform], exporters: [nop]}}}\n")
+            done = subprocess.run([ALLOY, "otel", "validate", f"--config={file}"], env={"K": value}, capture_output=True, text=True, timeout=60, check=False)
+            self.assertIn("${env:K}", done.stderr)
+            self.assertNotIn("PRIVATE", done.stderr)
+
     def test_a_key_that_is_only_a_line_end_refuses_a_tried_reload(self):
         source = (f'loki.source.awsfirehose "f" {{\nhttp {{\nlisten_address = "127.0.0.1"\nlisten_port = {free_port()}\n}}\n'
                   'forward_to = []\naccess_key = sys.env("%s")\n}\n')

@@ -9,6 +9,15 @@
 namespace alloy::convert::otelcol {
 namespace {
 
+// The error for a pattern quotes it from a bracket to its end, and a lexer quotes one of its lines.
+bool is_end_or_line_of(std::string_view value, std::string_view quoted) {
+  if (quoted.size() < distinct_bytes_min) return false;
+  const size_t begin = value.find(quoted.substr(0, distinct_bytes_min));
+  if (begin == value.npos) return false;
+  if (quoted.starts_with('[')) return quoted.starts_with(value.substr(begin));
+  return !quoted.contains(": ") && std::ranges::count(split(value, '\n'), quoted) > 0;
+}
+
 // At the line of a reference, even a common word gives it away. A parser quotes any part of a
 // value, and names the line of the whole component. The keys of a map must stay readable, and its
 // values are replacements of their own.
@@ -23,6 +32,7 @@ bool is_excerpt(std::string_view quoted, size_t line, const Replacement& of,
       (line == of.line || value.size() >= distinct_bytes_min))
     return value.starts_with(quoted.substr(0, quoted.size() - 3));
   if (quoted.size() < part_bytes_min) return line == of.line && quoted == value;
+  if (is_end_or_line_of(value, quoted)) return true;
   return !value.starts_with('{') && !(value.starts_with('[') && value.ends_with(']')) &&
          !value.contains('\n') &&
          (value.contains(quoted) || (quoted.contains('\\') && quote(value).contains(quoted))) &&

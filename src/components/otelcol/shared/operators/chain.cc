@@ -136,8 +136,9 @@ void Chain::flush(SteadyTime now, Batch& batch) {
 void Chain::report_too_large(size_t records) const {
   if (records == 0) return;
   logger_.error(
-      "dropped records: the operators may take 512 MiB for a batch, plus 64 times its size, "
-      "and half of what is left for one record",
+      fmt::format("dropped records: the operators may take {} MiB for a batch, plus 64 times its "
+                  "size, and half of what is left for one record",
+                  bytes_base() >> 20),
       {{"records", records}});
 }
 
