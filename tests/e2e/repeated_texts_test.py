@@ -263,14 +263,15 @@ class RepeatedTexts(Story):
         statement = 'set(log.attributes%s, 1)' % ('["a"]' * 50_000)
         self.push("logs", "processor.transform", f'error_mode = "ignore"\nstatements {{ log = [`{statement}`] }}\noutput {{ logs = {NOP} }}',
                   [request(field(2, b""))])
-        eventually(lambda: "nested more than 1000 levels" in self.alloy.log())
+        eventually(lambda: "nested more than 200 levels" in self.alloy.log())
 
     def test_operators_that_nest_a_value_deeper_and_deeper(self):
         (self.folder / "a.txt").write_text("a line\n")
-        deeper = '{type = "move", from = "body", to = "body%s"}, ' % (".a" * 900)
+        deeper = '{type = "move", from = "body", to = "body%s"}, ' % (".a" * 150)
         self.start(f'otelcol.receiver.filelog "f" {{\ninclude = ["{self.folder}/*.txt"]\nstart_at = "beginning"\n'
-                   f'operators = [{deeper * 70}]\noutput {{ logs = {NOP} }}\n}}\n')
-        eventually(lambda: self.alloy.metric_sum("otelcol_exporter_nop_discarded_log_records_total") == 1)
+                   f'operators = [{deeper * 400}]\noutput {{ logs = [otelcol.exporter.file.f.input] }}\n}}\n'
+                   f'otelcol.exporter.file "f" {{ path = "{self.folder}/out" }}\n')
+        eventually(lambda: "a line" in (self.folder / "out").read_text())
 
     def test_very_many_operators_or_stages_are_refused(self):
         self.start("")

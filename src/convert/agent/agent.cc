@@ -102,11 +102,15 @@ constexpr std::string_view lost_guard = "\x01lost";
 // Adds the lines whose value is a gap elsewhere: at an anchor, or alone on the next line.
 void add_indirect_gaps(std::string_view text, std::set<size_t>& gaps) {
   std::set<std::string_view> anchors;
-  size_t number = 0;
-  for (const std::string_view line : split(text, '\n')) {
-    ++number;
-    if (gaps.contains(number) && trim(line).empty()) gaps.insert(number - 1);
-    for (std::string_view word : split(line, ' ')) {
+  const std::vector<std::string_view> lines = split(text, '\n');
+  for (size_t number = 1; number <= lines.size(); ++number) {
+    const std::vector<std::string_view> words = split(trim(lines[number - 1]), ' ');
+    const bool lacks_value =
+        !words.empty() && (words.back().ends_with(':') || words.back().starts_with('&'));
+    if (lacks_value && number < lines.size() && gaps.contains(number + 1) &&
+        trim(lines[number]).empty())
+      gaps.insert(number);
+    for (std::string_view word : words) {
       word = trim(word, ",}]\r\t");
       if (word.starts_with('&') && gaps.contains(number)) anchors.insert(word.substr(1));
       if (word.starts_with('*') && anchors.contains(word.substr(1))) gaps.insert(number);

@@ -11,10 +11,12 @@ namespace {
 
 // The error for a pattern quotes it from a bracket to its end, and a lexer quotes one of its lines.
 bool is_end_or_line_of(std::string_view value, std::string_view quoted) {
-  if (quoted.size() < distinct_bytes_min) return false;
-  const size_t begin = value.find(quoted.substr(0, distinct_bytes_min));
-  if (begin == value.npos) return false;
-  if (quoted.starts_with('[')) return quoted.starts_with(value.substr(begin));
+  constexpr size_t end_bytes_min = 4;
+  const size_t bracket = value.find('[', value.rfind(']') + 1);
+  if (bracket != value.npos && value.size() - bracket >= end_bytes_min &&
+      quoted.starts_with(value.substr(bracket)))
+    return true;
+  if (quoted.size() < distinct_bytes_min || !value.contains(quoted)) return false;
   return !quoted.contains(": ") && std::ranges::count(split(value, '\n'), quoted) > 0;
 }
 

@@ -19,11 +19,11 @@ inline bool has_at_most_levels(const AnyValue& value, size_t levels) {
                                 : std::ranges::all_of(value.as_array(), fits);
 }
 
-// Fails if the value would be too deep below so many keys.
+// Fails if the value would be too deep below so many keys to be decoded again.
 inline Result<> check_depth(const AnyValue& value, size_t keys) {
-  constexpr size_t edited_depth_max = 1000;
-  if (keys <= edited_depth_max && has_at_most_levels(value, edited_depth_max - keys)) return {};
-  return fail("the value would be nested more than 1000 levels deep");
+  constexpr size_t depth_max = any_value_depth_max;
+  if (keys <= depth_max && has_at_most_levels(value, depth_max - keys)) return {};
+  return fail("the value would be nested more than 200 levels deep");
 }
 
 }  // namespace alloy::otlp

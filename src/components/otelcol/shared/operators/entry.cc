@@ -160,6 +160,10 @@ const AnyValue* Field::get(Entry& entry, Scratch& scratch) const {
   return map == nullptr ? nullptr : map->find(keys_.back());
 }
 
+Result<> Field::check_depth(const AnyValue& value) const {
+  return otlp::check_depth(value, keys_.size());
+}
+
 Result<> Field::set(Entry& entry, const AnyValue& value, Scratch& scratch) const {
   if (keys_.empty()) {
     if (root_ == Root::body) {
@@ -174,7 +178,7 @@ Result<> Field::set(Entry& entry, const AnyValue& value, Scratch& scratch) const
     merge(root_ == Root::attributes ? entry.attributes : entry.resource, value, scratch);
     return {};
   }
-  TRY(otlp::check_depth(value, keys_.size()));
+  TRY(check_depth(value));
   Attributes& map = *map_of_last(entry, &scratch);
   const AnyValue* known = map.find(keys_.back());
   if (value.is(AnyKind::map) && known != nullptr && known->is(AnyKind::map)) {

@@ -54,6 +54,8 @@ class Field {
   Result<> set(Entry& entry, const AnyValue& value, Scratch& scratch) const;
   // Removes the field and returns whether it existed.
   bool remove(Entry& entry) const;
+  // Fails if set() would find the value too deep.
+  Result<> check_depth(const otlp::AnyValue& value) const;
 
   bool is_body() const { return root_ == Root::body && keys_.empty(); }
   bool is_attributes() const { return root_ == Root::attributes && keys_.empty(); }

@@ -69,6 +69,7 @@ class Transferring final : public Transformer {
     const AnyValue* found = from_.get(entry, scratch);
     if (found == nullptr) return refuse_missing(id(), from_);
     const AnyValue value = found->deep_copy(scratch);
+    TRY(to_.check_depth(value));
     if (transfer == Transfer::move) from_.remove(entry);
     return to_.set(entry, value, scratch);
   }
