@@ -242,17 +242,18 @@ service: {pipelines: {logs: {receivers: [otlp], processors: [transform], exporte
             jobs.append("loki_push_api: {server: {http_listen_address: 127.0.0.1, http_listen_port: %d, grpc_listen_address: 127.0.0.1, "
                         "grpc_listen_port: %d, http_tls_config: {%s, %s}}}" % (free_port(), free_port(), files, guard))
         server = "\n      loki_push_api: {server: {http_listen_address: 127.0.0.1, http_listen_port: %d, http_tls_config: %s}}"
-        for tls in ("${UNSET} ", "\n        ${UNSET}\n        ", "{%s, client_ca_file: &ca '${UNSET}'}" % files, "{%s, client_ca_file: *ca }" % files):
+        for tls in ("${UNSET} ", "\n        ${UNSET}\n        ", "# From the environment.\n        ${UNSET}\n        ",
+                    "{%s, client_ca_file: &ca '${UNSET}'}" % files, "{%s, client_ca_file: *ca }" % files):
             jobs.append(server % (free_port(), tls))
         config = (f"logs:\n  positions_directory: {self.folder}\n  configs:\n  - name: a\n    clients: [url: 'http://127.0.0.1:{free_port()}/']\n"
                   "    scrape_configs:\n" + "".join(f"    - {{job_name: j{i}, {job}}}\n" for i, job in enumerate(jobs)))
         alloy = self.enter(Alloy(self.folder, config, ["--config.format=static", "--config.extra-args=-config.expand-env",
                                                        "--config.bypass-conversion-errors"]))
-        for name in ("syslog.logs_a_j0", *(f"api.logs_a_j{i}" for i in range(1, 7))):
+        for name in ("syslog.logs_a_j0", *(f"api.logs_a_j{i}" for i in range(1, 8))):
             self.assertIn("every client is refused", alloy.component("loki.source." + name)["health"]["message"])
         converted = subprocess.run([ALLOY, "convert", "-f", "static", "-b", "--extra-args=-config.expand-env", alloy.config_path],
                                    capture_output=True, text=True, timeout=60, check=True).stdout
-        self.assertEqual(len(re.findall(r'client_ca_file += sys.env\(""\)', converted)), 5)
+        self.assertEqual(len(re.findall(r'client_ca_file += sys.env\(""\)', converted)), 6)
 
     def test_a_client_ca_of_promtail_without_a_certificate_gets_a_warning(self):
         alloy = self.enter(Alloy(self.folder, f"""positions: {{filename: {self.folder}/positions}}
@@ -358,7 +359,9 @@ scrape_configs:
         self.assertIn("api_key is set but empty, so every client is refused", alloy.log())
 
     def test_an_error_quotes_neither_the_end_nor_a_line_of_a_variable(self):
-        for statement, value in ((r'replace_pattern(log.body, "a=${env:K}\\s", "")', "x[Zq77PRIVATE"), ("set(log.body, ${env:K})", "One1\nZq77PRIVATE\n")):
+        pattern = r'replace_pattern(log.body, "a=${env:K}\\s", "")'
+        for statement, value in ((pattern, "x[Zq77PRIVATE"), (pattern, "x[]Zq77PRIVATE"), (pattern, r"x[a\\]Zq77PRIVATE"),
+                                 ("set(log.body, ${env:K})", "One1\nZq77PRIVATE\n")):
             (file := self.folder / "c.yaml").write_text(
                 f"receivers: {{otlp: {{protocols: {{http: {{}}}}}}}}\nprocessors: {{transform: {{log_statements: ['{statement}']}}}}\nexporters: {{nop: {{}}}}\n"
                 "service: {pipelines: {logs: {receivers: [otlp], processors: [transform], exporters: [nop]}}}\n")

@@ -99,14 +99,21 @@ void convert_all(const Context& context, const Flags& flags) {
 // It stands for an empty guard until the result is written. YAML can't contain it.
 constexpr std::string_view lost_guard = "\x01lost";
 
+bool ends_before_value(std::string_view line) {
+  line = trim(line);
+  return line.ends_with(':') || line.substr(line.rfind(' ') + 1).starts_with('&');
+}
+
 // Adds the lines whose value is a gap elsewhere: at an anchor, or alone on the next line.
 void add_indirect_gaps(std::string_view text, std::set<size_t>& gaps) {
   std::set<std::string_view> anchors;
   const std::vector<std::string_view> lines = split(text, '\n');
   for (size_t number = 1; number <= lines.size(); ++number) {
-    const std::vector<std::string_view> words = split(trim(lines[number - 1]), ' ');
+    const std::string_view line = lines[number - 1];
+    const std::vector<std::string_view> words = split(trim(line), ' ');
+    // The mark of a comment may also stand within quotation marks.
     const bool lacks_value =
-        !words.empty() && (words.back().ends_with(':') || words.back().starts_with('&'));
+        ends_before_value(line) || ends_before_value(line.substr(0, line.find(" #")));
     if (lacks_value && number < lines.size() && gaps.contains(number + 1) &&
         trim(lines[number]).empty())
       gaps.insert(number);

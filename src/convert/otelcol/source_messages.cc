@@ -9,13 +9,22 @@
 namespace alloy::convert::otelcol {
 namespace {
 
-// The error for a pattern quotes it from a bracket to its end, and a lexer quotes one of its lines.
-bool is_end_or_line_of(std::string_view value, std::string_view quoted) {
+// The error for a pattern quotes it from an open bracket to its end, with its escapes resolved.
+bool is_open_class_of(std::string value, std::string quoted) {
   constexpr size_t end_bytes_min = 4;
-  const size_t bracket = value.find('[', value.rfind(']') + 1);
-  if (bracket != value.npos && value.size() - bracket >= end_bytes_min &&
-      quoted.starts_with(value.substr(bracket)))
-    return true;
+  std::erase(value, '\\');
+  std::erase(quoted, '\\');
+  const auto quotes_from = [&](size_t bracket) {
+    return bracket != value.npos && value.size() - bracket >= end_bytes_min &&
+           quoted.starts_with(std::string_view(value).substr(bracket));
+  };
+  // The class may have a closing bracket of its own, as in "[]a".
+  return quotes_from(value.find('[', value.rfind(']') + 1)) ||
+         quotes_from(value.find(quoted.substr(0, distinct_bytes_min)));
+}
+
+// A lexer quotes one line of a value.
+bool is_line_of(std::string_view value, std::string_view quoted) {
   if (quoted.size() < distinct_bytes_min || !value.contains(quoted)) return false;
   return !quoted.contains(": ") && std::ranges::count(split(value, '\n'), quoted) > 0;
 }
@@ -34,7 +43,9 @@ bool is_excerpt(std::string_view quoted, size_t line, const Replacement& of,
       (line == of.line || value.size() >= distinct_bytes_min))
     return value.starts_with(quoted.substr(0, quoted.size() - 3));
   if (quoted.size() < part_bytes_min) return line == of.line && quoted == value;
-  if (is_end_or_line_of(value, quoted)) return true;
+  if (quoted.starts_with('[') && is_open_class_of(std::string(value), std::string(quoted)))
+    return true;
+  if (is_line_of(value, quoted)) return true;
   return !value.starts_with('{') && !(value.starts_with('[') && value.ends_with(']')) &&
          !value.contains('\n') &&
          (value.contains(quoted) || (quoted.contains('\\') && quote(value).contains(quoted))) &&
