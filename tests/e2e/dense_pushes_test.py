@@ -216,8 +216,11 @@ class DensePushes(Story):
         for client in clients:
             client.sendall(b"POST /write HTTP/1.0\r\nContent-Length: %d\r\n\r\n%s" % (len(line), line))
         answered, *_ = select.select(clients, [], [], 30 * BUSY)[0]
-        self.assertIn(b" 500 ", answered.recv(100))  # InfluxDB's clients try again after this status.
-        eventually(lambda: alloy.metric_sum("otelcol_receiver_refused_metric_points_total") >= 4000)
+        self.assertIn(b" 500 ", answered.recv(100, socket.MSG_PEEK))  # InfluxDB's clients try again after this status.
+
+        def refusals():
+            return sum(b" 500 " in client.recv(100, socket.MSG_PEEK) for client in select.select(clients, [], [], 0)[0])
+        eventually(lambda: alloy.metric_sum("otelcol_receiver_refused_metric_points_total") == 4000 * refusals())
         alloy.kill()
 
     def test_what_a_small_push_becomes_reaches_a_backend_whole_and_near_the_limit(self):
