@@ -58,7 +58,8 @@ class LargePages(Story):
         return "/api/v0/component/prometheus.exporter.elasticsearch.e/metrics"
 
     def test_the_page_of_an_exporter_stays_within_the_memory_limit(self):
-        path = self.start_exporter(100_000, 200)
+        # With names of this length, the page's buffer would double just after the limit must have refused it.
+        path = self.start_exporter(94_000, 200)
         for status, text in self.ask_at_once(path, path, path):
             self.assertEqual((status, text), (503, f"the page doesn't fit into what is left of the memory limit of {LIMIT} MiB\n"))
 

@@ -56,6 +56,9 @@ uint64_t MemoryBudget::room() {
 }
 
 bool MemoryBudget::reserve(uint64_t bytes) {
+  // Work that asks for this much at a time can fill tens of megabytes between two measurements.
+  constexpr uint64_t large_bytes = 1 << 20;
+  if (limit_ != 0 && bytes >= large_bytes) measure();
   const uint64_t left = room();
   uint64_t promised = reserved_bytes_.load(std::memory_order_relaxed);
   while (bytes <= left && promised <= left - bytes)

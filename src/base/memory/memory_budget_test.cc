@@ -32,6 +32,15 @@ TEST_CASE_FIXTURE(Fixture, "memory is promised only once") {
   CHECK(budget.reserve(400));
 }
 
+TEST_CASE("a large reservation counts what was taken a moment ago") {
+  ManualClock clock;
+  uint64_t used = 0;
+  MemoryBudget budget(100 << 20, clock, [&] { return used; });
+  CHECK(budget.reserve(40 << 20));
+  used = 57 << 20;
+  CHECK_FALSE(budget.reserve(2 << 20));
+}
+
 TEST_CASE_FIXTURE(Fixture, "the levels rise with what is used") {
   CHECK(level_at(799) == MemoryLevel::plenty);
   CHECK(level_at(800) == MemoryLevel::tight);
