@@ -121,14 +121,20 @@ std::vector<std::string_view> items_above(std::string_view global_id) {
 // Returns the readers of a writer or an exporter that get no heir, by the rules of the queues.
 std::vector<std::string> orphans_of(const std::string& id, const Running& running,
                                     const runtime::ReloadEffects& effects) {
-  const std::set<std::string>& keys = running.at(id).reader_keys;
-  const std::vector<std::string> former(keys.begin(), keys.end());
+  const auto keys_of = [](const RunningComponent& component) {
+    return std::vector(component.reader_keys.begin(), component.reader_keys.end());
+  };
+  const std::vector<std::string> former = keys_of(running.at(id));
   std::vector<outgoing::NextOutput> own;
   std::vector<std::string> of_family;
   for (const auto& [other, effect] : effects) {
     if (name_in(other) != name_in(id)) continue;
-    // A backlog only enters or leaves an item for a new writer.
-    if (effect.action != Action::add && items_above(other) != items_above(id)) continue;
+    // A backlog only enters or leaves an item for a writer that gets a new destination.
+    const auto is_new = [&](const std::string& key) {
+      return !running.contains(other) || !outgoing::is_served_by(key, keys_of(running.at(other)));
+    };
+    if (items_above(other) != items_above(id) && std::ranges::none_of(effect.reader_keys, is_new))
+      continue;
     const bool is_kept = effect.action == Action::keep && running.contains(other);
     for (const std::string& key : is_kept ? running.at(other).reader_keys : effect.reader_keys) {
       of_family.push_back(key);
