@@ -133,6 +133,36 @@ class Tried(Story):
         sink.status = 204
         eventually(lambda: not sink.missing(["a line"]))
 
+    def test_a_plan_sees_the_heir_in_a_writer_of_an_item_that_changes_its_destination(self):
+        sink = self.enter(LogSink())
+        sink.status = 503
+        (self.folder / "a.log").write_text("a line\n")
+        source = f'loki.source.file "app" {{\ntargets = [{{"__path__" = "{self.folder}/a.log"}}]\nforward_to = [loki.write.out.receiver]\n}}\n'
+        item = 'foreach "all" {\ncollection = ["a"]\nvar = "each"\ntemplate {\n%s}\n}\n'
+        self.start(source + writer([sink.url]) + item % writer([f"http://127.0.0.1:{free_port()}/"]))
+        eventually(lambda: self.alloy.metric_sum("loki_write_queue_pending_entries") == 1)
+        self.assertIn("loses its owner", self.plan(item % writer([f"http://127.0.0.1:{free_port()}/"]))[1])
+        self.assertNotIn("loses its owner", self.plan(item % writer([sink.url]))[1])
+        self.assertEqual(self.alloy.reload(item % writer([sink.url]))[0], 200)
+        sink.status = 204
+        eventually(lambda: not sink.missing(["a line"]))
+
+    def test_a_text_that_is_held_back_stays_so_when_its_reader_changes(self):
+        (file := self.folder / "number").write_text("1")
+        config = (f'local.file "f" {{\nfilename = "{file}"\npoll_frequency = "%s"\n}}\n'
+                  'discovery.relabel "user" { targets = [{a = string.format("%%v", to_number(local.file.f.content))}] }\n')
+        self.start(config % "1s")
+        before = self.alloy.component("discovery.relabel.user")["arguments"]
+        (self.folder / "new").write_text("no number")
+        (self.folder / "new").rename(file)
+        eventually(lambda: "refused the new content" in self.alloy.log())
+        status, plan = self.plan(config % "2s")
+        self.assertEqual((status, "change local.file.f" in plan, "user" in plan), (0, True, False), plan)
+        self.assertEqual(self.alloy.reload(config % "2s")[0], 200)
+        self.assertEqual(self.alloy.component("discovery.relabel.user")["arguments"], before)
+        file.write_text("2")
+        eventually(lambda: self.alloy.component("discovery.relabel.user")["arguments"] != before)
+
     def test_a_backlog_stays_with_a_token_that_passes_to_an_item(self):
         def account(token):
             return writer([sink.url]).replace(QUICK, f'{QUICK}\nbearer_token = "{token}"')

@@ -99,6 +99,18 @@ void ComponentNode::inherit_exports() {
   preparation->lacks_exports = true;
 }
 
+// Tells whether this copy has read a text that the running node has refused, and that the trial
+// does without.
+bool ComponentNode::has_read_held_text() {
+  const Preparation& preparation = *environment_.preparation;
+  const std::string global_id = join_path(module_id_, id());
+  auto* const running = preparation.find_running<ComponentNode>(global_id);
+  const auto offer = running != nullptr ? running->open_offer() : std::nullopt;
+  if (!offer || !offer->is_refused || preparation.texts.contains(global_id)) return false;
+  const MutexLock lock(mutex_);
+  return equal(*type_.exports, offer->exports.get(), exports_.get());
+}
+
 // Builds a copy if the arguments differ from those of the running node.
 Task<Outcome> ComponentNode::prepare(Arguments arguments, Arguments running_arguments) {
   Preparation& preparation = *environment_.preparation;
@@ -129,8 +141,9 @@ Task<Outcome> ComponentNode::prepare(Arguments arguments, Arguments running_argu
   if (!accepted && accepted.error().kind() == ErrorKind::stopped) accepted = {};
   if (Result<> met = preparation.review_copy(global_id); accepted) accepted = std::move(met);
   // An update keeps a component's receiver, so the running exports stay and its users aren't
-  // copied.
-  if (running_exports && takes_telemetry(type_)) set_exports(std::move(running_exports));
+  // copied. They also stay if the new arguments lead to a text that is held back.
+  if (running_exports && (takes_telemetry(type_) || has_read_held_text()))
+    set_exports(std::move(running_exports));
   co_return outcome_of(running_arguments ? "updating" : "building", accepted);
 }
 

@@ -97,6 +97,7 @@ class ComponentNode final : public Node, public SingletonHost, public PreparedHo
   Outcome forecast(Arguments arguments);
   Arguments borrow_from_running();
   void inherit_exports();
+  bool has_read_held_text();
   Task<Outcome> prepare(Arguments arguments, Arguments running_arguments);
   Task<Result<>> apply_to(Instance* instance, Arguments arguments);
   Task<Result<>> build_instance(Arguments arguments);
