@@ -245,13 +245,13 @@ class LogpushService final : public HttpService {
         co_return net::ServerResponse{.status = 422};
       }
     }
-    const auto logs = writer.build();
+    auto logs = writer.build();
     if (!logs) {
       logger_.error("a request is too much", {{"err", logs.error()}});
       co_return net::ServerResponse{.status = 422};
     }
-    const auto refusal = co_await forwarder_->take(otlp::Signal::logs, logs->encoded, logs->items,
-                                                   admitted->client, "http", request.stop);
+    const auto refusal = co_await forwarder_->take_converted(
+        otlp::Signal::logs, *std::move(logs), admitted->client, "http", request.stop);
     if (!refusal) co_return net::ServerResponse{.status = 200};
     co_return net::text_response(refusal->is_permanent ? 400 : 503, refusal->message);
   }

@@ -123,11 +123,10 @@ class DatadogService final : public HttpService {
             415, fmt::format("unsupported media type '{}', supported: [application/json]", media));
       }
     }
-    const auto telemetry = read(endpoint->work, request, admitted->body);
+    auto telemetry = read(endpoint->work, request, admitted->body);
     if (!telemetry) co_return refuse_body(endpoint->work, telemetry.error());
-    const auto refusal =
-        co_await forwarder_->take(endpoint->signal, telemetry->encoded, telemetry->items,
-                                  admitted->client, "http", request.stop);
+    const auto refusal = co_await forwarder_->take_converted(
+        endpoint->signal, *std::move(telemetry), admitted->client, "http", request.stop);
     if (refusal) {
       co_return net::text_response(refusal->is_permanent ? 400 : 503, refusal->message);
     }

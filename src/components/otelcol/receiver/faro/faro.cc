@@ -148,13 +148,14 @@ class PageService final : public HttpService {
     Admit admit = Admit::within_size;
     for (const auto signal : {otlp::Signal::traces, otlp::Signal::logs}) {
       if (!forwarder_->has(signal)) continue;
-      const otlp::Part part = signal == otlp::Signal::traces
-                                  ? read_spans(*payload)
-                                  : RecordWriter(*payload, clock_.wall()).build();
-      const auto refusal = co_await forwarder_->take(
-          signal, part.encoded, part.items, admitted->client, "http", request.stop, nullptr, admit);
+      otlp::Part part = signal == otlp::Signal::traces
+                            ? read_spans(*payload)
+                            : RecordWriter(*payload, clock_.wall()).build();
+      const bool has_items = part.items > 0;
+      const auto refusal = co_await forwarder_->take_converted(
+          signal, std::move(part), admitted->client, "http", request.stop, admit);
       // A full queue would now make the client repeat what has been taken.
-      if (!refusal && part.items > 0) admit = Admit::beyond_size;
+      if (!refusal && has_items) admit = Admit::beyond_size;
       if (!refusal) continue;
       refused =
           refuse(refusal->is_permanent ? 400 : 500,

@@ -73,11 +73,10 @@ class WriteService final : public HttpService {
       co_return net::ServerResponse{.status = 400,
                                     .body = fmt::format("unrecognized precision '{}'", unit)};
     }
-    const auto metrics = read(admitted->body, precision->nanoseconds);
+    auto metrics = read(admitted->body, precision->nanoseconds);
     if (!metrics) co_return net::ServerResponse{.status = 400, .body = metrics.error().message()};
-    const auto refusal =
-        co_await forwarder_->take(otlp::Signal::metrics, metrics->encoded, metrics->items,
-                                  admitted->client, "http", request.stop);
+    const auto refusal = co_await forwarder_->take_converted(
+        otlp::Signal::metrics, *std::move(metrics), admitted->client, "http", request.stop);
     if (!refusal) co_return net::ServerResponse{.status = 204};
     co_return net::ServerResponse{.status = refusal->is_permanent ? 400 : 500,
                                   .body = refusal->message};

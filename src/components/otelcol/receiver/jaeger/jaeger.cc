@@ -19,10 +19,10 @@ Task<net::grpc::Reply> answer_post_spans(std::shared_ptr<Forwarder> forwarder, n
                                          std::string message) {
   if (const auto weight = incoming::weigh_protobuf(message); !weight)
     co_return net::grpc::Status{net::grpc::Code::resource_exhausted, weight.error().message()};
-  const auto spans = read_post_spans(message);
+  auto spans = read_post_spans(message);
   if (!spans) co_return unreadable(spans.error());
-  const auto refusal = co_await forwarder->take(otlp::Signal::traces, spans->encoded, spans->items,
-                                                client_of(call), "grpc", call.stop);
+  const auto refusal = co_await forwarder->take_converted(otlp::Signal::traces, *std::move(spans),
+                                                          client_of(call), "grpc", call.stop);
   if (refusal) co_return status_of(*refusal);
   co_return net::grpc::Reply(std::string());
 }
@@ -42,14 +42,13 @@ class BatchService final : public HttpService {
     if (type != "application/x-thrift" && type != "application/vnd.apache.thrift.binary") {
       co_return net::text_response(400, fmt::format("Unsupported content type: {}", type));
     }
-    const auto spans = read_thrift_batch(admitted->body);
+    auto spans = read_thrift_batch(admitted->body);
     if (!spans) {
       co_return net::text_response(
           400, fmt::format("Unable to process request body: {}", spans.error().message()));
     }
-    const auto refusal =
-        co_await forwarder_->take(otlp::Signal::traces, spans->encoded, spans->items,
-                                  admitted->client, "collector_http", request.stop);
+    const auto refusal = co_await forwarder_->take_converted(
+        otlp::Signal::traces, *std::move(spans), admitted->client, "collector_http", request.stop);
     if (refusal) {
       co_return net::text_response(refusal->is_permanent ? 400 : 500,
                                    fmt::format("Cannot submit Jaeger batch: {}", refusal->message));

@@ -76,16 +76,17 @@ class EventService final : public HttpService {
       co_return hec_answer(400, R"({"text": "Invalid data channel", "code": 11})");
     if (admitted->body.empty()) co_return hec_answer(400, R"({"text":"No data","code":5})");
 
-    const auto telemetry = read(request, query, admitted->body);
+    auto telemetry = read(request, query, admitted->body);
     if (!telemetry) co_return hec_answer(400, telemetry.error().message());
     bool is_refused = false;
     Admit admit = Admit::within_size;
     for (const auto signal : {otlp::Signal::logs, otlp::Signal::metrics}) {
-      const otlp::Part& part = signal == otlp::Signal::logs ? telemetry->logs : telemetry->metrics;
-      const auto refusal = co_await forwarder_->take(
-          signal, part.encoded, part.items, admitted->client, "http", request.stop, nullptr, admit);
+      otlp::Part& part = signal == otlp::Signal::logs ? telemetry->logs : telemetry->metrics;
+      const bool has_items = part.items > 0;
+      const auto refusal = co_await forwarder_->take_converted(
+          signal, std::move(part), admitted->client, "http", request.stop, admit);
       // A full queue would now make the client repeat what has been taken.
-      if (!refusal && part.items > 0 && forwarder_->has(signal)) admit = Admit::beyond_size;
+      if (!refusal && has_items && forwarder_->has(signal)) admit = Admit::beyond_size;
       if (refusal && !refusal->is_permanent)
         co_return hec_answer(500, R"("Internal Server Error")");
       // The client won't send the request again, so the other signal must be passed on now.

@@ -40,11 +40,10 @@ class SpanService final : public HttpService {
     if (!admitted) co_return std::move(admitted).error();
     const std::string media = media_type(request.headers);
     std::string_view transport;
-    const auto spans = read(request.path, media, admitted->body, transport);
+    auto spans = read(request.path, media, admitted->body, transport);
     if (!spans) co_return net::text_response(400, spans.error().message());
-    const auto refusal =
-        co_await forwarder_->take(otlp::Signal::traces, spans->encoded, spans->items,
-                                  admitted->client, transport, request.stop);
+    const auto refusal = co_await forwarder_->take_converted(
+        otlp::Signal::traces, *std::move(spans), admitted->client, transport, request.stop);
     if (!refusal) co_return net::ServerResponse{.status = 202};
     // Grafana Alloy's answers are JSON texts.
     co_return refusal->is_permanent

@@ -94,7 +94,8 @@ Task<std::optional<Refusal>> Forwarder::take(otlp::Signal signal, std::string_vi
 
 Task<std::optional<Refusal>> Forwarder::take_whole(
     otlp::Signal signal, std::string encoded, size_t items,
-    std::shared_ptr<const otlp::ClientContext> client, std::string_view transport, StopToken stop) {
+    std::shared_ptr<const otlp::ClientContext> client, std::string_view transport, StopToken stop,
+    Admit admit) {
   const auto memory = std::make_shared<std::string>(std::move(encoded));
   return take_batch({.signal = signal,
                      .encoded = *memory,
@@ -102,7 +103,16 @@ Task<std::optional<Refusal>> Forwarder::take_whole(
                      .delivery = nullptr,
                      .client = std::move(client),
                      .memory = memory},
-                    transport, std::move(stop), nullptr, Admit::within_size);
+                    transport, std::move(stop), nullptr, admit);
+}
+
+Task<std::optional<Refusal>> Forwarder::take_converted(
+    otlp::Signal signal, otlp::Part converted, std::shared_ptr<const otlp::ClientContext> client,
+    std::string_view transport, StopToken stop, Admit admit) {
+  if (auto repaired = otlp::repair_texts(signal, converted.encoded))
+    converted.encoded = *std::move(repaired);
+  return take_whole(signal, std::move(converted.encoded), converted.items, std::move(client),
+                    transport, std::move(stop), admit);
 }
 
 Task<std::optional<Refusal>> Forwarder::take_batch(otlp::Batch batch, std::string_view transport,

@@ -45,7 +45,13 @@ class Forwarder {
   // The same for a request whose memory exporters may share, so that they needn't copy it.
   Task<std::optional<Refusal>> take_whole(otlp::Signal signal, std::string encoded, size_t items,
                                           std::shared_ptr<const otlp::ClientContext> client,
-                                          std::string_view transport, StopToken stop);
+                                          std::string_view transport, StopToken stop,
+                                          Admit admit = Admit::within_size);
+  // The same for what a receiver has made of a request, whose texts may still need repair.
+  Task<std::optional<Refusal>> take_converted(otlp::Signal signal, otlp::Part converted,
+                                              std::shared_ptr<const otlp::ClientContext> client,
+                                              std::string_view transport, StopToken stop,
+                                              Admit admit = Admit::within_size);
   // Passes on collected metrics. Refused ones are counted and not kept, because newer ones follow.
   Task<Result<>> take_collected(const otlp::Part* metrics, std::string_view transport,
                                 StopToken stop);
