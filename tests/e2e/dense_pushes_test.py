@@ -260,6 +260,22 @@ class DensePushes(Story):
                 self.assertLess(peak_bytes(alloy.child.pid), limit * 5 // 4)
                 self.assertEqual((alloy.stop(), sum(points)), (0, len(numbers)))
 
+    def test_a_load_balancer_makes_no_whole_copy_of_what_a_small_push_becomes(self):
+        send = self.start(("otelcol.receiver.influxdb", "http"), limit=160 * MIB, behind=f"""otelcol.exporter.loadbalancing "a" {{
+              routing_key = "metric"
+              resolver {{
+                static {{ hostnames = ["127.0.0.1:{free_port()}", "127.0.0.1:{free_port()}"] }}
+              }}
+              protocol {{
+                otlp {{
+                  client {{ }}
+                }}
+              }}
+            }}
+            """)
+        self.assertIn(send(b"m,t=%s %s" % (b"v" * 20_000, b",".join(b"f%d=1" % i for i in range(4000)))), TAKEN)  # It becomes 80 MB.
+        self.assertLess(peak_bytes(self.alloy.child.pid), 180 * MIB)
+
     def test_a_request_that_can_never_fit_is_refused_for_good(self):
         self.assertEqual(self.start(HEC)(events(150_000), JSON), 413)
         self.assertEqual(self.alloy.metric_sum("otelcol_receiver_accepted_log_records_total"), 0)

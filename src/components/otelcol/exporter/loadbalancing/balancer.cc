@@ -7,6 +7,7 @@
 
 #include "base/contains.h"
 #include "components/otelcol/shared/exporting/grpc_sender.h"
+#include "signals/otlp/pieces.h"
 
 namespace alloy::otelcol::loadbalancing {
 namespace {
@@ -14,6 +15,8 @@ namespace {
 constexpr std::string_view port_default = "4317";
 // Other backends are asked again after this time to take over the rest of a removed one.
 constexpr Duration handover_pause = 1s;
+// Routing copies what it works on, so a larger request is routed piece by piece.
+constexpr size_t piece_bytes = 4 << 20;
 
 std::string with_port(const std::string& name) {
   const bool has_port = name.contains(':') && !name.ends_with(']');
@@ -279,6 +282,19 @@ void Balancer::note_outcome(const Backend& backend, Duration latency, bool is_su
       .add(1);
 }
 
+// Returns the delivery of the part that a backend gets.
+DeliveryPointer Balancer::delivery_for(const BackendPointer& backend, size_t index,
+                                       std::shared_ptr<TakenParts> parts, DeliveryPointer whole) {
+  return Delivery::create([this, whole = std::move(whole), parts = std::move(parts), index,
+                           begun = options_.clock.steady(),
+                           owner = std::weak_ptr(backend)](const Delivery::Settlement& settlement) {
+    const bool is_success = settlement.outcome == Delivery::Outcome::delivered;
+    if (const auto known = owner.lock())
+      note_outcome(*known, options_.clock.steady() - begun, is_success);
+    is_success ? parts->is_taken[index].store(true) : whole->fail(settlement.refusal);
+  });
+}
+
 Task<std::optional<Refusal>> Balancer::send(ExportRequest request, StopToken stop) {
   const auto routes = this->routes();
   if (routes->ring->empty()) {
@@ -294,31 +310,37 @@ Task<std::optional<Refusal>> Balancer::send(ExportRequest request, StopToken sto
     outcome->settled.notify();
   });
   const auto client = request.as_stored_batch().client;
-  const size_t request_key = FailedRequests::key_of(request.signal, request.encoded);
-  std::shared_ptr<TakenParts> parts = failed_requests_.claim(request_key);
-  if (!parts || parts->ring != routes->ring || parts->key != routes->key)
-    parts = std::make_shared<TakenParts>(
-        routes->key, routes->ring, std::vector<std::atomic<bool>>(routes->backends.size()), parts);
-  for (const RoutedPart& part : parts->rest_of(request.signal, request.encoded)) {
-    const Backend& backend = *routes->backends[part.owner];
-    const SteadyTime begun = options_.clock.steady();
-    const DeliveryPointer delivery =
-        Delivery::create([this, whole, parts, index = part.owner, begun,
-                          owner = std::weak_ptr(routes->backends[part.owner])](
-                             const Delivery::Settlement& settlement) {
-          const bool is_success = settlement.outcome == Delivery::Outcome::delivered;
-          if (const auto known = owner.lock())
-            note_outcome(*known, options_.clock.steady() - begun, is_success);
-          is_success ? parts->is_taken[index].store(true) : whole->fail(settlement.refusal);
-        });
-    delivery->set_admit(request.admit);
-    const auto taken = backend.input->receive({.signal = request.signal,
-                                               .encoded = part.encoded,
-                                               .items = part.items,
-                                               .delivery = delivery,
-                                               .client = client});
-    if (!taken) delivery->fail({.message = taken.error().message()});
-  }
+  std::vector<FailedRequests::Entry> pieces;
+  std::map<size_t, Result<>> answers;  // By the owner on the ring.
+  const auto take = [&](std::string_view piece) {
+    const size_t key = FailedRequests::key_of(request.signal, piece);
+    std::shared_ptr<TakenParts> parts = failed_requests_.claim(key);
+    if (!parts || parts->ring != routes->ring || parts->key != routes->key)
+      parts = std::make_shared<TakenParts>(routes->key, routes->ring,
+                                           std::vector<std::atomic<bool>>(routes->backends.size()),
+                                           parts);
+    for (const RoutedPart& part : parts->rest_of(request.signal, piece)) {
+      const BackendPointer& backend = routes->backends[part.owner];
+      const DeliveryPointer delivery = delivery_for(backend, part.owner, parts, whole);
+      // A queue only checks its size for the first piece, and none may overtake one that it
+      // refused.
+      const auto [answer, is_first] = answers.try_emplace(part.owner);
+      Result<>& taken = answer->second;
+      const bool is_admitted = !is_first && request.admit == Admit::within_size;
+      delivery->set_admit(is_admitted ? Admit::beyond_size : request.admit);
+      if (taken)
+        taken =
+            backend->input->receive({request.signal, part.encoded, part.items, delivery, client});
+      if (!taken) delivery->fail({.message = taken.error().message()});
+    }
+    pieces.emplace_back(key, std::move(parts));
+    return true;
+  };
+  if (request.encoded.size() <= piece_bytes)
+    take(request.encoded);
+  else
+    otlp::for_each_piece(request.signal, request.encoded, {.bytes = piece_bytes},
+                         [&](const otlp::Part& piece) { return take(piece.encoded); });
   whole.reset();
   Duration timeout = Duration::max();
   {
@@ -328,7 +350,7 @@ Task<std::optional<Refusal>> Balancer::send(ExportRequest request, StopToken sto
   const Wake wake = co_await outcome->settled.wait(std::move(stop), timeout);
   // What is refused for good doesn't come again.
   if (wake != Wake::notified || (outcome->refusal && !outcome->refusal->is_permanent))
-    failed_requests_.remember(request_key, std::move(parts));
+    for (auto& [key, parts] : pieces) failed_requests_.remember(key, std::move(parts));
   if (wake == Wake::notified) co_return outcome->refusal;
   co_return wake == Wake::stopped
       ? Refusal{StatusCode::cancelled, "context canceled"}

@@ -57,6 +57,8 @@ class Balancer final : public RequestSender {
   Task<> serve(BackendPointer backend);
   Task<> stop_when_handed_over(BackendPointer backend);
   std::shared_ptr<const Routes> routes() const;
+  DeliveryPointer delivery_for(const BackendPointer& backend, size_t index,
+                               std::shared_ptr<TakenParts> parts, DeliveryPointer whole);
   void note_outcome(const Backend& backend, Duration latency, bool is_success);
 
   const Options options_;

@@ -135,6 +135,25 @@ TEST_CASE("a backend whose queue is full doesn't make others get their parts twi
   CHECK(spans == 80);
 }
 
+TEST_CASE("a large request enters a small queue whole, and arrives in pieces") {
+  TestExporter exporter(otelcol_exporter_loadbalancing);
+  TestGrpcService backend(exporter.executor(), otlp_methods);
+  std::string text = balanced_over({backend.address()});
+  exporter.start(text.insert(text.find("client {"), "queue { queue_size = 1 }\n"));
+  std::string spans = spans_of_traces(1000);
+  for (size_t at = 0; (at = spans.find("span-", at)) != std::string::npos; at += 10'001)
+    spans.insert(at, 10'000, 'x');
+  REQUIRE(exporter.send(otlp::Signal::traces, spans));
+  const auto arrived = [&] {
+    size_t count = 0;
+    for (const auto& [method, message] : backend.taken())
+      count += otlp::count_items(otlp::Signal::traces, message);
+    return count;
+  };
+  REQUIRE(exporter.wait_until([&] { return arrived() == 1000; }));
+  CHECK(backend.taken().size() >= 3);
+}
+
 TEST_CASE("backends stay when AWS Cloud Map has no time to tell them") {
   TestExporter exporter(otelcol_exporter_loadbalancing);
   TestVendor aws(exporter.executor());

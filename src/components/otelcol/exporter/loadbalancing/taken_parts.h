@@ -41,6 +41,8 @@ struct TakenParts {
 // All functions may be called from any thread.
 class FailedRequests {
  public:
+  using Entry = std::pair<size_t, std::shared_ptr<TakenParts>>;
+
   static size_t key_of(otlp::Signal signal, std::string_view encoded) {
     return std::hash<std::string_view>()(encoded) + static_cast<size_t>(signal);
   }
@@ -61,7 +63,6 @@ class FailedRequests {
   }
 
  private:
-  using Entry = std::pair<size_t, std::shared_ptr<TakenParts>>;
   // Senders that don't come back leave theirs behind.
   static constexpr size_t requests_max = 10'000;
 
