@@ -211,6 +211,7 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Updat
   metrics_.evaluating.set(1);
   logger.info("starting complete graph evaluation");
   std::map<uint32_t, syntax::Diagnostics> failures;  // Errors are reported in graph order.
+  size_t diagnostics_left = syntax::Diagnostics::kept_max;
   users_of_swaps_.clear();
   files_ = snapshot_for_load(environment_);
   postpone(*structure, order.postponed);
@@ -242,7 +243,11 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Updat
           (order.reroutes_exports && dynamic_cast<const ExportNode*>(member.node.get()) != nullptr);
       if (is_late && (order.changes[index] || is_waiting(*member.node)))
         member.node->set_left_behind(true);
-      report(member, outcome.error(), failures[place]);
+      // Each instance of a declare repeats all its mistakes.
+      syntax::Diagnostics found;
+      report(member, outcome.error(), found);
+      failures[place].merge(std::move(found), std::max(diagnostics_left, size_t{1}));
+      diagnostics_left -= std::min(diagnostics_left, failures[place].size());
       *may_pass = *may_pass || outcome.error().may_pass;
       logger.error("failed to evaluate config",
                    {{"node", member.node->id()}, {"err", outcome.error().message}});

@@ -1,7 +1,6 @@
 #include "syntax/diagnostics.h"
 
 #include <algorithm>
-#include <iterator>
 
 #include <fmt/format.h>
 
@@ -21,8 +20,21 @@ std::string Diagnostic::to_string() const {
   return fmt::format("{}: {}", syntax::to_string(range.file, range.start), message);
 }
 
-void Diagnostics::merge(Diagnostics other) {
-  std::ranges::move(other.list_, std::back_inserter(list_));
+void Diagnostics::add(Diagnostic diagnostic) { add(std::move(diagnostic), kept_max); }
+
+void Diagnostics::add(Diagnostic diagnostic, size_t most) {
+  const bool is_warning = diagnostic.severity == Severity::warning;
+  if ((is_warning ? warnings_ : list_.size() - warnings_) >= most) {
+    ++left_out_;
+    return;
+  }
+  warnings_ += is_warning ? 1 : 0;
+  list_.push_back(std::move(diagnostic));
+}
+
+void Diagnostics::merge(Diagnostics other, size_t most) {
+  for (Diagnostic& each : other.list_) add(std::move(each), most);
+  left_out_ += other.left_out_;
 }
 
 bool Diagnostics::has_errors() const {
@@ -32,7 +44,7 @@ bool Diagnostics::has_errors() const {
 std::string Diagnostics::summary() const {
   if (list_.empty()) return "no errors";
   std::string out = list_.front().to_string();
-  if (list_.size() > 1) out += fmt::format(" (and {} more diagnostics)", list_.size() - 1);
+  if (count() > 1) out += fmt::format(" (and {} more diagnostics)", count() - 1);
   return out;
 }
 
@@ -44,7 +56,8 @@ std::string Diagnostics::to_string() const {
     if (!out.empty()) out += "; ";
     out += diagnostic.to_string();
   }
-  if (size() > shown_max) out += fmt::format("; and {} more", size() - shown_max);
+  if (const size_t more = count() - std::min(size(), shown_max); more > 0)
+    out += fmt::format("; and {} more", more);
   return out;
 }
 

@@ -34,23 +34,29 @@ struct Diagnostic {
   std::string to_string() const;
 };
 
-// All errors of a check, in the order they were found.
+// The errors of a check, in the order they were found. A text that is no configuration can have one
+// in each byte, so those beyond the first thousands of each severity are only counted.
 class Diagnostics {
  public:
   Diagnostics() = default;
   explicit Diagnostics(Diagnostic diagnostic) { add(std::move(diagnostic)); }
 
-  void add(Diagnostic diagnostic) { list_.push_back(std::move(diagnostic)); }
+  static constexpr size_t kept_max = 10'000;
+
+  void add(Diagnostic diagnostic);
   void add_error(Range range, std::string message) {
     add({Severity::error, std::move(range), std::move(message)});
   }
   void add_warning(Range range, std::string message) {
     add({Severity::warning, std::move(range), std::move(message)});
   }
-  void merge(Diagnostics other);
+  // Afterwards, it keeps at most `most` of each severity, unless it had more before.
+  void merge(Diagnostics other, size_t most = kept_max);
 
   bool empty() const { return list_.empty(); }
   size_t size() const { return list_.size(); }
+  // It includes those that weren't kept.
+  size_t count() const { return list_.size() + left_out_; }
   bool has_errors() const;
   auto begin() const { return list_.begin(); }
   auto end() const { return list_.end(); }
@@ -66,7 +72,11 @@ class Diagnostics {
   Error to_error() const { return Error(summary(), ErrorKind::invalid); }
 
  private:
+  void add(Diagnostic diagnostic, size_t most);
+
   std::vector<Diagnostic> list_;
+  size_t warnings_ = 0;  // These are in the list.
+  size_t left_out_ = 0;
 };
 
 // A value, or the errors that stand in its way.

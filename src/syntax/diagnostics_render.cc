@@ -148,7 +148,7 @@ std::string render(const Diagnostics& diagnostics, std::span<const SourcePointer
   for (const Diagnostic& diagnostic : diagnostics) {
     if (!out.empty()) out += '\n';
     if (count++ == diagnostics_max) {
-      out += fmt::format("... and {} more\n", diagnostics.size() - diagnostics_max);
+      out += fmt::format("... and {} more\n", diagnostics.count() - diagnostics_max);
       break;
     }
     render_header(out, diagnostic, colour);

@@ -93,6 +93,17 @@ TEST_CASE("of many mistakes the first are shown, and how many there are") {
   CHECK(diagnostics.to_string().ends_with("; -: no; and 900 more"));
 }
 
+TEST_CASE("very many diagnostics are only counted, and warnings crowd out no error") {
+  Diagnostics diagnostics;
+  for (size_t i = 0; i < Diagnostics::kept_max + 5; ++i) diagnostics.add_warning({}, "perhaps");
+  diagnostics.add_error({}, "no");
+  Diagnostics all;
+  all.merge(std::move(diagnostics));
+  CHECK(all.size() == Diagnostics::kept_max + 1);
+  CHECK(all.count() == Diagnostics::kept_max + 6);
+  CHECK(all.has_errors());
+}
+
 TEST_CASE("a mistake in a block of many lines does not repeat all of them") {
   std::string lines;
   for (int i = 0; i < 100'000; ++i) lines += "a line of some length that is repeated\n";
